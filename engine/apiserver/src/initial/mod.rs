@@ -81,7 +81,6 @@ fn missing(cache: &WatchCache, kind: Kind, services: ServiceNetwork, rng: &mut R
     for object in &mut new {
         let meta = object.meta_mut();
         meta.uid = Uid::random(u128::from(rng.bits()) << 64 | u128::from(rng.bits()));
-        meta.created = Instant::START;
     }
     new
 }
@@ -147,11 +146,13 @@ impl ApiServer {
         if kind != Kind::CSI_NODE {
             self.initial.push(kind);
         }
-        let objects =
+        let mut objects =
             missing(&self.cache, kind, setup.services, &mut setup.rng("kube-apiserver", "initial", kind.name(), 0));
         if objects.is_empty() {
             return false;
         }
+        let created = Instant::START.moved(setup.calendar).whole_second();
+        objects.iter_mut().for_each(|object| object.meta_mut().created = created);
         flight.pending = Some(Pending::Initial);
         self.storage.create_all(flight.ask(id), kind, objects.into_iter().map(Arc::new).collect(), out);
         true
