@@ -335,6 +335,10 @@ impl World {
 
     fn handle(&mut self, Queued { event, cause, incarnation }: Queued) {
         self.handled += 1;
+        let undisturbed = self.processes.none_has_ended() && self.hanging.is_empty() && self.starved.is_empty();
+        if undisturbed && !matches!(event, Event::ApiServer(_, ApiServerEvent::Silent(_))) {
+            return self.carry_out(event, cause);
+        }
         let event = self.arrives(event, incarnation, cause).and_then(|event| self.hold_up(event, cause, incarnation));
         let Some(event) = event.and_then(|event| self.starve(event, cause, incarnation)) else { return };
         self.carry_out(event, cause);
@@ -478,6 +482,12 @@ impl World {
                 }
                 Action::Send { event: Event::ApiServer(server, ApiServerEvent::Etcd { id, ref response }), .. }
                     if self.progressed(from, server, id, response) => {}
+                Action::Send { to, delay, event, cause }
+                    if self.apiservers.len() == 1 && self.faults.watches.is_healthy() =>
+                {
+                    let incarnation = self.processes.incarnation(to);
+                    self.transmit(from, to, delay, Queued { event, cause, incarnation });
+                }
                 Action::Send { to, delay, event, cause } => {
                     let (to, event) = self.route(from, to, event);
                     let incarnation = self.processes.incarnation(to);

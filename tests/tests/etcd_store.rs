@@ -355,7 +355,7 @@ impl Pair {
         prop_assert!(self.store.size().total_bytes >= live);
         for (id, lease) in self.store.leases().iter() {
             let held = self.model.now().values().filter(|kv| kv.lease == id).map(|kv| kv.key.clone());
-            prop_assert_eq!(&lease.keys, &held.collect::<BTreeSet<_>>());
+            prop_assert_eq!(&lease.keys().cloned().collect::<BTreeSet<_>>(), &held.collect::<BTreeSet<_>>());
         }
         Ok(())
     }

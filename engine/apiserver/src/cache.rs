@@ -19,7 +19,7 @@ use std::sync::Arc;
 use super::metrics::Scope;
 use super::selectable;
 use kernel::out::RecordId;
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Lookup, SortedMap};
 use objects::{Key, Kind, Name, Object};
 use protocol::request::{ListOptions, WatchEvent, WatchKind};
 use protocol::status::Status;
@@ -48,7 +48,9 @@ pub struct WatchCache {
 
 #[derive(Clone, Debug, Default)]
 struct KindCache {
-    objects: BTreeMap<Key, Arc<Object>>,
+    objects: SortedMap<Key, Arc<Object>>,
+    /// The keys of pods by their node, for the lists of kubelets.
+    on_node: Lookup<Name, Vec<Key>>,
     version: u64,
     window: VecDeque<Change>,
     /// Maximum size of the window.
@@ -57,11 +59,11 @@ struct KindCache {
     ready: bool,
     /// The oldest version from which the window is complete.
     window_start: u64,
-    watchers: BTreeMap<WatcherId, Watcher>,
+    watchers: SortedMap<WatcherId, Watcher>,
     /// Watchers without a value of the indexed field.
     general: Vec<WatcherId>,
     /// Watchers by the value of the indexed field.
-    by_field: BTreeMap<Name, Vec<WatcherId>>,
+    by_field: Lookup<Name, Vec<WatcherId>>,
 }
 
 #[derive(Clone, Debug)]
@@ -134,9 +136,9 @@ impl WatchCache {
         self.ended(watchers, now)
     }
 
-    fn ended(&mut self, watchers: BTreeMap<WatcherId, Watcher>, now: Instant) -> Vec<WatcherId> {
+    fn ended(&mut self, watchers: SortedMap<WatcherId, Watcher>, now: Instant) -> Vec<WatcherId> {
         self.reopened += watchers.values().map(|watcher| watcher.reopened(now)).sum::<u64>();
-        watchers.into_keys().collect()
+        watchers.keys().copied().collect()
     }
 
     /// How often informers have reopened their watches after the usual time.
@@ -164,6 +166,12 @@ impl WatchCache {
                 return cache.objects.get(&key).filter(wanted).cloned().into_iter().collect();
             }
         }
+        if let Some(node) = exact(options, "spec.nodeName").filter(|node| kind == Kind::Pod && !node.is_empty()) {
+            let keys = cache.on_node.get(node).into_iter().flatten();
+            let mut keys: Vec<&Key> = keys.filter(|key| namespace.is_empty() || key.namespace == *namespace).collect();
+            keys.sort_unstable();
+            return keys.into_iter().filter_map(|key| cache.objects.get(key)).filter(wanted).cloned().collect();
+        }
         if namespace.is_empty() {
             return cache.objects.values().filter(wanted).cloned().collect();
         }
@@ -176,8 +184,12 @@ impl WatchCache {
     }
 
     /// Initializes the cache of a kind with all objects at a revision, from which watches can start.
-    pub fn fill(&mut self, kind: Kind, objects: BTreeMap<Key, Arc<Object>>, revision: u64) {
+    pub fn fill(&mut self, kind: Kind, objects: SortedMap<Key, Arc<Object>>, revision: u64) {
         let cache = self.of_mut(kind);
+        cache.on_node.clear();
+        if kind == Kind::Pod {
+            objects.values().for_each(|pod| cache.index(None, Some(pod)));
+        }
         (cache.objects, cache.version, cache.window_start, cache.ready) = (objects, revision, revision, true);
         cache.window.clear();
     }
@@ -193,7 +205,8 @@ impl WatchCache {
     pub fn suspend(&mut self, kind: Kind, now: Instant) -> Vec<WatcherId> {
         let cache = self.of_mut(kind);
         let (objects, version) = (std::mem::take(&mut cache.objects), cache.version);
-        let before = std::mem::replace(cache, KindCache { objects, version, ..KindCache::default() });
+        let on_node = std::mem::take(&mut cache.on_node);
+        let before = std::mem::replace(cache, KindCache { objects, on_node, version, ..KindCache::default() });
         self.ended(before.watchers, now)
     }
 
@@ -209,6 +222,9 @@ impl WatchCache {
             Some(object) => cache.objects.insert(key, object.clone()),
             None => cache.objects.remove(&key),
         };
+        if kind == Kind::Pod {
+            cache.index(old.as_deref(), change.new.as_deref());
+        }
         cache.version = change.version;
         let change = Change { old, ..change };
         for id in cache.interested(kind, &change) {
@@ -292,8 +308,14 @@ impl WatchCache {
         self.kinds.iter().chain(self.defined.values()).flat_map(|cache| cache.watchers.keys().copied()).collect()
     }
 
+    /// The watches of one client.
+    pub fn watchers_of(&self, client: Endpoint) -> Vec<WatcherId> {
+        let kinds = self.kinds.iter().chain(self.defined.values());
+        kinds.flat_map(|cache| cache.watchers.range((client, 0)..=(client, u64::MAX))).map(|(id, _)| *id).collect()
+    }
+
     pub fn is_watching(&self, kind: Kind, id: WatcherId) -> bool {
-        self.of(kind).watchers.contains_key(&id)
+        self.of(kind).watchers.get(&id).is_some()
     }
 
     /// What each watch of a kind is about.
@@ -317,7 +339,7 @@ impl WatchCache {
                     if let Some(ids) = cache.by_field.get_mut(&value) {
                         ids.retain(|other| *other != id);
                         if ids.is_empty() {
-                            cache.by_field.remove(&value);
+                            cache.by_field.swap_remove(&value);
                         }
                     }
                 }
@@ -328,6 +350,23 @@ impl WatchCache {
 }
 
 impl KindCache {
+    /// Follows a pod to its node, or away from it.
+    fn index(&mut self, old: Option<&Object>, new: Option<&Object>) {
+        let [from, to] = [old, new].map(|pod| pod?.as_pod()?.node.as_ref());
+        let Some(key) = old.or(new).filter(|_| from != to).map(Object::key) else { return };
+        if let Some(node) = from
+            && let Some(keys) = self.on_node.get_mut(node)
+        {
+            keys.retain(|other| *other != key);
+            if keys.is_empty() {
+                self.on_node.swap_remove(node);
+            }
+        }
+        if let Some(node) = to {
+            self.on_node.entry(node.clone()).or_default().push(key);
+        }
+    }
+
     /// The version that the cache had at a time, as far as the window goes back.
     fn version_at(&self, time: Instant) -> u64 {
         let changes = self.window.partition_point(|change| change.at <= time);
@@ -354,23 +393,14 @@ impl KindCache {
         self.window.push_back(change);
     }
 
-    fn interested(&self, kind: Kind, change: &Change) -> Vec<WatcherId> {
-        let mut ids = self.general.clone();
-        if !self.by_field.is_empty() {
-            let value = |object: &Option<Arc<Object>>| {
-                object
-                    .as_ref()
-                    .and_then(|object| selectable::field(object, indexed_field(kind)))
-                    .unwrap_or_default()
-                    .to_owned()
-            };
-            let (old, new) = (value(&change.old), value(&change.new));
-            ids.extend(self.by_field.get(&*new).into_iter().flatten());
-            if old != new {
-                ids.extend(self.by_field.get(&*old).into_iter().flatten());
-            }
-        }
-        ids
+    /// The watchers that a change may concern.
+    fn interested(&self, kind: Kind, change: &Change) -> impl Iterator<Item = WatcherId> {
+        let [old, new] = [&change.old, &change.new].map(|object| {
+            let value = || object.as_ref().and_then(|object| selectable::field(object, indexed_field(kind)));
+            (!self.by_field.is_empty()).then(|| value().unwrap_or_default())
+        });
+        let of = |value: Option<&str>| value.and_then(|value| self.by_field.get(value)).map_or(&[][..], Vec::as_slice);
+        self.general.iter().chain(of(new)).chain(of(old.filter(|_| old != new))).copied()
     }
 }
 
@@ -439,7 +469,7 @@ mod tests {
     #[test]
     fn a_watch_starts_within_the_window_or_not_at_all() {
         let mut cache = WatchCache::default();
-        cache.fill(Kind::Namespace, BTreeMap::new(), 50);
+        cache.fill(Kind::Namespace, SortedMap::default(), 50);
         assert_eq!(missed(&mut cache, 49), Err((410, "too old resource version: 49 (50)".to_owned())));
         for version in 51..=400 {
             let (key, change) = change(version, 1);
@@ -465,7 +495,7 @@ mod tests {
     #[test]
     fn a_quiet_watcher_can_resume_at_its_last_bookmark() {
         let mut cache = WatchCache::default();
-        cache.fill(Kind::Namespace, BTreeMap::new(), 50);
+        cache.fill(Kind::Namespace, SortedMap::default(), 50);
         let options = ListOptions {
             fields: Some(objects::selector::FieldSelector::exactly("metadata.name", "none")),
             ..ListOptions::default()
@@ -482,5 +512,35 @@ mod tests {
         assert_eq!((version(&cache, 69), version(&cache, 401)), (None, Some(370)), "sent 10 s after each full minute");
         assert_eq!(missed(&mut cache, 370), Ok(30));
         assert!(missed(&mut cache, 50).is_err(), "without bookmarks it would have to read everything again");
+    }
+
+    #[test]
+    fn the_list_of_a_node_has_the_pods_that_match() {
+        let (mut cache, mut rng) = (WatchCache::default(), kernel::Seed(1).rng(0, 0, 0, 0));
+        let spec = objects::PodSpec::new(Default::default());
+        for version in 1..1_000 {
+            let key = Key::new(["a", "b"][rng.below(2) as usize], &rng.below(10).to_string());
+            let node = ["n1", "n2"].get(rng.below(3) as usize).map(|node| Name::from(*node));
+            let meta = ObjectMeta::of(key.clone());
+            let pod = objects::Pod { meta, spec: spec.clone(), node, token: None, status: Default::default() };
+            let new = (rng.below(4) > 0).then(|| Arc::new(Object::Pod(pod)));
+            let change = Change { old: None, new, version, at: Instant::START, cause: RecordId(0) };
+            cache.apply(Kind::Pod, key, change, &mut |_, _| {});
+            if version % 100 == 0 {
+                cache.suspend(Kind::Pod, Instant::START);
+                let objects = cache.all(Kind::Pod).skip(3).map(|pod| (pod.key(), pod.clone())).collect();
+                cache.fill(Kind::Pod, objects, version);
+            }
+            for (namespace, node) in [("", "n1"), ("a", "n2"), ("", "")] {
+                let (namespace, node) = (Name::from(namespace), Name::from(node));
+                let options = ListOptions {
+                    fields: Some(objects::selector::FieldSelector::exactly("spec.nodeName", &node)),
+                    ..Default::default()
+                };
+                let mut expected = cache.list(Kind::Pod, &namespace, &ListOptions::default());
+                expected.retain(|pod| matches(&options, pod));
+                assert_eq!(cache.list(Kind::Pod, &namespace, &options), expected);
+            }
+        }
     }
 }

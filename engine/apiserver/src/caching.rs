@@ -252,11 +252,17 @@ impl ApiServer {
         }
     }
 
+    /// The time until the changes up to a revision leave for the watchers.
+    pub fn fan_out(&self, kind: Kind, revision: u64, setup: &Setup) -> Duration {
+        let place = self.storage.client.place(revision);
+        self.cpu(setup.draw(&setup.profile.api.watch, "kube-apiserver", "fan-out", kind.name(), place))
+    }
+
     /// Applies watch events of etcd to the cache, and delivers them to the watchers.
     fn apply_watch_events(&mut self, kind: Kind, response: Response<EtcdValue>, setup: &Setup, out: &mut Effects) {
         let revision = response.revision;
         let Ok(Reply::Watch(WatchReply::Events { events, causes })) = response.body else { return };
-        let mut deliveries: BTreeMap<cache::WatcherId, Vec<WatchEvent>> = BTreeMap::new();
+        let mut deliveries: Vec<(cache::WatcherId, WatchEvent)> = Vec::new();
         let mut extended = Vec::new();
         for (event, cause) in events.into_iter().zip(causes) {
             let object = |kv: Option<Arc<etcd::KeyValue<EtcdValue>>>| kv?.value.object().cloned();
@@ -271,7 +277,7 @@ impl ApiServer {
                 extended.push(key.clone());
             }
             let change = Change { old: None, new, version: event.revision, at: out.now(), cause };
-            self.cache.apply(kind, key, change, &mut |id, event| deliveries.entry(id).or_default().push(event));
+            self.cache.apply(kind, key, change, &mut |id, event| deliveries.push((id, event)));
         }
         if !extended.is_empty() {
             self.extended(kind, &extended, setup, out);
@@ -279,9 +285,14 @@ impl ApiServer {
         if deliveries.is_empty() {
             return;
         }
-        let place = self.storage.client.place(revision);
-        let cost = self.cpu(setup.draw(&setup.profile.api.watch, "kube-apiserver", "fan-out", kind.name(), place));
-        for (watcher, events) in deliveries {
+        let cost = self.fan_out(kind, revision, setup);
+        deliveries.sort_by_key(|(watcher, _)| *watcher);
+        let mut deliveries = deliveries.into_iter().peekable();
+        while let Some((watcher, first)) = deliveries.next() {
+            let mut events = vec![first];
+            while let Some((_, event)) = deliveries.next_if(|(next, _)| *next == watcher) {
+                events.push(event);
+            }
             send_events(watcher, events, cost, out);
         }
     }

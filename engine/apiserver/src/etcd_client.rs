@@ -92,6 +92,8 @@ pub struct EtcdClient {
     defined: Vec<Kind>,
     /// Requests without a response.
     open: BTreeMap<u64, Open>,
+    /// The highest revision in a response.
+    revision: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -140,6 +142,7 @@ impl Default for EtcdClient {
             connections: vec![Connection::default(); GROUPS],
             defined: Vec::new(),
             open: BTreeMap::new(),
+            revision: 0,
         }
     }
 }
@@ -222,6 +225,12 @@ impl EtcdClient {
         self.open.insert(id, Open { group, request, sent, member });
     }
 
+    /// The revision of the next write, unless another one overtakes it or fails. Among many, that is a mere guess.
+    pub fn likely_revision(&self) -> u64 {
+        let writes = self.open.values().take(16).filter(|open| matches!(open.request, Request::Txn(_))).count();
+        self.revision + writes as u64 + 1
+    }
+
     /// Drops the requests from `first` to `last`, which are not repeated either.
     pub fn forget(&mut self, first: u64, last: u64) {
         let ids: Vec<u64> = self.open.range(first..=last).map(|(id, _)| *id).collect();
@@ -242,6 +251,7 @@ impl EtcdClient {
 
     /// The watch with this number has delivered everything up to `revision`.
     pub fn progressed(&mut self, id: u64, revision: u64) {
+        self.revision = self.revision.max(revision);
         if let Some((Own::Watch, group)) = self.is_own(id) {
             let connection = self.connection_mut(group);
             connection.told = connection.told.max(Some(revision));
@@ -346,6 +356,7 @@ impl EtcdClient {
         heard: &mut Vec<Heard>,
     ) {
         let Some((what, group)) = own else {
+            self.revision = self.revision.max(response.revision);
             if self.open.remove(&id).is_some() {
                 heard.push(Heard::Answer(id, response));
             }

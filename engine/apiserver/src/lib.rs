@@ -194,7 +194,7 @@ impl ApiServer {
     /// applied.
     fn disconnected(&mut self, client: Endpoint, before: u64, out: &mut Effects) {
         let closed = |from: Endpoint, number: u64| from == client && number < before;
-        for watcher in self.cache.watchers().into_iter().filter(|(from, number)| closed(*from, *number)) {
+        for watcher in self.cache.watchers_of(client).into_iter().filter(|(from, number)| closed(*from, *number)) {
             self.cache.unwatch(watcher, out.now());
         }
         let asked = self.in_flight.iter().filter(|(_, flight)| closed(flight.request.from, flight.request.number));
@@ -231,7 +231,7 @@ impl ApiServer {
         let asked = self.in_flight.values().filter(|flight| flight.request.from == client);
         let broken = |number| Reply { number, result: Err(Status::lost()), warnings: Vec::new() };
         let replies = asked.map(|flight| Delivery::Reply(Box::new(broken(flight.request.number))));
-        let watches = self.cache.watchers().into_iter().filter(|(from, _)| *from == client);
+        let watches = self.cache.watchers_of(client).into_iter();
         let watches = watches.flat_map(|(_, number)| {
             let bookmark = self.last_bookmark(client, number, silent);
             bookmark.into_iter().chain([Delivery::WatchEnded { number, status: None }])

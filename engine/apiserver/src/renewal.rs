@@ -5,15 +5,15 @@
 
 use std::sync::Arc;
 
+use super::ApiServer;
 use super::cache::{Change, WatcherId};
 use super::etcd_client::Own;
 use super::in_flight::{ATTEMPTS, REPLY, STORAGE, address};
-use super::{ApiServer, send_events};
 use kernel::{Duration, Endpoint};
 use objects::{Kind, Lease, Object, ObjectMeta};
 use protocol::client::Agent;
-use protocol::event::{Effects, Event};
-use protocol::request::{Answer, Body, Delivery, Reply, Request, Subresource, Verb, WatchEvent};
+use protocol::event::Effects;
+use protocol::request::{Answer, Body, Reply, Request, Subresource, Verb, WatchEvent};
 use protocol::setup::Setup;
 use protocol::trace::note::Change as ChangeNote;
 use protocol::trace::{Note, What};
@@ -42,7 +42,7 @@ pub fn renews(request: &Request) -> bool {
 }
 
 impl ApiServer {
-    /// The plan of a renewal. `None`: it changes more than the time, or needs more than the usual steps.
+    /// The plan of a renewal. `None`: it is late, changes more than the time, or needs more than the usual steps.
     pub fn plan_renewal(&self, request: &Request, setup: &Setup) -> Option<Renewal> {
         let reviewers = [Kind::MUTATING_WEBHOOKS, Kind::VALIDATING_WEBHOOKS, Kind::VALIDATING_POLICY_BINDING];
         if self.storage.client.ready_member(Kind::Lease) != Some(0)
@@ -58,7 +58,14 @@ impl ApiServer {
         };
         let replaces = before.meta.resource_version;
         let id = address(request) | (1 & ATTEMPTS);
-        changes_time_only(before, wanted).then(|| Renewal { id, replaces, steps: self.steps(request, setup) })
+        // A late renewal follows a fault, and its reply may lead to further requests.
+        let in_time = wanted.renewed.since(before.renewed).times(2)
+            < Duration::from_secs(before.duration_seconds.unsigned_abs().into());
+        (in_time && changes_time_only(before, wanted)).then(|| Renewal {
+            id,
+            replaces,
+            steps: self.steps(request, setup),
+        })
     }
 
     /// A member of etcd has sent all changes up to `revision` to the watch with this number.
@@ -77,38 +84,39 @@ impl ApiServer {
         self.storage.client.known_revision(Kind::Lease)
     }
 
-    /// The renewed Lease arrives from etcd: updates the cache, and tells the watchers.
-    pub fn renewal_seen(&mut self, lease: Arc<Object>, setup: &Setup, out: &mut Effects) {
+    /// The renewed Lease arrives from etcd: updates the cache, and passes the watchers' events to `deliver`.
+    pub fn renewal_seen(
+        &mut self,
+        lease: Arc<Object>,
+        deliver: &mut dyn FnMut(WatcherId, WatchEvent),
+        out: &mut Effects,
+    ) {
         let (version, key) = (lease.meta().resource_version, lease.key());
         let (_, watch) = self.watch_of_leases();
         self.storage.client.progressed(watch, version);
         let what = What::Committed { revision: version, change: ChangeNote::Modified };
         let cause = out.note(Note::about(Agent::ApiServer(self.me), Kind::Lease, key.clone(), what));
         let change = Change { old: None, new: Some(lease), version, at: out.now(), cause };
-        let mut told: Vec<(WatcherId, WatchEvent)> = Vec::new();
-        self.cache.apply(Kind::Lease, key, change, &mut |id, event| told.push((id, event)));
-        if told.is_empty() {
-            return;
-        }
-        let place = self.storage.client.place(version);
-        let cost =
-            self.cpu(setup.draw(&setup.profile.api.watch, "kube-apiserver", "fan-out", Kind::Lease.name(), place));
-        for (watcher, event) in told {
-            send_events(watcher, vec![event], cost, out);
-        }
+        self.cache.apply(Kind::Lease, key, change, deliver);
     }
 
-    /// The renewed Lease is stored, which took `took`: the reply leaves.
-    pub fn renewed(&mut self, request: Request, renewal: &Renewal, took: Duration, out: &mut Effects) {
+    /// The renewed Lease is stored, which took `took`: returns the reply, and the time until it leaves.
+    pub fn renewed(
+        &mut self,
+        request: Request,
+        renewal: &Renewal,
+        took: Duration,
+        out: &mut Effects,
+    ) -> Option<(Reply, Duration)> {
         let mut steps = renewal.steps;
         steps[STORAGE] = took;
         self.metrics.observe(&request, 200, steps);
         let (verb, subresource) = (request.verb, request.subresource);
         let what = What::Reply { to: request.agent, verb, subresource, code: 200, reason: "".into(), steps };
         out.note(Note::about(Agent::ApiServer(self.me), request.kind, request.key, what));
-        let Body::Object(lease) = request.body else { return };
+        let Body::Object(lease) = request.body else { return None };
         let reply = Reply { number: request.number, result: Ok(Answer::Object(lease)), warnings: Vec::new() };
-        out.send(request.from, steps[REPLY], Event::delivery(request.from, Delivery::Reply(Box::new(reply))));
+        Some((reply, steps[REPLY]))
     }
 }
 

@@ -109,7 +109,8 @@ pub fn path(kind: Kind, key: &Key) -> Arc<str> {
 
 /// The key of an object in etcd.
 pub fn key_in_etcd(kind: Kind, key: &Key) -> String {
-    let mut path = kind.key_prefix();
+    let mut path = String::with_capacity(128);
+    kind.push_key_prefix(&mut path);
     if kind.namespaced() {
         path.push_str(&key.namespace);
         path.push('/');

@@ -45,7 +45,13 @@ impl ApiServer {
             Err(_) | Ok(registry::Write::Answer(_)) if current.is_some() && !live => return self.reread(id, out),
             Err(status) => return self.reply(id, Err(status), out),
             Ok(registry::Write::Answer(answer)) => return self.reply(id, Ok(answer), out),
-            Ok(registry::Write::Put(object)) => (Some(Arc::new(*object)), false, None),
+            Ok(registry::Write::Put(mut object)) => {
+                if !flight.request.options.dry_run {
+                    // etcd sets the revision. If this is the one, its members share the object instead of copying it.
+                    object.meta_mut().resource_version = self.storage.client.likely_revision();
+                }
+                (Some(Arc::from(object)), false, None)
+            }
             Ok(registry::Write::PutThenDelete(object)) => (Some(Arc::new(*object)), true, None),
             Ok(registry::Write::Delete(last)) => (None, false, Some(last)),
         };

@@ -378,18 +378,18 @@ impl ControllerManager {
     }
 
     fn replied(&mut self, reply: Reply, setup: &Setup, out: &mut Effects) {
-        let mut reply = reply;
-        let ctx = &mut context(&self.caches, &mut self.connection, setup, out);
-        each!(self.controllers, one => match one.reply(reply, ctx) {
-            Ok(()) => return,
-            Err(other) => reply = other,
-        });
         if let Some(election) = &mut self.election {
             let due = election.due();
             if let Some(turn) = election.reply(reply.number, &reply.result, &mut self.connection, setup, out) {
                 return self.turned(turn, due, out);
             }
         }
+        let mut reply = reply;
+        let ctx = &mut context(&self.caches, &mut self.connection, setup, out);
+        each!(self.controllers, one => match one.reply(reply, ctx) {
+            Ok(()) => return,
+            Err(other) => reply = other,
+        });
         match self.recorder.reply(reply.number, &reply.result, out.now()) {
             Verdict::NotMine => {}
             Verdict::Done => {
@@ -421,17 +421,16 @@ impl ControllerManager {
         each!(self.controllers, one => one.work(ctx));
     }
 
-    /// Takes renewed Leases into the cache if they come from this watch. No controller reacts to a renewal: those that
-    /// look at Leases do so periodically.
-    pub fn leases_renewed(&mut self, number: u64, events: &[WatchEvent]) -> bool {
+    /// Takes a renewed Lease into the cache if it comes from its watch; otherwise returns the event. No controller
+    /// reacts to a renewal: those that look at Leases do so periodically.
+    pub fn lease_renewed(&mut self, number: u64, event: WatchEvent) -> Option<WatchEvent> {
         let runs = self.election.is_some();
         let informer = self.caches.informer_mut(Kind::Lease);
         let Some(informer) = informer.filter(|informer| runs && informer.is(number) && !informer.filling()) else {
-            return false;
+            return Some(event);
         };
-        let mut changes = Vec::new();
-        events.iter().for_each(|event| informer.take(event.clone(), &mut changes));
-        true
+        informer.take_unnoticed(event);
+        None
     }
 
     /// Schedules the reopening of a watch that ended or couldn't be opened.

@@ -131,6 +131,9 @@ impl<C: Controller> Running<C> {
         };
         react(&mut self.controller, &mut wake);
         let Wake { later, forgotten, events, .. } = wake;
+        if later.is_empty() && forgotten.is_empty() && events.is_empty() {
+            return;
+        }
         for key in forgotten {
             self.wrote.remove(&key);
         }
@@ -156,7 +159,16 @@ impl<C: Controller> Running<C> {
     }
 
     /// Assigns keys to idle workers, once the caches are synced.
+    #[inline]
     pub fn work(&mut self, ctx: &mut Context<'_, '_>) {
+        // Called for every controller after every change, which concerns few of them.
+        if self.unsent || !self.started || !self.queue.is_empty() {
+            self.assign_keys(ctx);
+        }
+    }
+
+    #[inline(never)]
+    fn assign_keys(&mut self, ctx: &mut Context<'_, '_>) {
         if std::mem::take(&mut self.unsent) {
             self.send_events(ctx);
         }

@@ -4,8 +4,6 @@
 //! store, database and metrics change at once. It takes as long as if the member had nothing else to do, and does not
 //! delay other requests. The notes for the trace are missing. A member that joins later starts with a snapshot.
 
-use std::collections::BTreeMap;
-
 use super::event::{Client, Effects, EtcdEvent, EtcdNote};
 use super::member::{Member, Setup};
 use super::members::AlarmKind;
@@ -28,7 +26,7 @@ pub struct Written<V> {
     /// When the responses leave.
     pub at: Instant,
     /// The change, for each watch that gets it: the client, and the id of its request.
-    pub told: BTreeMap<Client, Vec<KeyEvent<V>>>,
+    pub told: Vec<(Client, Vec<KeyEvent<V>>)>,
 }
 
 impl<V: Value> Member<V> {
@@ -92,7 +90,7 @@ impl<V: Value> Member<V> {
         self.metrics.calls.count(client.rpc, None);
         self.arm(setup, &mut at);
         let told = self.watchers.notify(&self.store, before + 1);
-        self.metrics.events += told.values().map(|changes| changes.len() as u64).sum::<u64>();
+        self.metrics.events += told.iter().map(|(_, changes)| changes.len() as u64).sum::<u64>();
         Written { at: at.now, told }
     }
 }

@@ -106,11 +106,11 @@ impl<V: Value> Member<V> {
         self.leave_if_removed(setup, out);
     }
 
-    /// Removes old entries from the log, now and then. Other members, which the log cannot give everything, get a
-    /// snapshot.
+    /// Removes old entries from the log, now and then. A log that lacks writes is of no use to other members, which get
+    /// a snapshot: its entries go at once.
     fn trim_log(&mut self, setup: Setup) {
-        if self.beside_log.1 && self.raft.config().others(self.me).next().is_some() {
-            self.beside_log.1 = false;
+        if self.beside_log.1 {
+            self.beside_log.1 = self.raft.config().others(self.me).next().is_none();
             self.raft.trim(0);
             self.wal.trim(self.raft.log().base().index);
         }

@@ -51,7 +51,7 @@ impl<V: Value> Store<V> {
         let revision = if revision == 0 { self.revision() } else { revision.min(self.revision()) };
         let mut records = Vec::new();
         let mut kept = 0usize;
-        for (key, index) in &self.keys {
+        for (key, index) in self.keys.iter() {
             let newest = index.at(revision).map_or(0, |kv| kv.mod_revision);
             kept += usize::from(newest > 0);
             let within = index.all().filter(|version| version.revision() <= revision);

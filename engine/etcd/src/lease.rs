@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::error::EtcdError;
 use super::request::Key;
-use kernel::{Duration, Instant};
+use kernel::{Duration, Instant, SortedMap};
 
 /// A lease id; etcdctl prints it in hexadecimal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
@@ -19,21 +19,28 @@ impl LeaseId {
     pub const NONE: LeaseId = LeaseId(0);
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub struct Lease {
     /// Granted time to live. [s]
     pub ttl: i64,
     /// The attached keys, which are deleted with the lease.
-    pub keys: BTreeSet<Key>,
+    keys: SortedMap<Key, ()>,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Leases {
     leases: BTreeMap<LeaseId, Lease>,
 }
 
 /// Maximum TTL. [s] – constant; etcd: MaxLeaseTTL.
 const MAX_TTL: i64 = 9_000_000_000;
+
+impl Lease {
+    /// The attached keys in order.
+    pub fn keys(&self) -> impl Iterator<Item = &Key> {
+        self.keys.keys()
+    }
+}
 
 impl Leases {
     pub fn get(&self, id: LeaseId) -> Option<&Lease> {
@@ -55,7 +62,7 @@ impl Leases {
         if self.leases.contains_key(&id) {
             return Err(EtcdError::LeaseExists);
         }
-        self.leases.insert(id, Lease { ttl, keys: BTreeSet::new() });
+        self.leases.insert(id, Lease { ttl, keys: SortedMap::default() });
         Ok(())
     }
 
@@ -67,7 +74,7 @@ impl Leases {
         if id != LeaseId::NONE
             && let Some(lease) = self.leases.get_mut(&id)
         {
-            lease.keys.insert(key.clone());
+            lease.keys.insert(key.clone(), ());
         }
     }
 

@@ -7,10 +7,12 @@
 //!
 //! Leaves are stored individually, each with the number and size of its records; branches are only counted.
 //!
-//! Models: bbolt v1.4 node.go (`splitTwo`, `splitIndex`, `rebalance`), internal/freelist/hashmap.go; etcd v3.6
+//! Models: bbolt v1.4 node.go (`splitTwo`, `splitIndex`, `rebalance`); etcd v3.6
 //! server/storage/backend/{backend,batch_tx}.go. Left out: the small buckets beside `key` (one page represents them).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use super::free_list::{FreeList, Run};
 
 /// Size of a page. [bytes]
 pub const PAGE: u64 = 4_096;
@@ -37,7 +39,7 @@ pub struct Pages {
     /// The pages of the last leaf.
     tail_run: Option<Run>,
     /// Leaves from which records were removed since the last commit.
-    touched: BTreeSet<Place>,
+    touched: Vec<Place>,
     tail_touched: bool,
     branches: Vec<Run>,
     /// The page with the buckets, which every commit writes.
@@ -57,21 +59,6 @@ struct Leaf {
     bytes: u32,
 }
 
-/// Consecutive pages.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct Run {
-    start: u32,
-    pages: u32,
-}
-
-/// Free pages, as runs.
-#[derive(Clone, Debug, Default)]
-struct FreeList {
-    by_start: BTreeMap<u32, u32>,
-    by_length: BTreeSet<(u32, u32)>,
-    pages: u32,
-}
-
 impl Default for Pages {
     fn default() -> Self {
         // A new file of etcd: two meta pages, the root, the previous root, and a free page.
@@ -82,7 +69,7 @@ impl Default for Pages {
             leaves: BTreeMap::new(),
             tail: Vec::new(),
             tail_run: None,
-            touched: BTreeSet::new(),
+            touched: Vec::new(),
             tail_touched: false,
             branches: Vec::new(),
             root: page(2),
@@ -101,7 +88,7 @@ impl Pages {
 
     /// Size without free pages. [bytes]
     pub fn in_use(&self) -> u64 {
-        u64::from(self.high - self.free.pages) * PAGE
+        u64::from(self.high - self.free.pages()) * PAGE
     }
 
     /// Appends a record, which must be the newest; `bytes` is the size of its value.
@@ -119,12 +106,12 @@ impl Pages {
         let Some((first, leaf)) = self.leaves.range_mut(..=place).next_back() else { return };
         leaf.records = leaf.records.saturating_sub(1);
         leaf.bytes = leaf.bytes.saturating_sub(bytes + ELEMENT);
-        self.touched.insert(*first);
+        self.touched.push(*first);
     }
 
     /// Writes the changes; returns the number of pages written.
     pub fn commit(&mut self) -> u32 {
-        for run in std::mem::take(&mut self.pending) {
+        for run in self.pending.drain(..) {
             self.free.put(run);
         }
         let dirty = self.tail_touched || !self.touched.is_empty();
@@ -189,7 +176,9 @@ impl Pages {
     /// Writes the leaves that lost records; nearly empty ones are merged with their neighbour.
     fn write_touched(&mut self) -> u32 {
         let mut written = 0;
-        let touched = std::mem::take(&mut self.touched);
+        let mut touched = std::mem::take(&mut self.touched);
+        touched.sort_unstable();
+        touched.dedup();
         for first in touched {
             let Some(leaf) = self.leaves.get(&first).copied() else { continue };
             self.pending.push(leaf.run);
@@ -265,43 +254,6 @@ fn split(records: &[(Place, u32)]) -> (usize, u32) {
 /// Number of pages for records of this size.
 fn pages(bytes: u32) -> u32 {
     (HEADER + bytes).div_ceil(PAGE as u32)
-}
-
-impl FreeList {
-    fn put(&mut self, run: Run) {
-        let Run { mut start, pages } = run;
-        let mut length = pages;
-        self.pages += pages;
-        if let Some((before, pages)) = self.by_start.range(..start).next_back().map(|(s, l)| (*s, *l))
-            && before + pages == start
-        {
-            self.drop(before, pages);
-            (start, length) = (before, length + pages);
-        }
-        if let Some(pages) = self.by_start.get(&(start + length)).copied() {
-            self.drop(start + length, pages);
-            length += pages;
-        }
-        self.by_start.insert(start, length);
-        self.by_length.insert((length, start));
-    }
-
-    /// Removes and returns the shortest free run that is long enough.
-    fn take(&mut self, pages: u32) -> Option<Run> {
-        let (length, start) = self.by_length.range((pages, 0)..).next().copied()?;
-        self.drop(start, length);
-        self.pages -= pages;
-        if length > pages {
-            self.by_start.insert(start + pages, length - pages);
-            self.by_length.insert((length - pages, start + pages));
-        }
-        Some(Run { start, pages })
-    }
-
-    fn drop(&mut self, start: u32, length: u32) {
-        self.by_start.remove(&start);
-        self.by_length.remove(&(length, start));
-    }
 }
 
 #[cfg(test)]

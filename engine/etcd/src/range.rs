@@ -55,7 +55,7 @@ impl<V: Value> Store<V> {
             let found = self.get_at(key, at);
             return (found.into_iter().take(most).cloned().collect(), usize::from(found.is_some()));
         }
-        let mut found = self.walk(&request.range).filter_map(|(_, index)| index.at(at));
+        let mut found = self.keys.range(&request.range).filter_map(|(_, index)| index.at(at));
         let kvs: Vec<_> = found.by_ref().take(most).cloned().collect();
         let count = kvs.len() + found.count();
         (kvs, count)

@@ -337,7 +337,7 @@ impl<V: Value> Member<V> {
                 id,
                 ttl: left.as_secs_f64() as i64,
                 granted_ttl: lease.ttl,
-                keys: if keys { lease.keys.iter().cloned().collect() } else { Vec::new() },
+                keys: if keys { lease.keys().cloned().collect() } else { Vec::new() },
             },
             _ => LeaseTimeToLive { id, ttl: -1, granted_ttl: 0, keys: Vec::new() },
         }

@@ -7,12 +7,12 @@
 //! Models: etcd v3.6 server/storage/mvcc/kvstore.go, kvstore_txn.go, index.go, kvstore_compaction.go;
 //! server/etcdserver/apply/apply.go (what an alarm forbids). `database` models the records on disk.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::ops::Bound;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::error::EtcdError;
 use super::index::{KeyIndex, Version};
+use super::keys::Keys;
 use super::lease::{LeaseId, Leases};
 use super::members::{AlarmKind, MemberChange, Members};
 use super::reply::{DeleteReply, Reply};
@@ -21,7 +21,7 @@ use super::request::{DeleteRange, Key, KeyEvent, KeyRange, KeyValue, Proposal, P
 /// The store. It applies committed changes in order, and serves reads.
 #[derive(Clone, Debug)]
 pub struct Store<V> {
-    pub(super) keys: BTreeMap<Key, KeyIndex<V>>,
+    pub(super) keys: Keys<V>,
     /// Changes from `compact_revision` on, in order.
     log: VecDeque<KeyEvent<V>>,
     /// Main revision of the last change; 1 if there was none.
@@ -64,7 +64,7 @@ pub(super) struct Write {
 impl<V> Default for Store<V> {
     fn default() -> Self {
         Store {
-            keys: BTreeMap::new(),
+            keys: Keys::new(),
             log: VecDeque::new(),
             revision: 1,
             compact_revision: 0,
@@ -152,7 +152,7 @@ impl<V: Value> Store<V> {
     pub fn revoke(&mut self, id: LeaseId) -> Result<(), EtcdError> {
         let lease = self.leases.remove(id).ok_or(EtcdError::LeaseNotFound)?;
         let mut write = self.begin();
-        for key in lease.keys {
+        for key in lease.keys().cloned() {
             self.delete_in(&mut write, &DeleteRange { range: KeyRange::Key(key), prev_kv: false });
         }
         self.end(write);
@@ -162,6 +162,11 @@ impl<V: Value> Store<V> {
     /// The current key-value.
     pub fn get(&self, key: &str) -> Option<&Arc<KeyValue<V>>> {
         self.keys.get(key)?.current()
+    }
+
+    /// The current key-values of a range, in the order of their keys.
+    pub fn current<'a>(&'a self, range: &KeyRange) -> impl Iterator<Item = &'a Arc<KeyValue<V>>> {
+        self.keys.range(range).filter_map(|(_, index)| index.current())
     }
 
     /// The key-value at main revision `at`, compacted or not.
@@ -181,7 +186,11 @@ impl<V: Value> Store<V> {
 
     /// The changes from revision `from` on, in order, without compacted ones.
     pub fn events_from(&self, from: u64) -> impl Iterator<Item = &KeyEvent<V>> {
-        self.log.range(self.log.partition_point(|event| event.revision < from)..)
+        // Most callers ask for the last few.
+        let recent = self.log.iter().rev().take(8).position(|event| event.revision < from);
+        let first =
+            recent.map_or_else(|| self.log.partition_point(|event| event.revision < from), |n| self.log.len() - n);
+        self.log.range(first..)
     }
 
     pub fn leases(&self) -> &Leases {
@@ -288,7 +297,7 @@ impl<V: Value> Store<V> {
         self.size.add(&key, &version, Some(&kv), before.as_ref());
         match index {
             Some(index) => index.push(version),
-            None => drop(self.keys.insert(key.clone(), KeyIndex::new(version))),
+            None => self.keys.insert(key.clone(), KeyIndex::new(version)),
         }
         let reply = before.clone().filter(|_| put.prev_kv);
         let (revision, sub_revision) = (write.main, write.changes);
@@ -300,19 +309,13 @@ impl<V: Value> Store<V> {
     pub(super) fn delete_in(&mut self, write: &mut Write, delete: &DeleteRange) -> DeleteReply<V> {
         let deleted: Vec<_> = match &delete.range {
             KeyRange::Key(key) => self.get(key).cloned().into_iter().collect(),
-            range => self.walk(range).filter_map(|(_, index)| index.current()).cloned().collect(),
+            range => self.current(range).cloned().collect(),
         };
         for kv in &deleted {
             self.leases.detach(kv.lease, &kv.key);
             self.record_deletion(write, kv.clone());
         }
         DeleteReply { deleted: deleted.len(), prev_kvs: if delete.prev_kv { deleted } else { Vec::new() } }
-    }
-
-    /// The keys of `range` with all their versions, including deleted keys.
-    pub(super) fn walk(&self, range: &KeyRange) -> impl Iterator<Item = (&Key, &KeyIndex<V>)> {
-        let from = (Bound::Included(range.start()), Bound::Unbounded);
-        self.keys.range::<str, _>(from).take_while(move |(key, _)| range.reaches(key))
     }
 
     /// Records a deletion in the versions, the log and the sizes.
@@ -400,7 +403,7 @@ mod tests {
         store.put(&Put::new("b", String::new())).unwrap();
         store.compact(5).unwrap();
         assert_eq!(store.size(), Size { keys: 1, live_bytes: 1, total_bytes: 1 });
-        assert_eq!(store.keys.len(), 1);
+        assert_eq!(store.keys.iter().count(), 1);
     }
 
     #[test]

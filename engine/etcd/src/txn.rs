@@ -132,8 +132,11 @@ impl<V> Txn<V> {
     /// Validation before the proposal: empty keys, too many operations, a key changed twice.
     pub fn check(&self, max_ops: usize) -> Result<(), EtcdError> {
         self.check_shape(max_ops)?;
-        Changes::of(&self.success)?;
-        Changes::of(&self.failure)?;
+        for ops in [&self.success, &self.failure] {
+            if !matches!(ops[..], [] | [Op::Range(_) | Op::Put(_) | Op::Delete(_)]) {
+                Changes::of(ops)?;
+            }
+        }
         Ok(())
     }
 

@@ -38,9 +38,8 @@ impl<V: Value> Member<V> {
         setup: Setup,
         out: &mut impl Effects<V>,
     ) {
-        let disk = self.disk.clone();
         let (member, now) = (self.me, out.now());
-        let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &disk };
+        let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &self.disk };
         if self.store.revision() > before {
             self.database.write(self.store.records_from(before + 1), work);
         } else {
@@ -61,9 +60,9 @@ impl<V: Value> Member<V> {
     pub(super) fn compact_step(&mut self, setup: Setup, out: &mut impl Effects<V>) {
         self.timers.compact = false;
         self.settle(setup, out);
-        let disk = self.disk.clone();
+
         let (member, now) = (self.me, out.now());
-        let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &disk };
+        let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &self.disk };
         let (took, more) = self.database.compact_step(work);
         if took > Duration::ZERO {
             self.metrics.backend_commit.observe(took);

@@ -7,11 +7,10 @@
 //! Left out: full channels (victims), fragments, event filters.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
 
 use super::request::{Key, KeyEvent, KeyRange, Value, WatchRequest};
 use super::store::Store;
-use kernel::Duration;
+use kernel::{Duration, Lookup};
 
 /// The watches of one member, with ids of type `W`.
 #[derive(Clone, Debug)]
@@ -19,11 +18,15 @@ pub struct Watchers<W> {
     watchers: BTreeMap<W, Watcher>,
     unsynced: BTreeSet<W>,
     /// Synced watches of a single key.
-    keys: BTreeMap<Key, BTreeSet<W>>,
+    keys: Lookup<Key, BTreeSet<W>>,
     /// Synced watches of a prefix.
-    prefixes: BTreeMap<Key, BTreeSet<W>>,
+    prefixes: Lookup<Key, BTreeSet<W>>,
+    /// Length and last byte of the prefixes that have been watched: a key is looked up only where it has such a byte.
+    prefix_ends: Vec<(usize, Option<u8>)>,
     /// Other synced watches.
     spans: BTreeSet<W>,
+    /// Kept to save allocations; empty between calls.
+    matched: Vec<W>,
 }
 
 #[derive(Clone, Debug)]
@@ -61,9 +64,11 @@ impl<W> Default for Watchers<W> {
         Watchers {
             watchers: BTreeMap::new(),
             unsynced: BTreeSet::new(),
-            keys: BTreeMap::new(),
-            prefixes: BTreeMap::new(),
+            keys: Lookup::default(),
+            prefixes: Lookup::default(),
+            prefix_ends: Vec::new(),
             spans: BTreeSet::new(),
+            matched: Vec::new(),
         }
     }
 }
@@ -99,27 +104,32 @@ impl<W: Ord + Copy> Watchers<W> {
         if let Some(ids) = shelf.get_mut(key) {
             ids.remove(&id);
             if ids.is_empty() {
-                shelf.remove(key);
+                shelf.swap_remove(key);
             }
         }
         true
     }
 
-    /// The store's changes from revision `from` on, for each synced watch whose range contains them.
-    pub fn notify<V: Value>(&mut self, store: &Store<V>, from: u64) -> BTreeMap<W, Vec<KeyEvent<V>>> {
-        let mut events = BTreeMap::<W, Vec<KeyEvent<V>>>::new();
-        let mut ids = Vec::new();
+    /// The store's changes from revision `from` on, for each synced watch whose range contains them, by id.
+    pub fn notify<V: Value>(&mut self, store: &Store<V>, from: u64) -> Vec<(W, Vec<KeyEvent<V>>)> {
+        let mut events: Vec<(W, Vec<KeyEvent<V>>)> = Vec::new();
+        let mut ids = std::mem::take(&mut self.matched);
         for event in store.events_from(from) {
             self.matching(&event.key, &mut ids);
             for id in ids.drain(..) {
-                let Some(watcher) = self.watchers.get_mut(&id) else { continue };
-                if event.revision >= watcher.next {
-                    (watcher.quiet, watcher.last) = (false, event.revision);
-                    events.entry(id).or_default().push(store.visible(event, watcher.request.prev_kv));
+                let Some(watcher) = self.watchers.get_mut(&id).filter(|watcher| event.revision >= watcher.next) else {
+                    continue;
+                };
+                (watcher.quiet, watcher.last) = (false, event.revision);
+                let event = store.visible(event, watcher.request.prev_kv);
+                match events.binary_search_by_key(&id, |(id, _)| *id) {
+                    Ok(place) => events[place].1.push(event),
+                    Err(place) => events.insert(place, (id, vec![event])),
                 }
             }
         }
-        for id in events.keys() {
+        self.matched = ids;
+        for (id, _) in &events {
             if let Some(watcher) = self.watchers.get_mut(id) {
                 watcher.next = watcher.next.max(store.revision() + 1);
             }
@@ -225,37 +235,32 @@ impl<W: Ord + Copy> Watchers<W> {
     fn index(&mut self, id: W, range: &KeyRange) {
         match range {
             KeyRange::Key(key) => self.keys.entry(key.clone()).or_default().insert(id),
-            KeyRange::Prefix(prefix) => self.prefixes.entry(prefix.clone()).or_default().insert(id),
+            KeyRange::Prefix(prefix) => {
+                let end = (prefix.len(), prefix.bytes().next_back());
+                if let Err(place) = self.prefix_ends.binary_search(&end) {
+                    self.prefix_ends.insert(place, end);
+                }
+                self.prefixes.entry(prefix.clone()).or_default().insert(id)
+            }
             KeyRange::Span { .. } | KeyRange::From(_) => self.spans.insert(id),
         };
     }
 
     /// The synced watches whose range contains `key`.
     fn matching(&self, key: &str, ids: &mut Vec<W>) {
-        ids.extend(self.keys.get(key).into_iter().flatten());
-        ids.extend(self.spans.iter().filter(|id| self.watchers[id].request.range.contains(key)));
-        // A prefix of the key sorts before or at the key, and every key between the two starts with that prefix. The
-        // search can therefore continue with the common prefix of the key and the last match.
-        let mut rest = key;
-        while let Some((prefix, found)) = self.prefixes.range::<str, _>(below(rest)).next_back() {
-            if !rest.starts_with(&**prefix) {
-                rest = common(rest, prefix);
-                continue;
+        if !self.keys.is_empty() || !self.spans.is_empty() {
+            ids.extend(self.keys.get(key).into_iter().flatten());
+            ids.extend(self.spans.iter().filter(|id| self.watchers[id].request.range.contains(key)));
+        }
+        for (length, last) in &self.prefix_ends {
+            let Some(start) = key.as_bytes().get(..*length) else { break };
+            if start.last() == last.as_ref()
+                && let Some(found) = key.get(..*length).and_then(|start| self.prefixes.get(start))
+            {
+                ids.extend(found);
             }
-            ids.extend(found);
-            let Some((last, _)) = prefix.char_indices().next_back() else { return };
-            rest = &rest[..last];
         }
     }
-}
-
-fn below(key: &str) -> (Bound<&str>, Bound<&str>) {
-    (Bound::Unbounded, Bound::Included(key))
-}
-
-fn common<'a>(a: &'a str, b: &str) -> &'a str {
-    let same = a.bytes().zip(b.bytes()).take_while(|(a, b)| a == b).count();
-    &a[..a.floor_char_boundary(same)]
 }
 
 /// The next batch of history for a watch that has received everything before `from`, and its new `from`.
@@ -311,7 +316,7 @@ mod tests {
         ];
         ranges.into_iter().enumerate().for_each(|(id, range)| watchers.add(id, watch(range, 0), 1));
         put(&mut store, "/r/pods/ab");
-        assert_eq!(watchers.notify(&store, 2).into_keys().collect::<Vec<_>>(), [0, 1, 2, 5, 7]);
+        assert_eq!(watchers.notify(&store, 2).into_iter().map(|(id, _)| id).collect::<Vec<_>>(), [0, 1, 2, 5, 7]);
         (0..9).for_each(|id| assert!(watchers.remove(id)));
         put(&mut store, "/r/pods/ab");
         assert!(watchers.notify(&store, 3).is_empty());
@@ -329,7 +334,7 @@ mod tests {
         let [(1, Caught::Events(events))] = &watchers.sync(&store)[..] else { panic!("one batch") };
         assert_eq!(revisions(events), [2, 3, 4]);
         put(&mut store, "a");
-        assert_eq!(revisions(&watchers.notify(&store, 5)[&1]), [5]);
+        assert_eq!(revisions(&watchers.notify(&store, 5)[0].1), [5]);
     }
 
     #[test]
@@ -368,7 +373,7 @@ mod tests {
         for _ in 0..3 {
             put(&mut store, "a");
         }
-        assert_eq!(revisions(&watchers.notify(&store, 2)[&1]), [4]);
+        assert_eq!(revisions(&watchers.notify(&store, 2)[0].1), [4]);
     }
 
     #[test]

@@ -33,6 +33,7 @@ impl ChaCha8 {
         ChaCha8 { key, stream, block: 0, words: [0; WORDS], next: WORDS }
     }
 
+    #[inline]
     fn word(&mut self) -> u32 {
         if self.next == WORDS {
             self.refill();
@@ -42,6 +43,7 @@ impl ChaCha8 {
         word
     }
 
+    #[inline(never)]
     fn refill(&mut self) {
         let counters = [self.block as u32, (self.block >> 32) as u32, self.stream as u32, (self.stream >> 32) as u32];
         let start = [CONSTANTS, self.key[0], self.key[1], counters];
@@ -95,6 +97,7 @@ impl TryRng for ChaCha8 {
         Ok(self.word())
     }
 
+    #[inline]
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
         let low = self.word();
         Ok(u64::from(low) | u64::from(self.word()) << 32)

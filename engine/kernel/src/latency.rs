@@ -30,12 +30,12 @@ pub enum Latency {
         /// Standard deviation. [ms]
         deviation: f64,
     },
-    /// Log-normal, given by its median and the ratio of its 90 % quantile to the median.
+    /// Log-normal, see [`Latency::log_normal`].
     LogNormal {
         /// Median. [ms]
         median: f64,
-        /// p90 / p50, at least 1.
-        spread: f64,
+        /// Standard deviation of the logarithm.
+        sigma: f64,
     },
     Exponential {
         /// Mean. [ms]
@@ -58,8 +58,8 @@ impl Latency {
     }
 
     /// A log-normal latency by median and p90/p50.
-    pub const fn log_normal(median: f64, spread: f64) -> Self {
-        Latency::LogNormal { median, spread }
+    pub fn log_normal(median: f64, spread: f64) -> Self {
+        Latency::LogNormal { median, sigma: libm::log(spread.max(1.0)) / Z90 }
     }
 
     pub fn sample(&self, rng: &mut Rng) -> Duration {
@@ -94,7 +94,7 @@ impl Latency {
             Latency::Normal { mean, deviation } => {
                 Latency::Normal { mean: mean * factor, deviation: deviation * factor }
             }
-            Latency::LogNormal { median, spread } => Latency::LogNormal { median: median * factor, spread: *spread },
+            Latency::LogNormal { median, sigma } => Latency::LogNormal { median: median * factor, sigma: *sigma },
             Latency::Exponential { mean } => Latency::Exponential { mean: mean * factor },
             Latency::Quantiles { points } => {
                 Latency::Quantiles { points: points.iter().map(|(p, ms)| (*p, ms * factor)).collect() }
@@ -107,9 +107,7 @@ impl Latency {
             Latency::Constant { ms } => *ms,
             Latency::Uniform { low, high } => low + (high - low) * rng.unit(),
             Latency::Normal { mean, deviation } => mean + deviation * standard_normal(rng),
-            Latency::LogNormal { median, spread } => {
-                median * libm::exp(libm::log(spread.max(1.0)) / Z90 * standard_normal(rng))
-            }
+            Latency::LogNormal { median, sigma } => median * libm::exp(sigma * standard_normal(rng)),
             Latency::Exponential { mean } => -mean * libm::log(1.0 - rng.unit()),
             Latency::Quantiles { points } => interpolate(points, rng.unit()),
         }

@@ -4,6 +4,7 @@
 
 mod chacha;
 pub mod latency;
+pub mod maps;
 pub mod network;
 pub mod out;
 pub mod payload;
@@ -13,6 +14,7 @@ pub mod spread;
 pub mod time;
 
 pub use latency::Latency;
+pub use maps::{Lookup, SortedMap};
 pub use network::{Endpoint, Network, Trouble};
 pub use out::{Action, Out};
 pub use payload::Payload;

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::maps::Lookup;
 use super::random::Rng;
 use super::time::{Duration, Instant};
 
@@ -88,33 +89,43 @@ struct Link {
     sent: u64,
 }
 
-/// All links. Those between the first API server and the kubelets, which are most, need no search.
+/// All links. Those of the first API server, which carry most messages, need no search.
 #[derive(Clone, Debug, Default)]
 struct Links {
-    /// To each kubelet, and from it.
-    kubelets: Vec<[Link; 2]>,
-    others: BTreeMap<(Endpoint, Endpoint), Link>,
+    /// By the kind of the other end and its number: the link to it, and from it.
+    of_server: [Vec<[Link; 2]>; 10],
+    others: Lookup<(u64, u64), Link>,
 }
 
 impl Links {
+    /// The three indexes in `of_server`.
+    #[inline]
+    fn place(from: Endpoint, to: Endpoint) -> Option<[usize; 3]> {
+        let (other, direction) = match (from, to) {
+            (Endpoint::ApiServer(0), other) => (other.address() as usize, 0),
+            (other, Endpoint::ApiServer(0)) => (other.address() as usize, 1),
+            _ => return None,
+        };
+        Some([other >> 24, other & 0xff_ffff, direction])
+    }
+
     fn get(&self, from: Endpoint, to: Endpoint) -> Option<&Link> {
-        match (from, to) {
-            (Endpoint::ApiServer(0), Endpoint::Kubelet(node)) => self.kubelets.get(node as usize).map(|both| &both[0]),
-            (Endpoint::Kubelet(node), Endpoint::ApiServer(0)) => self.kubelets.get(node as usize).map(|both| &both[1]),
-            _ => self.others.get(&(from, to)),
+        match Links::place(from, to) {
+            Some([kind, number, direction]) => self.of_server[kind].get(number).map(|both| &both[direction]),
+            None => self.others.get(&(from.address(), to.address())),
         }
     }
 
+    #[inline]
     fn at(&mut self, from: Endpoint, to: Endpoint) -> &mut Link {
-        let (node, direction) = match (from, to) {
-            (Endpoint::ApiServer(0), Endpoint::Kubelet(node)) => (node as usize, 0),
-            (Endpoint::Kubelet(node), Endpoint::ApiServer(0)) => (node as usize, 1),
-            _ => return self.others.entry((from, to)).or_default(),
+        let Some([kind, number, direction]) = Links::place(from, to) else {
+            return self.others.entry((from.address(), to.address())).or_default();
         };
-        if self.kubelets.len() <= node {
-            self.kubelets.resize(node + 1, Default::default());
+        let links = &mut self.of_server[kind];
+        if links.len() <= number {
+            links.resize(number + 1, Default::default());
         }
-        &mut self.kubelets[node][direction]
+        &mut links[number][direction]
     }
 }
 
@@ -130,6 +141,7 @@ impl Network {
     }
 
     /// Counts a message on the link and returns its number, which is part of the key of its random stream.
+    #[inline]
     pub fn sent(&mut self, from: Endpoint, to: Endpoint) -> u64 {
         let link = self.links.at(from, to);
         link.sent += 1;
@@ -154,6 +166,7 @@ impl Network {
         };
     }
 
+    #[inline]
     pub fn trouble_of(&self, from: Endpoint, to: Endpoint) -> Option<Trouble> {
         if self.troubled.is_empty() { None } else { self.troubled.get(&(from, to)).copied() }
     }
@@ -174,11 +187,16 @@ impl Network {
     }
 
     /// Whether all links between etcd members are healthy.
+    #[inline]
     pub fn between_etcd_whole(&self) -> bool {
+        if self.is_healthy() {
+            return true;
+        }
         let within = |link: &(Endpoint, Endpoint)| matches!(link, (Endpoint::Etcd(_), Endpoint::Etcd(_)));
         !self.cut.iter().chain(self.troubled.keys()).any(within)
     }
 
+    #[inline]
     pub fn is_cut(&self, from: Endpoint, to: Endpoint) -> bool {
         self.cut.contains(&(from, to))
     }

@@ -1,6 +1,6 @@
 //! The event queue: a hierarchical timing wheel, each wheel 256 times as fine as the next.
 //!
-//! Entries due in the next microseconds are sorted; later ones lie unsorted in buckets. Time never goes back, so an
+//! Entries due in the next milliseconds are sorted; later ones lie unsorted in buckets. Time never goes back, so an
 //! entry only moves to finer wheels, a few times however many are queued. Entries contain their payload and move in
 //! runs: at a million entries, cache misses cost more than copying.
 //!
@@ -12,12 +12,10 @@ use std::cmp::Ordering;
 use std::collections::{BTreeSet, BinaryHeap};
 
 use super::random::hash_words;
-use super::time::{Duration, Instant};
+use super::time::Instant;
 
-/// A bucket with at most this many entries is sorted instead of split, if they lie close together.
-const SORTED_ENTRIES: usize = 64;
-/// Maximum span of such a bucket. Kept short because later pushes into that span go to a heap.
-const SORTED_WIDTH: Duration = Duration::from_micros(64);
+/// Entries are sorted in spans of 2²⁴ ns, 17 ms. The steps of a request fit in one, and so never pass through a wheel.
+const SPAN: u64 = 1 << (3 * DIGIT);
 
 /// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -57,7 +55,7 @@ impl<T> Queue<T> {
         Queue {
             near: Vec::new(),
             late: BinaryHeap::new(),
-            horizon: Instant::START,
+            horizon: end_of_span(Instant::START),
             far: Buckets::new(),
             cancelled: BTreeSet::new(),
             last: Instant::START,
@@ -112,8 +110,14 @@ impl<T> Queue<T> {
             self.take();
         }
         // Peeking must not move the horizon: everything pushed before the next entry would go to the `late` heap.
+        if self.cancelled.is_empty() && self.far.earliest.is_some() {
+            return self.far.earliest;
+        }
         let live = |entry: &&Entry<T>| self.cancelled.is_empty() || !self.cancelled.contains(&entry.id());
-        self.far.in_order().find_map(|bucket| bucket.iter().flatten().filter(live).map(|entry| entry.at).min())
+        let next =
+            self.far.in_order().find_map(|bucket| bucket.iter().flatten().filter(live).map(|entry| entry.at).min());
+        self.far.earliest = next.filter(|_| self.cancelled.is_empty());
+        next
     }
 
     /// Cancels an entry; false if it was already popped or cancelled. Its payload is dropped only when its instant
@@ -156,26 +160,14 @@ impl<T> Queue<T> {
     /// Moves the horizon to the next entries, which makes them near or late; false if there are none.
     fn refill(&mut self) -> bool {
         let Some((bucket, mut chunks)) = self.far.take_first() else { return false };
-        let (mut first, mut last, mut entries) = (Instant::NEVER, Instant::START, 0);
-        for chunk in &chunks {
-            entries += chunk.len();
-            for entry in chunk {
-                first = first.min(entry.at);
-                last = last.max(entry.at);
-            }
-        }
-        let sort = first == last || (entries <= SORTED_ENTRIES && last.since(first) <= SORTED_WIDTH);
-        self.horizon = if sort { last } else { first };
+        let first = chunks.iter().flatten().map(|entry| entry.at).min();
+        self.horizon = first.map_or(self.horizon, end_of_span);
         for mut chunk in chunks.drain(..) {
-            if sort {
-                self.near.append(&mut chunk);
-            } else {
-                for entry in chunk.drain(..) {
-                    if entry.at > first {
-                        self.far.room(first, entry.at).push(entry);
-                    } else {
-                        self.near.push(entry);
-                    }
+            for entry in chunk.drain(..) {
+                if entry.at > self.horizon {
+                    self.far.room(self.horizon, entry.at).push(entry);
+                } else {
+                    self.near.push(entry);
                 }
             }
             self.far.spare.push(chunk);
@@ -184,6 +176,10 @@ impl<T> Queue<T> {
         self.far.buckets[bucket] = chunks;
         true
     }
+}
+
+fn end_of_span(at: Instant) -> Instant {
+    Instant::from_nanos(at.as_nanos() | (SPAN - 1))
 }
 
 #[derive(Clone, Debug)]
@@ -239,16 +235,19 @@ struct Buckets<T> {
     occupied: [u64; BUCKETS / 64],
     /// Emptied chunks, for reuse.
     spare: Vec<Chunk<T>>,
+    /// The instant of the first entry, if it is known. A session asks for it several times per event.
+    earliest: Option<Instant>,
 }
 
 impl<T> Buckets<T> {
     fn new() -> Self {
         let buckets = std::iter::repeat_with(Vec::new).take(BUCKETS).collect();
-        Buckets { buckets, occupied: [0; BUCKETS / 64], spare: Vec::new() }
+        Buckets { buckets, occupied: [0; BUCKETS / 64], spare: Vec::new(), earliest: None }
     }
 
     /// A chunk with free space in the bucket of instant `at`.
     fn room(&mut self, horizon: Instant, at: Instant) -> &mut Chunk<T> {
+        self.earliest = self.earliest.map(|earliest| earliest.min(at));
         let wheel = (at.as_nanos() ^ horizon.as_nanos()).ilog2() / DIGIT;
         let value = at.as_nanos() >> (wheel * DIGIT) & ((1 << DIGIT) - 1);
         let bucket = (wheel << DIGIT) as usize | value as usize;
@@ -265,6 +264,7 @@ impl<T> Buckets<T> {
 
     /// Takes the content of the first occupied bucket; the caller returns the emptied vector.
     fn take_first(&mut self) -> Option<(usize, Vec<Chunk<T>>)> {
+        self.earliest = None;
         let bucket = self.occupied_from(0)?;
         self.occupied[bucket / 64] &= !(1 << (bucket % 64));
         Some((bucket, std::mem::take(&mut self.buckets[bucket])))
@@ -288,7 +288,7 @@ impl<T> Buckets<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::random::Seed;
+    use super::super::{Duration, Seed};
     use super::*;
 
     fn at(ns: u64) -> Instant {

@@ -16,6 +16,7 @@ pub struct Seed(pub u64);
 impl Seed {
     /// The random stream of one key. `component` and `purpose` are stable hashes of names (see [`hash_bytes`]),
     /// `object` a stable hash of the object concerned, `counter` separates draws of the same kind.
+    #[inline]
     pub fn rng(self, component: u64, purpose: u64, object: u64, counter: u64) -> Rng {
         let generator = ChaCha8::new([self.0, component, purpose, object], counter);
         Rng { generator }
@@ -58,6 +59,7 @@ impl Rng {
 }
 
 /// A stable 64-bit hash of bytes (FNV-1a), the same on every platform and in every version.
+#[inline]
 pub const fn hash_bytes(bytes: &[u8]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325u64;
     let mut i = 0;
@@ -69,6 +71,7 @@ pub const fn hash_bytes(bytes: &[u8]) -> u64 {
 }
 
 /// Mixes words into a stable 64-bit hash.
+#[inline]
 pub const fn hash_words(words: &[u64]) -> u64 {
     let mut hash = 0x9e37_79b9_7f4a_7c15u64;
     let mut i = 0;

@@ -41,6 +41,9 @@ impl Spread {
 
     /// Adds the counts of another histogram.
     pub fn merge(&mut self, other: &Spread) {
+        if self.is_empty() {
+            return self.clone_from(other);
+        }
         other.classes.iter().for_each(|(class, count)| self.add(*class, *count));
     }
 
@@ -64,7 +67,12 @@ impl Spread {
     }
 
     fn add(&mut self, class: u16, count: u32) {
-        match self.classes.binary_search_by_key(&class, |(class, _)| *class) {
+        // Around the middle there are seldom gaps, so the distance from there is usually the place.
+        let half = self.classes.len() / 2;
+        let guess =
+            self.classes.get(half).and_then(|(middle, _)| (half + usize::from(class)).checked_sub((*middle).into()));
+        let guess = guess.filter(|place| self.classes.get(*place).is_some_and(|(found, _)| *found == class));
+        match guess.map_or_else(|| self.classes.binary_search_by_key(&class, |(class, _)| *class), Ok) {
             Ok(place) => {
                 if let Some((_, sum)) = self.classes.get_mut(place) {
                     *sum = sum.saturating_add(count);

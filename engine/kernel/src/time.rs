@@ -106,6 +106,7 @@ impl Duration {
     }
 
     /// This duration times `numerator` / `denominator`.
+    #[inline]
     pub fn fraction(self, numerator: u64, denominator: u64) -> Duration {
         Duration((u128::from(self.0) * u128::from(numerator) / u128::from(denominator)) as u64)
     }

@@ -256,14 +256,18 @@ impl Kubelet {
     }
 
     fn lease_key(&self) -> Key {
-        Key { namespace: "kube-node-lease".into(), name: self.name.clone() }
+        thread_local! {
+            /// Shared by the leases, as every renewal reads it.
+            static NAMESPACE: Name = "kube-node-lease".into();
+        }
+        Key { namespace: NAMESPACE.with(Name::clone), name: self.name.clone() }
     }
 
     pub(super) fn lease_replied(&mut self, purpose: Purpose, result: Outcome, setup: &Setup, out: &mut Effects) {
         match (purpose, result) {
             (Purpose::LeaseGet, Err(status)) if status.is_not_found() => {
                 let lease = Lease {
-                    meta: ObjectMeta::named("kube-node-lease", &self.name),
+                    meta: ObjectMeta::of(self.lease_key()),
                     holder: self.name.clone(),
                     duration_seconds: 40,
                     acquired: None,
@@ -324,7 +328,7 @@ impl Kubelet {
     }
 
     fn node_object(&self, spec: &NodeSpec, setup: &Setup, now: Instant) -> Node {
-        let mut meta = ObjectMeta::named("", &spec.name);
+        let mut meta = ObjectMeta::of(Key { namespace: "".into(), name: spec.name.clone() });
         meta.labels = Arc::new(own_labels(spec));
         // The first annotation belongs to the ttl controller, which would add it a moment later.
         let annotations = [TTL, ("volumes.kubernetes.io/controller-managed-attach-detach", "true")];

@@ -51,7 +51,8 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
     let own = conditions(worker, stored, &status, ctx);
     // Conditions set by other clients stay, before those of the kubelet (mergePodStatus).
     let foreign = stored.status.conditions.iter().filter(|known| condition::find(&own, &known.kind).is_none()).cloned();
-    status.conditions = foreign.chain(own.iter().cloned()).collect();
+    let foreign: Vec<Condition> = foreign.collect();
+    status.conditions = if foreign.is_empty() { own } else { [foreign, own].concat() };
     if over && status.reason.is_empty() {
         (status.reason, status.message) = (stored.status.reason.clone(), stored.status.message.clone());
     }

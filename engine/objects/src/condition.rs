@@ -80,6 +80,7 @@ impl Condition {
 }
 
 /// Finds a condition by its type.
+#[inline]
 pub fn find<'a>(conditions: &'a [Condition], kind: &str) -> Option<&'a Condition> {
     conditions.iter().find(|condition| &*condition.kind == kind)
 }

@@ -367,9 +367,16 @@ impl Kind {
 
     /// The prefix of the kind's keys in etcd, with a trailing slash.
     pub fn key_prefix(self) -> String {
+        let mut prefix = String::new();
+        self.push_key_prefix(&mut prefix);
+        prefix
+    }
+
+    /// Appends [`Kind::key_prefix`] to a text.
+    pub fn push_key_prefix(self, text: &mut String) {
         match self {
-            Kind::Custom(definition) => definition.key_prefix(),
-            other => format!("/registry/{}/", other.row().map_or("", |row| row.prefix)),
+            Kind::Custom(definition) => text.push_str(&definition.key_prefix()),
+            other => text.extend(["/registry/", other.row().map_or("", |row| row.prefix), "/"]),
         }
     }
 

@@ -107,6 +107,7 @@ macro_rules! objects {
                 }
             }
 
+            #[inline]
             pub fn meta(&self) -> &ObjectMeta {
                 with_object!(self, object => &object.meta)
             }
@@ -185,6 +186,7 @@ macro_rules! objects {
 resources!(objects);
 
 impl Object {
+    #[inline]
     pub fn key(&self) -> Key {
         self.meta().key()
     }

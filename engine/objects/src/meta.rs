@@ -105,26 +105,40 @@ pub struct ObjectMeta {
     pub managers: Option<Arc<Managers>>,
 }
 
+type Collections = (Arc<Labels>, Arc<[OwnerReference]>, Arc<[Name]>);
+
+thread_local! {
+    /// Empty collections that objects share. One set per thread, so that parallel runs do not contend for their counts.
+    static EMPTY: Collections = (Arc::default(), Arc::new([]), Arc::new([]));
+}
+
 impl ObjectMeta {
     /// Metadata with only namespace and name.
     pub fn named(namespace: &str, name: &str) -> Self {
+        ObjectMeta::of(Key::new(namespace, name))
+    }
+
+    /// Metadata with only a key.
+    pub fn of(Key { namespace, name }: Key) -> Self {
+        let (labels, owners, finalizers) = EMPTY.with(Clone::clone);
         ObjectMeta {
-            name: name.into(),
-            namespace: namespace.into(),
+            name,
+            namespace,
             generate_name: None,
             uid: Uid::default(),
             resource_version: 0,
             generation: 0,
             created: Instant::START,
             deletion: None,
-            labels: Arc::default(),
-            annotations: Arc::default(),
-            owners: Arc::new([]),
-            finalizers: Arc::new([]),
+            annotations: labels.clone(),
+            labels,
+            owners,
+            finalizers,
             managers: None,
         }
     }
 
+    #[inline]
     pub fn key(&self) -> Key {
         Key { namespace: self.namespace.clone(), name: self.name.clone() }
     }

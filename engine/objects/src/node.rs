@@ -62,6 +62,7 @@ impl Node {
     }
 
     /// Finds a condition by its type.
+    #[inline]
     pub fn condition(&self, kind: &str) -> Option<&Condition> {
         condition::find(&self.status.conditions, kind)
     }

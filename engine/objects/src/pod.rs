@@ -28,7 +28,11 @@ pub struct PodSpec {
 }
 
 impl PodSpec {
-    pub fn new(api: api::PodSpec) -> Arc<Self> {
+    pub fn new(mut api: api::PodSpec) -> Arc<Self> {
+        // A vector of one has room for four, and each of these takes kilobytes.
+        api.containers.shrink_to_fit();
+        api.init_containers.iter_mut().for_each(Vec::shrink_to_fit);
+        api.volumes.iter_mut().for_each(Vec::shrink_to_fit);
         let terms = PodTerms::of(&api);
         Arc::new(PodSpec { api, terms, valid: OnceLock::new() })
     }
@@ -188,13 +192,17 @@ pub enum ContainerState {
 
 impl Pod {
     /// Finds a condition by its type.
+    #[inline]
     pub fn condition(&self, kind: &str) -> Option<&Condition> {
         condition::find(&self.status.conditions, kind)
     }
 
     /// Whether the `Ready` condition is true.
+    #[inline]
     pub fn ready(&self) -> bool {
-        self.condition("Ready").is_some_and(Condition::holds)
+        // A kubelet reports it third, and each condition that is read may be a cache miss.
+        let third = self.status.conditions.get(2).filter(|condition| &*condition.kind == "Ready");
+        third.or_else(|| self.condition("Ready")).is_some_and(Condition::holds)
     }
 
     /// Whether the pod is neither finished nor being deleted.

@@ -10,12 +10,12 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/kuberuntime_manager.go (doBackOff). Left out: the time a process
 //! takes to start; a kube-apiserver that gets SIGTERM ends at once instead of finishing its requests.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use crate::client::Agent;
 use crate::client::backoff::Backoff;
 use crate::setup::Setup;
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Lookup};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub enum Process {
@@ -176,7 +176,7 @@ impl Ending {
 #[derive(Clone, Debug)]
 pub struct Processes {
     /// Processes that have ended at least once; all others are in their first incarnation.
-    incarnations: BTreeMap<Process, Incarnation>,
+    incarnations: Lookup<Process, Incarnation>,
     /// Processes that are restarted when they end.
     supervised: BTreeSet<Process>,
     /// Processes that are shutting down after SIGTERM.
@@ -193,7 +193,7 @@ struct Incarnation {
 impl Default for Processes {
     fn default() -> Self {
         Processes {
-            incarnations: BTreeMap::new(),
+            incarnations: Lookup::default(),
             supervised: BTreeSet::new(),
             stopping: BTreeSet::new(),
             backoff: Backoff::crash_loop(None),
@@ -207,7 +207,13 @@ impl Processes {
         self.incarnations.get(&process).is_none_or(|incarnation| incarnation.running)
     }
 
+    /// Whether all processes are in their first incarnation.
+    pub fn none_has_ended(&self) -> bool {
+        self.incarnations.is_empty()
+    }
+
     /// The incarnation of the process at an address: events for another one are dropped.
+    #[inline]
     pub fn incarnation(&self, endpoint: Endpoint) -> u32 {
         if self.incarnations.is_empty() {
             return 0;

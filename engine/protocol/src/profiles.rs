@@ -35,7 +35,7 @@ const fn ms(ms: f64) -> Latency {
     Latency::constant(ms)
 }
 
-const fn about(median: f64, spread: f64) -> Latency {
+fn about(median: f64, spread: f64) -> Latency {
     Latency::log_normal(median, spread)
 }
 

@@ -368,12 +368,14 @@ impl Setup {
     }
 
     /// The random stream with this key.
+    #[inline]
     pub fn rng(&self, component: &str, purpose: &str, object: &str, counter: u64) -> Rng {
         let hash = |text: &str| hash_bytes(text.as_bytes());
         self.seed.rng(hash(component) ^ self.salt, hash(purpose), hash(object), counter)
     }
 
     /// A random latency from the stream with this key.
+    #[inline]
     pub fn draw(&self, latency: &Latency, component: &str, purpose: &str, object: &str, counter: u64) -> Duration {
         latency.fixed().unwrap_or_else(|| latency.sample(&mut self.rng(component, purpose, object, counter)))
     }

@@ -11,12 +11,14 @@
 //! 16 workers whose race decides the order of the feasible nodes.
 
 use super::cache::Cache;
+use super::cache::kept::Results;
 use super::cache::pod_info::PodInfo;
 use super::cost::Work;
 use super::plugins::{self, Candidate, Filter, Halt, OwnFailure};
 pub use super::profile::{Plugin, Point, Profile, Ties};
 use super::reasons::Reasons;
 use objects::Text;
+use std::sync::Arc;
 
 /// Input of a cycle.
 #[derive(Clone, Copy, Debug)]
@@ -80,7 +82,20 @@ impl Cycle<'_> {
     /// random number below n; it is called only when nodes tie and the profile breaks ties randomly.
     pub fn run(&self, cache: &mut Cache, start: &mut usize, draw: &mut dyn FnMut(u64) -> u64) -> Decision {
         let prepared = plugins::prepare(self.pod, self.profile, cache);
-        let cache = &*cache;
+        let mut kept = std::mem::take(&mut cache.kept);
+        let decision = self.decide(cache, prepared, kept.of(&self.pod.spec, self.profile), start, draw);
+        cache.kept = kept;
+        decision
+    }
+
+    fn decide(
+        &self,
+        cache: &Cache,
+        prepared: plugins::Prepared,
+        kept: &mut Results,
+        start: &mut usize,
+        draw: &mut dyn FnMut(u64) -> u64,
+    ) -> Decision {
         let mut decision = Decision { nodes: cache.nodes.order().len() as u32, ..Decision::default() };
         if decision.nodes == 0 {
             return decision;
@@ -107,6 +122,7 @@ impl Cycle<'_> {
                 cache,
                 named.as_deref().unwrap_or(cache.nodes.order()),
                 &mut ready.filters,
+                kept,
                 *start,
                 &mut decision,
             );
@@ -114,7 +130,7 @@ impl Cycle<'_> {
         }
         decision.work.filtered(decision.evaluated(), ready.filters.len());
         if decision.feasible.len() > 1 {
-            self.rate(cache, &prepared, &mut decision);
+            self.rate(cache, &prepared, kept, &mut decision);
         }
         if decision.failure.is_none() {
             decision.chosen = self.choose(&decision.feasible, draw);
@@ -131,31 +147,45 @@ impl Cycle<'_> {
         fits
     }
 
-    fn find(&self, cache: &Cache, among: &[u32], filters: &mut [Filter<'_>], start: usize, decision: &mut Decision) {
+    fn find(
+        &self,
+        cache: &Cache,
+        among: &[u32],
+        filters: &mut [Filter<'_>],
+        kept: &mut Results,
+        start: usize,
+        decision: &mut Decision,
+    ) {
         let wanted = self.profile.wanted(among.len() as u64) as usize;
         decision.feasible.reserve(wanted.min(among.len()));
         let (behind, ahead) = among.split_at(if among.is_empty() { 0 } else { start % among.len() });
-        for candidate in ahead.iter().chain(behind).filter_map(|index| Candidate::of(&cache.nodes, *index)) {
-            match passes(filters, candidate, self.pod, cache) {
-                Ok(()) => decision.feasible.push((candidate.index, 0)),
-                Err(rejection) => decision.rejected.push((candidate.index, rejection)),
+        let local = filters.iter().all(Filter::is_local) && !cache.has_nominations();
+        for &node in ahead.iter().chain(behind) {
+            let known = kept.of(&cache.nodes, node);
+            if !(local && known.passed) {
+                let Some(candidate) = Candidate::of(&cache.nodes, node) else { continue };
+                if let Err(rejection) = passes(filters, candidate, self.pod, cache) {
+                    decision.rejected.push((node, rejection));
+                    continue;
+                }
+                known.passed = true;
             }
+            decision.feasible.push((node, 0));
             if decision.feasible.len() == wanted {
                 break;
             }
         }
     }
 
-    fn rate(&self, cache: &Cache, prepared: &plugins::Prepared, decision: &mut Decision) {
-        let mut candidates = Vec::with_capacity(decision.feasible.len());
-        candidates.extend(decision.feasible.iter().filter_map(|(index, _)| Candidate::of(&cache.nodes, *index)));
+    fn rate(&self, cache: &Cache, prepared: &plugins::Prepared, kept: &mut Results, decision: &mut Decision) {
+        let candidates: Vec<u32> = decision.feasible.iter().map(|(node, _)| *node).collect();
         let mut ratings = Vec::with_capacity(candidates.len());
         let scores = plugins::pre_score(self.pod, self.profile, cache, prepared, &candidates);
         decision.work.scored(candidates.len(), scores.len());
         for (score, weight) in scores {
             decision.failure = decision.failure.take().or_else(|| score.failure());
             ratings.clear();
-            ratings.extend(candidates.iter().map(|candidate| score.score(*candidate)));
+            score.score(&cache.nodes, &candidates, kept, &mut ratings);
             let raw = if self.explain { ratings.clone() } else { Vec::new() };
             score.normalize(&mut ratings, &candidates);
             for ((_, total), rating) in decision.feasible.iter_mut().zip(&ratings) {
@@ -181,6 +211,7 @@ impl Cycle<'_> {
 
 /// Whether the pod fits on a node, both with and without the pods of equal or higher priority that are nominated for
 /// it: these may still be scheduled elsewhere.
+#[inline]
 pub(super) fn passes(
     filters: &mut [Filter<'_>],
     candidate: Candidate<'_>,
@@ -188,21 +219,34 @@ pub(super) fn passes(
     cache: &Cache,
 ) -> Result<(), Rejection> {
     let promised = cache.nominated(candidate.node.name());
-    let counts = |other: &&std::sync::Arc<PodInfo>| other.priority() >= pod.priority() && other.uid != pod.uid;
-    if promised.iter().any(|other| counts(&other)) {
-        let mut node = candidate.node.clone();
-        for other in promised.iter().filter(counts) {
-            node.add_pod(other.clone());
-            filters.iter_mut().for_each(|filter| filter.update(candidate, other, 1));
-        }
-        let with = Candidate { node: &node, ..candidate };
-        let result = filters.iter().try_for_each(|filter| filter.filter(with));
-        for other in promised.iter().filter(counts) {
-            filters.iter_mut().for_each(|filter| filter.update(candidate, other, -1));
-        }
-        result?;
+    if !promised.is_empty() {
+        passes_with(promised, filters, candidate, pod)?;
     }
     filters.iter().try_for_each(|filter| filter.filter(candidate))
+}
+
+#[cold]
+fn passes_with(
+    promised: &[Arc<PodInfo>],
+    filters: &mut [Filter<'_>],
+    candidate: Candidate<'_>,
+    pod: &PodInfo,
+) -> Result<(), Rejection> {
+    let counts = |other: &&Arc<PodInfo>| other.priority() >= pod.priority() && other.uid != pod.uid;
+    if !promised.iter().any(|other| counts(&other)) {
+        return Ok(());
+    }
+    let mut node = candidate.node.clone();
+    for other in promised.iter().filter(counts) {
+        node.add_pod(other.clone());
+        filters.iter_mut().for_each(|filter| filter.update(candidate, other, 1));
+    }
+    let with = Candidate { node: &node, ..candidate };
+    let result = filters.iter().try_for_each(|filter| filter.filter(with));
+    for other in promised.iter().filter(counts) {
+        filters.iter_mut().for_each(|filter| filter.update(candidate, other, -1));
+    }
+    result
 }
 
 impl Decision {

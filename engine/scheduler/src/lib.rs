@@ -37,7 +37,7 @@ use self::cycle::{Binding, Running};
 use self::informers::Informers;
 use self::queue::{Context, SchedulingQueue};
 use self::victim_deletion::{Preempting, VictimDeletion};
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Lookup};
 use objects::event::EventType;
 use objects::pod_terms::DEFAULT_SCHEDULER;
 use objects::{Kind, Name, Text, Uid};
@@ -67,7 +67,7 @@ pub struct Scheduler {
     informers: Informers,
     cache: Cache,
     /// The node of each bound or assumed pod.
-    placed: BTreeMap<Uid, Placed>,
+    placed: Lookup<Uid, Placed>,
     queue: SchedulingQueue,
     /// The running cycle.
     running: Option<Box<Running>>,
@@ -106,7 +106,7 @@ impl Scheduler {
             host,
             informers: Informers::new(),
             cache: Cache::default(),
-            placed: BTreeMap::new(),
+            placed: Lookup::default(),
             queue: SchedulingQueue::default(),
             running: None,
             start: 0,

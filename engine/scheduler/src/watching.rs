@@ -33,7 +33,7 @@ impl Scheduler {
         let object = change.object().clone();
         let Object::Pod(pod) = &*object else { return };
         let (uid, info) = (pod.meta.uid, PodInfo::of(pod));
-        let old = change.old.as_ref().and_then(|old| old.as_pod()).map(PodInfo::of);
+
         if change.new.is_none() || pod.status.phase.terminal() {
             self.gone(info, out);
         } else if let Some(node) = &pod.node {
@@ -41,6 +41,7 @@ impl Scheduler {
             self.cache.withdraw(uid);
             self.on_node(node, info, out);
         } else if self.configuration.profile(&info.terms().scheduler).is_some() {
+            let old = change.old.as_ref().and_then(|old| old.as_pod()).map(PodInfo::of);
             self.waits(info, old, out);
         }
     }
@@ -64,8 +65,7 @@ impl Scheduler {
         match self.placed.get_mut(&uid) {
             Some(placed) if placed.node == *node => {
                 let confirmed = std::mem::replace(&mut placed.assumed, false);
-                let old = self.cache.remove_pod(node, uid);
-                self.cache.add_pod(node, info.clone());
+                let old = self.cache.update_pod(node, info.clone());
                 let same = old.as_ref().is_some_and(|old| old.labels == info.labels && old.spec == info.spec);
                 match old {
                     _ if confirmed => self.handle_event(&ClusterEvent::PodPlaced(info), None, out),
@@ -129,7 +129,7 @@ impl Scheduler {
             Arc::ptr_eq(&old.meta.labels, &node.meta.labels)
                 && Arc::ptr_eq(&old.taints, &node.taints)
                 && Arc::ptr_eq(&old.status.allocatable, &node.status.allocatable)
-                && Arc::ptr_eq(&old.status.images, &node.status.images)
+                && old.status.images == node.status.images
                 && old.unschedulable == node.unschedulable
         };
         if known.is_some() && old.is_some_and(unchanged) {
@@ -187,7 +187,7 @@ impl Scheduler {
 
     /// Removes a pod from its node.
     pub(super) fn unplace(&mut self, uid: Uid, out: &mut Effects) {
-        let Some(placed) = self.placed.remove(&uid) else { return };
+        let Some(placed) = self.placed.swap_remove(&uid) else { return };
         if let Some(info) = self.cache.remove_pod(&placed.node, uid) {
             self.handle_event(&ClusterEvent::PodGone(info), None, out);
         }

@@ -4,15 +4,17 @@
 //! While nothing is wrong on its way, a renewal is carried out in one step: the Lease changes at once, and the reply
 //! and the watch events count as arrived when they would arrive anyway. Other requests do not wait for its fsync. As
 //! soon as something on its way is broken, slow, busy or duplicated, each step is an event of its own;
-//! [`Setup::every_renewal`](protocol::setup::Setup) makes this the rule.
+//! [`Setup::every_renewal`] makes this the rule.
 
 use super::World;
 use super::etcd_link::EtcdEffects;
 use apiserver::{ApiServerEvent, key_in_etcd, renewal};
-use controllers::ControllerManagerEvent;
+use objects::{Kind, Object};
+use protocol::setup::Setup;
+
 use etcd::{Reply, WatchReply};
 use kernel::out::{Action, Out, RecordId};
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Network};
 use kubelet::KubeletEvent;
 use protocol::event::{Effects, EtcdValue, Event, Queued};
 use protocol::process::Process;
@@ -85,22 +87,62 @@ impl World {
             self.etcd[0].write_beside(client, value, at_etcd, (setup.seed, &setup.profile.etcd), &mut effects);
         self.apply_later(ETCD, self.now, out);
         for (client, events) in written.told {
-            let at = written.at + self.latency(ETCD, client.endpoint);
             if self.apiservers[0].watch_of_leases() == (client.endpoint, client.id) {
-                let mut out = self.later(API_SERVER, at, arrival);
-                self.apiservers[0].renewal_seen(lease.clone(), &setup, &mut out);
-                self.apply_later(API_SERVER, at, out);
+                self.pass_to_watchers(lease.clone(), written.at, arrival);
                 continue;
             }
+            let at = written.at + self.latency(ETCD, client.endpoint);
             let body = Ok(Reply::Watch(WatchReply::Events { causes: vec![arrival; events.len()], events }));
             let response = Box::new(etcd::Response { revision, term: self.etcd[0].raft().term(), body });
             self.push(at, ETCD, Queued::to_any(Event::Operator(client.id, response), arrival));
         }
         let at = written.at + self.latency(ETCD, API_SERVER);
         let mut out = self.later(API_SERVER, at, arrival);
-        self.apiservers[0].renewed(*request, &renewal, at.since(asks), &mut out);
+        let reply = self.apiservers[0].renewed(*request, &renewal, at.since(asks), &mut out);
+        let cause = out.cause();
         self.apply_later(API_SERVER, at, out);
+        let (reply, delay) = reply?;
+        let reply = Delivery::Reply(Box::new(reply));
+        let Endpoint::Kubelet(node) = from else {
+            self.send_later(API_SERVER, from, at + delay, Event::delivery(from, reply), cause);
+            return None;
+        };
+        // A kubelet only notes the time, which needs no event.
+        let at = at + delay + self.latency(API_SERVER, from);
+        let mut out = self.later(from, at, cause);
+        self.kubelets[node as usize].handle(KubeletEvent::Delivery(reply), &setup, &mut out);
+        self.apply_later(from, at, out);
         None
+    }
+
+    /// Passes a Lease that etcd has written to the API server's cache and its watchers. Usually those are controller
+    /// managers, which take it without an event; then no latency on its way is needed.
+    fn pass_to_watchers(&mut self, lease: Arc<Object>, written: Instant, cause: RecordId) {
+        let revision = lease.meta().resource_version;
+        let mut out = self.later(API_SERVER, written, cause);
+        let mut others = Vec::new();
+        let World { apiservers, controller_managers, network, setup, .. } = self;
+        let mut deliver = |(client, number), event| {
+            let left = match client {
+                Endpoint::ControllerManager(n) => controller_managers[usize::from(n)].lease_renewed(number, event),
+                _ => Some(event),
+            };
+            match left {
+                Some(event) => others.push((client, Delivery::Watch { number, events: vec![event] })),
+                None => count_message(network, setup, API_SERVER, client),
+            }
+        };
+        apiservers[0].renewal_seen(lease, &mut deliver, &mut out);
+        let cause = out.cause();
+        self.apply_later(API_SERVER, written, out);
+        if others.is_empty() {
+            return count_message(&mut self.network, &self.setup, ETCD, API_SERVER);
+        }
+        let leaves =
+            written + self.latency(ETCD, API_SERVER) + self.apiservers[0].fan_out(Kind::Lease, revision, &self.setup);
+        for (client, delivery) in others {
+            self.send_later(API_SERVER, client, leaves, Event::delivery(client, delivery), cause);
+        }
     }
 
     /// Progress that a member of etcd reports to an API server's watch without events. Returns whether it has arrived:
@@ -116,10 +158,7 @@ impl World {
             && self.processes.running(Process::ApiServer(server));
         if arrives && let Some(place) = self.apiservers.get_mut(usize::from(server)) {
             place.watch_progressed(id, response.revision);
-            // Its place among the link's messages is taken: their latencies depend on it.
-            if self.setup.link(from, Endpoint::ApiServer(server)).fixed().is_none() {
-                self.network.sent(from, Endpoint::ApiServer(server));
-            }
+            count_message(&mut self.network, &self.setup, from, Endpoint::ApiServer(server));
         }
         arrives
     }
@@ -136,13 +175,7 @@ impl World {
         for action in actions.drain(..) {
             match action {
                 Action::Note { cause, note } => self.record(cause, note),
-                Action::Send { to, delay, event, cause } => {
-                    let arrives = at + delay + self.latency(from, to);
-                    if let Some(event) = self.arrives_at_once(arrives, event, cause) {
-                        let incarnation = self.processes.incarnation(to);
-                        self.push(arrives, from, Queued { event, cause, incarnation });
-                    }
-                }
+                Action::Send { to, delay, event, cause } => self.send_later(from, to, at + delay, event, cause),
                 Action::Timer { at, event, cause } => {
                     let incarnation = self.processes.incarnation(from);
                     self.push(at, from, Queued { event, cause, incarnation });
@@ -153,28 +186,15 @@ impl World {
         self.buffer = actions;
     }
 
-    /// Lets a kubelet handle the reply to its renewal, and a controller manager the news of it, without another event:
-    /// they only note the time. Other events are returned.
-    fn arrives_at_once(&mut self, at: Instant, event: Event, cause: RecordId) -> Option<Event> {
-        match event {
-            Event::Kubelet(node, event @ KubeletEvent::Delivery(Delivery::Reply(_))) => {
-                let client = Endpoint::Kubelet(node);
-                let mut out = self.later(client, at, cause);
-                if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
-                    kubelet.handle(event, &self.setup, &mut out);
-                }
-                self.apply_later(client, at, out);
-                None
-            }
-            Event::ControllerManager(n, ControllerManagerEvent::Delivery(Delivery::Watch { number, events })) => {
-                let manager = self.controller_managers.get_mut(usize::from(n));
-                if manager.is_some_and(|manager| manager.leases_renewed(number, &events)) {
-                    return None;
-                }
-                let delivery = Delivery::Watch { number, events };
-                Some(Event::ControllerManager(n, ControllerManagerEvent::Delivery(delivery)))
-            }
-            other => Some(other),
-        }
+    fn send_later(&mut self, from: Endpoint, to: Endpoint, leaves: Instant, event: Event, cause: RecordId) {
+        let (arrives, incarnation) = (leaves + self.latency(from, to), self.processes.incarnation(to));
+        self.push(arrives, from, Queued { event, cause, incarnation });
+    }
+}
+
+/// Counts a message whose latency is not needed: those of later messages depend on their number.
+fn count_message(network: &mut Network, setup: &Setup, from: Endpoint, to: Endpoint) {
+    if setup.link(from, to).fixed().is_none() {
+        network.sent(from, to);
     }
 }

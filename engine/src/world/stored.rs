@@ -35,12 +35,11 @@ impl World {
 
     fn objects_below(&self, prefix: String) -> Vec<Arc<Object>> {
         let Some(member) = self.latest() else { return Vec::new() };
-        let range = etcd::RangeRequest::new(etcd::KeyRange::Prefix(prefix.into()));
-        member
-            .store()
-            .range(&range)
-            .map(|reply| reply.kvs.iter().filter_map(|kv| kv.value.object().cloned()).collect())
-            .unwrap_or_default()
+        // In separate passes the processor fetches many of them from memory at a time.
+        let mut stored = Vec::new();
+        member.store().current(&etcd::KeyRange::Prefix(prefix.into())).for_each(|kv| stored.push(&**kv));
+        let objects: Vec<_> = stored.into_iter().filter_map(|kv| kv.value.object()).collect();
+        objects.into_iter().cloned().collect()
     }
 
     /// The member with the highest revision: everything in its store is committed.

@@ -36,6 +36,10 @@ pub(super) struct Health {
     uid: Uid,
     labels: Arc<Labels>,
     zone: Name,
+    /// The last version of the node that was read, its condition Ready, and whether it counts for its zone.
+    version: u64,
+    ready: Option<ConditionStatus>,
+    counts: bool,
     /// The heartbeat of the condition Ready. `None` if the condition was missing.
     heartbeat: Option<Instant>,
     renewed: Option<Instant>,
@@ -49,12 +53,20 @@ impl Health {
         let seen = if heartbeat.is_some() { now } else { meta.created };
         let zone = zone(&meta.labels);
         let (name, uid, labels) = (meta.name.clone(), meta.uid, meta.labels.clone());
-        Health { name, uid, labels, zone, heartbeat, renewed: None, seen }
+        Health { name, uid, labels, zone, version: 0, ready: None, counts: true, heartbeat, renewed: None, seen }
     }
 
     /// Updates the state from the caches.
     fn observe(&mut self, node: &Node, renewed: Option<Instant>, now: Instant) {
-        self.uid = node.meta.uid;
+        if renewed > self.renewed {
+            (self.renewed, self.seen) = (renewed, now);
+        }
+        if self.version > 0 && (self.uid, self.version) == (node.meta.uid, node.meta.resource_version) {
+            return;
+        }
+        (self.uid, self.version) = (node.meta.uid, node.meta.resource_version);
+        self.ready = node.condition("Ready").map(|condition| condition.status);
+        self.counts = !node.meta.labels.contains_key(EXCLUDED);
         if !Arc::ptr_eq(&self.labels, &node.meta.labels) {
             self.labels = node.meta.labels.clone();
             self.zone = zone(&self.labels);
@@ -62,9 +74,6 @@ impl Health {
         let heartbeat = heartbeat(node);
         if self.heartbeat != heartbeat {
             (self.heartbeat, self.seen) = (heartbeat, now);
-        }
-        if renewed > self.renewed {
-            (self.renewed, self.seen) = (renewed, now);
         }
     }
 
@@ -91,15 +100,15 @@ impl NodeLifecycleController {
         let quiet = self.retry.is_empty() && !self.zones.waiting();
         for node in caches.nodes().iter().filter_map(super::node) {
             let name = &node.meta.name;
-            while let Some(other) = known.next_if(|known| known.name < *name) {
+            while let Some(other) = known.next_if(|known| order(&known.name, name).is_lt()) {
                 gone.push(other);
             }
-            while leases.next_if(|lease| lease.meta().name < *name).is_some() {}
-            let renewed = match leases.next_if(|lease| lease.meta().name == *name).map(|lease| &**lease) {
+            while leases.next_if(|lease| order(&lease.meta().name, name).is_lt()).is_some() {}
+            let renewed = match leases.next_if(|lease| order(&lease.meta().name, name).is_eq()).map(|lease| &**lease) {
                 Some(Object::Lease(lease)) => Some(lease.renewed),
                 _ => None,
             };
-            let before = known.next_if(|known| known.name == *name);
+            let before = known.next_if(|known| order(&known.name, name).is_eq());
             let new = before.is_none();
             let mut one = before.unwrap_or_else(|| Health::new(node, now));
             one.observe(node, renewed, now);
@@ -109,9 +118,9 @@ impl NodeLifecycleController {
                 });
             }
             let silent = one.silent(now);
-            let ready = node.condition("Ready").map(|condition| condition.status);
+            let ready = one.ready;
             let current = if silent { Some(ConditionStatus::Unknown) } else { ready };
-            if !one.labels.contains_key(EXCLUDED) {
+            if one.counts {
                 count(&mut counts, &one.zone, current == Some(ConditionStatus::True));
             }
             let healthy = current == Some(ConditionStatus::True) && node.taints.is_empty();
@@ -190,6 +199,11 @@ impl NodeLifecycleController {
             self.pass.insert(name.clone(), work);
         }
     }
+}
+
+/// A node, its lease and its state usually share their name, which then need not be read.
+fn order(a: &Name, b: &Name) -> std::cmp::Ordering {
+    if Arc::ptr_eq(a, b) { std::cmp::Ordering::Equal } else { a.cmp(b) }
 }
 
 /// Whether a node has one of the NoExecute taints of this controller.

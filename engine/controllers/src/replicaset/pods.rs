@@ -30,9 +30,11 @@ pub(super) fn create(kind: Kind, inputs: &Inputs, count: usize, routine: &mut Ro
     while let Some(size) = batches.next_batch() {
         let mut call =
             |_| Some(Call::create(Object::Pod(template.get_or_insert_with(|| pod(kind, &inputs.set)).clone())));
-        for outcome in routine.call_all(size, &mut call, &then)? {
+        for outcome in routine.call_each(size, &mut call, &then)? {
             match outcome {
-                Err(status) if !status.is_namespace_terminating() => error = error.or(Some(status.message)),
+                Err(status) if !status.is_namespace_terminating() => {
+                    error = error.or_else(|| Some(status.message.clone()))
+                }
                 _ => succeeded += 1,
             }
         }
@@ -51,9 +53,9 @@ fn created(inputs: &Inputs, outcome: &Outcome, asked: &mut Asked) {
     let event = |kind, reason, message| Effect::Event { regarding: inputs.about.clone(), kind, reason, message };
     match outcome {
         Ok(answer) => {
-            let Some(pod) = answer.object().map(|object| object.meta()) else { return };
-            asked.ask(|| Effect::Wrote(Kind::Pod, pod.resource_version));
-            asked.ask(|| event(EventType::Normal, "SuccessfulCreate", format!("Created pod: {}", pod.name)));
+            let Some(pod) = answer.object() else { return };
+            asked.ask(|| Effect::Wrote(Kind::Pod, pod.meta().resource_version));
+            asked.ask(|| event(EventType::Normal, "SuccessfulCreate", format!("Created pod: {}", pod.meta().name)));
         }
         Err(status) if status.is_namespace_terminating() => {}
         Err(status) => {

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::pods::ready_since;
 use super::ranking::StatusNumbers;
+use kernel::Lookup;
 use objects::{Kind, Labels, Object, Pod, ReplicaSet, Uid};
 use protocol::client::informer::Change;
 
@@ -17,7 +18,7 @@ use protocol::client::informer::Change;
 pub(super) struct Tallies {
     owners: BTreeMap<Uid, Groups>,
     /// For whom each pod counts, with which labels, and as what.
-    pods: BTreeMap<Uid, (Uid, Arc<Labels>, State)>,
+    pods: Lookup<Uid, (Uid, Arc<Labels>, State)>,
 }
 
 /// The pods of one controller by their labels, as numbers by [`State`]. Most have those of the template, and of their
@@ -47,6 +48,15 @@ impl Tallies {
     pub(super) fn count(&mut self, change: &Change, kind: Kind) {
         let uid = |object: &Option<Arc<Object>>| object.as_ref().map(|object| object.meta().uid);
         let (old, new) = (uid(&change.old), uid(&change.new));
+        if let Some(pod) = change.new.as_ref().and_then(|object| object.as_pod())
+            && old == new
+            && let Some((owner, labels, state)) = self.pods.get(&pod.meta.uid)
+            && pod.meta.controller().is_some_and(|now| now.uid == *owner && &*now.kind == kind.name())
+            && *labels == pod.meta.labels
+            && State::of(pod) == Some(*state)
+        {
+            return;
+        }
         new.into_iter().chain(old.filter(|old| Some(*old) != new)).for_each(|pod| self.leave(pod));
         let Some(pod) = change.new.as_ref().and_then(|object| object.as_pod()) else { return };
         let owner = pod.meta.controller().filter(|owner| &*owner.kind == kind.name());
@@ -57,7 +67,7 @@ impl Tallies {
     }
 
     fn leave(&mut self, pod: Uid) {
-        let Some((owner, labels, state)) = self.pods.remove(&pod) else { return };
+        let Some((owner, labels, state)) = self.pods.swap_remove(&pod) else { return };
         let Some(groups) = self.owners.get_mut(&owner) else { return };
         if let Some(numbers) = groups.get_mut(&labels) {
             numbers[state as usize] -= 1;

@@ -163,6 +163,17 @@ impl Informer {
         self.version = self.version.max(version);
     }
 
+    /// Applies an event for which no handler is called.
+    pub fn take_unnoticed(&mut self, event: WatchEvent) {
+        match event {
+            WatchEvent { kind: WatchKind::Modified, object: Some(object), resource_version, .. } if !self.filling() => {
+                self.version = self.version.max(resource_version);
+                self.store.insert(object);
+            }
+            event => self.take(event, &mut Vec::new()),
+        }
+    }
+
     /// Applies one event of the watch. The end of the initial events after a restart can yield several deletions.
     pub fn take(&mut self, event: WatchEvent, changes: &mut Vec<Change>) {
         self.version = self.version.max(event.resource_version);

@@ -11,7 +11,6 @@
 //! has.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 use super::connection::{Call, Connection};
 use super::rate_limit::TokenBucket;
@@ -21,7 +20,7 @@ use crate::event::Effects;
 use crate::request::Patch;
 use crate::trace::{Note, What};
 use kernel::out::RecordId;
-use kernel::{Duration, Instant, hash_words};
+use kernel::{Duration, Instant, Lookup, hash_words};
 use objects::event::EventType;
 use objects::json;
 use objects::{EventObject, Key, Kind, Name, Object, ObjectMeta, ObjectReference, Text, Uid};
@@ -75,7 +74,7 @@ pub enum Verdict {
 /// A queued event with its trace record.
 #[derive(Clone, Debug)]
 struct Said {
-    event: EventObject,
+    event: Box<EventObject>,
     stamp: u64,
     reason: Text,
     cause: RecordId,
@@ -83,7 +82,7 @@ struct Said {
 
 #[derive(Clone, Debug)]
 struct Sending {
-    event: EventObject,
+    event: Box<EventObject>,
     /// Whether the event exists already and its count is patched.
     patch: bool,
     tries: u32,
@@ -153,9 +152,9 @@ impl Recorder {
         }
         let now = out.now();
         let stamp = self.stamp(now);
-        let namespace = if regarding.namespace.is_empty() { "default" } else { &*regarding.namespace };
+        let namespace = if regarding.namespace.is_empty() { "default".into() } else { regarding.namespace.clone() };
         let event = EventObject {
-            meta: ObjectMeta::named(namespace, &event_name(&regarding.name, stamp)),
+            meta: ObjectMeta::of(Key { namespace, name: event_name(&regarding.name, stamp).into() }),
             regarding,
             kind,
             reason: reason.clone(),
@@ -169,11 +168,18 @@ impl Recorder {
             action: action.into(),
             instance: self.host.clone(),
         };
-        self.queue.push_back(Said { event, stamp, reason, cause });
+        self.queue.push_back(Said { event: Box::new(event), stamp, reason, cause });
     }
 
     /// Sends queued events after `work`; the older generation sends one at a time.
+    #[inline]
     pub fn pump(&mut self, agent: Agent, connection: &mut Connection, work: Duration, out: &mut Effects) {
+        if !self.queue.is_empty() || self.retry.is_some() {
+            self.send_queued(agent, connection, work, out);
+        }
+    }
+
+    fn send_queued(&mut self, agent: Agent, connection: &mut Connection, work: Duration, out: &mut Effects) {
         let before = out.cause();
         while self.newer || self.in_flight.is_empty() {
             let Some(sending) = self.next(out.now()) else { break };
@@ -184,7 +190,7 @@ impl Recorder {
                 let (count, message) = (sending.event.count, sending.event.message.clone());
                 Call::patch(Kind::Event, key, Patch::EventCount { count, last, message })
             } else {
-                Call::create(Object::Event(sending.event.clone()))
+                Call::create(Object::Event((*sending.event).clone()))
             };
             out.because(sending.cause);
             let number = connection.send(agent, call, work, out);
@@ -196,6 +202,10 @@ impl Recorder {
 
     /// Handles a reply. A request is only repeated if the API server was not reachable (status code 0).
     pub fn reply(&mut self, number: u64, outcome: &Outcome, now: Instant) -> Verdict {
+        // An emptied tree keeps a node, which a search would fetch from memory.
+        if self.in_flight.is_empty() {
+            return Verdict::NotMine;
+        }
         let Some(mut sending) = self.in_flight.remove(&number) else { return Verdict::NotMine };
         match outcome {
             Err(status) if sending.patch && status.is_not_found() => {
@@ -257,7 +267,7 @@ fn event_name(object: &str, stamp: u64) -> String {
 }
 
 /// The key by which events are throttled: the object.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct About {
     kind: Kind,
     namespace: Name,
@@ -269,9 +279,9 @@ struct About {
 /// The remembered events. Kubernetes: EventCorrelator.
 #[derive(Clone, Debug, Default)]
 struct Memory {
-    objects: BTreeMap<About, Remembered>,
-    /// Objects by the time of their last event.
-    ages: BTreeMap<u64, About>,
+    objects: Lookup<About, Remembered>,
+    /// Candidates for removal, the oldest last, each with the age that it had when they were sorted.
+    oldest: Vec<(u64, About)>,
     age: u64,
 }
 
@@ -305,7 +315,7 @@ struct Seen {
 
 impl Memory {
     /// The event to send, and whether as a patch; `None` if it is throttled.
-    fn correlate(&mut self, said: Said, now: Instant) -> Option<(EventObject, bool)> {
+    fn correlate(&mut self, said: Said, now: Instant) -> Option<(Box<EventObject>, bool)> {
         let Said { mut event, stamp, reason, .. } = said;
         let remembered = self.remembered(&event);
         let mut message = Some(event.message.clone());
@@ -330,18 +340,27 @@ impl Memory {
         };
         self.age += 1;
         let age = self.age;
-        if let Some(known) = self.objects.get(&about) {
-            self.ages.remove(&known.age);
-        } else if self.objects.len() >= MAX_OBJECTS
-            && let Some((_, oldest)) = self.ages.pop_first()
-        {
-            self.objects.remove(&oldest);
+        if self.objects.len() >= MAX_OBJECTS && !self.objects.contains_key(&about) {
+            self.forget_oldest();
         }
-        self.ages.insert(age, about.clone());
         let fresh = || Remembered { age, bucket: TokenBucket::event_spam(), similar: Vec::new(), seen: Vec::new() };
         let remembered = self.objects.entry(about).or_insert_with(fresh);
         remembered.age = age;
         remembered
+    }
+
+    /// Removes the object whose last event is the oldest.
+    fn forget_oldest(&mut self) {
+        while self.objects.len() >= MAX_OBJECTS {
+            let Some((age, about)) = self.oldest.pop() else {
+                self.oldest = self.objects.iter().map(|(about, known)| (known.age, about.clone())).collect();
+                self.oldest.sort_unstable_by_key(|(age, _)| std::cmp::Reverse(*age));
+                continue;
+            };
+            if self.objects.get(&about).is_some_and(|known| known.age == age) {
+                self.objects.swap_remove(&about);
+            }
+        }
     }
 }
 
@@ -349,7 +368,7 @@ impl Remembered {
     /// Remembers a message; returns whether its reason has too many different ones. Kubernetes: EventAggregate.
     fn aggregates(&mut self, reason: &Text, message: &Name, now: Instant, rng: u64) -> bool {
         let place = self.similar.iter().position(|similar| similar.reason == *reason).unwrap_or_else(|| {
-            self.similar.push(Similar { reason: reason.clone(), last: now, messages: Vec::new() });
+            self.similar.push(Similar { reason: reason.clone(), last: now, messages: Vec::with_capacity(1) });
             self.similar.len() - 1
         });
         let similar = &mut self.similar[place];
@@ -392,18 +411,18 @@ impl Remembered {
 /// The newer generation's series. Kubernetes: eventCache.
 #[derive(Clone, Debug, Default)]
 struct Series {
-    events: BTreeMap<SeriesKey, Repeated>,
+    events: Lookup<SeriesKey, Repeated>,
     sweep: Instant,
 }
 
 /// Fields that make two events isomorphic; the message is not one of them.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct SeriesKey {
     about: About,
     resource_version: u64,
     field_path: Option<Name>,
     reason: Text,
-    action: Arc<str>,
+    action: Text,
 }
 
 #[derive(Clone, Debug)]
@@ -415,7 +434,7 @@ struct Repeated {
 }
 
 impl Series {
-    fn correlate(&mut self, said: Said, now: Instant) -> Option<(EventObject, bool)> {
+    fn correlate(&mut self, said: Said, now: Instant) -> Option<(Box<EventObject>, bool)> {
         let Said { mut event, reason, .. } = said;
         if now.since(self.sweep) >= SERIES_QUIET {
             self.sweep = now;
@@ -433,7 +452,7 @@ impl Series {
             resource_version: regarding.resource_version,
             field_path: regarding.field_path.clone(),
             reason: reason.clone(),
-            action: Arc::from(&*event.action),
+            action: event.action.clone(),
         };
         if let Some(repeated) = self.events.get_mut(&key) {
             repeated.count = if repeated.count == 0 { 2 } else { repeated.count.saturating_add(1) };

@@ -156,6 +156,16 @@ impl<'a> Routine<'a> {
         call: &mut dyn FnMut(usize) -> Option<Call>,
         then: Then<'_>,
     ) -> Step<Vec<Outcome>> {
+        Ok(self.call_each(n, call, then)?.cloned().collect())
+    }
+
+    /// [`Routine::call_all`] without copies of the replies, which a reconcile that goes on would make in each run.
+    pub fn call_each(
+        &mut self,
+        n: usize,
+        call: &mut dyn FnMut(usize) -> Option<Call>,
+        then: Then<'_>,
+    ) -> Step<impl Iterator<Item = &'a Outcome> + use<'a>> {
         let answers = self.answers;
         let Some(slots) = answers.slots.get(self.cursor..self.cursor + n) else {
             self.calls = Vec::with_capacity(n);
@@ -175,7 +185,7 @@ impl<'a> Routine<'a> {
         if slots.iter().any(Option::is_none) {
             return Err(Interrupt::Waiting);
         }
-        Ok(slots.iter().flatten().map(|(_, outcome)| outcome.clone()).collect())
+        Ok(slots.iter().flatten().map(|(_, outcome)| outcome))
     }
 
     /// Records an event; `message` is only built if it is new.

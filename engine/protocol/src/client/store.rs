@@ -4,24 +4,28 @@
 //! pkg/controller/controller_utils.go (PodControllerIndex), pkg/controller/garbagecollector/graph.go (the dependents of
 //! a node), pkg/controller/nodelifecycle (the index by `spec.nodeName`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
 use std::sync::Arc;
 
+use kernel::SortedMap;
 use objects::{Key, Name, Object, Uid};
 
 /// A cache of objects of one kind.
 #[derive(Clone, Debug, Default)]
 pub struct Store {
     /// Shared between clones until one of them changes: clients that watch the same kind often have equal caches.
-    objects: Arc<BTreeMap<Key, Arc<Object>>>,
+    objects: Arc<SortedMap<Key, Arc<Object>>>,
     /// Objects by controller; those without a controller have the nil uid.
-    by_controller: BTreeMap<Uid, BTreeSet<Key>>,
+    by_controller: Index<Uid>,
     /// Objects by owners other than the controller, which few objects have.
-    by_other_owner: BTreeMap<Uid, BTreeSet<Key>>,
+    by_other_owner: Index<Uid>,
     /// Pods by the node they are bound to.
-    by_node: BTreeMap<Name, BTreeSet<Key>>,
+    by_node: Index<Name>,
     indexed: bool,
 }
+
+/// Keys of objects by what they have in common.
+type Index<K> = SortedMap<K, SortedMap<Key, ()>>;
 
 impl Store {
     /// An empty store with the indexes for [`Store::controlled_by`], [`Store::owned_by`] and [`Store::on_node`].
@@ -45,19 +49,20 @@ impl Store {
 
     /// The objects whose controller has this uid, in key order; nil: those without a controller.
     pub fn controlled_by(&self, uid: Uid) -> impl Iterator<Item = &Arc<Object>> {
-        self.by_controller.get(&uid).into_iter().flatten().filter_map(|key| self.objects.get(key))
+        self.by_controller.get(&uid).into_iter().flat_map(SortedMap::keys).filter_map(|key| self.objects.get(key))
     }
 
     /// The objects that have an owner with this uid.
     pub fn owned_by(&self, uid: Uid) -> impl Iterator<Item = &Arc<Object>> {
         let nobody = uid == Uid::default();
-        let keys = self.by_controller.get(&uid).into_iter().chain(self.by_other_owner.get(&uid)).flatten();
+        let keys =
+            self.by_controller.get(&uid).into_iter().chain(self.by_other_owner.get(&uid)).flat_map(SortedMap::keys);
         keys.filter_map(|key| self.objects.get(key)).take_while(move |_| !nobody)
     }
 
     /// The pods bound to a node, in key order.
     pub fn on_node(&self, node: &str) -> impl Iterator<Item = &Arc<Object>> {
-        self.by_node.get(node).into_iter().flatten().filter_map(|key| self.objects.get(key))
+        self.by_node.get(node).into_iter().flat_map(SortedMap::keys).filter_map(|key| self.objects.get(key))
     }
 
     /// The names of the nodes to which pods are bound, in order; the nodes need not exist.
@@ -76,31 +81,34 @@ impl Store {
     /// Adds or replaces an object; returns the previous one.
     pub fn insert(&mut self, object: Arc<Object>) -> Option<Arc<Object>> {
         let key = object.key();
-        let old = Arc::make_mut(&mut self.objects).insert(key.clone(), object.clone());
-        if self.indexed {
-            match &old {
-                Some(old) if Arc::ptr_eq(&old.meta().owners, &object.meta().owners) => {}
-                Some(old) => {
-                    self.unindex(old, &key);
-                    self.index(&object, &key);
-                }
-                None => self.index(&object, &key),
+        let objects = Arc::make_mut(&mut self.objects);
+        if !self.indexed {
+            return objects.insert(key, object);
+        }
+        let old = match objects.get_mut(&key) {
+            Some(known) => Some(std::mem::replace(known, object.clone())),
+            None => objects.insert(key.clone(), object.clone()),
+        };
+        match &old {
+            Some(old) if Arc::ptr_eq(&old.meta().owners, &object.meta().owners) => {}
+            Some(old) => {
+                self.unindex(old, &key);
+                self.index(&object, &key);
             }
-            let before = old.as_deref().and_then(node);
-            if before != node(&object) {
-                self.leave_node(before, &key);
-                if let Some(node) = node(&object) {
-                    self.by_node.entry(node.clone()).or_default().insert(key);
-                }
+            None => self.index(&object, &key),
+        }
+        let before = old.as_deref().and_then(node);
+        if before != node(&object) {
+            self.leave_node(before, &key);
+            if let Some(node) = node(&object) {
+                self.by_node.or_default(node.clone()).insert(key, ());
             }
         }
         old
     }
 
     pub fn remove(&mut self, key: &Key) -> Option<Arc<Object>> {
-        if !self.objects.contains_key(key) {
-            return None;
-        }
+        self.objects.get(key)?;
         let old = Arc::make_mut(&mut self.objects).remove(key)?;
         if self.indexed {
             self.unindex(&old, key);
@@ -110,36 +118,31 @@ impl Store {
     }
 
     fn leave_node(&mut self, node: Option<&Name>, key: &Key) {
-        if let Some(node) = node
-            && let Some(keys) = self.by_node.get_mut(node)
-        {
-            keys.remove(key);
-            if keys.is_empty() {
-                self.by_node.remove(node);
-            }
+        if let Some(node) = node {
+            drop_key(&mut self.by_node, node, key);
         }
     }
 
     fn index(&mut self, object: &Object, key: &Key) {
-        self.by_controller.entry(controller(object)).or_default().insert(key.clone());
+        self.by_controller.or_default(controller(object)).insert(key.clone(), ());
         for owner in others(object) {
-            self.by_other_owner.entry(owner).or_default().insert(key.clone());
+            self.by_other_owner.or_default(owner).insert(key.clone(), ());
         }
     }
 
     fn unindex(&mut self, object: &Object, key: &Key) {
-        drop_key(&mut self.by_controller, controller(object), key);
+        drop_key(&mut self.by_controller, &controller(object), key);
         for owner in others(object) {
-            drop_key(&mut self.by_other_owner, owner, key);
+            drop_key(&mut self.by_other_owner, &owner, key);
         }
     }
 }
 
-fn drop_key(index: &mut BTreeMap<Uid, BTreeSet<Key>>, owner: Uid, key: &Key) {
-    if let Some(keys) = index.get_mut(&owner) {
+fn drop_key<K: Ord + Hash + Clone>(index: &mut Index<K>, common: &K, key: &Key) {
+    if let Some(keys) = index.get_mut(common) {
         keys.remove(key);
         if keys.is_empty() {
-            index.remove(&owner);
+            index.remove(common);
         }
     }
 }

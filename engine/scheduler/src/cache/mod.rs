@@ -8,6 +8,7 @@
 //! instead.
 
 pub mod carriers;
+pub mod kept;
 pub mod node_info;
 pub mod nodes;
 pub mod owners;
@@ -20,6 +21,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use self::carriers::Carriers;
+use self::kept::KeptResults;
 use self::node_info::NodeTerms;
 use self::nodes::Nodes;
 use self::owners::Owners;
@@ -39,6 +41,7 @@ pub struct Cache {
     pub(super) topologies: Topologies,
     pub(super) sets: PodSets,
     pub(super) carriers: Carriers,
+    pub(super) kept: KeptResults,
     /// Labels of the namespaces.
     pub(super) namespaces: BTreeMap<Name, Arc<Labels>>,
     /// Selectors of the Services and controllers that own pods.
@@ -110,6 +113,21 @@ impl Cache {
         Some(pod)
     }
 
+    /// Replaces a pod on its node by a later version; returns the earlier one.
+    pub fn update_pod(&mut self, node: &Name, pod: Arc<PodInfo>) -> Option<Arc<PodInfo>> {
+        let index = self.nodes.slot(node);
+        let old = self.nodes.get(index).pods().iter().rfind(|old| old.uid == pod.uid);
+        // A new status changes no index.
+        if old.is_some_and(|old| {
+            Arc::ptr_eq(&old.spec, &pod.spec) && old.labels == pod.labels && old.deleting == pod.deleting
+        }) {
+            return self.nodes.replace_pod(index, pod);
+        }
+        let old = self.remove_pod(node, pod.uid);
+        self.add_pod(node, pod);
+        old
+    }
+
     /// Sets the labels of a namespace. `None`: the namespace was deleted.
     pub fn set_namespace(&mut self, name: &Name, labels: Option<Arc<Labels>>) {
         match labels {
@@ -145,6 +163,10 @@ impl Cache {
             pods.retain(|other| other.uid != pod);
         }
         self.nominated.retain(|_, pods| !pods.is_empty());
+    }
+
+    pub(super) fn has_nominations(&self) -> bool {
+        !self.nominated.is_empty()
     }
 
     /// The pods nominated to run on a node.

@@ -113,7 +113,7 @@ impl NodeInfo {
 
     /// Removes a pod and returns it.
     pub fn remove_pod(&mut self, pod: Uid) -> Option<Arc<PodInfo>> {
-        let place = self.pods.iter().position(|other| other.uid == pod)?;
+        let place = self.pods.iter().rposition(|other| other.uid == pod)?;
         let pod = self.pods.swap_remove(place);
         self.count(&pod, -1);
         for port in &*pod.terms().host_ports {

@@ -12,14 +12,17 @@ use std::sync::Arc;
 
 use super::node_info::{NodeInfo, NodeTerms};
 use super::pod_info::PodInfo;
+use kernel::Lookup;
 use objects::labels::{self, Labels};
 use objects::meta::{Name, Uid};
 
 #[derive(Clone, Debug, Default)]
 pub struct Nodes {
     slots: Vec<NodeInfo>,
+    /// Number of changes of each slot. Apart from the slots, so that unchanged ones need not be read.
+    generations: Vec<u64>,
     free: Vec<u32>,
-    by_name: BTreeMap<Name, u32>,
+    by_name: Lookup<Name, u32>,
     /// Zones in order of first appearance, with their nodes by age.
     zones: Vec<(ZoneKey, Vec<u32>)>,
     order: Vec<u32>,
@@ -28,12 +31,27 @@ pub struct Nodes {
 }
 
 /// An image that is present on some node.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ImageState {
     /// Size as reported by the first node that had it. [bytes]
     pub size: i64,
     /// Number of nodes that have it.
     pub nodes: u32,
+    /// A bit for each node, by its index.
+    on: Vec<u64>,
+}
+
+impl ImageState {
+    /// Whether the node with this index has it.
+    pub fn is_on(&self, node: u32) -> bool {
+        self.on.get(node as usize / 64).is_some_and(|word| word >> (node % 64) & 1 == 1)
+    }
+
+    fn set_on(&mut self, node: u32, there: bool) {
+        let (word, bit) = (node as usize / 64, node % 64);
+        self.on.resize(self.on.len().max(word + 1), 0);
+        self.on[word] = self.on[word] & !(1 << bit) | u64::from(there) << bit;
+    }
 }
 
 /// Region and zone.
@@ -82,13 +100,19 @@ impl Nodes {
         let index = self.slot(name);
         let zone = zone_key(&terms.labels);
         for (image, size) in &*terms.images {
-            self.images.entry(image.clone()).or_insert(ImageState { size: *size, nodes: 0 }).nodes += 1;
+            self.images.entry(image.clone()).or_insert(ImageState { size: *size, nodes: 0, on: Vec::new() }).nodes += 1;
         }
-        let old = self.slots[index as usize].set_terms(Some(terms));
+        let images = terms.images.clone();
+        let old = self.change(index).set_terms(Some(terms));
         let old_zone = old.map(|old| {
-            self.forget_images(&old);
+            self.forget_images(&old, index);
             zone_key(&old.labels)
         });
+        for (image, _) in &*images {
+            if let Some(state) = self.images.get_mut(image) {
+                state.set_on(index, true);
+            }
+        }
         if old_zone.as_ref() != Some(&zone) {
             if let Some(old_zone) = old_zone {
                 self.leave_zone(&old_zone, index);
@@ -105,8 +129,8 @@ impl Nodes {
     /// Removes a node. Its pods stay in the cache until they are removed themselves.
     pub fn remove_node(&mut self, name: &str) {
         let Some(index) = self.index(name) else { return };
-        if let Some(old) = self.slots[index as usize].set_terms(None) {
-            self.forget_images(&old);
+        if let Some(old) = self.change(index).set_terms(None) {
+            self.forget_images(&old, index);
             self.leave_zone(&zone_key(&old.labels), index);
         }
         self.stale = true;
@@ -116,15 +140,22 @@ impl Nodes {
     /// Adds a pod to a node. The node need not exist yet.
     pub fn add_pod(&mut self, node: &Name, pod: Arc<PodInfo>) {
         let index = self.slot(node);
-        self.slots[index as usize].add_pod(pod);
+        self.change(index).add_pod(pod);
     }
 
     /// Removes a pod and returns it.
     pub fn remove_pod(&mut self, node: &str, pod: Uid) -> Option<Arc<PodInfo>> {
         let index = self.any_index(node)?;
-        let pod = self.slots[index as usize].remove_pod(pod);
+        let pod = self.change(index).remove_pod(pod);
         self.release(index);
         pod
+    }
+
+    pub(super) fn replace_pod(&mut self, node: u32, pod: Arc<PodInfo>) -> Option<Arc<PodInfo>> {
+        let node = self.change(node);
+        let old = node.remove_pod(pod.uid);
+        node.add_pod(pod);
+        old
     }
 
     /// The index of a node that exists or that has pods in the cache.
@@ -137,8 +168,8 @@ impl Nodes {
     }
 
     /// Size and number of nodes of an image, by a name with a tag.
-    pub fn image(&self, name: &str) -> Option<ImageState> {
-        self.images.get(name).copied()
+    pub fn image(&self, name: &str) -> Option<&ImageState> {
+        self.images.get(name)
     }
 
     /// The index of a node. Assigns one if there is none.
@@ -146,14 +177,15 @@ impl Nodes {
         if let Some(index) = self.by_name.get(name) {
             return *index;
         }
-        let info = NodeInfo::unknown(name.clone());
+
         let index = match self.free.pop() {
             Some(index) => {
-                self.slots[index as usize] = info;
+                *self.change(index) = NodeInfo::unknown(name.clone());
                 index
             }
             None => {
-                self.slots.push(info);
+                self.generations.push(0);
+                self.slots.push(NodeInfo::unknown(name.clone()));
                 (self.slots.len() - 1) as u32
             }
         };
@@ -161,11 +193,21 @@ impl Nodes {
         index
     }
 
+    /// Rises with each change of a node or its pods.
+    pub(super) fn generation(&self, index: u32) -> u64 {
+        self.generations[index as usize]
+    }
+
+    fn change(&mut self, index: u32) -> &mut NodeInfo {
+        self.generations[index as usize] += 1;
+        &mut self.slots[index as usize]
+    }
+
     /// Frees the slot if it has neither a node nor pods.
     fn release(&mut self, index: u32) {
         let info = &self.slots[index as usize];
         if info.terms().is_none() && info.pods().is_empty() {
-            self.by_name.remove(&**info.name());
+            self.by_name.swap_remove(&**info.name());
             self.free.push(index);
         }
     }
@@ -177,10 +219,11 @@ impl Nodes {
         self.zones.retain(|(_, nodes)| !nodes.is_empty());
     }
 
-    fn forget_images(&mut self, old: &NodeTerms) {
+    fn forget_images(&mut self, old: &NodeTerms, node: u32) {
         for (image, _) in &*old.images {
             if let Some(state) = self.images.get_mut(image) {
                 state.nodes -= 1;
+                state.set_on(node, false);
                 if state.nodes == 0 {
                     self.images.remove(image);
                 }
@@ -250,9 +293,12 @@ mod tests {
         let mut nodes = Nodes::default();
         nodes.set_node(&"a".into(), terms("", &[("i:1", 10)]));
         nodes.set_node(&"b".into(), terms("", &[("i:1", 12), ("j:1", 5)]));
-        assert_eq!(nodes.image("i:1"), Some(ImageState { size: 10, nodes: 2 }));
+        assert_eq!(nodes.image("i:1"), Some(&ImageState { size: 10, nodes: 2, on: vec![0b11] }));
         nodes.set_node(&"b".into(), terms("", &[("i:1", 12)]));
         nodes.remove_node("a");
-        assert_eq!((nodes.image("i:1"), nodes.image("j:1")), (Some(ImageState { size: 10, nodes: 1 }), None));
+        assert_eq!(
+            (nodes.image("i:1"), nodes.image("j:1")),
+            (Some(&ImageState { size: 10, nodes: 1, on: vec![0b10] }), None)
+        );
     }
 }

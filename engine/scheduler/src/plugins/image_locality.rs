@@ -2,15 +2,15 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/imagelocality/image_locality.go.
 
-use super::super::cache::nodes::Nodes;
+use super::super::cache::nodes::{ImageState, Nodes};
 use super::super::framework::MAX_SCORE;
-use super::Candidate;
+
 use objects::meta::Name;
 use objects::pod_terms::PodTerms;
 
 /// The pod's images that some node has, with their scores.
 pub struct ImageLocality<'a> {
-    images: Vec<(&'a Name, i64)>,
+    images: Vec<(&'a ImageState, i64)>,
     /// Number of init and app containers.
     containers: i64,
 }
@@ -23,20 +23,19 @@ const MAX_PER_CONTAINER: i64 = 1000 * MIB;
 
 impl<'a> ImageLocality<'a> {
     /// An image's score is its size times the share of nodes that have it.
-    pub fn pre_score(pod: &'a PodTerms, nodes: &Nodes) -> Self {
+    pub fn pre_score(pod: &'a PodTerms, nodes: &'a Nodes) -> Self {
         let all = nodes.len() as f64;
         let worth = |image: &'a Name| {
             let state = nodes.image(image)?;
-            Some((image, (state.size as f64 * (f64::from(state.nodes) / all)) as i64))
+            Some((state, (state.size as f64 * (f64::from(state.nodes) / all)) as i64))
         };
         let images = pod.images.iter().filter_map(worth).collect();
         ImageLocality { images, containers: i64::from(pod.containers) }
     }
 
     /// The sum of the scores of the images that the node has, scaled between the bounds.
-    pub fn score(&self, candidate: Candidate<'_>) -> i64 {
-        let has = |image: &Name| candidate.terms.images.iter().any(|(name, _)| name == image);
-        let there = self.images.iter().filter(|(image, _)| has(image));
+    pub fn score(&self, node: u32) -> i64 {
+        let there = self.images.iter().filter(|(image, _)| image.is_on(node));
         let worth = there.fold(0, |sum: i64, (_, worth)| sum.saturating_add(*worth));
         let max = MAX_PER_CONTAINER * self.containers;
         // Without containers the bounds leave no range to scale to.

@@ -6,6 +6,7 @@
 //! never apply.
 
 use super::cache::Cache;
+use super::cache::kept::Results;
 use super::cache::node_info::{NodeInfo, NodeTerms};
 use super::cache::nodes::Nodes;
 use super::cache::pod_info::PodInfo;
@@ -200,7 +201,7 @@ pub fn pre_score<'a>(
     profile: &'a Profile,
     cache: &'a Cache,
     prepared: &'a Prepared,
-    feasible: &[Candidate<'_>],
+    feasible: &[u32],
 ) -> Vec<(Score<'a>, i64)> {
     let (terms, args) = (pod.terms(), &profile.args);
     let score = |plugin: Plugin| match plugin {
@@ -221,7 +222,10 @@ pub fn pre_score<'a>(
             balanced.map(Score::NodeResourcesBalancedAllocation)
         }
         Plugin::ImageLocality => Some(Score::ImageLocality(ImageLocality::pre_score(terms, &cache.nodes))),
-        Plugin::Own(place) => OwnScore::pre_score(&profile.own, place, pod, feasible).map(Score::Own),
+        Plugin::Own(place) => {
+            let feasible: Vec<_> = feasible.iter().filter_map(|node| Candidate::of(&cache.nodes, *node)).collect();
+            OwnScore::pre_score(&profile.own, place, pod, &feasible).map(Score::Own)
+        }
         _ => None,
     };
     profile.scores.iter().filter_map(|(plugin, weight)| Some((score(*plugin)?, *weight))).collect()
@@ -235,7 +239,13 @@ impl<'a> Candidate<'a> {
 }
 
 impl Filter<'_> {
+    /// Whether its result depends only on the node, and on the pod's requests and tolerations.
+    pub fn is_local(&self) -> bool {
+        matches!(self, Filter::NodeUnschedulable(_) | Filter::TaintToleration(_) | Filter::NodeResourcesFit(_))
+    }
+
     /// Whether the pod can run on the node.
+    #[inline]
     pub fn filter(&self, candidate: Candidate<'_>) -> Result<(), Rejection> {
         match self {
             Filter::NodeUnschedulable(plugin) => plugin.filter(candidate),
@@ -280,18 +290,41 @@ impl Score<'_> {
         }
     }
 
-    /// The node's score on the plugin's own scale.
-    pub fn score(&self, candidate: Candidate<'_>) -> i64 {
+    /// Appends the nodes' scores on the plugin's own scale.
+    pub fn score(&self, nodes: &Nodes, feasible: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
+        let feasible = feasible.iter().copied();
+        let place = match self {
+            Score::TaintToleration(_) => 0,
+            Score::NodeResourcesFit(_) => 1,
+            Score::NodeResourcesBalancedAllocation(_) => 2,
+            // A loop for each of those that nearly all pods have.
+            Score::PodTopologySpread(plugin) => return scores.extend(feasible.map(|node| plugin.score(node))),
+            Score::ImageLocality(plugin) => return scores.extend(feasible.map(|node| plugin.score(node))),
+            Score::DynamicResources => return scores.extend(feasible.map(|_| 0)),
+            _ => return scores.extend(feasible.map(|node| self.of_node(nodes, node))),
+        };
+        scores.extend(feasible.map(|node| {
+            let known = &mut kept.of(nodes, node).scores[place];
+            known.map(i64::from).unwrap_or_else(|| {
+                let score = self.of_node(nodes, node);
+                *known = u8::try_from(score).ok();
+                score
+            })
+        }));
+    }
+
+    fn of_node(&self, nodes: &Nodes, node: u32) -> i64 {
+        let Some(candidate) = Candidate::of(nodes, node) else { return 0 };
         match self {
             Score::TaintToleration(plugin) => plugin.score(candidate),
             Score::NodeAffinity(plugin) => plugin.score(candidate),
             Score::NodeResourcesFit(plugin) => plugin.score(candidate),
-            Score::PodTopologySpread(plugin) => plugin.score(candidate),
+            Score::PodTopologySpread(plugin) => plugin.score(node),
             Score::InterPodAffinity(plugin) => plugin.score(candidate),
-            Score::DynamicResources => 0,
             Score::NodeResourcesBalancedAllocation(plugin) => plugin.score(candidate),
-            Score::ImageLocality(plugin) => plugin.score(candidate),
+            Score::ImageLocality(plugin) => plugin.score(node),
             Score::Own(plugin) => plugin.score(candidate),
+            Score::DynamicResources => 0,
         }
     }
 
@@ -301,11 +334,11 @@ impl Score<'_> {
     }
 
     /// Normalizes the scores of all feasible nodes to 0..=100.
-    pub fn normalize(&self, scores: &mut [i64], candidates: &[Candidate<'_>]) {
+    pub fn normalize(&self, scores: &mut [i64], feasible: &[u32]) {
         match self {
             Score::TaintToleration(_) => normalize(scores, true),
             Score::NodeAffinity(_) => normalize(scores, false),
-            Score::PodTopologySpread(plugin) => plugin.normalize(scores, candidates),
+            Score::PodTopologySpread(plugin) => plugin.normalize(scores, feasible),
             Score::InterPodAffinity(plugin) => plugin.normalize(scores),
             _ => {}
         }

@@ -217,12 +217,7 @@ fn reject(reason: Reason, unresolvable: bool) -> Result<(), Rejection> {
 
 impl<'a> SpreadScore<'a> {
     /// `None` if there are no preferred constraints. `feasible` are the feasible nodes.
-    pub fn pre_score(
-        pod: &'a PodInfo,
-        terms: &'a SpreadTerms,
-        cache: &'a Cache,
-        feasible: &[Candidate<'_>],
-    ) -> Option<Self> {
+    pub fn pre_score(pod: &'a PodInfo, terms: &'a SpreadTerms, cache: &'a Cache, feasible: &[u32]) -> Option<Self> {
         let part = |constraint: &'a Constraint| {
             let topology = cache.topologies.get(&constraint.of.topology_key)?;
             let counts = if constraint.per_node { Vec::new() } else { vec![ABSENT; topology.domains()] };
@@ -239,10 +234,9 @@ impl<'a> SpreadScore<'a> {
     }
 
     /// Registers the domains of the feasible nodes. The more domains there are, the higher is the weight of a pod.
-    fn weigh(&mut self, feasible: &[Candidate<'_>]) {
-        let rated = feasible.iter().filter(|candidate| !self.ignores(candidate.index)).count();
-        let nodes: Vec<u32> =
-            feasible.iter().map(|candidate| candidate.index).filter(|node| !self.ignores(*node)).collect();
+    fn weigh(&mut self, feasible: &[u32]) {
+        let mut nodes = feasible.to_vec();
+        nodes.retain(|node| !self.ignores(*node));
         for part in &mut self.parts {
             let (mut size, mut outside) = (0, false);
             for node in nodes.iter().filter(|_| !part.constraint.per_node) {
@@ -255,27 +249,31 @@ impl<'a> SpreadScore<'a> {
                     _ => {}
                 }
             }
-            let size = if part.constraint.per_node { rated } else { size + usize::from(outside) };
+            let size = if part.constraint.per_node { nodes.len() } else { size + usize::from(outside) };
             part.weight = libm::log((size + 2) as f64);
         }
     }
 
     /// Counts the pods on all nodes in the domains of feasible nodes.
     fn count(&mut self, pod: &PodInfo) {
-        for node in self.cache.nodes.order() {
-            if self.ignores(*node) {
-                continue;
-            }
-            let Some(candidate) = Candidate::of(&self.cache.nodes, *node) else { continue };
-            for part in self.parts.iter_mut().filter(|part| !part.constraint.per_node) {
-                let domain = part.topology.domain(*node);
-                if domain == NO_DOMAIN || part.counts[domain as usize] == ABSENT {
-                    continue;
+        let nodes = &self.cache.nodes;
+        for place in 0..self.parts.len() {
+            let mut counts = std::mem::take(&mut self.parts[place].counts);
+            let Part { constraint, topology, .. } = self.parts[place];
+            // Usually the nodes themselves need not be read.
+            let all = !constraint.of.honor_taints && pod.terms().required_nodes.is_none();
+            let counts_node =
+                |node| Candidate::of(nodes, node).is_some_and(|node| constraint.counts_node(pod.terms(), node));
+            for &node in if counts.is_empty() { &[] } else { nodes.order() } {
+                if let Some(count) = counts.get_mut(topology.domain(node) as usize)
+                    && *count != ABSENT
+                    && !self.ignores(node)
+                    && (all || counts_node(node))
+                {
+                    *count += constraint.pods(self.cache, node);
                 }
-                if part.constraint.counts_node(pod.terms(), candidate) {
-                    part.counts[domain as usize] += part.constraint.pods(self.cache, *node);
-                }
             }
+            self.parts[place].counts = counts;
         }
     }
 
@@ -285,28 +283,31 @@ impl<'a> SpreadScore<'a> {
     }
 
     /// The weighted number of pods in the node's domains. Lower is better.
-    pub fn score(&self, candidate: Candidate<'_>) -> i64 {
-        if self.ignores(candidate.index) {
+    #[inline]
+    pub fn score(&self, node: u32) -> i64 {
+        if self.ignores(node) {
             return 0;
         }
         let mut score = 0.0;
         for part in &self.parts {
-            let domain = part.topology.domain(candidate.index);
+            let domain = part.topology.domain(node);
             if domain == NO_DOMAIN {
                 continue;
             }
             let pods = match part.counts.get(domain as usize) {
                 Some(count) => (*count).max(0),
-                None => part.constraint.pods(self.cache, candidate.index),
+                None => part.constraint.pods(self.cache, node),
             };
             score += pods as f64 * part.weight + (part.constraint.of.max_skew - 1) as f64;
         }
-        score.round() as i64
+        // As `round`, which is a call on most processors.
+        let whole = score as i64;
+        whole.saturating_add(((score - whole as f64) * 2.0) as i64)
     }
 
     /// Inverts the scores, so that the domain with the fewest pods gets the highest.
-    pub fn normalize(&self, scores: &mut [i64], candidates: &[Candidate<'_>]) {
-        let rated = |place: usize| candidates.get(place).is_some_and(|candidate| !self.ignores(candidate.index));
+    pub fn normalize(&self, scores: &mut [i64], feasible: &[u32]) {
+        let rated = |place: usize| feasible.get(place).is_some_and(|node| !self.ignores(*node));
         let (mut lowest, mut highest) = (i64::MAX, 0);
         for (_, score) in scores.iter().enumerate().filter(|(place, _)| rated(*place)) {
             lowest = lowest.min(*score);

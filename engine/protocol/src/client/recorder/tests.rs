@@ -205,3 +205,17 @@ fn the_newer_generation_counts_repeats_in_a_series_and_sends_at_once() {
     rig.say("a", "FailedScheduling", "one");
     assert_eq!((rig.sent.len(), rig.last().0), (4, "create"));
 }
+
+#[test]
+fn the_object_with_the_oldest_event_is_forgotten_first() {
+    let mut rig = older();
+    let mut count = |object: usize| {
+        rig.say(&object.to_string(), "Reason", "the same");
+        let count = rig.last().1;
+        rig.ok();
+        count
+    };
+    // The last of these displaces object 0.
+    assert!((0..=MAX_OBJECTS).all(|object| count(object) == 1));
+    assert_eq!([1, 0, 1, 3, 2].map(count), [2, 1, 3, 2, 1]);
+}
