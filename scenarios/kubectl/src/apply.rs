@@ -204,18 +204,18 @@ fn create_object(
     object: Value,
     dry_run: DryRun,
 ) -> Step<(Value, &'static str)> {
-    let mut result = object.clone();
-    if !dry_run.is_local() {
-        let call = ApiCall {
-            body: Some(unversioned(patch::without_nulls(&object))),
-            ..write_call(args, info.resource.call(ApiVerb::Create, info.namespace.as_deref()), dry_run)
-        };
-        match attempt(session.call(call))? {
-            Ok(created) => result = created.clone(),
-            Err(failure) => return Err(failure.with_source("creating", &info.source).into()),
-        }
+    if dry_run.is_local() {
+        return Ok((object, "created"));
     }
-    Ok((result, "created"))
+    let call = ApiCall {
+        body: Some(unversioned(patch::without_nulls(&object))),
+        metadata_only: matches!(Format::requested(session, args)?, None | Some(Format::Name)),
+        ..write_call(args, info.resource.call(ApiVerb::Create, info.namespace.as_deref()), dry_run)
+    };
+    match attempt(session.call(call))? {
+        Ok(created) => Ok((created.clone(), "created")),
+        Err(failure) => Err(failure.with_source("creating", &info.source).into()),
+    }
 }
 
 /// resource.Helper.Create: the client drops resourceVersion, which a new object must not have.

@@ -295,6 +295,8 @@ pub struct ApiCall {
     pub limit: Option<u64>,
     /// Start of the next page: metadata.continue of the previous one.
     pub continue_token: Option<String>,
+    /// Whether the metadata of the object is enough as the answer. A program keeps all answers until it ends.
+    pub metadata_only: bool,
     /// dryRun=All
     pub dry_run: bool,
     /// Such as `kubectl-create`.

@@ -152,6 +152,9 @@ fn delete_options(body: Option<&Value>) -> DeleteOptions {
 
 /// The JSON of a successful reply, in the version that was asked for.
 pub(super) fn body(answer: &Answer, kind: Option<Kind>, call: &ApiCall) -> Value {
+    if let (true, Answer::Object(object)) = (call.metadata_only, answer) {
+        return Value::from_iter([("metadata", api_json::metadata(object.meta()))]);
+    }
     let mut body = stored_body(answer, kind);
     let other = kind.and_then(|kind| other_version(call, kind)).filter(|_| !matches!(answer, Answer::Json(_)));
     if let Some(version) = other {
