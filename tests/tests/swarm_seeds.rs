@@ -1,7 +1,7 @@
 //! Random clusters with random operations and faults: all invariants hold, every cluster recovers, and every kind of
 //! failure and recovery occurs.
 
-use wavetank::swarm::{Options, Outcome, Summary, report, run};
+use wavetank::swarm::{Options, Outcome, Summary, renewals, report, run};
 
 /// The first and the last seed; each takes about a tenth of a second in an optimised build. The rarest events (a pod
 /// rejected by its node, an eviction with a budget that can be checked) occur in one of fifty to a hundred seeds, so
@@ -10,13 +10,14 @@ const SEEDS: (u64, u64) = (301, 500);
 
 #[test]
 fn all_holds_in_every_seed_and_everything_happens_in_some() {
-    let options = Options::default();
+    let options = Options { renewals: true, ..Options::default() };
     let mut summary = Summary::default();
     outcomes(SEEDS.0, SEEDS.1, &options).iter().for_each(|outcome| summary.add(outcome));
     let failures: Vec<String> =
         summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, &options)).collect();
     assert!(failures.is_empty(), "{}\n{}", failures.concat(), summary.text());
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
+    assert!(summary.text().contains(renewals::COMPARED), "{}", summary.text());
 }
 
 #[test]

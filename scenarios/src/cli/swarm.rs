@@ -54,6 +54,9 @@ pub(super) struct SwarmArgs {
     /// For each seed that fails, remove steps that the failure does not need
     #[arg(long)]
     shrink: bool,
+    /// Also check that lease renewals in one step leave the same history as with each step simulated
+    #[arg(long)]
+    compare_renewals: bool,
     /// Format of the report
     #[arg(long, value_enum, default_value = "text")]
     report: Report,
@@ -102,8 +105,8 @@ fn length(text: &str) -> Result<Nanos, String> {
 
 /// Runs the command; returns the exit code.
 pub(super) fn swarm(args: &SwarmArgs) -> u8 {
-    let options =
-        Options { length: args.length, choice: Choice { only: args.only.clone(), without: args.without.clone() } };
+    let choice = Choice { only: args.only.clone(), without: args.without.clone() };
+    let options = Options { length: args.length, choice, renewals: args.compare_renewals };
     if let Some(name) = options.choice.unknown() {
         let known: Vec<&str> = crate::swarm::plan::kinds().map(|kind| kind.name).collect();
         let hint = crate::script::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();

@@ -14,6 +14,7 @@ pub mod faults;
 pub mod invariants;
 pub mod operations;
 pub mod plan;
+pub mod renewals;
 pub mod report;
 pub mod run;
 pub mod settled;
@@ -37,10 +38,12 @@ pub struct Options {
     pub length: Nanos,
     /// The enabled kinds of steps.
     pub choice: Choice,
+    /// Whether seeds are also compared with each step of each lease renewal; see [`renewals`].
+    pub renewals: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { length: LENGTH, choice: Choice::default() }
+        Options { length: LENGTH, choice: Choice::default(), renewals: false }
     }
 }

@@ -76,7 +76,8 @@ impl Summary {
     }
 
     fn path_rows(&self) -> Vec<(&'static str, u64)> {
-        PATHS.iter().map(|path| (*path, self.sometimes.get(path))).collect()
+        let compared = Some(&super::renewals::COMPARED).filter(|path| self.sometimes.get(path) > 0);
+        PATHS.iter().chain(compared).map(|path| (*path, self.sometimes.get(path))).collect()
     }
 
     /// The summary as JSON.
@@ -122,6 +123,9 @@ pub fn replay(seed: u64, options: &Options) -> String {
     if options.length != LENGTH {
         line += &format!(" --for {}", duration::text(options.length));
     }
+    if options.renewals {
+        line += " --compare-renewals";
+    }
     for (flag, list) in [("only", &options.choice.only), ("without", &options.choice.without)] {
         if !list.is_empty() {
             line += &format!(" --{flag} {}", list.join(","));
@@ -139,6 +143,7 @@ mod tests {
     fn a_failure_says_what_when_and_how_to_see_it_again() {
         let options = Options {
             length: 60_000_000_000,
+            renewals: false,
             choice: Choice { only: vec!["crash".into(), "deployment".into()], without: vec!["crash-2".into()] },
         };
         let failed = Failure {

@@ -14,6 +14,7 @@ use super::faults::Fault;
 use super::invariants::sometimes::Sometimes;
 use super::invariants::{Broken, Watcher};
 use super::plan::{Action, Plan, Step};
+use super::renewals::{self, Writes};
 use super::{Options, settled};
 use crate::script::duration::text;
 use crate::session::Pods;
@@ -68,7 +69,14 @@ pub fn run(seed: u64, options: &Options) -> Outcome {
 pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
     let caught = catch_unwind(AssertUnwindSafe(|| {
         let plan = Plan::draw(seed, options.length, &options.choice);
-        carry_out(seed, &plan)
+        let (mut outcome, session) = carry_out(seed, &plan);
+        if options.renewals && outcome.failure.is_none() && renewals::are_short(&plan) {
+            match renewals::compare(&plan) {
+                Ok(()) => outcome.sometimes.count(renewals::COMPARED),
+                Err(failure) => outcome.failure = Some(failure),
+            }
+        }
+        (outcome, session)
     }));
     match caught {
         Ok((outcome, session)) => (outcome, session),
@@ -95,19 +103,11 @@ fn empty(seed: u64, invariant: &str, text: &str) -> Outcome {
 }
 
 fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
-    let mut session = match Session::create(&plan.cluster, &Overrides::default()) {
+    let session = match Session::create(&plan.cluster, &Overrides::default()) {
         Ok(session) => session,
         Err(text) => return (empty(seed, "a cluster comes up", &text), None),
     };
-    session.world_mut().set_scripts(Arc::new(Programs));
-    let mut run = Run {
-        watcher: Watcher::new(session.world()),
-        session,
-        ledger: Vec::new(),
-        commands: Vec::new(),
-        steps: BTreeMap::new(),
-        recovery: 0,
-    };
+    let mut run = Run::new(session);
     let result = run.all(plan);
     let at = run.session.now();
     let record = run.session.world().trace().next_id().0.saturating_sub(1);
@@ -131,6 +131,14 @@ fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
     (outcome, Some(run.session))
 }
 
+/// Runs a plan for its writes.
+pub(super) fn writes(session: Session, plan: &Plan) -> Writes {
+    let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };
+    // Invariants are reported by the run with the seed's own latencies.
+    let _ = run.all(plan);
+    run.writes.unwrap_or_default()
+}
+
 /// A write that must not be lost after its acknowledgement.
 struct Entry {
     name: String,
@@ -147,9 +155,23 @@ struct Run {
     commands: Vec<ProcessId>,
     steps: BTreeMap<&'static str, u64>,
     recovery: Nanos,
+    writes: Option<Writes>,
 }
 
 impl Run {
+    fn new(mut session: Session) -> Self {
+        session.world_mut().set_scripts(Arc::new(Programs));
+        Run {
+            watcher: Watcher::new(session.world()),
+            session,
+            ledger: Vec::new(),
+            commands: Vec::new(),
+            steps: BTreeMap::new(),
+            recovery: 0,
+            writes: None,
+        }
+    }
+
     fn all(&mut self, plan: &Plan) -> Result<(), Broken> {
         for step in &plan.steps {
             self.run_until(step.at)?;
@@ -168,6 +190,9 @@ impl Run {
     fn run_until(&mut self, at: Nanos) -> Result<(), Broken> {
         while self.session.next_at().is_some_and(|next| next <= at) {
             self.session.step();
+            if let Some(writes) = &mut self.writes {
+                writes.follow(self.session.world(), self.session.now());
+            }
             self.watcher.check(self.session.world())?;
         }
         self.session.run_until(at);
