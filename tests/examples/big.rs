@@ -21,6 +21,10 @@ fn main() {
     let (Some(nodes), Some(pods)) = (numbers.next(), numbers.next()) else { usage() };
     let mut setup = Setup::new(1, nodes, 1, profiles::production());
     setup.trace = TraceLevel::FingerprintOnly;
+    // Each pod requests a tenth of a CPU, so the usual four hold 40.
+    if pods > 40 * nodes {
+        setup.nodes.iter_mut().for_each(|node| node.cpu = "16".into());
+    }
     let began = clock();
     let mut world = World::new(setup.shared());
     world.run_until(Instant::START + Duration::from_secs(14));

@@ -10,6 +10,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Command;
+use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};
 
 /// Measure how fast this machine simulates clusters
@@ -36,7 +37,7 @@ struct Workload {
     long: bool,
 }
 
-const WORKLOADS: [Workload; 8] = [
+const WORKLOADS: [Workload; 9] = [
     Workload {
         name: "rollout-100",
         what: "1,000 pods start on 100 nodes",
@@ -48,6 +49,13 @@ const WORKLOADS: [Workload; 8] = [
         name: "rollout-1000",
         what: "10,000 pods start on 1,000 nodes",
         script: "cluster(#{ nodes: 1000, profile: \"production\", trace: \"fingerprint\" });\n\
+            kubectl(\"create deployment web --image=nginx:1.25 --replicas=10000\");\nrun_for(\"510s\");",
+        long: false,
+    },
+    Workload {
+        name: "rollout-5000",
+        what: "10,000 pods start on 5,000 nodes",
+        script: "cluster(#{ nodes: 5000, profile: \"production\", trace: \"fingerprint\" });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=10000\");\nrun_for(\"510s\");",
         long: false,
     },
@@ -81,7 +89,7 @@ const WORKLOADS: [Workload; 8] = [
         what: "100 nodes with 1,000 pods, a quiet day",
         script: "cluster(#{ nodes: 100, trace: \"fingerprint\" });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"1441m\");",
-        long: true,
+        long: false,
     },
     Workload {
         name: "rollout-100000",
@@ -161,7 +169,15 @@ fn measure(workload: &Workload) -> Result<Value, String> {
     if let Some(report) = run.reports.first() {
         return Err(report.render(false));
     }
-    let statistics = run.session.as_ref().ok_or("no cluster")?.statistics();
+    let session = run.session.as_ref().ok_or("no cluster")?;
+    // A run that is stuck would look fast.
+    for deployment in session.world().objects(Kind::Deployment).iter().filter_map(|object| object.as_deployment()) {
+        let (ready, wanted) = (deployment.status.ready, deployment.spec.replicas);
+        if ready < wanted {
+            return Err(format!("only {ready} of {wanted} pods are ready at the end"));
+        }
+    }
+    let statistics = session.statistics();
     Ok(json!({
         "workload": workload.name, "what": workload.what, "virtual_ns": statistics.virtual_end,
         "events": statistics.events, "seconds": seconds, "peak_kib": peak_kib(),
