@@ -223,7 +223,7 @@ fn fingerprint(script: &Path) -> String {
 #[test]
 fn a_command_has_a_cluster_of_its_own() {
     let run = |command: &[&str]| program().args(["serve", "--"]).args(command).output().unwrap();
-    let output = run(&["sh", "-c", "grep -c certificate-authority-data \"$KUBECONFIG\"; exit 7"]);
+    let output = run(&["sh", "-c", "grep -c current-context \"$KUBECONFIG\"; exit 7"]);
     assert_eq!((output.status.code(), &*output.stdout), (Some(7), &b"1\n"[..]));
     let output = run(&["no-such-program"]);
     let text = String::from_utf8(output.stderr).unwrap();

@@ -13,6 +13,7 @@ says "worker-3" kubectl get nodes -o wide
 says "created" kubectl create deployment web --image=nginx:1.25 --replicas=2
 says "successfully rolled out" kubectl rollout status deployment/web --timeout=60s
 says "2/2" kubectl get deployments
+says "DESIRED" kubectl get deployment web --subresource=scale
 says "exposed" kubectl expose deployment web --port=80
 says "start worker process" kubectl logs deployment/web
 says "nginx" kubectl exec deployment/web -- ls /etc
@@ -37,3 +38,13 @@ says "deleted" kubectl delete deployment web
 for kind in $(kubectl api-resources --verbs=list -o name); do
     kubectl get "$kind" -A > /dev/null
 done
+born=$(kubectl get node worker-1 -o 'jsonpath={.metadata.creationTimestamp}')
+role=$(kubectl get clusterrole view -o 'jsonpath={.metadata.creationTimestamp}')
+says "" test $(($(date -d "$born" +%s) - $(date -d "$role" +%s))) -lt 60
+# kubectl rewrites the kubeconfig.
+says "Switched" kubectl config use-context minikube
+says "paused" wavetank ctl pause
+says "goes on" wavetank ctl resume
+says "" wavetank ctl crash zone/b
+says "" wavetank ctl step 2m
+says "NotReady" kubectl get node worker-2

@@ -26,6 +26,7 @@ cargo test --quiet --workspace --no-run --test serve
 tools=$(cd "$tools" && pwd)
 export PATH="$tools/kubectl:$tools/helm:$tools/python/bin:$PATH"
 program=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)/debug/wavetank
+PATH=$(dirname "$program"):$PATH
 "$program" serve --speed 10x -- bash "$here/kubectl.sh"
 "$program" serve --speed 10x -- bash "$here/streams.sh"
 "$program" serve "$here/access.rhai" --speed 10x -- bash "$here/access.sh"

@@ -142,6 +142,11 @@ impl Resource {
         TABLE
     }
 
+    /// Its subresource `scale`, as a type to print.
+    pub(crate) fn scale(self) -> Resource {
+        Resource { plural: "scales", kind: "Scale", custom: None, ..self }
+    }
+
     /// Whether the type is in the category `all`.
     pub fn in_all(&self) -> bool {
         ALL.contains(&self.plural)

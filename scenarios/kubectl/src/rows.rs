@@ -35,6 +35,12 @@ impl RowPrinter {
         Resource::of_manifest_among(api_version, kind, &discovered).map(RowPrinter)
     }
 
+    /// The printer of its subresource `scale`.
+    #[must_use]
+    pub fn scale(self) -> RowPrinter {
+        RowPrinter(self.0.scale())
+    }
+
     pub fn columns(&self) -> Vec<RowColumn> {
         let columns = printers::all_columns(&self.0).into_iter();
         columns.map(|(name, wide)| RowColumn { heading: name.to_uppercase(), wide }).collect()

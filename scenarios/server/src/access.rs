@@ -14,6 +14,8 @@ use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
+use super::kubeconfig;
+
 /// The keys of one start.
 #[derive(Clone)]
 pub struct Access {
@@ -98,14 +100,7 @@ impl Access {
 
     /// The kubeconfig for clients of the server.
     pub fn kubeconfig(&self, server: SocketAddr) -> String {
-        let authority = BASE64_STANDARD.encode(&self.authority);
-        format!(
-            "{MARK}\napiVersion: v1\nkind: Config\ncurrent-context: simulated\nclusters:\n- name: simulated\n  cluster:\n    \
-             server: https://{server}\n    certificate-authority-data: {authority}\nusers:\n- name: kubernetes-admin\n  \
-             user:\n    token: {}\ncontexts:\n- name: simulated\n  context:\n    cluster: simulated\n    user: \
-             kubernetes-admin\n",
-            self.token
-        )
+        kubeconfig::text(server, &BASE64_STANDARD.encode(&self.authority), &self.token)
     }
 
     /// For clients of etcd: a file with their certificate and the authority's, and one with the key. etcdctl takes the
@@ -144,7 +139,7 @@ mod tests {
         let here = IpAddr::from([127, 0, 0, 1]);
         let (access, other) = (Access::new(here).unwrap(), Access::new(here).unwrap());
         let kubeconfig = access.kubeconfig(SocketAddr::new(here, 6443));
-        let token = kubeconfig.lines().find_map(|line| line.trim().strip_prefix("token: ")).unwrap();
+        let token = kubeconfig::read(&kubeconfig).unwrap().token;
         let header = format!("Bearer {token}");
         assert!(access.admits(&header) && !other.admits(&header) && token.len() > 40);
         assert!(!access.admits("") && !access.admits("Bearer ") && !access.admits(&header[..header.len() - 1]));

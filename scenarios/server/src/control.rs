@@ -11,6 +11,8 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 
+use super::kubeconfig::{self, Contact};
+
 /// The path that takes orders.
 pub const PATH: &str = "/wavetank/control";
 /// Time for an answer.
@@ -18,16 +20,13 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Sends an order to the server of a kubeconfig and returns its answer. The error is a sentence.
 pub fn send(kubeconfig: &str, order: &str) -> Result<String, String> {
-    if !kubeconfig.starts_with(super::access::MARK) {
-        return Err("the kubeconfig is not one of `wavetank serve`".into());
-    }
-    let (code, text) = sent(kubeconfig, order).map_err(|error| format!("the cluster does not answer: {error}"))?;
+    let contact = kubeconfig::read(kubeconfig).ok_or("the kubeconfig is not one of `wavetank serve`")?;
+    let (code, text) = sent(&contact, order).map_err(|error| format!("the cluster does not answer: {error}"))?;
     if code == 200 { Ok(text) } else { Err(text) }
 }
 
-fn sent(kubeconfig: &str, order: &str) -> Result<(u16, String), Box<dyn std::error::Error>> {
-    let field = |name: &str| kubeconfig.lines().find_map(|line| line.trim().strip_prefix(name)).unwrap_or_default();
-    let authority = BASE64_STANDARD.decode(field("certificate-authority-data: "))?;
+fn sent(contact: &Contact, order: &str) -> Result<(u16, String), Box<dyn std::error::Error>> {
+    let authority = BASE64_STANDARD.decode(&contact.authority)?;
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(&authority)?)?;
     #[expect(deprecated, reason = "as for the server")]
@@ -36,7 +35,7 @@ fn sent(kubeconfig: &str, order: &str) -> Result<(u16, String), Box<dyn std::err
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();
-    let address = field("server: https://");
+    let address = &contact.address;
     let stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(PATIENCE))?;
     let client = ClientConnection::new(Arc::new(config), ServerName::try_from("localhost")?)?;
@@ -45,7 +44,7 @@ fn sent(kubeconfig: &str, order: &str) -> Result<(u16, String), Box<dyn std::err
         stream,
         "POST {PATH} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\nContent-Length: {}\r\nConnection: \
          close\r\n\r\n{order}",
-        field("token: "),
+        contact.token,
         order.len()
     )?;
     let mut answer = Vec::new();

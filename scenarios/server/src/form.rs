@@ -90,7 +90,9 @@ fn table(body: Value, include: Object, of: &Type, documents: &Documents, kinds: 
         return usage_table(body, include);
     }
     let printer = RowPrinter::of(&of.api_version, &of.kind, &kinds.printers);
-    let columns = match documents.columns(of) {
+    let is_scale = body["kind"] == "Scale" && body["apiVersion"] == "autoscaling/v1";
+    let printer = if is_scale { printer.map(RowPrinter::scale) } else { printer };
+    let columns = match documents.columns(of).filter(|_| !is_scale) {
         Some(columns) => columns.to_vec(),
         None => printer.iter().flat_map(RowPrinter::columns).map(Column::of).collect(),
     };

@@ -29,6 +29,7 @@ pub mod form;
 mod forward;
 mod http_text;
 mod identity;
+mod kubeconfig;
 pub mod listen;
 mod options;
 mod page;

@@ -69,7 +69,11 @@ pub(super) struct ServeArgs {
 const CLUSTER: &str = "\
 cluster(#{
     like: \"kind\", load_balancers: true, metrics_server: true,
-    nodes: [#{ name: \"worker-1\" }, #{ name: \"worker-2\" }, #{ name: \"worker-3\" }],
+    nodes: [
+        #{ name: \"worker-1\", labels: #{ \"topology.kubernetes.io/zone\": \"a\" } },
+        #{ name: \"worker-2\", labels: #{ \"topology.kubernetes.io/zone\": \"b\" } },
+        #{ name: \"worker-3\", labels: #{ \"topology.kubernetes.io/zone\": \"c\" } },
+    ],
 });
 ";
 /// Wall time within which a script is run a second time, so that the calendar fits exactly.

@@ -30,7 +30,7 @@ impl Live {
             "terminate" => |session, name| session.crash(name, true),
             "restart" => Session::restart,
             "hang" => Session::hang,
-            "resume" => Session::resume,
+            "resume" if !rest.is_empty() => Session::resume,
             "heal" => |session, _| Ok(session.heal()),
             "mark" => |session, text| {
                 session.mark(text);
@@ -40,8 +40,8 @@ impl Live {
                 self.pace.change(None, now);
                 return Ok(format!("paused at {}", duration::text(now)));
             }
-            "go" | "speed" => {
-                let speed = if verb == "go" { self.pace.speed() } else { rest.parse::<Speed>()? };
+            "go" | "resume" | "speed" => {
+                let speed = if verb == "speed" { rest.parse::<Speed>()? } else { self.pace.speed() };
                 self.pace.change(Some(speed), now);
                 return Ok(format!("goes on from {}", duration::text(now)));
             }

@@ -93,7 +93,7 @@ pub(crate) fn fetch(session: &mut Session, args: &Args) -> Step<(Vec<Found>, Vec
         let outcome = match &target.name {
             Some(name) => attempt(one(session, args, &resource, &namespace, name))?.map(|object| Found {
                 resource: match args.text("subresource") {
-                    "scale" => Resource { plural: "scales", kind: "Scale", custom: None, ..resource },
+                    "scale" => resource.scale(),
                     _ => resource,
                 },
                 objects: vec![object],

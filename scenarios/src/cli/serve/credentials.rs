@@ -71,7 +71,7 @@ impl CredentialFile {
         };
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if crate::files::read(&path).is_ok_and(|old| !old.starts_with(MARK)) {
-            let help = "it was not written by wavetank; choose another file with --kubeconfig";
+            let help = "it was not written by wavetank, or has been changed; choose another file with --kubeconfig";
             return Err(format!("{} exists: {help}", path.display()));
         }
         let wrong = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
