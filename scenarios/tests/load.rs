@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use futures_util::StreamExt;
+use futures_util::AsyncBufReadExt;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams, WatchParams};
@@ -98,11 +98,13 @@ async fn run(load: Load) -> Figures {
     let (mut all, mut askers, mut watchers) = (Vec::new(), Vec::new(), JoinSet::new());
     for _ in 0..load.clients {
         let maps: Api<ConfigMap> = Api::default_namespaced(client(&kubeconfig).await);
-        let (changes, seen) = (maps.watch(&WatchParams::default(), "0").await.unwrap().boxed(), events.clone());
+        let watch = kube::core::Request::new(maps.resource_url()).watch(&WatchParams::default(), "0").unwrap();
+        let (changes, seen) = (maps.clone().into_client().request_stream(watch).await.unwrap(), events.clone());
+        // Events are only counted: decoding them would take twice the processor time of the server.
         watchers.spawn(async move {
-            let mut changes = changes;
-            while let Some(event) = changes.next().await {
-                event.unwrap();
+            let (mut changes, mut line) = (Box::pin(changes), Vec::new());
+            while changes.read_until(b'\n', &mut line).await.unwrap() > 0 {
+                line.clear();
                 seen.fetch_add(1, Ordering::Relaxed);
             }
         });
@@ -163,6 +165,7 @@ async fn the_full_load_is_held() {
         );
     }
     let beyond = loaded.percentile(99).saturating_sub(alone.percentile(99));
+    assert!(loaded.events >= 29_000 / WRITES * 200, "{} events", loaded.events);
     assert!(
         loaded.took.len() >= 29_000 && beyond < Duration::from_millis(20),
         "{beyond:?} beyond the simulated latency"
