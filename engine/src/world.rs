@@ -81,6 +81,8 @@ pub struct World {
     operators: VecDeque<EtcdMail>,
     /// Messages over links that are cut: they are resent when the link is restored, as TCP does.
     held: Vec<(Endpoint, Endpoint, Queued)>,
+    /// The last arrival of a message that was sent during a fault of a link: later messages may queue up behind it.
+    backlog_until: Instant,
     faults: faults::Faults,
     pub(crate) registries: Registries,
     handled: u64,
@@ -135,6 +137,7 @@ impl World {
             messages: Vec::new(),
             operators: VecDeque::new(),
             held: Vec::new(),
+            backlog_until: Instant::START,
             faults: faults::Faults::default(),
             registries: Registries::default(),
             handled: 0,
@@ -558,7 +561,11 @@ impl World {
         let arrival = if request || queued.event.is_reply() {
             (!self.network.is_cut(from, to)).then(|| leaves + latency)
         } else {
-            self.network.arrival(from, to, leaves, latency)
+            let arrival = self.network.arrival(from, to, leaves, latency);
+            if let Some(at) = arrival.filter(|_| !self.network.is_healthy()) {
+                self.backlog_until = self.backlog_until.max(at);
+            }
+            arrival
         };
         match arrival {
             Some(at) => self.push(at, from, queued),

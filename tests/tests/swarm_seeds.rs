@@ -28,6 +28,16 @@ fn a_seed_is_the_same_each_time() {
     }
 }
 
+#[test]
+fn renewals_do_not_overtake_what_a_slow_link_has_left_behind() {
+    let mut options = Options { renewals: true, ..Options::default() };
+    options.choice.only.push("slow-link".into());
+    // One for each direction between API server and etcd.
+    for outcome in [988, 1143].map(|seed| run(seed, &options)) {
+        assert_eq!((outcome.failure, outcome.sometimes.get(renewals::COMPARED)), (None, 1));
+    }
+}
+
 fn outcomes(first: u64, last: u64, options: &Options) -> Vec<Outcome> {
     use rayon::prelude::*;
     (first..=last).into_par_iter().map(|seed| run(seed, options)).collect()

@@ -33,6 +33,7 @@ impl World {
             && !self.setup.every_renewal
             && self.apiservers.len() == 1
             && self.network.is_healthy()
+            && self.backlog_until < self.now
             && self.hanging.is_empty()
             && self.starved.is_empty()
             && self.faults.watches.is_healthy()

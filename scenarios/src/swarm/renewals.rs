@@ -2,14 +2,14 @@
 //!
 //! A seed runs twice, once with each step of each renewal as an event. A renewal in one step does not delay other
 //! writes, and a millisecond can decide a race, as with another seed. So both runs take that difference out: the steps
-//! of a write need no time. Then every write must be the same, with its revision and its timestamps, those of Leases
+//! of a write need no time. Then every write must be the same, with its instant and its timestamps, those of Leases
 //! and Events included.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use wavetank_engine::World;
-use wavetank_engine::etcd::{KeyEvent, Stored};
+
 use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::objects::Object;
 
@@ -20,16 +20,38 @@ use crate::session::{Nanos, Overrides, Session};
 /// What the report counts.
 pub const COMPARED: &str = "a history the same with every renewal";
 
-/// All writes to etcd, each with the time at which it was noticed.
+/// All writes to etcd.
 #[derive(Default)]
-pub(super) struct Writes(Vec<(Nanos, KeyEvent<Stored<Arc<Object>>>)>);
+pub(super) struct Writes {
+    /// The first revision that is not among them.
+    next: u64,
+    all: Vec<Write>,
+}
+
+#[derive(Debug, PartialEq)]
+struct Write {
+    at: Nanos,
+    key: Arc<str>,
+    /// Without its resource version; `None` for a deletion.
+    object: Option<Object>,
+}
 
 impl Writes {
     /// Adds those since the last call.
     pub(super) fn follow(&mut self, world: &World, now: Nanos) {
-        let next = self.0.last().map_or(0, |(_, write)| write.revision + 1);
-        let new = world.etcd().iter().take(1).flat_map(|member| member.store().events_from(next));
-        self.0.extend(new.map(|write| (now, KeyEvent { prev_kv: None, ..write.clone() })));
+        let Some(member) = world.etcd().first() else { return };
+        for event in member.store().events_from(self.next) {
+            let mut object = event.kv.as_ref().and_then(|kv| kv.value.object()).map(|object| Object::clone(object));
+            object.iter_mut().for_each(|object| object.meta_mut().resource_version = 0);
+            self.all.push(Write { at: now, key: event.key.clone(), object });
+            self.next = event.revision + 1;
+        }
+    }
+
+    /// Writes of different objects in one instant have no order.
+    fn sorted(mut self) -> Vec<Write> {
+        self.all.sort_by(|a, b| (a.at, &a.key).cmp(&(b.at, &b.key)));
+        self.all
     }
 }
 
@@ -47,14 +69,15 @@ pub(super) fn compare(plan: &Plan) -> Result<(), Failure> {
         object: object.to_owned(),
         text,
     };
-    let run = |every| session(plan, every).map(|session| writes(session, plan).0).map_err(|text| failure(0, "", text));
+    let run =
+        |every| session(plan, every).map(|session| writes(session, plan).sorted()).map_err(|text| failure(0, "", text));
     let (long, short) = (run(true)?, run(false)?);
-    let same = long.iter().zip(&short).take_while(|((_, long), (_, short))| long == short).count();
-    let Some((at, write)) = long.get(same).or(short.get(same)) else { return Ok(()) };
-    let [long, short] = [&long, &short].map(|writes| format!("{:#?}", writes.get(same).map(|(_, write)| write)));
+    let same = long.iter().zip(&short).take_while(|(long, short)| long == short).count();
+    let Some(write) = long.get(same).or(short.get(same)) else { return Ok(()) };
+    let [long, short] = [&long, &short].map(|writes| format!("{:#?}", writes.get(same)));
     let (long, short) = long.lines().zip(short.lines()).find(|(long, short)| long != short).unwrap_or_default();
-    let text = format!("revision {} has `{}` with each step, `{}` with one", write.revision, long.trim(), short.trim());
-    Err(failure(*at, &write.key, text))
+    let text = format!("`{}` with each step, `{}` with one", long.trim(), short.trim());
+    Err(failure(write.at, &write.key, text))
 }
 
 fn session(plan: &Plan, every_renewal: bool) -> Result<Session, String> {

@@ -133,7 +133,9 @@ fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
 
 /// Runs a plan for its writes.
 pub(super) fn writes(session: Session, plan: &Plan) -> Writes {
-    let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };
+    let mut writes = Writes::default();
+    writes.follow(session.world(), 0);
+    let mut run = Run { writes: Some(writes), ..Run::new(session) };
     // Invariants are reported by the run with the seed's own latencies.
     let _ = run.all(plan);
     run.writes.unwrap_or_default()
