@@ -133,9 +133,7 @@ fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
 
 /// Runs a plan for its writes.
 pub(super) fn writes(session: Session, plan: &Plan) -> Writes {
-    let mut writes = Writes::default();
-    writes.follow(session.world(), 0);
-    let mut run = Run { writes: Some(writes), ..Run::new(session) };
+    let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };
     // Invariants are reported by the run with the seed's own latencies.
     let _ = run.all(plan);
     run.writes.unwrap_or_default()
@@ -190,17 +188,23 @@ impl Run {
 
     /// Runs until `at` and checks the invariants after every event.
     fn run_until(&mut self, at: Nanos) -> Result<(), Broken> {
+        // A process that a step has resumed renews its lease within that step.
+        self.follow_writes();
         while self.session.next_at().is_some_and(|next| next <= at) {
             self.session.step();
-            if let Some(writes) = &mut self.writes {
-                writes.follow(self.session.world(), self.session.now());
-            }
+            self.follow_writes();
             self.watcher.check(self.session.world())?;
         }
         self.session.run_until(at);
         self.watcher.check(self.session.world())?;
         let _ = self.session.take_output();
         self.read_ledger()
+    }
+
+    fn follow_writes(&mut self) {
+        if let Some(writes) = &mut self.writes {
+            writes.follow(self.session.world(), self.session.now());
+        }
     }
 
     fn step(&mut self, step: &Step) {
