@@ -108,6 +108,8 @@ async fn run(load: Load) -> Figures {
                 seen.fetch_add(1, Ordering::Relaxed);
             }
         });
+        // The watch occupies the first connection. The handshake of the second is not the time of a request.
+        maps.get("map-0").await.unwrap();
         all.push(maps);
     }
     for (asker, maps) in (0..).zip(all) {
