@@ -479,9 +479,9 @@ impl World {
             match action {
                 Action::Note { cause, note } => self.record(cause, note),
                 Action::Send { delay, event: Event::ApiServer(_, ApiServerEvent::Request(request)), cause, .. }
-                    if renewal.is_none() && self.is_short(&request) =>
+                    if renewal.is_none() && self.is_short(&request, delay) =>
                 {
-                    renewal = Some((delay, request, cause));
+                    renewal = Some((request, cause));
                 }
                 Action::Send { event: Event::ApiServer(server, ApiServerEvent::Etcd { id, ref response }), .. }
                     if self.progressed(from, server, id, response) => {}
@@ -515,8 +515,8 @@ impl World {
             }
         }
         self.buffer = actions;
-        if let Some((delay, request, cause)) = renewal {
-            self.renew(from, delay, request, cause);
+        if let Some((request, cause)) = renewal {
+            self.renew(from, request, cause);
         }
         if let (Some(cause), Some(process)) = (ended, Process::at(from)) {
             let terminated = self.processes.is_stopping(process);

@@ -38,6 +38,13 @@ fn renewals_do_not_overtake_what_a_slow_link_has_left_behind() {
     }
 }
 
+#[test]
+fn a_renewal_waits_for_the_rate_limit_of_its_client() {
+    // Its scheduler has used up its burst.
+    let outcome = run(1113, &Options { renewals: true, ..Options::default() });
+    assert_eq!((outcome.failure, outcome.sometimes.get(renewals::COMPARED)), (None, 1));
+}
+
 fn outcomes(first: u64, last: u64, options: &Options) -> Vec<Outcome> {
     use rayon::prelude::*;
     (first..=last).into_par_iter().map(|seed| run(seed, options)).collect()

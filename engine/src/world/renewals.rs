@@ -27,9 +27,10 @@ const API_SERVER: Endpoint = Endpoint::ApiServer(0);
 const ETCD: Endpoint = Endpoint::Etcd(0);
 
 impl World {
-    /// Whether a request is a renewal with nothing in its way.
-    pub(super) fn is_short(&self, request: &Request) -> bool {
+    /// Whether a request is a renewal with nothing in its way. `delay`: how long its client's rate limit holds it back.
+    pub(super) fn is_short(&self, request: &Request, delay: Duration) -> bool {
         renewal::renews(request)
+            && delay == Duration::ZERO
             && !self.setup.every_renewal
             && self.apiservers.len() == 1
             && self.network.is_healthy()
@@ -48,23 +49,17 @@ impl World {
         member.last_event(server.watch_of_leases()).is_some_and(|last| last <= server.leases_known())
     }
 
-    /// Carries out a renewal that its client sends after `delay`.
-    pub(super) fn renew(&mut self, from: Endpoint, delay: Duration, request: Box<Request>, cause: RecordId) {
-        if let Some(request) = self.renewed_at_once(from, delay, request, cause) {
+    /// Carries out a renewal that its client sends now.
+    pub(super) fn renew(&mut self, from: Endpoint, request: Box<Request>, cause: RecordId) {
+        if let Some(request) = self.renewed_at_once(from, request, cause) {
             let event = Event::ApiServer(0, ApiServerEvent::Request(request));
             let incarnation = self.processes.incarnation(API_SERVER);
-            self.transmit(from, API_SERVER, delay, Queued { event, cause, incarnation });
+            self.transmit(from, API_SERVER, Duration::ZERO, Queued { event, cause, incarnation });
         }
     }
 
     /// Returns the request if something is in its way after all.
-    fn renewed_at_once(
-        &mut self,
-        from: Endpoint,
-        delay: Duration,
-        mut request: Box<Request>,
-        cause: RecordId,
-    ) -> Option<Box<Request>> {
+    fn renewed_at_once(&mut self, from: Endpoint, mut request: Box<Request>, cause: RecordId) -> Option<Box<Request>> {
         let setup = self.setup.clone();
         let ([server, ..], [member, ..]) = (&self.apiservers[..], &self.etcd[..]) else { return Some(request) };
         let Some(renewal) = server.plan_renewal(&request, &setup) else { return Some(request) };
@@ -77,7 +72,7 @@ impl World {
         Arc::make_mut(lease).meta_mut().resource_version = revision;
         let lease = lease.clone();
 
-        let arrives = self.now + delay + self.latency(from, API_SERVER);
+        let arrives = self.now + self.latency(from, API_SERVER);
         let asks = arrives + renewal.before_storage();
         let at_etcd = asks + self.latency(API_SERVER, ETCD);
         let mut out = self.later(API_SERVER, self.now, cause);

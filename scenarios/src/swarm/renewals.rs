@@ -73,10 +73,17 @@ pub(super) fn compare(plan: &Plan) -> Result<(), Failure> {
         |every| session(plan, every).map(|session| writes(session, plan).sorted()).map_err(|text| failure(0, "", text));
     let (long, short) = (run(true)?, run(false)?);
     let same = long.iter().zip(&short).take_while(|(long, short)| long == short).count();
-    let Some(write) = long.get(same).or(short.get(same)) else { return Ok(()) };
-    let [long, short] = [&long, &short].map(|writes| format!("{:#?}", writes.get(same)));
-    let (long, short) = long.lines().zip(short.lines()).find(|(long, short)| long != short).unwrap_or_default();
-    let text = format!("`{}` with each step, `{}` with one", long.trim(), short.trim());
+    let (one, other) = (long.get(same), short.get(same));
+    let Some(write) = one.into_iter().chain(other).min_by_key(|write| (write.at, &write.key)) else { return Ok(()) };
+    let text = match one.zip(other).filter(|(one, other)| (one.at, &one.key) == (other.at, &other.key)) {
+        None if one == Some(write) => "written at this instant only with each step".to_owned(),
+        None => "written at this instant only with one step".to_owned(),
+        Some((one, other)) => {
+            let [one, other] = [one, other].map(|write| format!("{write:#?}"));
+            let (one, other) = one.lines().zip(other.lines()).find(|(one, other)| one != other).unwrap_or_default();
+            format!("`{}` with each step, `{}` with one", one.trim(), other.trim())
+        }
+    };
     Err(failure(write.at, &write.key, text))
 }
 
