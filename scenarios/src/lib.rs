@@ -10,7 +10,7 @@
 //! * [`script`] – the Rhai host: the script functions, limits, errors.
 //! * [`session`] – the cluster and the commands that run against it; [`spec`] – parses its description.
 //! * [`scheduler_file`] – parses scheduler configurations; [`image_file`] – what users' images run; [`files`] – reads
-//!   the user's files.
+//!   the user's files; `named_files` – finds those that a script names.
 //! * [`kubectl`] – verbs and printers; [`etcdctl`] – the same for etcd; [`shell`] – pipes and loops.
 //! * `coroutine` – suspends such a program while it waits.
 //! * [`transcript`] – the commands and their output, as on a terminal.
@@ -37,6 +37,7 @@ pub mod explore;
 pub mod files;
 pub mod image_file;
 pub mod measures;
+mod named_files;
 pub mod outcome;
 pub mod question;
 pub mod resilience;

@@ -50,6 +50,14 @@ pub fn setup(spec: &Value, overrides: &Overrides) -> Result<Setup, String> {
     cluster(spec, overrides).map(|(setup, _)| setup)
 }
 
+/// The latency profile with a name. The error is a sentence with a hint.
+pub(crate) fn profile_named(name: &str) -> Result<wavetank_engine::setup::Profile, String> {
+    profiles::by_name(name).ok_or_else(|| {
+        let hint = hints::did_you_mean(name, profiles::NAMES).unwrap_or_default();
+        format!("there is no profile `{name}`; the profiles are {}\n{hint}", profiles::NAMES.join(", "))
+    })
+}
+
 /// The setup that `spec` describes, and the manifests that are applied before the script begins.
 pub fn cluster(spec: &Value, overrides: &Overrides) -> Result<(Setup, Vec<Value>), String> {
     let empty = Map::new();
@@ -60,10 +68,7 @@ pub fn cluster(spec: &Value, overrides: &Overrides) -> Result<(Setup, Vec<Value>
     };
     known("cluster(…)", map, keys::CLUSTER)?;
     let profile = overrides.profile.as_deref().or(text(map, "profile")?).unwrap_or("laptop");
-    let profile = profiles::by_name(profile).ok_or_else(|| {
-        let hint = hints::did_you_mean(profile, profiles::NAMES).unwrap_or_default();
-        format!("there is no profile `{profile}`; the profiles are {}\n{hint}", profiles::NAMES.join(", "))
-    })?;
+    let profile = profile_named(profile)?;
     let seed = overrides.seed.or(number(map, "seed")?).unwrap_or(1);
     let mut setup = Setup::new(seed, 0, 1, profile);
     setup.etcd_members = etcd::etcd(map.get("etcd"), &mut setup.profile.etcd)?;

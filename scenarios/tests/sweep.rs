@@ -144,6 +144,35 @@ fn merged_shards_are_the_unsharded_sweep_byte_for_byte() {
 }
 
 #[test]
+fn shards_that_are_empty_begin_with_a_mistake_or_disagree_are_merged_alike() {
+    let folder = Folder::new("awkward");
+    let script = "let n = setting(\"n\", 1); if n == 0 { throw \"zero\"; } cluster();\n\
+        for step in 0..2 { run_for(\"1s\"); measure(\"seed\", n, if n == 1 { \"s\" } else { \"ms\" }); }";
+    fs::write(folder.0.join("lab.rhai"), script).unwrap();
+    let sweep = "sweep lab.rhai --set n=0,1,2 --seeds 1";
+    folder.run(&format!("{sweep} --out whole")).ends(2).says("are in no figure");
+    assert!(folder.files("whole")["runs.csv"].starts_with(b"n,seed,ending,messages,seed_,"));
+    for shard in 1..=4 {
+        folder.run(&format!("{sweep} --shard {shard}/4 --out p{shard}")).says("wavetank merge");
+    }
+    for (parts, out) in [("p1 p2 p3 p4", "up"), ("p4 p3 p2/results p1", "down")] {
+        folder.run(&format!("merge {parts} --out {out}")).ends(2);
+        folder.assert_same("whole", out);
+    }
+}
+
+#[test]
+fn a_deeply_nested_value_does_not_end_a_sweep() {
+    let folder = Folder::new("deep");
+    fs::write(
+        folder.0.join("lab.rhai"),
+        "let a = []; for n in 0..3000 { a = [a]; } measure(\"a\", a.to_string().len());",
+    )
+    .unwrap();
+    folder.run("sweep lab.rhai --seeds 1").ends(0);
+}
+
+#[test]
 fn an_interrupted_sweep_keeps_its_runs() {
     let folder = Folder::new("interrupted");
     let mut child = folder.start("sweep lab.rhai --seeds 1..100000 --jobs 1 --out a");
@@ -168,6 +197,9 @@ fn torn_and_damaged_lines_are_made_again() {
     fs::write(&path, lines.join("\n")).unwrap();
     folder.run("merge torn").ends(4).says("line 3 of").says("missing: seeds 2,4");
     folder.run("sweep lab.rhai --seeds 1..4 --out torn").ends(0).says("2 of 4 runs are finished already");
+    folder.assert_same("whole", "torn");
+    fs::write(&path, "\0\0\0\0lost in a power cut\n").unwrap();
+    folder.run("sweep lab.rhai --seeds 1..4 --out torn").ends(0);
     folder.assert_same("whole", "torn");
 }
 
@@ -204,7 +236,7 @@ fn what_goes_wrong_has_a_message_a_command_and_an_exit_code() {
     folder.run("wavetank").ends(2);
     folder.run("run lab.rhai --seed 1 --set n=2").ends(1);
     folder.run("sweep lab.rhai --set n=1,3 --seeds 1..2 --out a").ends(2).says("stopped by a mistake: ").says("big");
-    // The first run has the mistake, so most likely all have it.
+    // The first runs have the mistake, so most likely all have it.
     folder.run("sweep lab.rhai --set n=3 --seeds 1..50 --out b").ends(2).says("big");
     assert!(!folder.0.join("b/results").exists());
     let again = folder.run("sweep lab.rhai --set n=1,2 --seeds 1,3-5 --out a --retry-failed").ends(1);
@@ -222,6 +254,11 @@ fn wrong_inputs_are_named_with_a_way_out() {
         ("sweep lab.rhai --set replicas=1 --vary replicas=2", "write all values together"),
         ("sweep lab.rhai --set replica=1,2", "the script has no such setting"),
         ("sweep lab.rhai --vary profile=fast", "fast"),
+        ("sweep lab.rhai --vary profile=laptop,prodution", "did you mean"),
+        ("sweep lab.rhai --set replicas=1,ten", "must be a whole number"),
+        ("sweep lab.rhai --set replica=1 --on slurm --dry-run", "the script has no such setting"),
+        ("sweep lab.rhai --set replicas=1,2,3 --seeds 1..4000000", "12000000 runs are more than"),
+        ("sweep lab.rhai --restart --on slurm --dry-run", "cannot be used with"),
         ("sweep lab.rhai --scheduler none.yaml", "cannot read none.yaml"),
         ("sweep lab.rhai --restart --shard 1/2", "cannot be used with"),
         ("sweep lab.rhai --out lab.rhai", "is a file, not a folder"),

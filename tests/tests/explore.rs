@@ -82,6 +82,14 @@ run_for("1s");
 }
 
 #[test]
+fn what_fails_as_it_is_written_counts_beside_rules() {
+    let text = "cluster(#{ nodes: 1 }); always(|| true, \"a\"); expect(false, \"b\"); run_for(\"1s\");";
+    let (found, _) = explored(text, 4, 1);
+    let broken: Vec<_> = found.broken.iter().map(|one| (one.expected.as_str(), one.attempts)).collect();
+    assert_eq!(broken, [("b", 4)]);
+}
+
+#[test]
 fn a_script_without_expectations_has_nothing_to_break() {
     let problem = |text: &str| prepare(&script(text), &Options::default()).map(drop).expect_err("a problem");
     assert!(problem("cluster(#{ nodes: 1 }); run_for(\"1s\");").contains("has no expectation that could break"));

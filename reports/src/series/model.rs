@@ -41,6 +41,9 @@ pub struct Panel {
     pub ranges: Vec<Range>,
     /// Limits such as quotas.
     pub limits: Vec<Limit>,
+    /// A value that the vertical axis includes in any case.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reach: Option<u64>,
     /// Periods to show instead of lines.
     pub periods: Option<Vec<Period>>,
     /// Rows of shaded amounts to show instead of lines.

@@ -39,7 +39,7 @@ impl<'a> Body<'a> {
         let values = lines.iter().flat_map(|line| line.values());
         let limits = panel.limits.iter().map(|limit| limit.value).filter(|_| !lines.is_empty());
         let highest = panel.ranges.iter().flat_map(|range| range.points.iter().map(|point| point.2));
-        let amounts = Amounts::fit(values.chain(limits).chain(highest), panel.unit);
+        let amounts = Amounts::fit(values.chain(limits).chain(highest).chain(panel.reach), panel.unit);
         Some(Body { panel, amounts, lines, name_height: theme.text(SIZE) * NAME })
     }
 

@@ -7,13 +7,14 @@ use clap::{Args, ValueEnum};
 use indicatif::ProgressBar;
 
 use super::run::{clock, horizon, seed};
-use super::swarm::jobs;
 use super::terminal::{self, progress};
-use super::{FAILED, FINE, MISTAKE, assignment, complain, print, signals};
+use super::threads::{jobs, pool};
+use super::{CRASHED, FAILED, FINE, MISTAKE, assignment, complain, print, signals};
 use crate::artifacts::{Output, Place, Source};
 use crate::explore::report::{self, Finding};
-use crate::explore::{self, Search, companions, search, shrink};
+use crate::explore::{self, Search, search, shrink};
 use crate::files;
+use crate::named_files::named_files;
 use crate::script::limits::Limits;
 use crate::script::{DEFAULT_HORIZON, Options, Script, duration};
 use crate::session::Nanos;
@@ -36,7 +37,8 @@ Examples:
 Exit codes:
   0  every expectation held in every attempt
   1  an expectation broke
-  2  the command or the script has a mistake, or a file could not be written")]
+  2  the command or the script has a mistake, or a file could not be written
+  3  the simulator crashed in an attempt, which is written to crashed.rhai")]
 pub(super) struct ExploreArgs {
     /// The script
     #[arg(value_name = "SCRIPT")]
@@ -88,10 +90,9 @@ enum Report {
 const RUNS: u64 = 200;
 /// Most expectations for which the smallest script is looked for.
 const MOST_FINDINGS: usize = 5;
-/// Stack of a thread: nested values are processed recursively. [bytes]
-const STACK: usize = 1 << 28;
 /// The files written.
-const EXPLORE: Source = Source { manifest: "wavetank-explore.json", files: &["found.rhai", "smallest.rhai"] };
+const EXPLORE: Source = Source { manifest: "wavetank-explore.json", files: &["found.rhai", "smallest.rhai", CRASH] };
+const CRASH: &str = "crashed.rhai";
 
 fn time(text: &str) -> Result<Duration, String> {
     match duration::parse(text)? {
@@ -134,8 +135,7 @@ fn prepare(args: &ExploreArgs) -> Result<(Script, Options, Place, rayon::ThreadP
     let mut options = Options { until, limits, interrupt: signals::catch()?, ..Options::default() };
     options.settings.clone_from(&args.set);
     options.overrides.profile.clone_from(&args.profile);
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(args.jobs.unwrap_or(0)).stack_size(STACK).build();
-    Ok((script, options, place, pool.map_err(|error| format!("--jobs: {error}"))?))
+    Ok((script, options, place, pool(args.jobs)?))
 }
 
 /// The error is a report with all its lines.
@@ -174,12 +174,16 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
         findings.push(Finding { broken: broken.clone(), smallest, found_file: None, smallest_file: None });
     }
     bar.finish_and_clear();
-    let files = write(&mut findings, script, place)?;
+    let files = write(&mut findings, found.crashed.as_deref(), script, place)?;
     match args.report {
         Report::Text => print(&report::text(&found, &findings, &flags(args))),
         Report::Json => print(&format!("{:#}\n", report::json(&script.name, &found, &findings))),
     }
-    let code = if findings.is_empty() { FINE } else { FAILED };
+    let code = match (&found.crashed, findings.is_empty()) {
+        (Some(_), _) => CRASHED,
+        (None, true) => FINE,
+        (None, false) => FAILED,
+    };
     Ok(files.max(options.interrupt.signal().map_or(code, signals::exit_code)))
 }
 
@@ -199,8 +203,8 @@ fn flags(args: &ExploreArgs) -> String {
 }
 
 /// Writes the scripts, and the files that they read; returns the exit code.
-fn write(findings: &mut [Finding], script: &Script, place: &Place) -> Result<u8, String> {
-    if findings.is_empty() {
+fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place: &Place) -> Result<u8, String> {
+    if findings.is_empty() && crashed.is_none() {
         return Ok(FINE);
     }
     let mut output = Output::open(place, EXPLORE).map_err(|problem| format!("error: {problem}"))?;
@@ -214,7 +218,10 @@ fn write(findings: &mut [Finding], script: &Script, place: &Place) -> Result<u8,
             names.push((number, name));
         }
     }
-    for name in companions(&script.folder, &script.text) {
+    if let Some(text) = crashed {
+        output.add(CRASH, |out| out.write_all(text.as_bytes()));
+    }
+    for name in named_files(&script.folder, &script.text).into_iter().filter(|name| !EXPLORE.files.contains(&&**name)) {
         match files::bytes_in(&script.folder, &name) {
             Ok(bytes) => output.add(&name, |out| out.write_all(&bytes)),
             Err(problem) => output.lacks(&name, &problem),

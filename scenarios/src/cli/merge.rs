@@ -47,8 +47,9 @@ pub(super) fn merge(args: &MergeArgs) -> u8 {
 
 fn merged(args: &MergeArgs) -> Result<u8, String> {
     let theme = args.charts.theme()?;
-    let results = Results::read(&args.folders)?;
-    for folder in &args.folders {
+    let folders: Vec<PathBuf> = args.folders.iter().map(|folder| of_sweep(folder)).collect();
+    let results = Results::read(&folders)?;
+    for folder in &folders {
         if !results.sources.iter().any(|source| source.path.starts_with(folder)) {
             let place = folder.join(FOLDER);
             return Err(format!("there are no results of a sweep in {}", place.display()));
@@ -63,12 +64,19 @@ fn merged(args: &MergeArgs) -> Result<u8, String> {
         })?;
     }
     results.warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
-    let out = args.out.as_deref().or(match args.folders.as_slice() {
+    let out = args.out.as_deref().or(match folders.as_slice() {
         [only] => Some(only.as_path()),
         _ => None,
     });
     out.map_or(Ok(()), check_folder)?;
     finish(&Report::new(&headers, &results)?, &Place::of_script(&script(first), out, "-sweep"), &theme)
+}
+
+/// The folder of a sweep, also if the one with its results files is named.
+fn of_sweep(folder: &Path) -> PathBuf {
+    let is_inner = folder.ends_with(FOLDER) && folder.is_dir() && !folder.join(FOLDER).exists();
+    let parent = folder.parent().filter(|parent| is_inner && !parent.as_os_str().is_empty());
+    parent.unwrap_or(folder).to_owned()
 }
 
 /// The script as the files name it. It need not exist on this machine.

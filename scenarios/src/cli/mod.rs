@@ -29,6 +29,7 @@ mod swarm;
 mod sweep;
 mod terminal;
 mod test;
+mod threads;
 mod what_if;
 mod why;
 
@@ -129,6 +130,8 @@ const FINE: u8 = 0;
 const FAILED: u8 = 1;
 /// The command or the script has a mistake, or some output could not be written.
 const MISTAKE: u8 = 2;
+/// The simulator has crashed in one of many runs.
+const CRASHED: u8 = 3;
 /// Runs of a sweep are missing. A crash of the simulator has 3.
 pub(crate) const INCOMPLETE: u8 = 4;
 

@@ -1,6 +1,7 @@
 //! `wavetank swarm`: runs many random clusters and checks invariants in each.
 
 use super::terminal::{self, progress};
+use super::threads::{jobs, pool};
 use super::{FAILED, FINE, MISTAKE, complain, print};
 use crate::artifacts::{Output, Place, Source, TRACE, check_folder};
 use crate::script::duration;
@@ -76,8 +77,6 @@ enum Report {
     Json,
 }
 
-/// Largest number of threads; each has its own stack.
-const MOST_JOBS: usize = 1_024;
 /// The files written for a seed.
 const SWARM: Source = Source { manifest: "wavetank-swarm.json", files: &["plan.txt", TRACE] };
 /// Seeds per thread between two reports.
@@ -89,11 +88,6 @@ fn seeds(text: &str) -> Result<(u64, u64), String> {
     let number = |text: &str| text.trim().parse::<u64>().map_err(|_| wrong());
     let (first, last) = (number(first)?, number(last.trim_start_matches('='))?);
     if last < first { Err(format!("the range {text} has no seed")) } else { Ok((first, last)) }
-}
-
-pub(super) fn jobs(text: &str) -> Result<usize, String> {
-    let jobs = text.parse().ok().filter(|jobs| *jobs <= MOST_JOBS);
-    jobs.ok_or_else(|| format!("a whole number up to {MOST_JOBS} is needed"))
 }
 
 fn length(text: &str) -> Result<Nanos, String> {
@@ -117,11 +111,10 @@ pub(super) fn swarm(args: &SwarmArgs) -> u8 {
         complain(&format!("error: {problem}"));
         return MISTAKE;
     }
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(args.jobs.unwrap_or(0)).build();
-    let pool = match pool {
+    let pool = match pool(args.jobs) {
         Ok(pool) => pool,
         Err(error) => {
-            complain(&format!("error: --jobs: {error}"));
+            complain(&format!("error: {error}"));
             return MISTAKE;
         }
     };

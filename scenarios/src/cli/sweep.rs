@@ -3,10 +3,12 @@
 use super::jobs::{ClusterArgs, Handed, Sweep};
 use super::run::{CommonArgs, clock};
 use super::terminal::{self, coloured, progress};
+use super::threads::{jobs, pool};
 use super::{FINE, MISTAKE, complain, print, signals};
 use crate::artifacts::{Output, Place};
 use crate::charts::Drawings;
 use crate::files;
+use crate::named_files::named_files;
 use crate::scheduler_file::from_file;
 use crate::script::{Options, Parsed, Script, duration};
 use crate::sweep::grid::{Grid, PROFILE, SCHEDULER, Setting};
@@ -52,7 +54,8 @@ Exit codes:
   0  all runs are there, and all expectations held
   1  an expectation failed in some run
   2  the command or the script has a mistake, or results could not be written
-  3  the simulator crashed in some run; the others are not affected")]
+  3  the simulator crashed in some run; the others are not affected
+  4  runs are missing after --wait")]
 pub(super) struct SweepArgs {
     /// The script
     #[arg(value_name = "SCRIPT")]
@@ -73,7 +76,7 @@ pub(super) struct SweepArgs {
     #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
     shard: Option<Shard>,
     /// Number of runs at the same time [default: number of processors]
-    #[arg(long, value_name = "N", value_parser = super::swarm::jobs)]
+    #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// Go on where an earlier sweep stopped; this is the default
     #[arg(long)]
@@ -82,7 +85,7 @@ pub(super) struct SweepArgs {
     #[arg(long)]
     retry_failed: bool,
     /// Delete earlier results in the folder and begin anew
-    #[arg(long, conflicts_with_all = ["resume", "retry_failed", "shard"])]
+    #[arg(long, conflicts_with_all = ["resume", "retry_failed", "shard", "dry_run"])]
     restart: bool,
     /// Output folder [default: out/<name of the script>-sweep]
     #[arg(long, value_name = "DIR")]
@@ -119,6 +122,8 @@ const SEEDS: &str = "1..100";
 const WIDTH: u32 = 1_100;
 /// Limit on configurations; more are taken for a mistake.
 const MOST_CONFIGURATIONS: usize = 100_000;
+/// Limit on runs, for each of which a sweep needs some memory.
+const MOST_RUNS: usize = 10_000_000;
 /// Time between two lines of progress where no bar can be shown.
 const REPORTED: Duration = Duration::from_secs(30);
 
@@ -185,6 +190,13 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         (None, Some(seed)) => seed.into(),
         (None, None) => Seeds::parse(SEEDS)?,
     };
+    let runs = grid.len().saturating_mul(seeds.as_slice().len());
+    if runs > MOST_RUNS {
+        return Err(format!("{runs} runs are more than {MOST_RUNS}; take fewer seeds or values"));
+    }
+    if let (Some(_), [seed @ (2..)]) = (&args.seeds, seeds.as_slice()) {
+        complain(&format!("note: this runs seed {seed} only; {seed} seeds are --seeds 1..{seed}"));
+    }
     options.parsed = Parsed::of(&script);
     let has_profile = options.parsed.as_ref().is_some_and(|parsed| parsed.has_setting(PROFILE));
     let header = Header {
@@ -199,8 +211,21 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         seeds: seeds.to_string(),
         shard: args.shard.map(|shard| shard.to_string()),
     };
+    check_values(&header, options.parsed.as_ref())?;
     let folder = place.choose(&SWEEP);
     Ok(Prepared { script, options, schedulers, header, seeds, place, folder, theme })
+}
+
+/// Finds wrong names and values before they have cost a run for each seed.
+fn check_values(header: &Header, script: Option<&Parsed>) -> Result<(), String> {
+    for Setting { name, values } in &header.grid.0 {
+        values.iter().try_for_each(|value| match name.as_str() {
+            SCHEDULER if !header.schedulers.is_empty() => Ok(()),
+            PROFILE if header.profile_is_latency => crate::spec::profile_named(value).map(drop),
+            _ => script.map_or(Ok(()), |script| script.check_setting(name, value)),
+        })?;
+    }
+    Ok(())
 }
 
 impl Prepared {
@@ -265,8 +290,7 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     let is_new = results.is_empty();
     drop(found);
     drop(results);
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(args.jobs.unwrap_or(0)).build();
-    let pool = pool.map_err(|error| format!("--jobs: {error}"))?;
+    let pool = pool(args.jobs)?;
     // Before other machines run a new sweep, one run is made here: most mistakes show in it.
     let handed = if args.cluster.are_used() {
         open.split_off(args.cluster.runs_here(is_new).min(open.len()))
@@ -311,7 +335,8 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
 
 /// Submits the sweep to Slurm or Kubernetes.
 fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: usize) -> Result<Handed, String> {
-    let named = inputs::files(&prepared.script).into_keys().map(|name| prepared.script.folder.join(name));
+    let Script { folder, text, .. } = &prepared.script;
+    let named = named_files(folder, text).into_iter().map(|name| folder.join(name));
     args.cluster.submit(&Sweep {
         files: [&args.script].into_iter().chain(&args.scheduler).cloned().chain(named).collect(),
         folder: &prepared.folder,
@@ -363,8 +388,9 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
     let worst = wrong.iter().copied().max().unwrap_or_default();
     let wrong = wrong.iter().filter(|ending| **ending != FINE).count();
     print(&format!(
-        "shard {shard}: {} runs in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
+        "shard {shard}: {} {} in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
         tasks.len(),
+        if tasks.len() == 1 { "run" } else { "runs" },
         prepared.folder.join(FOLDER).display(),
         prepared.folder.display()
     ));

@@ -173,8 +173,8 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
     let session = Mutex::new(Session::create(&spec, &overrides)?);
     let start = Some(Arc::new(Start { spec, session }));
     let overrides = |seed| Overrides { seed: Some(seed), start: start.clone(), ..overrides.clone() };
-    let runs: Vec<Result<Answer, String>> =
-        (1..=args.seeds).into_par_iter().map(|seed| answer(&script, overrides(seed), seed == 1)).collect();
+    let runs = (1..=args.seeds).into_par_iter().map(|seed| answer(&script, overrides(seed), seed == 1));
+    let runs: Vec<Result<Answer, String>> = super::threads::pool(None)?.install(|| runs.collect());
     let (mut outcomes, mut missing, mut chart) = (Vec::new(), None, None);
     for run in runs {
         let answer = run?;

@@ -22,6 +22,8 @@ pub(super) struct Attempt {
     pub results: u64,
     /// The mistake that ended the script early, and where.
     pub mistake: Option<(String, Place)>,
+    /// Whether the mistake is a panic of the simulator.
+    pub crashed: bool,
     /// All mistakes, as they are shown to the script's author.
     pub reports: String,
     /// End of virtual time. [ns]
@@ -76,7 +78,7 @@ impl Attempt {
                 let mistake = format!("a fault in wavetank: {text}");
                 let place = Place { file: script.name, line: 0, column: 0 };
                 let reports = format!("error: {mistake}\n");
-                return Attempt { reports, mistake: Some((mistake, place)), ..Attempt::default() };
+                return Attempt { reports, mistake: Some((mistake, place)), crashed: true, ..Attempt::default() };
             }
         };
         let results = run.checks.passed + run.checks.failed.len() as u64;
@@ -89,6 +91,7 @@ impl Attempt {
         Attempt {
             failed,
             results,
+            crashed: false,
             mistake: run.reports.first().map(|report| (report.message.clone(), report.place.clone())),
             reports: run.reports.iter().map(|report| report.render(false)).collect(),
             end: run.session.as_ref().map_or(0, |session| session.now()),

@@ -7,10 +7,8 @@
 //! * [`shrink()`] – removes everything that a failure does not need; `reductions` – the ways to do so.
 //! * `tokens`, `layout` – a script's text as tokens, and back.
 //! * `attempt` – a single run; [`report`] – the result as text and JSON.
-//! * [`companions()`] – the files that a copy of a script needs.
 
 mod attempt;
-mod companions;
 mod faults;
 mod layout;
 mod reductions;
@@ -20,6 +18,5 @@ mod shrink;
 mod tokens;
 mod variants;
 
-pub use companions::companions;
 pub use search::{Broken, Prepared, Search, Stopped, prepare, search};
 pub use shrink::{Smallest, shrink};

@@ -30,6 +30,7 @@ fn times(count: u64, what: &str) -> String {
 pub fn text(search: &Search, findings: &[Finding], flags: &str) -> String {
     let mut out = format!("{}: ", times(search.attempts, "attempt"));
     out += &match findings.len() {
+        0 if search.crashed.is_some() => "the simulator crashed\n".to_owned(),
         0 => "every expectation held\n".to_owned(),
         1 => "1 expectation broke\n".to_owned(),
         count => format!("{count} expectations broke\n"),

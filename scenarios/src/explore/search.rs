@@ -50,6 +50,8 @@ pub struct Search {
     /// In the order in which they were found.
     pub broken: Vec<Broken>,
     pub stopped: Vec<Stopped>,
+    /// The script of the first attempt in which the simulator crashed.
+    pub crashed: Option<String>,
 }
 
 /// A script that can be searched.
@@ -117,9 +119,16 @@ impl Search {
             Place { line, column, ..place.clone() }
         };
         let complete = attempt.mistake.is_none();
-        // With rules, a failed `expect` only says that its moment has come at another time.
-        for failure in attempt.failed.iter().filter(|failure| failure.since.is_some() || !source.has_rules()) {
+        if attempt.crashed {
+            self.crashed.get_or_insert_with(|| variant.text.clone());
+        }
+        for failure in &attempt.failed {
             let place = original(&failure.place);
+            // With rules, faults move. Then an `expect` that holds as it is written has only missed its moment.
+            let fails_as_written = number == 0 || self.broken.iter().any(|known| known.place == place);
+            if failure.since.is_none() && source.has_rules() && !fails_as_written {
+                continue;
+            }
             let found = Broken {
                 expected: failure.expected.clone(),
                 place,

@@ -56,6 +56,7 @@ mod parsed;
 mod program_tests;
 mod reading;
 pub mod reference;
+mod settings;
 mod standing;
 #[cfg(test)]
 mod standing_tests;
@@ -288,8 +289,7 @@ pub fn run(script: &Script, options: &Options, watcher: Box<dyn Watcher>) -> Run
 /// Settings from the command line that the script does not have.
 fn unknown_settings(script: &Script, options: &Options, names: &Names, sources: &Sources) -> Vec<Report> {
     let mut reports = Vec::new();
-    let complete = !names.open_settings && !names.has_imports();
-    for (key, _) in options.settings.iter().filter(|(key, _)| complete && !names.settings.contains_key(key)) {
+    for (key, _) in options.settings.iter().filter(|(key, _)| names.lacks_setting(key)) {
         let place = Place { file: script.name.clone(), line: 0, column: 0 };
         reports.push(Report::at(names.unknown_setting(key), place, sources));
     }

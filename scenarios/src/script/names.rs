@@ -5,7 +5,7 @@
 use super::errors::{Place, Problem, Report, Sources, unknown_function};
 use super::functions::{self, Function};
 use super::hints::closest;
-use rhai::{AST, ASTNode, Expr, FnCallExpr, Position, Stmt};
+use rhai::{AST, ASTNode, Dynamic, Expr, FnCallExpr, Position, Stmt};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The names in a script.
@@ -18,6 +18,8 @@ pub struct Names {
     imports: bool,
     /// Settings the script reads under a literal name, with the text of their default.
     pub(super) settings: BTreeMap<String, String>,
+    /// Those of their defaults that are literals.
+    pub(super) defaults: BTreeMap<String, Dynamic>,
     /// Whether a setting's name is computed at run time.
     pub(super) open_settings: bool,
     /// Positions of the keys in the map given to `cluster`.
@@ -120,9 +122,9 @@ impl Names {
             .collect()
     }
 
-    /// Whether the script imports modules, whose text is not read here.
-    pub(super) fn has_imports(&self) -> bool {
-        self.imports
+    /// Whether it is certain that the script has no setting of this name.
+    pub(super) fn lacks_setting(&self, key: &str) -> bool {
+        !self.open_settings && !self.imports && !self.settings.contains_key(key)
     }
 
     /// The problem of a `--set` key the script does not have.
@@ -188,6 +190,8 @@ impl Names {
             ("setting", Some(Expr::StringConstant(key, _))) => {
                 let default = call.args.get(1).and_then(Expr::get_literal_value_text).unwrap_or("computed".into());
                 self.settings.insert(key.to_string(), default);
+                let literal = call.args.get(1).and_then(|default| default.get_literal_value(None));
+                self.defaults.extend(literal.map(|literal| (key.to_string(), literal)));
             }
             ("setting", Some(_)) => self.open_settings = true,
             ("cluster", Some(description)) => self.cluster_keys(description, &mut BTreeSet::new()),

@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use rhai::{AST, Engine, ParseError};
 
-use super::errors::{Report, Sources};
+use super::errors::{Problem, Report, Sources};
 use super::host::Host;
 use super::names::Names;
-use super::{Options, Script, Unwatched, engine, imports};
+use super::{Options, Script, Unwatched, engine, imports, settings};
 
 #[derive(Clone, Debug)]
 pub struct Parsed {
@@ -47,5 +47,15 @@ impl Parsed {
     /// Whether the script reads a setting of this name, as far as its text shows.
     pub fn has_setting(&self, name: &str) -> bool {
         self.names.settings.contains_key(name)
+    }
+
+    /// Whether a value fits a setting, as far as the text of the script shows. The error is a sentence with a hint.
+    pub fn check_setting(&self, name: &str, value: &str) -> Result<(), String> {
+        let problem = match self.names.defaults.get(name) {
+            Some(default) => settings::value(name, value, default).err(),
+            None => self.names.lacks_setting(name).then(|| self.names.unknown_setting(name)),
+        };
+        let Some(Problem { message, hint }) = problem else { return Ok(()) };
+        Err(format!("{message}{}", hint.map(|hint| format!("\nhelp: {hint}")).unwrap_or_default()))
     }
 }

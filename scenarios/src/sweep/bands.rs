@@ -69,6 +69,10 @@ impl Bands {
                 .quantities
                 .entry(line.name.clone())
                 .or_insert_with(|| Quantity { unit: line.unit.clone(), instants: vec![BTreeMap::new(); last + 1] });
+            // Runs may give it different units, and their order must not decide.
+            if line.unit < quantity.unit {
+                quantity.unit.clone_from(&line.unit);
+            }
             let changes: Vec<(usize, f64)> =
                 line.changes().map(|(instant, value)| (instant.div_ceil(factor) as usize, value)).collect();
             for (place, (from, value)) in changes.iter().enumerate() {

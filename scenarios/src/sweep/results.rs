@@ -76,6 +76,8 @@ impl Log {
                 Ok(file) => {
                     let mut log = Log { file, path };
                     log.write(header)?;
+                    // Without its header, the runs that survive a power cut could not be read.
+                    log.file.sync_data().map_err(|error| cannot("write", &log.path, &error))?;
                     return Ok(log);
                 }
                 Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => number += 1,
@@ -223,7 +225,7 @@ fn places(grid: &Grid, known: &mut BTreeMap<Settings, usize>) -> Arc<[usize]> {
 pub fn delete(folder: &Path) -> Result<(), String> {
     for path in files(&folder.join(FOLDER))? {
         let line = first_line(&path)?;
-        if line.ends_with('\n') && format_of(&line).is_none() {
+        if is_whole(&line) && format_of(&line).is_none() {
             return Err(format!("{} is no results file of a sweep and is kept; {REMEDY}", path.display()));
         }
         fs::remove_file(&path).map_err(|error| cannot("delete", &path, &error))?;
@@ -261,7 +263,7 @@ const REMEDY: &str = "move it out of the folder, or use another folder with --ou
 /// The header of a results file; `None` if its process was killed before the line was complete.
 fn header(path: &Path) -> Result<Option<Header>, String> {
     let line = first_line(path)?;
-    if !line.ends_with('\n') {
+    if !is_whole(&line) {
         return Ok(None);
     }
     match format_of(&line) {
@@ -274,6 +276,11 @@ fn header(path: &Path) -> Result<Option<Header>, String> {
             header.map(Some).map_err(|error| format!("{}: {error}; {REMEDY}", path.display()))
         }
     }
+}
+
+/// Whether a line was written to its end. A power cut can leave zeros in its place.
+fn is_whole(line: &str) -> bool {
+    line.ends_with('\n') && !line.starts_with('\0')
 }
 
 fn first_line(path: &Path) -> Result<String, String> {

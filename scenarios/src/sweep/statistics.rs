@@ -67,6 +67,13 @@ fn binomial(count: u64, successes: u64, probability: f64) -> f64 {
     libm::exp(ways + odds)
 }
 
+/// Whether `count` of `all` even chances are more than chance explains, in one of `tests` such comparisons: the sign
+/// test, with Bonferroni's correction.
+pub fn is_beyond_chance(count: u64, all: u64, tests: usize) -> bool {
+    let as_many: f64 = (count..=all).map(|successes| binomial(all, successes, 0.5)).sum();
+    as_many <= MISSES / 2.0 / tests as f64
+}
+
 /// Where the true share lies if `count` of `all` runs have a property: Wilson's interval.
 pub fn share_between(count: u64, all: u64) -> Between {
     if all == 0 {
@@ -102,6 +109,14 @@ mod tests {
         assert_eq!(interval(100, 500), (Some(40), Some(61)));
         assert_eq!(interval(10_000, 500), (Some(4_902), Some(5_099)));
         assert_eq!((interval(71, 950).1, interval(72, 950).1), (None, Some(72)));
+    }
+
+    /// Smallest counts as in tables of the two-sided sign test.
+    #[test]
+    fn more_comparisons_need_clearer_results() {
+        let least = |all: u64, tests| (0..=all).find(|count| is_beyond_chance(*count, all, tests));
+        assert_eq!([5, 6, 10, 20, 100].map(|all| least(all, 1)), [None, Some(6), Some(9), Some(15), Some(61)]);
+        assert_eq!([7, 8, 20].map(|all| least(all, 5)), [None, Some(8), Some(17)]);
     }
 
     #[test]

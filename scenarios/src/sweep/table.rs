@@ -57,13 +57,24 @@ struct Names {
 
 impl Names {
     fn number(&mut self, figure: &RunFigure) -> usize {
-        if let Some(number) = self.numbers.get(&figure.name) {
-            return *number;
+        let RunFigure { name, unit, higher_is_better, standard, .. } = figure;
+        let column = || Column {
+            name: name.clone(),
+            unit: unit.clone(),
+            higher_is_better: *higher_is_better,
+            standard: *standard,
+        };
+        let Some(number) = self.numbers.get(name).copied() else {
+            self.numbers.insert(name.clone(), self.columns.len());
+            self.columns.push(column());
+            return self.columns.len() - 1;
+        };
+        // Runs may describe a figure differently, and their order must not decide.
+        let known = &mut self.columns[number];
+        if (standard, unit, higher_is_better) < (&known.standard, &known.unit, &known.higher_is_better) {
+            *known = column();
         }
-        let RunFigure { name, unit, higher_is_better, standard, .. } = figure.clone();
-        self.numbers.insert(name.clone(), self.columns.len());
-        self.columns.push(Column { name, unit, higher_is_better, standard });
-        self.columns.len() - 1
+        number
     }
 }
 
@@ -115,6 +126,11 @@ impl Table {
 
     /// A configuration for people: the settings that are not the same everywhere.
     pub fn label(&self, configuration: &Configuration) -> String {
+        self.label_parts(configuration).join(" ")
+    }
+
+    /// The same, setting by setting.
+    pub fn label_parts(&self, configuration: &Configuration) -> Vec<String> {
         let varies = |name: &&String| {
             let first = self.configurations.first().and_then(|one| one.settings.get(*name));
             self.configurations.iter().any(|one| one.settings.get(*name) != first)
@@ -123,7 +139,7 @@ impl Table {
             let value = configuration.settings.get(name)?;
             Some(if name == SCHEDULER { value.clone() } else { format!("{name}={value}") })
         };
-        self.settings.iter().filter(varies).filter_map(part).collect::<Vec<_>>().join(" ")
+        self.settings.iter().filter(varies).filter_map(part).collect()
     }
 }
 

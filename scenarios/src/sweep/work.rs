@@ -1,5 +1,6 @@
 //! Works through the runs of a sweep on all cores, and stores each result as soon as it is there.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,6 +11,9 @@ use super::results::Log;
 use super::run::{Task, run};
 use crate::script::{Interrupt, Options, Report, Script};
 
+/// Runs at the beginning of a sweep, one of which must be free of mistakes.
+const FIRST: usize = 5;
+
 /// What there is to do.
 pub struct Work<'a> {
     pub script: &'a Script,
@@ -17,8 +21,8 @@ pub struct Work<'a> {
     /// Folder of the sweep.
     pub folder: &'a Path,
     pub tasks: &'a [Task],
-    /// Whether the folder has no results yet. Then a mistake in the first run ends the sweep: it is most likely one of
-    /// all runs.
+    /// Whether the folder has no results yet. Then a mistake in all of the first runs ends the sweep: most likely the
+    /// others have it, too. A shard goes on, because its first runs are not those of the sweep.
     pub is_new: bool,
     pub interrupt: Interrupt,
 }
@@ -32,16 +36,27 @@ pub enum Stopped {
     Unwritable(String),
 }
 
-/// The results that wait for the first run, and the file for all others.
+/// The results that wait for one of the first runs without a mistake, and the file for all others.
 struct Store<'a> {
     work: &'a Work<'a>,
     waits: bool,
+    /// The mistakes of the first runs, by their place.
+    mistakes: BTreeMap<usize, Vec<Report>>,
     waiting: Vec<Record>,
     log: Option<Log>,
     stopped: Option<Stopped>,
 }
 
 impl Store<'_> {
+    /// Takes the mistakes of one of the first runs.
+    fn judge(&mut self, place: usize, reports: Vec<Report>) {
+        self.waits = !reports.is_empty();
+        self.mistakes.insert(place, reports);
+        if self.waits && self.mistakes.len() == FIRST.min(self.work.tasks.len()) {
+            self.stopped = self.mistakes.remove(&0).map(Stopped::Mistake);
+        }
+    }
+
     fn add(&mut self, record: Record) {
         self.waiting.push(record);
         if !self.waits
@@ -72,7 +87,13 @@ impl Work<'_> {
         options: impl Fn(&Task) -> Options + Sync,
         finished: impl Fn(&Record) + Sync,
     ) -> Result<(), Stopped> {
-        let store = Store { work: self, waits: self.is_new, waiting: Vec::new(), log: None, stopped: None };
+        let is_shard = self.header.shard.is_some();
+        if is_shard && self.is_new && self.tasks.is_empty() {
+            // With more shards than runs, a merge still needs to know this one.
+            return Log::create(self.folder, self.header).map(drop).map_err(Stopped::Unwritable);
+        }
+        let (waits, mistakes) = (self.is_new && !is_shard, BTreeMap::new());
+        let store = Store { work: self, waits, mistakes, waiting: Vec::new(), log: None, stopped: None };
         let (store, next) = (Mutex::new(store), AtomicUsize::new(0));
         rayon::broadcast(|_| {
             loop {
@@ -80,11 +101,8 @@ impl Work<'_> {
                 let Some(task) = self.tasks.get(place) else { break };
                 let Some((record, reports)) = run(self.script, || options(task), &self.interrupt, *task) else { break };
                 let mut store = lock(&store);
-                if place == 0 && store.waits {
-                    store.waits = false;
-                    if !reports.is_empty() {
-                        store.stopped = Some(Stopped::Mistake(reports));
-                    }
+                if place < FIRST && store.waits {
+                    store.judge(place, reports);
                 }
                 if store.stopped.is_some() {
                     next.store(self.tasks.len(), Ordering::Relaxed);

@@ -3,6 +3,7 @@
 use super::super::convert::to_json;
 use super::super::errors::{Fallible, Problem};
 use super::super::host::borrow;
+use super::super::settings;
 use super::{Call, Cluster, Function, Group, Receiver};
 use crate::session::Session;
 use rhai::Dynamic;
@@ -62,20 +63,6 @@ fn setting(call: &Call<'_>) -> Fallible<Dynamic> {
     let Some((_, given)) = host.options.settings.iter().rev().find(|(key, _)| key.as_str() == name.as_str()) else {
         return Ok(default.clone());
     };
-    let misfit = |kind: &str| {
-        let text = format!("--set {name}={given}: the setting `{name}` must be {kind}");
-        Problem::new(text).hint(format!("its default in the script is {default}"))
-    };
-    let value = if default.is_bool() {
-        given.parse::<bool>().map_err(|_| misfit("true or false"))?.into()
-    } else if default.is_int() {
-        given.replace('_', "").parse::<i64>().map_err(|_| misfit("a whole number"))?.into()
-    } else if default.is_float() {
-        given.parse::<f64>().ok().filter(|number| number.is_finite()).ok_or_else(|| misfit("a number"))?.into()
-    } else if default.is_string() {
-        given.as_str().into()
-    } else {
-        return Err(call.wrong("default", "a number, text or a boolean", default).into());
-    };
-    Ok(value)
+    let value = settings::value(&name, given, default)?;
+    Ok(value.ok_or_else(|| call.wrong("default", "a number, text or a boolean", default))?)
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::sweep::statistics::{quantile, share_between};
+use crate::sweep::statistics::{is_beyond_chance, quantile};
 use crate::sweep::table::{Column, Configuration, Table};
 
 /// The configurations between which chance decides.
@@ -38,21 +38,23 @@ pub fn of(table: &Table, column: usize, about: &Column) -> Option<Best> {
     let order = |a: &(f64, f64), b: &(f64, f64)| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1));
     let known = typical.iter().enumerate().filter_map(|(place, typical)| Some((place, (*typical)?)));
     let (best, _) = known.min_by(|a, b| order(&a.1, &b.1))?;
-    let is_equal = |other: &usize| *other != best && typical[*other].is_some() && !is_worse(&runs[*other], &runs[best]);
-    let equal: Vec<usize> = (0..runs.len()).filter(is_equal).collect();
     let others = typical.iter().flatten().count() - 1;
+    let is_equal =
+        |other: &usize| *other != best && typical[*other].is_some() && !is_worse(&runs[*other], &runs[best], others);
+    let equal: Vec<usize> = (0..runs.len()).filter(is_equal).collect();
     (equal.len() < others).then(|| Best { configurations: [best].into_iter().chain(equal).collect() })
 }
 
-/// Whether the first runs lose against the others with the same seeds more often than by chance.
-fn is_worse(runs: &BTreeMap<u64, f64>, best: &BTreeMap<u64, f64>) -> bool {
+/// Whether the first runs lose against the others with the same seeds more often than by chance. `rivals`: how many
+/// configurations are compared with the best one.
+fn is_worse(runs: &BTreeMap<u64, f64>, best: &BTreeMap<u64, f64>, rivals: usize) -> bool {
     let pairs = runs.iter().filter_map(|(seed, value)| Some((*value, *best.get(seed)?)));
     let (mut lost, mut differ) = (0, 0);
     for (value, best) in pairs.filter(|(value, best)| value != best) {
         differ += 1;
         lost += u64::from(value > best);
     }
-    share_between(lost, differ).0.is_some_and(|low| low > 0.5)
+    is_beyond_chance(lost, differ, rivals)
 }
 
 #[cfg(test)]
@@ -63,8 +65,8 @@ mod tests {
     fn a_few_lost_pairs_are_chance() {
         let runs = |of: &dyn Fn(u64) -> f64| (0..20).map(|seed| (seed, of(seed))).collect::<BTreeMap<u64, f64>>();
         let best = runs(&|seed| seed as f64);
-        assert!(is_worse(&runs(&|seed| seed as f64 + 0.001), &best), "a small difference in each pair");
+        assert!(is_worse(&runs(&|seed| seed as f64 + 0.001), &best, 1), "a small difference in each pair");
         let mixed = |seed: u64| if seed.is_multiple_of(3) { seed as f64 - 1.0 } else { seed as f64 + 1.0 };
-        assert!(!is_worse(&runs(&mixed), &best) && !is_worse(&best, &best));
+        assert!(!is_worse(&runs(&mixed), &best, 1) && !is_worse(&best, &best, 1));
     }
 }

@@ -7,6 +7,7 @@ pub mod precision;
 
 use serde::Serialize;
 
+use super::record::Ending;
 use super::statistics::{Between, Intervals, quantile, share_between};
 use super::table::{Column, Configuration, Table};
 use crate::script::Figure;
@@ -83,6 +84,27 @@ pub fn summaries(table: &Table) -> Vec<Summary> {
     table.columns.iter().enumerate().map(one).collect()
 }
 
+/// The share of runs in which all expectations held, as a figure. `None` if they held in all.
+pub fn held(table: &Table) -> Option<Summary> {
+    let spread =
+        |one: &Configuration| share(one.runs.iter().filter(|run| run.end == Ending::Held).count(), one.runs.len());
+    table.runs().any(|(_, run)| matches!(run.end, Ending::Failed(_))).then(|| Summary {
+        name: "runs without a failure".to_owned(),
+        unit: String::new(),
+        higher_is_better: Some(true),
+        is_shown: true,
+        spreads: table.configurations.iter().map(spread).collect(),
+        effects: None,
+        best: None,
+        worst: None,
+    })
+}
+
+fn share(count: usize, runs: usize) -> Option<Spread> {
+    let between = share_between(count as u64, runs as u64);
+    (runs > 0).then(|| Spread::Share(Share { runs, share: count as f64 / runs as f64, between }))
+}
+
 impl Summary {
     /// Whether the figure is true or false.
     pub fn is_share(&self) -> bool {
@@ -94,9 +116,7 @@ fn spread(configuration: &Configuration, column: usize, intervals: &mut Interval
     let figures: Vec<Figure> = configuration.runs.iter().filter_map(|run| run.values[column]).collect();
     let runs = figures.len();
     if figures.iter().all(|figure| matches!(figure, Figure::Flag(_))) {
-        let count = figures.iter().filter(|figure| **figure == Figure::Flag(true)).count();
-        let between = share_between(count as u64, runs as u64);
-        return (runs > 0).then(|| Spread::Share(Share { runs, share: count as f64 / runs as f64, between }));
+        return share(figures.iter().filter(|figure| **figure == Figure::Flag(true)).count(), runs);
     }
     let mut values: Vec<f64> = figures.into_iter().map(Figure::number).collect();
     values.sort_by(f64::total_cmp);

@@ -37,9 +37,9 @@ pub struct Loosest {
 }
 
 /// The statistic that is the furthest from being known well enough; `None` if there are no figures.
-pub fn loosest(summaries: &[Summary]) -> Option<Loosest> {
+pub fn loosest<'a>(summaries: impl Iterator<Item = &'a Summary>) -> Option<Loosest> {
     let mut loosest: Option<Loosest> = None;
-    for summary in summaries.iter().filter(|summary| summary.is_shown) {
+    for summary in summaries.filter(|summary| summary.is_shown) {
         let numbers = summary.spreads.iter().flatten().filter_map(|spread| match spread {
             Spread::Numbers(numbers) => Some((numbers.median.abs(), numbers.p95.abs())),
             Spread::Share(_) => None,

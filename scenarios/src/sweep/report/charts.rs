@@ -33,8 +33,12 @@ pub fn figures(report: &Report) -> Option<spread::Chart> {
         }
     };
     let shown = report.summaries.iter().filter(|summary| summary.is_shown);
-    let panels: Vec<spread::Panel> = shown.map(panel).filter(|panel| !panel.rows.is_empty()).take(PANELS).collect();
-    let subtitle = "bar: from the 5th to the 95th percentile of the runs; mark: median; line: all runs".to_owned();
+    let mut panels: Vec<spread::Panel> = shown.map(panel).filter(|panel| !panel.rows.is_empty()).collect();
+    let mut subtitle = "bar: from the 5th to the 95th percentile of the runs; mark: median; line: all runs".to_owned();
+    if panels.len() > PANELS || report.table.configurations.len() > ROWS {
+        subtitle += "; more in figures.csv";
+    }
+    panels.truncate(PANELS);
     (!panels.is_empty()).then(|| spread::Chart { title: heading(report), subtitle, panels })
 }
 
@@ -79,22 +83,35 @@ pub fn bands(report: &Report) -> Option<Chart> {
             names.push(name);
         }
     }
+    // Each quantity gets its share of the panels.
+    let (groups, each) = (groups(report), (PANELS / names.len().max(1)).max(1));
+    let mut is_whole = groups.len() <= each && names.len() <= PANELS;
     let mut panels = Vec::new();
-    for (name, unit) in names {
-        for (of, group) in groups(report) {
+    for (name, unit) in names.into_iter().take(PANELS) {
+        let first = panels.len();
+        for (of, group) in groups.iter().take(each) {
             let lines = group.iter().map(|(label, one)| (label.as_str(), one.bands.quantiles(name, &super::PARTS)));
             let lines: Vec<(&str, Vec<Quantiles>)> = lines.filter(|(_, line)| !line.is_empty()).collect();
             // Lines below zero cannot be drawn.
             let is_drawn = lines.iter().all(|(_, line)| line.iter().all(|one| one.values[0] >= 0.0));
+            is_whole &= is_drawn;
             if !lines.is_empty() && is_drawn {
-                panels.push(panel(name, unit, &of, &lines));
+                panels.push(panel(name, unit, of, &lines));
             }
         }
+        share_axis(&mut panels[first..]);
     }
-    panels.truncate(PANELS);
     let end = panels.iter().flat_map(|panel| &panel.ranges).filter_map(|range| Some(range.points.last()?.0)).max()?;
-    let subtitle = "line: median of the runs; band: from the 5th to the 95th percentile".to_owned();
+    let more = if is_whole { "" } else { "; more in bands.csv" };
+    let subtitle = format!("line: median of the runs; band: from the 5th to the 95th percentile{more}");
     (end > 0).then(|| Chart { title: heading(report), subtitle, end, panels, ..Chart::default() })
+}
+
+/// Gives the panels of one quantity the same scale, so that they can be compared.
+fn share_axis(panels: &mut [Panel]) {
+    let points = panels.iter().flat_map(|panel| &panel.ranges).flat_map(|range| &range.points);
+    let reach = points.map(|(_, _, high)| *high).max();
+    panels.iter_mut().for_each(|panel| panel.reach = reach);
 }
 
 /// Configurations that share a panel, each with its label, and what they have in common.
@@ -107,15 +124,15 @@ fn groups(report: &Report) -> Vec<(String, Vec<(String, &Configuration)>)> {
     let mut groups: Vec<(String, Vec<(String, &Configuration)>)> = Vec::new();
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
     for configuration in &table.configurations {
-        let label = table.label(configuration);
-        let (common, own) = label.rsplit_once(' ').unwrap_or(("", &label));
-        let place = places.get(common).copied().filter(|place| groups[*place].1.len() < LINES);
+        let mut label = table.label_parts(configuration);
+        let (own, common) = (label.pop().unwrap_or_default(), label.join(" "));
+        let place = places.get(&common).copied().filter(|place| groups[*place].1.len() < LINES);
         let place = place.unwrap_or_else(|| {
-            groups.push((common.to_owned(), Vec::new()));
-            places.insert(common.to_owned(), groups.len() - 1);
+            groups.push((common.clone(), Vec::new()));
+            places.insert(common, groups.len() - 1);
             groups.len() - 1
         });
-        groups[place].1.push((own.to_owned(), configuration));
+        groups[place].1.push((own, configuration));
     }
     groups
 }

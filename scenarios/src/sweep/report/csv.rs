@@ -15,7 +15,7 @@ struct Rows(String);
 impl Rows {
     fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Rows {
         let mut rows = Rows(String::new());
-        rows.row(names.into_iter().map(str::to_owned));
+        rows.row(super::distinct(names));
         rows
     }
 

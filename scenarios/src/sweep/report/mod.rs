@@ -17,7 +17,7 @@ use wavetank_reports::{Theme, series, spread};
 use crate::artifacts::{Output, Place, Source, Written};
 use crate::cli::INCOMPLETE;
 use crate::sweep::analysis::precision::{Loosest, loosest};
-use crate::sweep::analysis::{Summary, summaries};
+use crate::sweep::analysis::{Summary, held, summaries};
 use crate::sweep::header::Header;
 use crate::sweep::plan::Plan;
 use crate::sweep::results::Results;
@@ -47,6 +47,19 @@ const PARTS: [u64; 3] = [50, 500, 950];
 /// Pixels of a PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
+/// Names of columns, all different: a setting or a figure may have the name of another column.
+fn distinct<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+    let mut seen = std::collections::BTreeSet::new();
+    let free = |name: &str| {
+        let mut name = name.to_owned();
+        while !seen.insert(name.clone()) {
+            name.push('_');
+        }
+        name
+    };
+    names.into_iter().map(free).collect()
+}
+
 /// The results of a sweep with what is needed to explain them.
 pub struct Report {
     pub header: Header,
@@ -63,7 +76,8 @@ impl Report {
         headers.iter().for_each(|other| header.schedulers.extend(other.schedulers.clone()));
         let table = Table::read(&plan, results)?;
         let summaries = summaries(&table);
-        Ok(Report { header, loosest: loosest(&summaries), summaries, table })
+        let loosest = loosest(summaries.iter().chain(&held(&table)));
+        Ok(Report { header, loosest, summaries, table })
     }
 
     /// The exit code: that of the worst run, or a higher one if runs are missing.

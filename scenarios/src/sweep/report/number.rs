@@ -4,6 +4,7 @@
 pub fn number(value: f64) -> String {
     let size = value.abs();
     let decimals = match size {
+        _ if size >= 1e16 => return format!("{value:.2e}"),
         _ if size >= 1_000.0 || value.fract() == 0.0 => 0,
         _ if size >= 100.0 => 1,
         _ if size >= 10.0 => 2,
@@ -42,6 +43,7 @@ mod tests {
         let numbers = [0.0, 0.1 + 0.2, 3.0, 12.345_6, 123.456, 98_765.4, -2.5, 0.000_012_3, 1e15];
         let texts = ["0", "0.3", "3", "12.35", "123.5", "98765", "-2.5", "1.23e-5", "1000000000000000"];
         assert_eq!(numbers.map(number), texts);
+        assert_eq!(number(1e300), "1.00e300");
         assert_eq!([0.0, 0.004, 0.5, 0.996, 1.0].map(percent), ["0 %", "0.4 %", "50 %", "99.6 %", "100 %"]);
         assert_eq!(range(None, Some(2.0), " s"), "? – 2 s");
     }

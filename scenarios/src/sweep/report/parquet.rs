@@ -1,5 +1,6 @@
 //! The runs as a Parquet file, with the columns of `runs.csv`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use parquet::basic::{LogicalType, Repetition, Type as Physical};
@@ -63,26 +64,21 @@ fn columns(table: &Table) -> Vec<(String, Values)> {
         };
         columns.push((column.name.clone(), values));
     }
-    // A figure may have the name of a setting.
-    for place in 1..columns.len() {
-        let (before, rest) = columns.split_at_mut(place);
-        while before.iter().any(|(name, _)| *name == rest[0].0) {
-            rest[0].0.push('_');
-        }
-    }
-    columns
+    let names = super::distinct(columns.iter().map(|(name, _)| name.as_str()));
+    names.into_iter().zip(columns).map(|(name, (_, values))| (name, values)).collect()
 }
 
-/// The values of a setting, as numbers if all are.
+/// The values of a setting, as numbers if all are, and no two are the same number: versions such as 1.1 and 1.10.
 fn setting(texts: Vec<Option<String>>) -> Values {
-    let whole = texts.iter().map(|text| text.as_ref().map(|text| text.parse::<i64>()).transpose());
-    if let Ok(numbers) = whole.collect::<Result<Vec<_>, _>>() {
-        return Values::Integers(numbers, false);
+    let different: BTreeSet<&String> = texts.iter().flatten().collect();
+    let numbers = different.iter().filter_map(|text| text.parse::<f64>().ok().filter(|number| number.is_finite()));
+    if numbers.map(f64::to_bits).collect::<BTreeSet<u64>>().len() < different.len() {
+        return Values::Texts(texts);
     }
-    let numbers = texts.iter().map(|text| text.as_ref().map(|text| text.parse::<f64>()).transpose());
-    match numbers.collect::<Result<Vec<_>, _>>() {
-        Ok(numbers) if numbers.iter().flatten().all(|number| number.is_finite()) => Values::Numbers(numbers),
-        _ => Values::Texts(texts),
+    let whole = texts.iter().map(|text| text.as_ref().map(|text| text.parse::<i64>()).transpose());
+    match whole.collect::<Result<Vec<_>, _>>() {
+        Ok(numbers) => Values::Integers(numbers, false),
+        Err(_) => Values::Numbers(texts.iter().map(|text| text.as_ref()?.parse().ok()).collect()),
     }
 }
 
@@ -115,4 +111,19 @@ fn write<T: DataType>(column: &mut SerializedColumnWriter<'_>, values: Vec<Optio
     let present: Vec<i16> = values.iter().map(|value| i16::from(value.is_some())).collect();
     let values: Vec<T::T> = values.into_iter().flatten().collect();
     column.typed::<T>().write_batch(&values, Some(&present), None).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_are_numbers_only_if_they_stay_apart() {
+        let of = |texts: [&str; 3]| setting(texts.map(|text| Some(text.to_owned())).to_vec());
+        assert!(matches!(of(["1", "10", "1"]), Values::Integers(..)));
+        assert!(matches!(of(["0.5", "1.0", "2"]), Values::Numbers(_)));
+        for texts in [["1.1", "1.10", "2"], ["1", "01", "2"], ["1", "inf", "2"], ["1", "a", "2"]] {
+            assert!(matches!(of(texts), Values::Texts(_)), "{texts:?}");
+        }
+    }
 }

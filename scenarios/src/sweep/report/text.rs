@@ -9,6 +9,7 @@ use super::problems::{problems, worst};
 use crate::sweep::analysis::best::Best;
 use crate::sweep::analysis::effects::{Effect, Effects};
 use crate::sweep::analysis::{Spread, Summary};
+use crate::sweep::record::Ending;
 use crate::sweep::seeds;
 use crate::sweep::table::Configuration;
 
@@ -23,7 +24,14 @@ const SMALLEST: f64 = 0.01;
 
 /// What the terminal shows, and `sweep.txt`.
 pub fn text(report: &Report) -> String {
-    let parts = [heading(report), missing(report), figures(report), precision(report), problems(report), worst(report)];
+    let parts = [
+        heading(report),
+        missing(report),
+        figures(report),
+        precision(report) + left_out(report),
+        problems(report),
+        worst(report),
+    ];
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
 }
 
@@ -71,7 +79,7 @@ fn figure(report: &Report, summary: &Summary) -> String {
     for (configuration, spread) in report.table.configurations.iter().zip(&summary.spreads).take(ROWS) {
         let name = match report.table.label(configuration) {
             label if label.is_empty() => "all runs".to_owned(),
-            label => cut(&label, NAME),
+            label => short(&label),
         };
         let cells = match spread {
             None => vec!["0".to_owned()],
@@ -101,6 +109,16 @@ fn figure(report: &Report, summary: &Summary) -> String {
     out
 }
 
+/// The name of a configuration without its middle if it is too long: neighbours differ in their last settings.
+fn short(label: &str) -> String {
+    let length = label.chars().count();
+    if length <= NAME {
+        return cut(label, NAME);
+    }
+    let end: String = label.chars().skip(length - NAME / 2).collect();
+    [cut(label, NAME / 2), cut(&end, NAME)].concat()
+}
+
 /// `downtime [s]`
 pub fn title(summary: &Summary) -> String {
     match summary.unit.as_str() {
@@ -120,7 +138,7 @@ pub fn value(summary: &Summary, value: f64) -> String {
 
 /// The best configurations.
 fn best_of(report: &Report, best: &Best) -> String {
-    let label = |number: &usize| cut(&report.table.label(&report.table.configurations[*number]), NAME);
+    let label = |number: &usize| short(&report.table.label(&report.table.configurations[*number]));
     let names: Vec<String> = best.configurations.iter().take(BEST).map(label).collect();
     let more = match best.configurations.len().saturating_sub(BEST) {
         0 => String::new(),
@@ -151,6 +169,15 @@ fn most_important(summary: &Summary, effects: &Effects) -> String {
         out += &format!(".\n{what}: {least} with {setting}={low}, {most} with {setting}={high}");
     }
     out + ".\n"
+}
+
+/// A line about runs without figures: they may be the worst ones.
+fn left_out(report: &Report) -> &'static str {
+    let ended_early = |end: &Ending| matches!(end, Ending::Stopped(_) | Ending::Crashed(_));
+    match report.loosest.is_some() && report.table.runs().any(|(_, run)| ended_early(&run.end)) {
+        true => "Runs that were stopped or crashed are in no figure; with them, the figures might be worse.\n",
+        false => "",
+    }
 }
 
 /// Whether more seeds would change the answer.
