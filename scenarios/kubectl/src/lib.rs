@@ -94,6 +94,7 @@ pub use yaml::{documents as yaml_documents, value as yaml_document};
 pub use config::Kubeconfigs;
 pub use cp::paths::clean as clean_path;
 pub use drain::Drain;
+pub use explain::descriptions;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;
 pub use go_template::Template as GoTemplate;

@@ -48,7 +48,7 @@ impl Asked {
 
     /// Whether a parameter is given and not false.
     pub fn is_set(&self, parameter: &str) -> bool {
-        self.parameters().get(parameter).is_some_and(|value| value != "false" && value != "0")
+        is_set(&self.parameters(), parameter)
     }
 
     /// Whether it can change something.
@@ -82,7 +82,7 @@ impl Asked {
         let Some((resource, rest)) = rest.split_first() else { return Ok(None) };
         let parameters = self.parameters();
         let text = |name: &str| parameters.get(name).map(|value| value.to_string()).filter(|value| !value.is_empty());
-        let flag = |name: &str| parameters.get(name).is_some_and(|value| value != "false" && value != "0");
+        let flag = |name: &str| is_set(&parameters, name);
         let connection = rest.get(1).copied().filter(|part| CONNECTIONS.contains(part));
         let verb = match connection {
             Some(_) => ApiVerb::Get,
@@ -239,15 +239,23 @@ impl Asked {
         if let Some(propagation) = parameters.get("propagationPolicy") {
             options.insert("propagationPolicy".into(), propagation.to_string().into());
         }
+        if parameters.contains_key("orphanDependents") {
+            options.insert("orphanDependents".into(), is_set(parameters, "orphanDependents").into());
+        }
         Ok(Value::Object(options))
     }
+}
+
+/// Kubernetes: `Convert_Slice_string_To_bool`.
+fn is_set(parameters: &BTreeMap<Cow<'_, str>, Cow<'_, str>>, name: &str) -> bool {
+    parameters.get(name).is_some_and(|value| value != "0" && !value.eq_ignore_ascii_case("false"))
 }
 
 /// The options of a container's log.
 fn log_options(parameters: &BTreeMap<Cow<'_, str>, Cow<'_, str>>) -> Value {
     let text = |name: &str| parameters.get(name).map(|value| value.to_string());
     let number = |name: &str| parameters.get(name).and_then(|value| value.parse::<i64>().ok());
-    let flag = |name: &str| parameters.get(name).is_some_and(|value| value == "true" || value == "1");
+    let flag = |name: &str| is_set(parameters, name);
     json!({
         "container": text("container"), "previous": flag("previous"), "timestamps": flag("timestamps"),
         "tailLines": number("tailLines"), "limitBytes": number("limitBytes"), "follow": flag("follow"),
@@ -304,6 +312,7 @@ mod tests {
             Some("List deployments.apps Some(\"dev\") * ")
         );
         assert_eq!(shown("/apis/apps/v1/deployments?watch=true&x").as_deref(), Some("Watch deployments.apps None * "));
+        assert_eq!(shown("/apis/apps/v1/deployments?watch=False").as_deref(), Some("List deployments.apps None * "));
         assert_eq!(shown("/api/v1/namespaces/dev/pods/web/log").as_deref(), Some("Get pods. Some(\"dev\") web log"));
         assert_eq!((shown("/api/v1"), shown("/apis"), shown("/openapi/v3/api/v1")), (None, None, None));
     }

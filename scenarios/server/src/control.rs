@@ -18,6 +18,11 @@ pub const PATH: &str = "/wavetank/control";
 /// Time for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Whether a kubeconfig has a served cluster.
+pub fn takes_orders(kubeconfig: &str) -> bool {
+    kubeconfig::read(kubeconfig).is_some()
+}
+
 /// Sends an order to the server of a kubeconfig and returns its answer. The error is a sentence.
 pub fn send(kubeconfig: &str, order: &str) -> Result<String, String> {
     let contact = kubeconfig::read(kubeconfig).ok_or("the kubeconfig is not one of `wavetank serve`")?;

@@ -1,14 +1,18 @@
 //! The documents from which clients learn what the server has: groups, versions, resources, schemas, columns.
 //!
-//! `data/` has the answers of a Kubernetes v1.36.2 server, without descriptions. CustomResourceDefinitions add to them.
+//! `data/` has the answers of a Kubernetes v1.36.2 server, without descriptions: those of types and fields are the ones of
+//! the simulated `kubectl explain`. CustomResourceDefinitions add to them.
 //!
 //! Models: staging/src/k8s.io/apiserver/pkg/endpoints/discovery, staging/src/k8s.io/kube-openapi/pkg/handler3.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::LazyLock;
 
 use flate2::read::GzDecoder;
 use kubectl::rows::RowColumn;
+use objects::custom::priority;
 use serde_json::{Map, Value, json};
 
 use super::Kinds;
@@ -29,7 +33,7 @@ pub struct Documents {
 
 /// The schemas by group and version; read when a client first asks for them.
 static SCHEMAS: LazyLock<Value> =
-    LazyLock::new(|| unpacked(include_bytes!("../data/openapi-v3.json.gz"))["documents"].take());
+    LazyLock::new(|| described(unpacked(include_bytes!("../data/openapi-v3.json.gz"))["documents"].take()));
 
 /// Prefix of the references between schemas.
 pub(super) const SCHEMA: &str = "#/components/schemas/";
@@ -70,18 +74,24 @@ impl Documents {
 
     /// The type that a request names by its plural.
     pub fn type_of(&self, group: &str, version: &str, plural: &str, kinds: &Kinds) -> Option<Type> {
-        let kind_in = |list: &Value| {
-            let found = list["resources"].as_array()?.iter().find(|resource| resource["name"] == plural)?;
-            found["kind"].as_str().map(str::to_owned)
-        };
-        let built_in = self.discovery.get(path(group, version)).and_then(kind_in);
-        let kind = built_in.or_else(|| kind_in(&self.resources(group, version, kinds)?))?;
+        let kind = self.resource(group, version, plural, kinds)?["kind"].as_str()?.to_owned();
         Some(Type { api_version: api_version(group, version), kind, plural: plural.to_owned() })
+    }
+
+    /// The entry of discovery for a resource or a subresource: `pods`, `pods/log`.
+    pub(super) fn resource(&self, group: &str, version: &str, name: &str, kinds: &Kinds) -> Option<Cow<'_, Value>> {
+        fn entry<'a>(list: &'a Value, name: &str) -> Option<&'a Value> {
+            list["resources"].as_array()?.iter().find(|resource| resource["name"] == name)
+        }
+        let built_in = self.discovery.get(path(group, version)).and_then(|list| entry(list, name));
+        built_in
+            .map(Cow::Borrowed)
+            .or_else(|| entry(&self.resources(group, version, kinds)?, name).cloned().map(Cow::Owned))
     }
 
     /// The columns of a built-in type.
     pub fn columns(&self, of: &Type) -> Option<&[Column]> {
-        static COLUMNS: LazyLock<std::collections::BTreeMap<String, Vec<Column>>> = LazyLock::new(|| {
+        static COLUMNS: LazyLock<BTreeMap<String, Vec<Column>>> = LazyLock::new(|| {
             let tables = unpacked(include_bytes!("../data/table-columns.json.gz"));
             let all = tables.as_object().into_iter().flatten();
             all.map(|(path, table)| {
@@ -110,6 +120,7 @@ impl Documents {
                 });
                 if let Some(versions) = group["versions"].as_array_mut().filter(|known| !known.contains(&version)) {
                     versions.push(version);
+                    versions.sort_by_key(|one| priority(one["version"].as_str().unwrap_or_default()));
                 }
             }
             group["preferredVersion"] = group["versions"][0].clone();
@@ -197,6 +208,23 @@ impl Default for Documents {
     fn default() -> Self {
         Documents::new()
     }
+}
+
+/// The schemas with the descriptions of their types and fields.
+fn described(mut documents: Value) -> Value {
+    let texts: BTreeMap<(&str, &str), String> = kubectl::descriptions().collect();
+    let groups = documents.as_object_mut().into_iter().flat_map(Map::values_mut);
+    for (name, schema) in groups.filter_map(Value::as_object_mut).flatten() {
+        let describe = |field: &str, schema: &mut Value| {
+            if let Some(text) = texts.get(&(name.trim_start_matches("io.k8s."), field)) {
+                schema["description"] = text.as_str().into();
+            }
+        };
+        describe("", schema);
+        let fields = schema.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
+        fields.for_each(|(field, schema)| describe(field, schema));
+    }
+    documents
 }
 
 /// Adds the operations on a resource: on the collection, and on an object.
@@ -373,6 +401,15 @@ mod tests {
         );
         let known = documents.type_of("shop.io", "v1", "carts", &kinds()).unwrap();
         assert_eq!((known.kind.as_str(), known.api_version.as_str()), ("Cart", "shop.io/v1"));
+    }
+
+    #[test]
+    fn the_most_stable_version_is_preferred() {
+        let mut kinds = kinds();
+        let versions = ["v1alpha1", "v1", "v2beta1"].map(|name| json!({"name": name, "served": true}));
+        kinds.definitions[0]["spec"]["versions"] = versions.to_vec().into();
+        let group = Documents::new().at("/apis/shop.io", &kinds).unwrap();
+        assert_eq!([&group["preferredVersion"]["version"], &group["versions"][2]["version"]], ["v1", "v1alpha1"]);
     }
 
     #[test]

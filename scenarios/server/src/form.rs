@@ -3,6 +3,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/response.go (`asTable`,
 //! `asPartialObjectMetadata`), pkg/endpoints/handlers/negotiation.
 
+use std::borrow::Cow;
+
 use kubectl::rows::RowPrinter;
 use serde_json::{Map, Value, json};
 
@@ -107,13 +109,26 @@ fn table(body: Value, include: Object, of: &Type, documents: &Documents, kinds: 
     let rows: Vec<Value> = items
         .into_iter()
         .map(|object| {
-            let cells = printer.map(|printer| printer.row_at(&object, now)).unwrap_or_default();
+            let cells = printer.map(|printer| printer.row_at(&as_stored(&object), now)).unwrap_or_default();
             let cells: Vec<Value> = cells.into_iter().zip(&columns).map(|(cell, column)| column.cell(cell)).collect();
             row(cells, object, include)
         })
         .collect();
     let columns: Vec<Value> = columns.iter().map(Column::definition).collect();
     json!({"kind": "Table", "apiVersion": "meta.k8s.io/v1", "metadata": head, "columnDefinitions": columns, "rows": rows})
+}
+
+/// An object in the version that the server stores, which is the one that printers read.
+fn as_stored(object: &Value) -> Cow<'_, Value> {
+    match (object["apiVersion"].as_str(), object["kind"].as_str()) {
+        (Some(version @ "events.k8s.io/v1"), _)
+        | (Some(version @ "autoscaling/v1"), Some("HorizontalPodAutoscaler")) => {
+            let mut stored = object.clone();
+            objects::versions::to_stored(version, &mut stored);
+            Cow::Owned(stored)
+        }
+        _ => Cow::Borrowed(object),
+    }
 }
 
 fn row(cells: Vec<Value>, object: Value, include: Object) -> Value {

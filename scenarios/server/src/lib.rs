@@ -12,7 +12,8 @@
 //! * `streams` – requests that connect a client to a pod: `exec` for commands, `forward` for connections to ports, over
 //!   `spdy` or a WebSocket (`wire`); `http_text` – requests to programs in pods.
 //! * `identity`, `permission`, `reviews` – users.
-//! * `respond` – codes, headers, encodings. `swagger` – schemas for older clients. `options` – checks of list options.
+//! * `respond` – codes, headers, encodings. `swagger` – schemas for older clients.
+//! * `routes`, `options` – checks of paths, methods and options; `deprecation` – warnings about custom resources.
 //! * [`etcd`] – the members of etcd, on a port of their own. `page` – the run so far, in a browser.
 //! * [`control`] – orders of the operator; [`access`] – certificate, token and kubeconfig; [`listen`] – connections and
 //!   their limits.
@@ -20,6 +21,7 @@
 pub mod access;
 pub mod asked;
 pub mod control;
+mod deprecation;
 pub mod documents;
 pub mod etcd;
 mod events;
@@ -38,6 +40,7 @@ mod permission;
 mod protobuf;
 mod respond;
 mod reviews;
+mod routes;
 mod service;
 mod spdy;
 mod streams;

@@ -20,12 +20,32 @@ use super::events::{self, Events};
 use super::feed::Content;
 use super::form::Form;
 use super::identity::Signer;
-use super::{Kinds, reviews};
+use super::{Kinds, deprecation, reviews};
 
 /// Objects that were answered as created, of which the last ones are known.
 const KNOWN: usize = 64;
 /// From the creation of an object to the response at most. [s]
 const SHORTLY: i64 = 2;
+
+/// Kinds whose deletion is answered with the object. – Kubernetes: `ReturnDeletedObject`, as its OpenAPI document shows.
+const RETURNED: [&str; 16] = [
+    "CSIDriver",
+    "CSINode",
+    "DeviceClass",
+    "PersistentVolume",
+    "PersistentVolumeClaim",
+    "Pod",
+    "PodTemplate",
+    "ResourceClaim",
+    "ResourceClaimTemplate",
+    "ResourceQuota",
+    "ResourceSlice",
+    "Service",
+    "ServiceAccount",
+    "StorageClass",
+    "VolumeAttachment",
+    "VolumeAttributesClass",
+];
 
 /// Flow control refuses in plain text, for which clients have their own words.
 const BUSY: &str = "Too many requests, please try again later.";
@@ -125,7 +145,7 @@ impl Wanted {
         let code = if created { StatusCode::CREATED } else { StatusCode::OK };
         let body = self.form.show(body, &self.of, &self.documents, &self.kinds, at);
         let mut response = encoded_response(code, &body, self.encoding);
-        for warning in warnings {
+        for warning in deprecation::warning(&self.call, &self.kinds.definitions).into_iter().chain(warnings) {
             let text = format!("299 - \"{}\"", warning.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', " "));
             if let Ok(value) = HeaderValue::from_str(&text) {
                 response.headers_mut().append("warning", value);
@@ -140,10 +160,12 @@ impl Wanted {
         }
     }
 
-    /// An object that is gone is answered by a `Status`; one that still ends, by itself.
+    /// An object that is gone is mostly answered by a `Status`; one that still ends, by itself.
     fn deleted(&self, object: Value) -> Value {
         let metadata = &object["metadata"];
-        if object["kind"] == "Status" || metadata["deletionTimestamp"].is_string() {
+        let is_built_in = self.call.group.is_empty() || self.documents.columns(&self.of).is_some();
+        let is_returned = is_built_in && RETURNED.contains(&self.of.kind.as_str());
+        if is_returned || object["kind"] == "Status" || metadata["deletionTimestamp"].is_string() {
             return object;
         }
         let mut details = json!({"name": metadata["name"], "kind": self.of.plural, "uid": metadata["uid"]});

@@ -27,7 +27,7 @@ use super::pages::{Cut, Next, Pages};
 pub(super) use super::respond::failure;
 use super::respond::{Created, Encoding, Wanted, encoded_response, response, text_response};
 use super::swagger::Swagger;
-use super::{Kinds, Message, control, options, page, protobuf, reviews, streams};
+use super::{Kinds, Message, control, options, page, protobuf, reviews, routes, streams};
 
 /// Largest body of a request. – constant; Kubernetes: MaxRequestBodyBytes, 3 MB.
 const BODY: usize = 3 * 1024 * 1024;
@@ -115,8 +115,7 @@ impl Service {
             Err(refused) => return Ok(failure(&refused)),
         };
         if !open && !METHODS.contains(&asked.method.as_str()) {
-            let message = "the server does not allow this method on the requested resource";
-            return Ok(failure(&status(405, "MethodNotAllowed", message)));
+            return Ok(failure(&routes::no_method()));
         }
         if streams::is_upgrade(&request) {
             return self.stream(&mut request, asked).await;
@@ -163,15 +162,16 @@ impl Service {
             return Ok(self.swagger.response(&self.documents, &kinds, &heading.accept));
         }
         let document = self.documents.at(path, &kinds);
-        let missing = || failure(&status(404, "NotFound", "the server could not find the requested resource"));
+        let missing = || failure(&routes::no_path());
         let encoding = heading.encoding.unwrap_or_default();
         Ok(document.map_or_else(missing, |document| encoded_response(StatusCode::OK, &document, encoding)))
     }
 
     async fn call(&self, asked: Asked, call: ApiCall, heading: Heading, hidden: Option<String>) -> Answered {
         let kinds = self.kinds().await?;
-        let Some(of) = self.documents.type_of(&call.group, &call.version, &call.resource, &kinds) else {
-            return Ok(failure(&status(404, "NotFound", "the server could not find the requested resource")));
+        let of = match routes::find(&call, &self.documents, &kinds) {
+            Ok(of) => of,
+            Err(refused) => return Ok(failure(&refused)),
         };
         let follows = call.subresource.as_deref() == Some("log");
         let Some(encoding) = heading.encoding.or(follows.then_some(Encoding::Json)) else {
@@ -180,6 +180,9 @@ impl Service {
             return Ok(failure(&status(406, "NotAcceptable", message)));
         };
         let parameters = asked.parameters();
+        if let Some(refused) = options::refused(&call, &parameters) {
+            return Ok(failure(&refused));
+        }
         let number = |name: &str| parameters.get(name).and_then(|value| value.parse::<u64>().ok());
         let until = number("timeoutSeconds").filter(|seconds| *seconds > 0).map(Duration::from_secs);
         let text = |name: &str| parameters.get(name).map_or("", |value| value).to_owned();
@@ -188,7 +191,6 @@ impl Service {
         let (events, signer) = (self.events.clone(), self.signer.clone());
         let wanted = Wanted { call, form, encoding, of, kinds, documents, created, events, signer };
         if wanted.call.verb == ApiVerb::List {
-            let refused = options::refused(&parameters);
             let (token, version, exact) =
                 (text("continue"), text("resourceVersion"), text("resourceVersionMatch") == "Exact");
             // The cache ignores the limit of a list of any age.
@@ -200,10 +202,7 @@ impl Service {
                 counts: selectors.iter().all(String::is_empty),
             };
             drop(parameters);
-            return match refused {
-                Some(refused) => Ok(failure(&refused)),
-                None => self.list(asked, wanted, &token, exact.then_some(version), cut).await,
-            };
+            return self.list(asked, wanted, &token, exact.then_some(version), cut).await;
         }
         drop(parameters);
         let (id, mut answers) = self.ask(asked, wanted.call.clone())?;

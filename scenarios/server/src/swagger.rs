@@ -121,7 +121,8 @@ fn older(schema: Value) -> Value {
         .iter()
         .flatten()
         .any(|all| all.as_array().into_iter().flatten().any(|one| one["type"] == "string"));
-    ["not", "default", "nullable"].into_iter().for_each(|name| drop(fields.remove(name)));
+    // Clients read this document to validate, and descriptions would be most of it.
+    ["not", "default", "nullable", "description"].into_iter().for_each(|name| drop(fields.remove(name)));
     if or_text && !fields.contains_key("type") && fields.get("x-kubernetes-int-or-string").is_none() {
         fields.insert("type".to_owned(), "string".into());
     }

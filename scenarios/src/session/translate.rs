@@ -28,11 +28,13 @@ pub(super) fn request(
     let content = |call: &ApiCall| content(call, kind);
     let subresource = match call.subresource.as_deref() {
         None if call.group == "metrics.k8s.io" => Subresource::Metrics,
+        None if binds(call) => Subresource::Binding,
         None => Subresource::None,
         // An approval is a condition in the status of a certificate request.
         Some("status" | "approval") => Subresource::Status,
         Some("scale") => Subresource::Scale,
         Some("binding") => Subresource::Binding,
+        Some("finalize") => Subresource::Finalize,
         Some("token") => Subresource::Token,
         Some("eviction") => Subresource::Eviction,
         Some("log") => Subresource::Log,
@@ -47,6 +49,7 @@ pub(super) fn request(
         ApiVerb::Get => (Verb::Get, Body::None),
         ApiVerb::List => (Verb::List, list(call)?),
         ApiVerb::Watch => (Verb::Watch, list(call)?),
+        ApiVerb::Create if binds(call) => (Verb::Create, binding(call)?),
         ApiVerb::Create => (Verb::Create, content(call)),
         ApiVerb::Update => (Verb::Update, content(call)),
         ApiVerb::Patch(patch) => {
@@ -86,7 +89,32 @@ pub(super) fn request(
 /// The kind of a request's objects; `kinds` are those beside the built-in ones.
 pub(super) fn kind(call: &ApiCall, kinds: &[Kind]) -> Option<Kind> {
     let defined = kinds.iter().find(|kind| kind.plural() == call.resource && kind.group() == call.group);
-    defined.copied().or_else(|| Kind::from_plural(&call.resource))
+    defined.copied().or_else(|| Kind::from_plural(&call.resource)).or(binds(call).then_some(Kind::Pod))
+}
+
+/// Whether a request assigns a pod to a node, by the pod's subresource or by the older resource `bindings`.
+fn binds(call: &ApiCall) -> bool {
+    let path = (call.group.as_str(), call.resource.as_str(), call.subresource.as_deref());
+    call.verb == ApiVerb::Create && matches!(path, ("", "pods", Some("binding")) | ("", "bindings", None))
+}
+
+/// Kubernetes: pkg/registry/core/pod/storage/storage.go, `BindingREST`. Left out: the Binding's preconditions, labels and
+/// annotations.
+fn binding(call: &ApiCall) -> Result<Body, Value> {
+    let binding = call.body.as_ref().unwrap_or(&Value::Null);
+    if call.name.as_ref().is_some_and(|name| binding["metadata"]["name"] != *name) {
+        return Err(bad_request("name in URL does not match name in Binding object"));
+    }
+    let text = |field: &str| binding["target"][field].as_str().unwrap_or_default();
+    let message = match (text("kind"), text("name")) {
+        ("" | "Node", "") => "target.name: Required value".to_owned(),
+        ("" | "Node", node) => return Ok(Body::Binding { node: node.into() }),
+        (kind, _) => format!("target.kind: Unsupported value: {kind:?}: supported values: \"Node\", \"<empty>\""),
+    };
+    // Upstream does not turn these errors into a Status of their own.
+    Err(
+        json!({"apiVersion": "v1", "kind": "Status", "metadata": {}, "status": "Failure", "message": message, "code": 500}),
+    )
 }
 
 fn content(call: &ApiCall, kind: Kind) -> Body {
@@ -139,19 +167,25 @@ fn delete_options(body: Option<&Value>) -> DeleteOptions {
     let preconditions = &body["preconditions"];
     DeleteOptions {
         grace: body["gracePeriodSeconds"].as_i64(),
-        uid: preconditions["uid"].as_str().and_then(Uid::parse),
-        resource_version: preconditions["resourceVersion"].as_str().and_then(|text| text.parse().ok()),
+        // What cannot be read matches no object.
+        uid: preconditions["uid"].as_str().map(|text| Uid::parse(text).unwrap_or_default()),
+        resource_version: preconditions["resourceVersion"].as_str().map(|text| text.parse().unwrap_or_default()),
         propagation: match body["propagationPolicy"].as_str() {
             Some("Orphan") => Some(Propagation::Orphan),
             Some("Background") => Some(Propagation::Background),
             Some("Foreground") => Some(Propagation::Foreground),
-            _ => None,
+            _ => body["orphanDependents"]
+                .as_bool()
+                .map(|orphans| if orphans { Propagation::Orphan } else { Propagation::Background }),
         },
     }
 }
 
 /// The JSON of a successful reply, in the version that was asked for.
 pub(super) fn body(answer: &Answer, kind: Option<Kind>, call: &ApiCall) -> Value {
+    if binds(call) {
+        return json!({"apiVersion": "v1", "kind": "Status", "metadata": {}, "status": "Success", "code": 201});
+    }
     if let (true, Answer::Object(object)) = (call.metadata_only, answer) {
         return Value::from_iter([("metadata", api_json::metadata(object.meta()))]);
     }

@@ -97,6 +97,10 @@ pub fn bind(context: &Context<'_>, current: &Arc<Object>, node: &Name) -> Result
         let why = format!("pod {} is already assigned to node \"{already}\"", pod.meta.name);
         return Err(Status::conflict(Kind::Pod, &pod.meta.name, &why));
     }
+    if !pod.spec.terms.gates.is_empty() {
+        let why = format!("pod {} has non-empty .spec.schedulingGates", pod.meta.name);
+        return Err(Status::conflict(Kind::Pod, &pod.meta.name, &why));
+    }
     let mut next: Pod = pod.clone();
     next.node = Some(node.clone());
     next.status.nominated = None;

@@ -109,7 +109,7 @@ impl Version {
 }
 
 /// Sorts versions by preference: `v2`, `v1`, `v1beta2`, `v1beta1`, `v1alpha1`, then others by name.
-fn priority(name: &str) -> (u8, Reverse<u64>, Reverse<u64>, String) {
+pub fn priority(name: &str) -> (u8, Reverse<u64>, Reverse<u64>, String) {
     let others = (3, Reverse(0), Reverse(0), name.to_owned());
     let Some(rest) = name.strip_prefix('v') else { return others };
     let digits = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 pub use self::columns::PrinterColumn;
-pub use self::crd::{Defined, ScalePaths, Version, accepted, condition, condition_is, field_at, names_of};
+pub use self::crd::{Defined, ScalePaths, Version, accepted, condition, condition_is, field_at, names_of, priority};
 pub use self::schema::{Additional, Pattern, Schema, ValidationRule};
 pub use self::webhook::{FailurePolicy, Rule, Webhook, selector};
 use super::{Kind, ObjectMeta};

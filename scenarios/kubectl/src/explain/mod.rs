@@ -6,6 +6,8 @@
 
 mod schema;
 
+pub use self::schema::descriptions;
+
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::json::{list, text};

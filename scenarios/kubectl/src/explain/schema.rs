@@ -131,6 +131,20 @@ fn table() -> impl Iterator<Item = &'static str> {
     include_str!("fields.txt").lines()
 }
 
+/// All descriptions of built-in types, by type (`api.core.v1.Pod`) and field; the field is empty for the type's own.
+pub fn descriptions() -> impl Iterator<Item = ((&'static str, &'static str), String)> {
+    let mut of = "";
+    let described = table().filter_map(move |line| match line.strip_prefix('.') {
+        Some(title) => {
+            let (name, said) = title.split_once(' ').unwrap_or((title, ""));
+            of = name;
+            Some(((of, ""), plain(said)))
+        }
+        None => field(line).map(|field| ((of, field.name), field.description)),
+    });
+    described.filter(|(_, text)| !text.is_empty())
+}
+
 /// The line of a type and those of its fields.
 fn lines_of(name: &str) -> impl Iterator<Item = &'static str> {
     let is_title = move |line: &str| line.strip_prefix('.').and_then(|line| line.split(' ').next()) == Some(name);

@@ -1,0 +1,72 @@
+//! Which paths and methods exist for a resource: those that discovery lists, and no others.
+//!
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/installer.go (`registerResourceHandlers`).
+
+use kubectl::{ApiCall, ApiVerb};
+use serde_json::Value;
+
+use super::Kinds;
+use super::asked::status;
+use super::documents::{Documents, Type};
+
+/// The type of the objects of a request. The error is a `Status`: 404 for its path, 405 for its method.
+pub fn find(call: &ApiCall, documents: &Documents, kinds: &Kinds) -> Result<Type, Value> {
+    let ApiCall { group, version, resource, .. } = call;
+    let name = call.subresource.as_ref().map_or_else(|| resource.clone(), |part| format!("{resource}/{part}"));
+    let listed = documents.resource(group, version, &name, kinds).ok_or_else(no_path)?;
+    let (named, lacks_namespace) = (call.name.is_some(), listed["namespaced"] == true && call.namespace.is_none());
+    if (call.namespace.is_some() && listed["namespaced"] == false) || (named && lacks_namespace) {
+        return Err(no_path());
+    }
+    let (verb, fits) = match call.verb {
+        ApiVerb::Get => ("get", true),
+        ApiVerb::List => ("list", true),
+        ApiVerb::Watch => ("watch", true),
+        ApiVerb::Create => ("create", named == call.subresource.is_some() && !lacks_namespace),
+        ApiVerb::Update => ("update", named),
+        ApiVerb::Patch(_) => ("patch", named),
+        ApiVerb::Delete => ("delete", true),
+        ApiVerb::DeleteCollection => ("deletecollection", !lacks_namespace),
+    };
+    if !fits || !listed["verbs"].as_array().is_some_and(|verbs| verbs.iter().any(|one| one == verb)) {
+        return Err(no_method());
+    }
+    documents.type_of(group, version, resource, kinds).ok_or_else(no_path)
+}
+
+pub fn no_path() -> Value {
+    status(404, "NotFound", "the server could not find the requested resource")
+}
+
+pub fn no_method() -> Value {
+    status(405, "MethodNotAllowed", "the server does not allow this method on the requested resource")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Asked;
+
+    #[test]
+    fn only_what_discovery_lists_is_served() {
+        let documents = Documents::new();
+        for (method, path, code) in [
+            ("GET", "pods", 200),
+            ("POST", "namespaces/a/pods/b/binding", 200),
+            ("PUT", "namespaces/a/finalize", 200),
+            ("DELETE", "namespaces/a/configmaps", 200),
+            ("GET", "namespaces/a/nodes", 404),
+            ("GET", "pods/b", 404),
+            ("GET", "namespaces/a/configmaps/b/status", 404),
+            ("DELETE", "configmaps", 405),
+            ("DELETE", "namespaces", 405),
+            ("POST", "namespaces/a/configmaps/b", 405),
+            ("PUT", "namespaces/a/configmaps", 405),
+            ("GET", "namespaces/a/bindings", 405),
+        ] {
+            let asked = Asked { method: method.into(), target: format!("/api/v1/{path}"), ..Asked::default() };
+            let found = find(&asked.call().unwrap().unwrap(), &documents, &Kinds::default());
+            assert_eq!(found.map_or_else(|status| status["code"].clone(), |_| 200.into()), code, "{method} {path}");
+        }
+    }
+}
