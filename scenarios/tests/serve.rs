@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use futures_util::TryStreamExt;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{ConfigMap, Node, Pod};
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Node, Pod, ServiceAccount};
 use kube::api::{Api, DeleteParams, ListParams, LogParams, Patch, PatchParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::runtime::wait::{await_condition, conditions};
@@ -136,6 +136,88 @@ async fn a_client_library_works_as_with_a_real_cluster() {
 }
 
 #[tokio::test]
+async fn a_client_can_be_the_scheduler() {
+    let cluster = Cluster::start(&["--speed", "10x"]);
+    let pods: Api<Pod> = Api::default_namespaced(cluster.client().await);
+    let post = PostParams::default();
+    for (name, gates) in [("a", json!([])), ("gated", json!([{"name": "later"}]))] {
+        let containers = json!([{"name": "web", "image": "nginx:1.25"}]);
+        let spec = json!({"schedulerName": "mine", "schedulingGates": gates, "containers": containers});
+        let pod = serde_json::from_value(json!({"metadata": {"name": name}, "spec": spec})).unwrap();
+        pods.create(&post, &pod).await.unwrap();
+    }
+    let bind = async |name: &str| {
+        let binding = json!({"metadata": {"name": name}, "target": {"kind": "Node", "name": "worker-2"}});
+        pods.create_subresource::<_, serde_json::Value>("binding", name, &post, &binding).await
+    };
+    assert_eq!(bind("a").await.unwrap()["status"], "Success");
+    assert!(bind("a").await.unwrap_err().to_string().contains("already assigned to node"));
+    assert!(bind("gated").await.unwrap_err().to_string().contains("schedulingGates"));
+    assert!(cluster.ctl("step 30s").0);
+    let pod = pods.get("a").await.unwrap();
+    assert_eq!(pod.spec.unwrap().node_name.unwrap(), "worker-2");
+    assert_eq!(pod.status.unwrap().phase.unwrap(), "Running");
+}
+
+#[tokio::test]
+async fn deletions_mind_their_preconditions_and_finalizers_can_be_removed() {
+    let cluster = Cluster::start(&["--speed", "10x"]);
+    let (client, post) = (cluster.client().await, PostParams::default());
+    let accounts: Api<ServiceAccount> = Api::default_namespaced(client.clone());
+    accounts.create(&post, &serde_json::from_value(json!({"metadata": {"name": "a"}})).unwrap()).await.unwrap();
+    let other = kube::api::Preconditions { uid: Some("no uid".into()), resource_version: None };
+    let refused = accounts.delete("a", &DeleteParams::default().preconditions(other)).await.unwrap_err();
+    assert!(matches!(&refused, kube::Error::Api(status) if status.code == 409), "{refused}");
+    assert!(accounts.delete("a", &DeleteParams::default()).await.unwrap().is_left(), "the object, not a Status");
+
+    let namespaces: Api<Namespace> = Api::all(client);
+    let stuck = json!({"metadata": {"name": "stuck"}, "spec": {"finalizers": ["example.com/never"]}});
+    namespaces.create(&post, &serde_json::from_value(stuck).unwrap()).await.unwrap();
+    namespaces.delete("stuck", &DeleteParams::default()).await.unwrap();
+    assert!(cluster.ctl("step 1m").0);
+    let stuck = Namespace { spec: Some(Default::default()), ..namespaces.get("stuck").await.unwrap() };
+    namespaces.replace_subresource("finalize", "stuck", &post, &stuck).await.unwrap();
+    assert!(cluster.ctl("step 1m").0);
+    assert!(namespaces.get_opt("stuck").await.unwrap().is_none());
+}
+
+#[tokio::test]
+async fn a_paused_cluster_answers_and_waits() {
+    let cluster = Cluster::start(&["--record", "session.rhai", "--speed", "100x"]);
+    assert!(cluster.ctl("pause").0);
+    let deployments: Api<Deployment> = Api::default_namespaced(cluster.client().await);
+    deployments.create(&PostParams::default(), &deployment(1)).await.unwrap();
+    let available = async || deployments.get("web").await.unwrap().status.unwrap().available_replicas;
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    assert_eq!(available().await, None);
+    assert!(cluster.ctl("step 30s").0);
+    assert_eq!(available().await, Some(1));
+    let live = cluster.ctl("fingerprint").1;
+    let again = cluster.folder.path().join("again.rhai");
+    std::fs::copy(cluster.folder.path().join("session.rhai.part"), &again).unwrap();
+    assert_eq!(fingerprint(&again), live.trim());
+}
+
+#[tokio::test]
+async fn a_second_cluster_leaves_the_credentials_of_the_first() {
+    let cluster = Cluster::start(&[]);
+    let second = ["serve", "--kubeconfig", "wavetank.kubeconfig", "--", "true"];
+    let output = program().current_dir(&cluster.folder).args(second).output().unwrap();
+    let text = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.code() == Some(2) && text.contains("a cluster that is running"), "{text}");
+    Api::<Node>::all(cluster.client().await).get("worker-1").await.unwrap();
+}
+
+/// Only Linux has all of 127.0.0.0/8 without further setup.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn the_address_can_be_chosen() {
+    let cluster = Cluster::start(&["--address", "127.0.0.2"]);
+    assert!(std::fs::read_to_string(cluster.kubeconfig()).unwrap().contains("https://127.0.0.2:"));
+    Api::<Node>::all(cluster.client().await).get("worker-1").await.unwrap();
+}
+
+#[tokio::test]
 async fn nothing_is_told_without_the_token() {
     let cluster = Cluster::start(&[]);
     let mut kubeconfig = Kubeconfig::read_from(cluster.kubeconfig()).unwrap();
@@ -228,6 +310,14 @@ fn a_command_has_a_cluster_of_its_own() {
     let output = run(&["no-such-program"]);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.code() == Some(2) && text.contains("cannot run no-such-program"), "{text}");
+}
+
+#[cfg(unix)]
+#[test]
+fn a_command_that_is_cancelled_does_not_succeed() {
+    let script = "trap 'echo cleaned; exit 0' TERM; kill -TERM $PPID; for n in $(seq 300); do sleep 0.1; done";
+    let output = program().args(["serve", "--", "sh", "-c", script]).output().unwrap();
+    assert_eq!((output.status.code(), &*output.stdout), (Some(143), &b"cleaned\n"[..]));
 }
 
 #[test]

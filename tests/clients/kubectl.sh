@@ -29,6 +29,8 @@ says "kubernetes-admin" kubectl auth whoami
 says "drained" kubectl drain worker-1 --ignore-daemonsets --delete-emptydir-data --timeout=60s
 says "SchedulingDisabled" kubectl get nodes
 says "replicas <integer>" kubectl explain deployment.spec.replicas
+says "Number of desired pods" kubectl explain deployment.spec.replicas
+says "deployment/web" kubectl get events.events.k8s.io
 kubectl create configmap a --from-literal=x=1 --dry-run=client -o yaml > "$KUBECONFIG.yaml"
 says "created" kubectl apply -f "$KUBECONFIG.yaml"
 says "unchanged" kubectl apply -f "$KUBECONFIG.yaml"
@@ -44,7 +46,8 @@ says "" test $(($(date -d "$born" +%s) - $(date -d "$role" +%s))) -lt 60
 # kubectl rewrites the kubeconfig.
 says "Switched" kubectl config use-context minikube
 says "paused" wavetank ctl pause
-says "goes on" wavetank ctl resume
+says "worker-1" kubectl get nodes --request-timeout=30s
+says "goes on" env KUBECONFIG="/nowhere:$KUBECONFIG" wavetank ctl resume
 says "" wavetank ctl crash zone/b
 says "" wavetank ctl step 2m
 says "NotReady" kubectl get node worker-2

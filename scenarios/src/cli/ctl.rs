@@ -11,7 +11,7 @@ use tempfile::NamedTempFile;
 #[derive(Debug, Args)]
 #[command(after_help = format!("Orders:\n{ORDERS}"))]
 pub(super) struct CtlArgs {
-    /// Kubeconfig of the cluster [default: that of KUBECONFIG, or wavetank.kubeconfig]
+    /// Kubeconfig of the cluster [default: the served one in KUBECONFIG, or wavetank.kubeconfig]
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
     /// What to do, such as: crash node/worker-1
@@ -21,8 +21,7 @@ pub(super) struct CtlArgs {
 
 /// Runs the command; returns the exit code.
 pub(super) fn ctl(args: &CtlArgs) -> u8 {
-    let path = args.kubeconfig.clone().or_else(|| std::env::var_os("KUBECONFIG").map(PathBuf::from));
-    let path = path.unwrap_or_else(|| "wavetank.kubeconfig".into());
+    let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
     let kubeconfig = crate::files::read(&path).map_err(|problem| {
         format!(
             "{}: {problem}\nhelp: start a cluster with `wavetank serve`, and call this in the same folder",
@@ -31,6 +30,10 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
     });
     let file = match args.order.as_slice() {
         [save, file] if save == "save" => Some(Path::new(file)),
+        [save, _, _, ..] if save == "save" => {
+            complain("error: `save` takes one file; put a name with blanks in quotes");
+            return MISTAKE;
+        }
         _ => None,
     };
     let answer = kubeconfig.and_then(|kubeconfig| server::control::send(&kubeconfig, &args.order.join(" ")));
@@ -48,6 +51,13 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
             MISTAKE
         }
     }
+}
+
+/// The first kubeconfig of a served cluster: of those in KUBECONFIG, or the one in this folder.
+fn kubeconfig() -> PathBuf {
+    let listed = std::env::var_os("KUBECONFIG").unwrap_or_default();
+    let is_served = |path: &PathBuf| crate::files::read(path).is_ok_and(|text| server::control::takes_orders(&text));
+    std::env::split_paths(&listed).find(is_served).unwrap_or_else(|| "wavetank.kubeconfig".into())
 }
 
 /// Writes a new file as a whole; returns a line about it.

@@ -1,5 +1,6 @@
 //! `wavetank serve`: a simulated cluster that real clients talk to.
 
+mod command;
 mod credentials;
 
 use self::credentials::Credentials;
@@ -13,18 +14,16 @@ use server::Server;
 use server::access::Access;
 use std::ffi::OsString;
 use std::fs::File;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
 use std::sync::mpsc;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use wavetank_engine::objects::calendar;
 
 /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries, etcdctl
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The server listens on this machine only, and answers only clients with the credentials of its kubeconfig, which are new with each start. \
+The server listens on this machine only, unless --address says otherwise, and answers only clients with the credentials of its kubeconfig, which are new with each start. \
 Virtual time follows the clock.
 
 Examples:
@@ -39,6 +38,9 @@ pub(super) struct ServeArgs {
     /// File for the kubeconfig, removed at the end [default: wavetank.kubeconfig; with a command, a temporary one]
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
+    /// Address to listen at, for the API server and etcd; 0.0.0.0 is all of this machine's
+    #[arg(long, value_name = "IP", default_value = "127.0.0.1")]
+    address: IpAddr,
     /// Port on this machine [default: any free one]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     port: u16,
@@ -89,6 +91,7 @@ pub(super) fn serve(args: &ServeArgs) -> u8 {
 
 fn served(args: &ServeArgs) -> Result<u8, String> {
     let interrupt = signals::catch()?;
+    signals::catch_hang_up(&interrupt)?;
     let script = match &args.script {
         Some(path) => Script::read(path)?,
         None => Script { name: "serve.rhai".into(), folder: ".".into(), text: CLUSTER.into() },
@@ -106,26 +109,28 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     options.overrides.for_page = true;
     let Some((run, date)) = started(&script, &options)? else { return Ok(MISTAKE) };
 
-    let here = IpAddr::from([127, 0, 0, 1]);
+    let here = reachable(args.address);
     let access = Access::new(here)?;
     let (simulation, messages) = mpsc::channel();
-    let (port, etcd_port) = (SocketAddr::new(here, args.port), SocketAddr::new(here, args.etcd_port));
-    let server = Server::start(port, etcd_port, &access, simulation)?;
+    let (port, etcd_port) = (SocketAddr::new(args.address, args.port), SocketAddr::new(args.address, args.etcd_port));
+    let mut server = Server::start(port, etcd_port, &access, simulation)?;
+    server.address.set_ip(here);
+    server.etcd.set_ip(here);
+    if !args.address.is_loopback() {
+        complain(&format!("note: other machines can connect at {}; they need the credentials", args.address));
+    }
     let credentials = Credentials::write(args.kubeconfig.as_deref(), !args.command.is_empty(), &access, &server)?;
     let setting = Setting { seed: args.seed, profile: args.profile.clone(), date: Some(date), set: args.set.clone() };
     let mut record = args.record.as_deref().map(Part::new).transpose()?;
     let recording = record.as_mut().map(|part| Ok::<_, String>(Recording::new(part.out()?, &setting, &script)));
     let live = Live::new(run, args.speed, recording.transpose()?);
     let mut live = live.ok_or_else(|| format!("the script {} starts no cluster", script.name))?;
+    live.interrupt = interrupt.clone();
     let code = match args.command.split_first() {
         Some((program, rest)) => {
-            let mut command = Command::new(program);
-            command.args(rest).envs(credentials.kubeconfig()).envs(credentials.etcdctl());
-            let child = command.spawn();
-            let child = child.map_err(|error| format!("cannot run {}: {error}", program.to_string_lossy()))?;
-            let child = Arc::new(Mutex::new(child));
-            live.run(&messages, || ended(&child).is_some());
-            ended(&child).unwrap_or(MISTAKE)
+            let mut command = command::Running::start(program, rest, &credentials)?;
+            live.run(&messages, || command.ended(&interrupt).is_some());
+            command.ended(&interrupt).unwrap_or(MISTAKE)
         }
         None => {
             print(&format!(
@@ -184,15 +189,13 @@ fn unix_seconds() -> i64 {
     since.map_or(0, |since| i64::try_from(since.as_secs()).unwrap_or(0))
 }
 
-/// The exit code of a command that has ended.
-fn ended(child: &Mutex<Child>) -> Option<u8> {
-    let mut child = child.lock().unwrap_or_else(PoisonError::into_inner);
-    let status = child.try_wait().ok()??;
-    #[cfg(unix)]
-    if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
-        return Some(signals::exit_code(usize::try_from(signal).unwrap_or(0)));
+/// The address at which clients on this machine reach a server that listens at one, or at all.
+fn reachable(address: IpAddr) -> IpAddr {
+    match address {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
+        one => one,
     }
-    Some(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(MISTAKE))
 }
 
 /// A recording that is not complete yet.

@@ -28,6 +28,17 @@ pub(super) fn catch() -> Result<Interrupt, String> {
     Ok(interrupt)
 }
 
+/// Lets a terminal that is closed end the run, too. Without a terminal, as under `nohup`, nothing changes.
+pub(super) fn catch_hang_up(interrupt: &Interrupt) -> Result<(), String> {
+    #[cfg(unix)]
+    if std::io::IsTerminal::is_terminal(&std::io::stderr()) {
+        let signal = signal_hook::consts::SIGHUP;
+        let registered = flag::register_usize(signal, interrupt.cell(), signal as usize);
+        registered.map_err(|error| format!("cannot catch signals: {error}"))?;
+    }
+    Ok(())
+}
+
 /// The exit code of a run that a signal ended early: 130 after Ctrl-C, 143 after SIGTERM.
 pub(super) fn exit_code(signal: usize) -> u8 {
     SIGNALLED.saturating_add(u8::try_from(signal).unwrap_or(0))

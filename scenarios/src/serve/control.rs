@@ -3,7 +3,7 @@
 use super::pace::Speed;
 use super::{Live, save};
 use crate::script::duration;
-use crate::session::Session;
+use crate::session::{Nanos, Session};
 
 /// The orders, for messages and help.
 pub const ORDERS: &str = "\
@@ -12,13 +12,16 @@ terminate NAME           the same in order, as SIGTERM does
 hang NAME                it stops answering
 restart node/worker-1    it comes back; resume after hang
 heal                     ends all faults of the network
-pause, go on             virtual time stands still, and continues
+pause, go on             virtual time passes only as far as requests need it, and continues
 step 10s                 lets virtual time pass at once
 speed 10x                1x, 10x, max
 mark TEXT                a mark in the charts of the recording
 save cluster.json        all objects, from which a script can begin: cluster(#{ from: … })
 page                     a new link to the page of the cluster
 fingerprint              the run so far as a number: a run of the recording ends with the same";
+
+/// Virtual time after which a step looks for Ctrl-C.
+const SLICE: Nanos = 10_000_000_000;
 
 impl Live {
     /// Carries out an order; returns a line about it, or a sentence about what is wrong.
@@ -32,6 +35,7 @@ impl Live {
             "hang" => Session::hang,
             "resume" if !rest.is_empty() => Session::resume,
             "heal" => |session, _| Ok(session.heal()),
+            "mark" if rest.is_empty() => return Err("`mark` needs a text, such as `mark new version`".to_owned()),
             "mark" => |session, text| {
                 session.mark(text);
                 Ok(format!("marked: {text}"))
@@ -51,7 +55,10 @@ impl Live {
                 return Ok(format!("{:016x}", self.session.statistics().fingerprint));
             }
             "step" => {
-                self.session.run_until(now.saturating_add(duration::parse(rest)?));
+                let end = now.saturating_add(duration::parse(rest)?);
+                while self.session.now() < end && self.interrupt.signal().is_none() {
+                    self.session.run_until(end.min(self.session.now().saturating_add(SLICE)));
+                }
                 self.pace.moved(self.session.now());
                 self.note_time();
                 return Ok(format!("it is {}", duration::text(self.session.now())));

@@ -3,7 +3,7 @@
 use server::{Asked, etcd};
 use tokio::sync::mpsc::Sender;
 
-use super::Live;
+use super::{FOR_STREAM, Live};
 use crate::session::CallId;
 
 impl Live {
@@ -17,5 +17,6 @@ impl Live {
             // A client that has gone needs no answer.
             let _ = answers.try_send(etcd::Answer::Failed(etcd::Status::internal(problem)));
         }
+        self.answer_if_paused(FOR_STREAM, |_| false);
     }
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
-use kubectl::{Answer, Discovered};
+use kubectl::{Answer, ApiVerb, Discovered};
 use server::{Kinds, Message};
 use tokio::sync::mpsc::Sender;
 use tokio::sync::mpsc::error::TrySendError;
@@ -25,8 +25,8 @@ use wavetank_engine::objects::{Kind, json};
 pub use self::control::ORDERS;
 pub use self::pace::{Pace, Speed};
 pub use self::recording::{Recording, Setting, options};
-use crate::script::Run;
-use crate::session::{CallId, Session};
+use crate::script::{Interrupt, Run};
+use crate::session::{CallId, Nanos, Session};
 
 /// Wall time after which a busy simulation looks for requests.
 const SLICE: Duration = Duration::from_millis(5);
@@ -34,6 +34,10 @@ const SLICE: Duration = Duration::from_millis(5);
 const TICK: Duration = Duration::from_millis(100);
 /// Steps between two looks at the clock.
 const STEPS: u32 = 64;
+/// Virtual time that a request may take while the cluster is paused.
+const FOR_REQUEST: Nanos = 1_000_000_000;
+/// The same for one whose end is not awaited, such as a watch.
+const FOR_STREAM: Nanos = 50_000_000;
 
 /// The running cluster.
 pub struct Live {
@@ -46,6 +50,8 @@ pub struct Live {
     recording: Option<Recording>,
     /// The added types, and the number and the last version of their definitions.
     kinds: ((usize, u64), Arc<Kinds>),
+    /// Ends a long step early.
+    pub interrupt: Interrupt,
 }
 
 impl Live {
@@ -54,11 +60,19 @@ impl Live {
         let mut session = prepared.session.take()?;
         session.keep_answers();
         let pace = Pace::new(speed, session.now());
-        Some(Live { session, prepared, pace, open: BTreeMap::new(), recording, kinds: Default::default() })
+        Some(Live {
+            session,
+            prepared,
+            pace,
+            open: BTreeMap::new(),
+            recording,
+            kinds: Default::default(),
+            interrupt: Interrupt::default(),
+        })
     }
 
     /// Runs until `over` says so, or nothing can send requests any more.
-    pub fn run(&mut self, messages: &Receiver<Message>, over: impl Fn() -> bool) {
+    pub fn run(&mut self, messages: &Receiver<Message>, mut over: impl FnMut() -> bool) {
         while !over() {
             let behind = self.advance();
             self.pass_answers();
@@ -110,7 +124,9 @@ impl Live {
                     recording.asked(self.session.now(), id, &asked);
                 }
                 self.open.insert(id, answers);
+                let longest = if call.verb == ApiVerb::Watch { FOR_STREAM } else { FOR_REQUEST };
                 self.session.call(id, *call, &asked.program);
+                self.answer_if_paused(longest, |live| !live.open.contains_key(&id));
             }
             Message::Closed(id) => self.close(id),
             Message::Input { id, stream, data } => self.input(id, stream, data),
@@ -126,6 +142,19 @@ impl Live {
                 // A client that has gone needs no answer.
                 let _ = to.send(self.kinds());
             }
+        }
+    }
+
+    /// A paused cluster lets just the time pass that a request takes, so that one can look at it.
+    fn answer_if_paused(&mut self, longest: Nanos, is_answered: impl Fn(&Self) -> bool) {
+        if !self.pace.is_paused() {
+            return;
+        }
+        let limit = self.session.now().saturating_add(longest);
+        self.pass_answers();
+        while let Some(next) = self.session.next_at().filter(|next| *next <= limit && !is_answered(self)) {
+            self.session.run_until(next);
+            self.pass_answers();
         }
     }
 

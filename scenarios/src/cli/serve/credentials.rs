@@ -1,6 +1,7 @@
 //! The files with the credentials of clients, which only their owner can read. They are removed at the end.
 
 use std::ffi::OsString;
+use std::fs::{File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -58,6 +59,8 @@ impl Credentials {
 struct CredentialFile {
     path: PathBuf,
     temporary: Option<NamedTempFile>,
+    /// Shows other starts that the file is in use.
+    _lock: Option<File>,
 }
 
 impl CredentialFile {
@@ -67,9 +70,13 @@ impl CredentialFile {
             let wrong = |error| format!("cannot write a temporary file for credentials: {error}");
             let mut file = NamedTempFile::new().map_err(wrong)?;
             file.write_all(text.as_bytes()).map_err(wrong)?;
-            return Ok(CredentialFile { path: file.path().to_owned(), temporary: Some(file) });
+            return Ok(CredentialFile { path: file.path().to_owned(), temporary: Some(file), _lock: None });
         };
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        if File::open(&path).is_ok_and(|old| matches!(old.try_lock(), Err(TryLockError::WouldBlock))) {
+            let help = "end it, or choose another file with --kubeconfig";
+            return Err(format!("{} belongs to a cluster that is running: {help}", path.display()));
+        }
         if crate::files::read(&path).is_ok_and(|old| !old.starts_with(MARK)) {
             let help = "it was not written by wavetank, or has been changed; choose another file with --kubeconfig";
             return Err(format!("{} exists: {help}", path.display()));
@@ -77,8 +84,10 @@ impl CredentialFile {
         let wrong = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
         let mut file = NamedTempFile::new_in(path.parent().unwrap_or(Path::new("."))).map_err(wrong)?;
         file.write_all(text.as_bytes()).map_err(wrong)?;
-        file.persist(&path).map_err(|error| wrong(error.error))?;
-        Ok(CredentialFile { path, temporary: None })
+        // Some file systems have no locks.
+        let _ = file.as_file().try_lock_shared();
+        let file = file.persist(&path).map_err(|error| wrong(error.error))?;
+        Ok(CredentialFile { path, temporary: None, _lock: Some(file) })
     }
 }
 
