@@ -132,7 +132,10 @@ impl<V: Value> Store<V> {
         }
         self.compact_revision = revision;
         let end = self.log.partition_point(|event| event.revision <= revision);
-        for event in self.log.range(..end) {
+        let oldest = self.log.front().map_or(0, |event| event.revision);
+        // A key that has changed before in the log is compacted already.
+        let is_first = |event: &&KeyEvent<V>| event.prev_kv.as_ref().is_none_or(|before| before.mod_revision < oldest);
+        for event in self.log.range(..end).filter(is_first) {
             let Some(index) = self.keys.get_mut(&event.key) else { continue };
             let (total, compacted) = (&mut self.size.total_bytes, &mut self.compacted);
             let gone = index.compact(revision, |version| {

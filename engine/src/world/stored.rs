@@ -7,6 +7,9 @@ use etcd::{self, Member};
 use objects::{Key, Kind, Object};
 use protocol::event::EtcdValue;
 
+/// Objects that are read together: few enough to stay in the processor's first cache.
+const BATCH: usize = 64;
+
 /// A version of an object.
 #[derive(Clone, Debug)]
 pub struct HistoryEntry {
@@ -35,11 +38,16 @@ impl World {
 
     fn objects_below(&self, prefix: String) -> Vec<Arc<Object>> {
         let Some(member) = self.latest() else { return Vec::new() };
-        // In separate passes the processor fetches many of them from memory at a time.
         let mut stored = Vec::new();
         member.store().current(&etcd::KeyRange::Prefix(prefix.into())).for_each(|kv| stored.push(&**kv));
-        let objects: Vec<_> = stored.into_iter().filter_map(|kv| kv.value.object()).collect();
-        objects.into_iter().cloned().collect()
+        let (mut all, mut batch) = (Vec::with_capacity(stored.len()), Vec::with_capacity(BATCH));
+        for stored in stored.chunks(BATCH) {
+            batch.extend(stored.iter().filter_map(|kv| kv.value.object()));
+            // Counting a reference waits for memory, one object at a time. Plain reads fetch many at once.
+            std::hint::black_box(batch.iter().map(|object| Arc::strong_count(object)).sum::<usize>());
+            all.extend(batch.drain(..).cloned());
+        }
+        all
     }
 
     /// The member with the highest revision: everything in its store is committed.

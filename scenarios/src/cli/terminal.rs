@@ -98,6 +98,9 @@ impl Watcher for Terminal {
     }
 
     fn progress(&mut self, now: Nanos, events: u64) {
+        if self.bar.is_hidden() {
+            return;
+        }
         self.bar.set_message(format!("{} of virtual time, {} events", duration::text(now), readable(events)));
         self.bar.tick();
     }
