@@ -98,8 +98,8 @@ fn binds(call: &ApiCall) -> bool {
     call.verb == ApiVerb::Create && matches!(path, ("", "pods", Some("binding")) | ("", "bindings", None))
 }
 
-/// Kubernetes: pkg/registry/core/pod/storage/storage.go, `BindingREST`. Left out: the Binding's preconditions, labels and
-/// annotations.
+/// Kubernetes: pkg/registry/core/pod/storage/storage.go, `BindingREST`. Left out: the Binding's preconditions, labels
+/// and annotations.
 fn binding(call: &ApiCall) -> Result<Body, Value> {
     let binding = call.body.as_ref().unwrap_or(&Value::Null);
     if call.name.as_ref().is_some_and(|name| binding["metadata"]["name"] != *name) {
