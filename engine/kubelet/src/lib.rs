@@ -11,8 +11,8 @@
 //! `pod_termination`; `static_pods` has static pods and their mirrors.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
-//! images/image_manager.go. Left out: PLEG's polling (container states are known immediately, as with on-demand
-//! relist), in-place resize.
+//! config/config.go, images/image_manager.go. Left out: PLEG's polling (container states are known immediately, as with
+//! on-demand relist), in-place resize.
 
 mod admission;
 mod adoption;
@@ -346,6 +346,12 @@ impl Kubelet {
         let object = change.object().clone();
         let Object::Pod(pod) = &*object else { return };
         let uid = pod.meta.uid;
+        // After a new list, a pod that was replaced under its name looks like a change. Upstream's pod configuration
+        // compares uids, and removes the old one.
+        let replaced = |old: &Arc<Object>| old.meta().uid != uid && !static_pods::is_mirror(pod_of(old));
+        if let Some(old) = change.old.filter(replaced) {
+            self.pod_changed(Change { old: Some(old), new: None, cause: change.cause }, setup, out);
+        }
         if static_pods::is_mirror(pod) {
             return self.mirror_changed(&object, change.new.is_some(), setup, out);
         }
