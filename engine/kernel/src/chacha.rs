@@ -6,6 +6,7 @@
 use std::convert::Infallible;
 
 use rand_core::TryRng;
+use wide::u32x4;
 
 /// "expand 32-byte k"
 const CONSTANTS: Row = [0x6170_7865, 0x3320_646e, 0x7962_2d32, 0x6b20_6574];
@@ -27,6 +28,7 @@ pub struct ChaCha8 {
 }
 
 impl ChaCha8 {
+    #[inline]
     pub fn new(key: [u64; 4], stream: u64) -> Self {
         let row = |low: u64, high: u64| [low as u32, (low >> 32) as u32, high as u32, (high >> 32) as u32];
         let key = [row(key[0], key[1]), row(key[2], key[3])];
@@ -46,7 +48,7 @@ impl ChaCha8 {
     #[inline(never)]
     fn refill(&mut self) {
         let counters = [self.block as u32, (self.block >> 32) as u32, self.stream as u32, (self.stream >> 32) as u32];
-        let start = [CONSTANTS, self.key[0], self.key[1], counters];
+        let start = [CONSTANTS, self.key[0], self.key[1], counters].map(u32x4::from_array);
         let mut rows = start;
         for _ in 0..ROUNDS / 2 {
             quarter_rounds(&mut rows);
@@ -55,39 +57,36 @@ impl ChaCha8 {
             turn(&mut rows, [3, 2, 1]);
         }
         for (words, (row, start)) in self.words.chunks_exact_mut(4).zip(rows.iter().zip(&start)) {
-            words.copy_from_slice(&add(*row, *start));
+            words.copy_from_slice(&(*row + *start).to_array());
         }
         (self.block, self.next) = (self.block.wrapping_add(1), 0);
     }
 }
 
-/// A round of all four columns at once.
+/// A round of all four columns at once. The compiler does not use vector instructions for plain arrays here.
 #[inline(always)]
-fn quarter_rounds([a, b, c, d]: &mut [Row; 4]) {
+fn quarter_rounds([a, b, c, d]: &mut [u32x4; 4]) {
     for [first, second] in [[16, 12], [8, 7]] {
-        *a = add(*a, *b);
+        *a += *b;
         *d = mixed(*d, *a, first);
-        *c = add(*c, *d);
+        *c += *d;
         *b = mixed(*b, *c, second);
     }
 }
 
 /// Rotates the last three rows, so that diagonals become columns.
 #[inline(always)]
-fn turn(rows: &mut [Row; 4], by: [usize; 3]) {
+fn turn(rows: &mut [u32x4; 4], by: [usize; 3]) {
     for (row, by) in rows[1..].iter_mut().zip(by) {
-        *row = std::array::from_fn(|n| row[(n + by) % 4]);
+        let words = row.to_array();
+        *row = u32x4::from_array(std::array::from_fn(|n| words[(n + by) % 4]));
     }
 }
 
 #[inline(always)]
-fn add(a: Row, b: Row) -> Row {
-    std::array::from_fn(|n| a[n].wrapping_add(b[n]))
-}
-
-#[inline(always)]
-fn mixed(a: Row, b: Row, by: u32) -> Row {
-    std::array::from_fn(|n| (a[n] ^ b[n]).rotate_left(by))
+fn mixed(a: u32x4, b: u32x4, by: u32) -> u32x4 {
+    let both = a ^ b;
+    both << by | both >> (32 - by)
 }
 
 impl TryRng for ChaCha8 {
