@@ -252,6 +252,7 @@ impl World {
         self.trace.drain(count)
     }
 
+    #[inline]
     pub fn next_at(&mut self) -> Option<Instant> {
         self.queue.next_at()
     }
@@ -339,12 +340,18 @@ impl World {
     fn handle(&mut self, Queued { event, cause, incarnation }: Queued) {
         self.handled += 1;
         let undisturbed = self.processes.none_has_ended() && self.hanging.is_empty() && self.starved.is_empty();
-        if undisturbed && !matches!(event, Event::ApiServer(_, ApiServerEvent::Silent(_))) {
-            return self.carry_out(event, cause);
+        let event = if undisturbed && !matches!(event, Event::ApiServer(_, ApiServerEvent::Silent(_))) {
+            Some(event)
+        } else {
+            self.arrives(event, incarnation, cause)
+                .and_then(|event| self.hold_up(event, cause, incarnation))
+                .and_then(|event| self.starve(event, cause, incarnation))
+        };
+        if let Some(event) = event
+            && !self.calm_heartbeat(&event, cause)
+        {
+            self.carry_out(event, cause);
         }
-        let event = self.arrives(event, incarnation, cause).and_then(|event| self.hold_up(event, cause, incarnation));
-        let Some(event) = event.and_then(|event| self.starve(event, cause, incarnation)) else { return };
-        self.carry_out(event, cause);
     }
 
     /// Handles an event that was delayed because its process lacked CPU.
@@ -516,7 +523,7 @@ impl World {
         }
         self.buffer = actions;
         if let Some((request, cause)) = renewal {
-            self.renew(from, request, cause);
+            self.renew(from, *request, cause);
         }
         if let (Some(cause), Some(process)) = (ended, Process::at(from)) {
             let terminated = self.processes.is_stopping(process);

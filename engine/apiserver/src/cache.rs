@@ -102,6 +102,7 @@ impl Default for WatchCache {
 }
 
 impl WatchCache {
+    #[inline]
     fn of(&self, kind: Kind) -> &KindCache {
         match kind.definition() {
             None => &self.kinds[kind.index()],
@@ -216,11 +217,14 @@ impl WatchCache {
     }
 
     /// Applies a change, and delivers it to the watchers that it concerns.
-    pub fn apply(&mut self, kind: Kind, key: Key, change: Change, deliver: &mut dyn FnMut(WatcherId, WatchEvent)) {
+    pub fn apply(&mut self, kind: Kind, key: &Key, change: Change, deliver: &mut dyn FnMut(WatcherId, WatchEvent)) {
         let cache = self.of_mut(kind);
         let old = match &change.new {
-            Some(object) => cache.objects.insert(key, object.clone()),
-            None => cache.objects.remove(&key),
+            Some(object) => match cache.objects.get_mut(key) {
+                Some(known) => Some(std::mem::replace(known, object.clone())),
+                None => cache.objects.insert(key.clone(), object.clone()),
+            },
+            None => cache.objects.remove(key),
         };
         if kind == Kind::Pod {
             cache.index(old.as_deref(), change.new.as_deref());
@@ -473,13 +477,13 @@ mod tests {
         assert_eq!(missed(&mut cache, 49), Err((410, "too old resource version: 49 (50)".to_owned())));
         for version in 51..=400 {
             let (key, change) = change(version, 1);
-            cache.apply(Kind::Namespace, key, change, &mut |_, _| {});
+            cache.apply(Kind::Namespace, &key, change, &mut |_, _| {});
         }
         assert_eq!(missed(&mut cache, 50), Ok(350), "what is fresh is kept");
         // An hour later the window is small again.
         for version in 401..=2_000 {
             let (key, change) = change(version, 100 * version);
-            cache.apply(Kind::Namespace, key, change, &mut |_, _| {});
+            cache.apply(Kind::Namespace, &key, change, &mut |_, _| {});
         }
         assert_eq!(cache.of(Kind::Namespace).capacity, WINDOW.0);
         assert_eq!(
@@ -506,7 +510,7 @@ mod tests {
         );
         for version in 51..=400 {
             let (key, change) = change(version, version);
-            cache.apply(Kind::Namespace, key, change, &mut |_, _| panic!("it watches one name"));
+            cache.apply(Kind::Namespace, &key, change, &mut |_, _| panic!("it watches one name"));
         }
         let version = |cache: &WatchCache, now| cache.last_bookmark(id, after(now)).map(|event| event.resource_version);
         assert_eq!((version(&cache, 69), version(&cache, 401)), (None, Some(370)), "sent 10 s after each full minute");
@@ -525,7 +529,7 @@ mod tests {
             let pod = objects::Pod { meta, spec: spec.clone(), node, token: None, status: Default::default() };
             let new = (rng.below(4) > 0).then(|| Arc::new(Object::Pod(pod)));
             let change = Change { old: None, new, version, at: Instant::START, cause: RecordId(0) };
-            cache.apply(Kind::Pod, key, change, &mut |_, _| {});
+            cache.apply(Kind::Pod, &key, change, &mut |_, _| {});
             if version % 100 == 0 {
                 cache.suspend(Kind::Pod, Instant::START);
                 let objects = cache.all(Kind::Pod).skip(3).map(|pod| (pod.key(), pod.clone())).collect();

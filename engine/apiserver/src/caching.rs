@@ -277,7 +277,7 @@ impl ApiServer {
                 extended.push(key.clone());
             }
             let change = Change { old: None, new, version: event.revision, at: out.now(), cause };
-            self.cache.apply(kind, key, change, &mut |id, event| deliveries.push((id, event)));
+            self.cache.apply(kind, &key, change, &mut |id, event| deliveries.push((id, event)));
         }
         if !extended.is_empty() {
             self.extended(kind, &extended, setup, out);

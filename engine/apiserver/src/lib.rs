@@ -299,7 +299,7 @@ impl ApiServer {
     }
 
     /// Records the arrival of a request.
-    pub fn arrived(&self, request: &Request, out: &mut Effects) -> RecordId {
+    fn arrived(&self, request: &Request, out: &mut Effects) -> RecordId {
         let what = What::Request { from: request.agent, verb: request.verb, subresource: request.subresource };
         out.note(Note::about(Agent::ApiServer(self.me), request.kind, request.key.clone(), what))
     }

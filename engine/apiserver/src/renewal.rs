@@ -9,14 +9,12 @@ use super::ApiServer;
 use super::cache::{Change, WatcherId};
 use super::etcd_client::Own;
 use super::in_flight::{ATTEMPTS, REPLY, STORAGE, address};
-use kernel::{Duration, Endpoint};
-use objects::{Kind, Lease, Object, ObjectMeta};
-use protocol::client::Agent;
-use protocol::event::Effects;
-use protocol::request::{Answer, Body, Reply, Request, Subresource, Verb, WatchEvent};
+use kernel::out::RecordId;
+use kernel::{Duration, Endpoint, Instant};
+use objects::{Key, Kind, Lease, Object, ObjectMeta, Text};
+use protocol::request::{Body, Request, Subresource, Verb, WatchEvent};
 use protocol::setup::Setup;
-use protocol::trace::note::Change as ChangeNote;
-use protocol::trace::{Note, What};
+use protocol::trace::What;
 
 /// A renewal that can be carried out at once.
 #[derive(Debug)]
@@ -30,12 +28,14 @@ pub struct Renewal {
 
 impl Renewal {
     /// The time from the arrival of the request to the request to etcd.
+    #[inline]
     pub fn before_storage(&self) -> Duration {
         self.steps[..STORAGE].iter().fold(Duration::ZERO, |sum, step| sum + *step)
     }
 }
 
 /// Whether a request may renew a lease: [`ApiServer::plan_renewal`] knows whether it changes nothing else.
+#[inline]
 pub fn renews(request: &Request) -> bool {
     (request.kind, request.verb, request.subresource) == (Kind::Lease, Verb::Update, Subresource::None)
         && matches!(request.body, Body::Object(_))
@@ -87,36 +87,24 @@ impl ApiServer {
     /// The renewed Lease arrives from etcd: updates the cache, and passes the watchers' events to `deliver`.
     pub fn renewal_seen(
         &mut self,
-        lease: Arc<Object>,
+        (key, lease): (&Key, Arc<Object>),
+        (at, cause): (Instant, RecordId),
         deliver: &mut dyn FnMut(WatcherId, WatchEvent),
-        out: &mut Effects,
     ) {
-        let (version, key) = (lease.meta().resource_version, lease.key());
+        let version = lease.meta().resource_version;
         let (_, watch) = self.watch_of_leases();
         self.storage.client.progressed(watch, version);
-        let what = What::Committed { revision: version, change: ChangeNote::Modified };
-        let cause = out.note(Note::about(Agent::ApiServer(self.me), Kind::Lease, key.clone(), what));
-        let change = Change { old: None, new: Some(lease), version, at: out.now(), cause };
-        self.cache.apply(Kind::Lease, key, change, deliver);
+        self.cache.apply(Kind::Lease, key, Change { old: None, new: Some(lease), version, at, cause }, deliver);
     }
 
-    /// The renewed Lease is stored, which took `took`: returns the reply, and the time until it leaves.
-    pub fn renewed(
-        &mut self,
-        request: Request,
-        renewal: &Renewal,
-        took: Duration,
-        out: &mut Effects,
-    ) -> Option<(Reply, Duration)> {
+    /// The renewed Lease is stored, which took `took`: returns the record of the reply, and the time until it leaves.
+    pub fn renewed(&mut self, request: &Request, renewal: &Renewal, took: Duration) -> (What, Duration) {
         let mut steps = renewal.steps;
         steps[STORAGE] = took;
-        self.metrics.observe(&request, 200, steps);
+        self.metrics.observe(request, 200, steps);
         let (verb, subresource) = (request.verb, request.subresource);
-        let what = What::Reply { to: request.agent, verb, subresource, code: 200, reason: "".into(), steps };
-        out.note(Note::about(Agent::ApiServer(self.me), request.kind, request.key, what));
-        let Body::Object(lease) = request.body else { return None };
-        let reply = Reply { number: request.number, result: Ok(Answer::Object(lease)), warnings: Vec::new() };
-        Some((reply, steps[REPLY]))
+        let reason = Text::Known("");
+        (What::Reply { to: request.agent, verb, subresource, code: 200, reason, steps }, steps[REPLY])
     }
 }
 

@@ -25,8 +25,10 @@ const QUEUE: Duration = Duration::from_millis(100);
 pub struct Written<V> {
     /// When the responses leave.
     pub at: Instant,
-    /// The change, for each watch that gets it: the client, and the id of its request.
-    pub told: Vec<(Client, Vec<KeyEvent<V>>)>,
+    /// Whether the writer's own watch gets the change.
+    pub watched: bool,
+    /// The change, for each other watch that gets it: the client, and the id of its request.
+    pub others: Vec<(Client, KeyEvent<V>)>,
 }
 
 impl<V: Value> Member<V> {
@@ -55,9 +57,11 @@ impl<V: Value> Member<V> {
 
     /// Changes the value of an existing key by a request that arrives at `arrival`, if the member
     /// [takes it](Self::takes_writes_beside). It counts as a transaction that compares the key's revision first.
+    /// `watch` is the id of the writer's own watch, for which no event is made.
     pub fn write_beside(
         &mut self,
         (endpoint, id): (Endpoint, u64),
+        watch: u64,
         (key, value): (Key, V),
         arrival: Instant,
         (seed, settings): (Seed, &EtcdSettings),
@@ -84,14 +88,26 @@ impl<V: Value> Member<V> {
         self.metrics.apply.observe(wait);
         at.now = at.now + wait;
         let before = self.store.revision();
-        // It fits, and the key exists: it succeeds.
-        let _done = self.apply_one(&proposal, setup, &mut at);
+        if let Proposal::Put(put) = &proposal {
+            // It fits, and has no lease: it succeeds.
+            let _previous = self.store.put(put);
+        }
+        self.after_change(before, &proposal, setup, &mut at);
+        self.metrics.puts += 1;
         self.metrics.txns += 1;
         self.metrics.calls.count(client.rpc, None);
         self.arm(setup, &mut at);
-        let told = self.watchers.notify(&self.store, before + 1);
-        self.metrics.events += told.iter().map(|(_, changes)| changes.len() as u64).sum::<u64>();
-        Written { at: at.now, told }
+        let mut written = Written { at: at.now, watched: false, others: Vec::new() };
+        let Some(event) = self.store.events_from(before + 1).next() else { return written };
+        self.watchers.notify_of_last(event, |client, prev_kv| {
+            self.metrics.events += 1;
+            match (client.endpoint, client.id) == (endpoint, watch) {
+                true => written.watched = true,
+                false => written.others.push((client, self.store.visible(event, prev_kv))),
+            }
+        });
+        written.others.sort_by_key(|(client, _)| *client);
+        written
     }
 }
 

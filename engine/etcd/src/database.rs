@@ -54,6 +54,7 @@ impl Database {
     }
 
     /// Size of the file as of the last commit. [bytes]
+    #[inline]
     pub fn size(&self) -> u64 {
         self.pages.size()
     }
@@ -89,6 +90,7 @@ impl Database {
     }
 
     /// Performs the commit that was due by now, if any; returns its duration.
+    #[inline]
     pub fn settle(&mut self, work: Work) -> Option<Duration> {
         let due = self.due.filter(|due| *due <= work.now)?;
         Some(self.commit(due, work))

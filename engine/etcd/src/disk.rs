@@ -62,6 +62,7 @@ impl Disk {
     }
 
     /// Whether no fault affects it.
+    #[inline]
     pub fn is_healthy(&self) -> bool {
         (self.slowness, self.narrowness, self.load) == (1.0, 1.0, 0.0) && !(self.full || self.failed)
     }

@@ -202,6 +202,7 @@ pub trait Effects<V> {
 
 impl Client {
     /// A random stream for one purpose of this request; it depends only on the client and the request.
+    #[inline]
     pub(super) fn rng(&self, seed: Seed, purpose: &[u8]) -> Rng {
         seed.rng(hash_bytes(b"etcd"), hash_bytes(purpose), self.endpoint.address(), self.id)
     }

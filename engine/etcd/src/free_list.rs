@@ -47,7 +47,8 @@ impl FreeList {
 
     /// Takes pages from the first of the shortest runs that are long enough.
     pub(super) fn take(&mut self, pages: u32) -> Option<Run> {
-        let short = (pages..=SHORT as u32).find_map(|length| Some((length, self.short[length as usize - 1].first()?)));
+        let mut short = self.short.iter().zip(1..).skip(pages as usize - 1);
+        let short = short.find_map(|(starts, length)| Some((length, starts.first()?)));
         let (length, start) = short.or_else(|| self.long.range((pages, 0)..).next().copied())?;
         self.mark(start, length, false);
         self.mark(start + pages, length - pages, true);
@@ -83,8 +84,12 @@ impl PageSet {
             if words.len() <= place {
                 words.resize(place + 1, 0);
             }
-            words[place] = words[place] & !(1 << bit) | u64::from(member) << bit;
+            let before = words[place];
+            words[place] = before & !(1 << bit) | u64::from(member) << bit;
             member = words[place] != 0;
+            if member == (before != 0) {
+                return;
+            }
         }
     }
 

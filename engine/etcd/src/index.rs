@@ -58,21 +58,27 @@ impl<V: Value> Version<V> {
 
     /// Size of its record in the database, a `KeyValue` message. [bytes]
     pub fn record_size(&self, key: &str) -> u32 {
-        let text = |length: usize| 1 + varint(length as u64) + length;
-        let number = |n: u64| if n == 0 { 0 } else { 1 + varint(n) };
-        let rest = self.live().map_or(0, |kv| {
-            let value = kv.value.size();
-            number(kv.create_revision)
-                + number(kv.mod_revision)
-                + number(kv.version)
-                + number(kv.lease.0 as u64)
-                + if value > 0 { text(value) } else { 0 }
-        });
-        (text(key.len()) + rest) as u32
+        record_size(key, self.live().map(|kv| &**kv))
     }
 }
 
+/// Size of the record of a key-value, or of a tombstone. [bytes]
+pub(super) fn record_size<V: Value>(key: &str, kv: Option<&KeyValue<V>>) -> u32 {
+    let text = |length: usize| 1 + varint(length as u64) + length;
+    let number = |n: u64| if n == 0 { 0 } else { 1 + varint(n) };
+    let rest = kv.map_or(0, |kv| {
+        let value = kv.value.size();
+        number(kv.create_revision)
+            + number(kv.mod_revision)
+            + number(kv.version)
+            + number(kv.lease.0 as u64)
+            + if value > 0 { text(value) } else { 0 }
+    });
+    (text(key.len()) + rest) as u32
+}
+
 /// Length of a number in a protobuf message. [bytes]
+#[inline]
 fn varint(n: u64) -> usize {
     (64 - (n | 1).leading_zeros() as usize).div_ceil(7)
 }

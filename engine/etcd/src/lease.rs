@@ -70,6 +70,7 @@ impl Leases {
         self.leases.remove(&id)
     }
 
+    #[inline]
     pub(super) fn attach(&mut self, id: LeaseId, key: &Key) {
         if id != LeaseId::NONE
             && let Some(lease) = self.leases.get_mut(&id)
@@ -78,6 +79,7 @@ impl Leases {
         }
     }
 
+    #[inline]
     pub(super) fn detach(&mut self, id: LeaseId, key: &Key) {
         if id != LeaseId::NONE
             && let Some(lease) = self.leases.get_mut(&id)

@@ -172,6 +172,7 @@ impl Members {
     }
 
     /// Whether an alarm of that kind is active at any member.
+    #[inline]
     pub fn alarmed(&self, kind: AlarmKind) -> bool {
         self.alarms.iter().any(|alarm| alarm.kind == kind)
     }

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::error::EtcdError;
-use super::index::{KeyIndex, Version};
+use super::index::{KeyIndex, Version, record_size};
 use super::keys::Keys;
 use super::lease::{LeaseId, Leases};
 use super::members::{AlarmKind, MemberChange, Members};
@@ -172,6 +172,11 @@ impl<V: Value> Store<V> {
         self.keys.range(range).filter_map(|(_, index)| index.current())
     }
 
+    /// The values of [`Store::current`], for a caller that lists the same range often.
+    pub fn values<'a>(&'a self, range: &KeyRange) -> impl Iterator<Item = &'a V> {
+        self.keys.values(range)
+    }
+
     /// The key-value at main revision `at`, compacted or not.
     pub fn get_at(&self, key: &str, at: u64) -> Option<&Arc<KeyValue<V>>> {
         self.keys.get(key)?.at(at)
@@ -216,11 +221,9 @@ impl<V: Value> Store<V> {
 
     /// The database records of the changes from revision `from` on.
     pub fn records_from(&self, from: u64) -> impl Iterator<Item = Record> {
-        self.events_from(from).map(|event| {
-            let version = event.kv.clone().map_or(Version::Tombstone(event.revision, event.sub_revision), |kv| {
-                Version::Put(kv, event.sub_revision)
-            });
-            Record { place: version.place(), bytes: version.record_size(&event.key) }
+        self.events_from(from).map(|event| Record {
+            place: (event.revision, event.sub_revision),
+            bytes: record_size(&event.key, event.kv.as_deref()),
         })
     }
 
@@ -278,34 +281,31 @@ impl<V: Value> Store<V> {
 
     /// Writes without validation; `check_put` must have passed.
     pub(super) fn put_in(&mut self, write: &mut Write, put: &Put<V>) -> Option<Arc<KeyValue<V>>> {
-        let index = self.keys.get_mut(&put.key);
-        let before = index.as_ref().and_then(|index| index.current()).cloned();
-        let old = before.as_deref();
-        let key = old.map_or_else(|| put.key.clone(), |kv| kv.key.clone());
-        let mut value = put.value.clone().or_else(|| old.map(|kv| kv.value.clone()))?;
-        value.committed(write.main);
-        let old_lease = old.map_or(LeaseId::NONE, |kv| kv.lease);
-        let lease = if put.ignore_lease { old_lease } else { put.lease };
-        self.leases.detach(old_lease, &key);
-        self.leases.attach(lease, &key);
-        let kv = Arc::new(KeyValue {
-            key: key.clone(),
-            create_revision: old.map_or(write.main, |kv| kv.create_revision),
-            mod_revision: write.main,
-            version: old.map_or(1, |kv| kv.version + 1),
-            lease,
-            value,
+        let mut reply = None;
+        self.keys.push(&put.key, |before| {
+            let key = before.map_or(&put.key, |kv| &kv.key);
+            let mut value = put.value.as_ref().or(before.map(|kv| &kv.value))?.clone();
+            value.committed(write.main);
+            let old_lease = before.map_or(LeaseId::NONE, |kv| kv.lease);
+            let lease = if put.ignore_lease { old_lease } else { put.lease };
+            self.leases.detach(old_lease, key);
+            self.leases.attach(lease, key);
+            let kv = Arc::new(KeyValue {
+                key: key.clone(),
+                create_revision: before.map_or(write.main, |kv| kv.create_revision),
+                mod_revision: write.main,
+                version: before.map_or(1, |kv| kv.version + 1),
+                lease,
+                value,
+            });
+            let version = Version::Put(kv.clone(), write.changes);
+            self.size.add(key, &version, Some(&kv), before);
+            reply = before.filter(|_| put.prev_kv).cloned();
+            let (key, revision, sub_revision) = (key.clone(), write.main, write.changes);
+            self.log.push_back(KeyEvent { key, revision, sub_revision, kv: Some(kv), prev_kv: before.cloned() });
+            write.changes += 1;
+            Some(version)
         });
-        let version = Version::Put(kv.clone(), write.changes);
-        self.size.add(&key, &version, Some(&kv), before.as_ref());
-        match index {
-            Some(index) => index.push(version),
-            None => self.keys.insert(key.clone(), KeyIndex::new(version)),
-        }
-        let reply = before.clone().filter(|_| put.prev_kv);
-        let (revision, sub_revision) = (write.main, write.changes);
-        self.log.push_back(KeyEvent { key, revision, sub_revision, kv: Some(kv), prev_kv: before });
-        write.changes += 1;
         reply
     }
 
@@ -326,9 +326,7 @@ impl<V: Value> Store<V> {
         let key = before.key.clone();
         let version = Version::Tombstone(write.main, write.changes);
         self.size.add(&key, &version, None, Some(&before));
-        if let Some(index) = self.keys.get_mut(&key) {
-            index.push(version);
-        }
+        self.keys.push(&key, |_| Some(version));
         let (revision, sub_revision) = (write.main, write.changes);
         self.log.push_back(KeyEvent { key, revision, sub_revision, kv: None, prev_kv: Some(before) });
         write.changes += 1;
@@ -385,6 +383,25 @@ mod tests {
         assert_eq!((kv.create_revision, kv.mod_revision, kv.version), (5, 5, 1));
         let kv = store.get_at("a", 3).unwrap();
         assert_eq!((kv.create_revision, kv.mod_revision, kv.version, kv.value.as_str()), (2, 3, 2, "2"));
+    }
+
+    #[test]
+    fn listed_values_follow_writes_deletes_and_compaction() {
+        let (mut store, mut rng) = (Store::default(), kernel::Seed(1).rng(0, 0, 0, 0));
+        let prefixes = ["/registry/pods/a/", "/registry/pods/b/", "/registry/leases/", "x"];
+        for step in 0..3_000 {
+            let key = format!("{}{}", prefixes[rng.below(4) as usize], rng.below(6));
+            match rng.below(10) {
+                0 => drop(store.compact(store.revision())),
+                1..4 => drop(store.delete_range(&delete(&key))),
+                _ => drop(store.put(&Put::new(key.as_str(), step.to_string()))),
+            }
+            // Often enough to be followed, and seldom enough to be dropped in between.
+            if step % 500 < 250 {
+                let range = KeyRange::Prefix(key[..rng.below(key.len() as u64) as usize].into());
+                assert!(store.values(&range).eq(store.current(&range).map(|kv| &kv.value)), "{step}: {range:?}");
+            }
+        }
     }
 
     #[test]

@@ -137,6 +137,20 @@ impl<W: Ord + Copy> Watchers<W> {
         events
     }
 
+    /// The same for a change that is the store's last, and alone in its revision: calls `found` with each watch, and
+    /// whether it asks for the previous key-value.
+    pub fn notify_of_last<V>(&mut self, event: &KeyEvent<V>, mut found: impl FnMut(W, bool)) {
+        let mut ids = std::mem::take(&mut self.matched);
+        self.matching(&event.key, &mut ids);
+        for id in ids.drain(..) {
+            if let Some(watcher) = self.watchers.get_mut(&id).filter(|watcher| event.revision >= watcher.next) {
+                (watcher.quiet, watcher.last, watcher.next) = (false, event.revision, event.revision + 1);
+                found(id, watcher.request.prev_kv);
+            }
+        }
+        self.matched = ids;
+    }
+
     /// The revision of the last event that a synced watch got; `None` if there is no such watch.
     pub fn last_event(&self, id: W) -> Option<u64> {
         self.watchers.get(&id).filter(|_| !self.unsynced.contains(&id)).map(|watcher| watcher.last)

@@ -67,6 +67,7 @@ impl Latency {
     }
 
     /// The duration if it is constant, so that callers can skip creating a random stream.
+    #[inline]
     pub fn fixed(&self) -> Option<Duration> {
         match self {
             Latency::Constant { ms } => Some(Duration::from_millis_f64(*ms)),

@@ -9,6 +9,7 @@ use std::ops::RangeBounds;
 use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
+pub use indexmap::Equivalent;
 use indexmap::IndexMap;
 use indexmap::map::Entry;
 
@@ -57,10 +58,7 @@ impl<K: Ord + Hash + Clone, V> SortedMap<K, V> {
         self.entries.get(key)
     }
 
-    pub fn get_mut<Q: Hash + Eq + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
-    where
-        K: Borrow<Q>,
-    {
+    pub fn get_mut<Q: Hash + Equivalent<K> + ?Sized>(&mut self, key: &Q) -> Option<&mut V> {
         self.entries.get_mut(key)
     }
 
@@ -100,6 +98,11 @@ impl<K: Ord + Hash + Clone, V> SortedMap<K, V> {
 
     pub fn values(&self) -> impl Iterator<Item = &V> {
         self.places().values().map(|place| &self.entries[*place as usize])
+    }
+
+    /// The entries in an order that follows from the insertions and removals.
+    pub fn unsorted(&self) -> impl Iterator<Item = (&K, &V)> {
+        self.entries.iter()
     }
 
     /// # Panics

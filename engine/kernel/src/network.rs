@@ -32,6 +32,7 @@ pub enum Endpoint {
 
 impl Endpoint {
     /// A unique number per endpoint: the kind in the upper byte of 32 bits, the index below.
+    #[inline]
     pub fn address(self) -> u64 {
         let (kind, index) = match self {
             Endpoint::Outside => (0, 0),
@@ -109,6 +110,7 @@ impl Links {
         Some([other >> 24, other & 0xff_ffff, direction])
     }
 
+    #[inline]
     fn get(&self, from: Endpoint, to: Endpoint) -> Option<&Link> {
         match Links::place(from, to) {
             Some([kind, number, direction]) => self.of_server[kind].get(number).map(|both| &both[direction]),
@@ -177,11 +179,13 @@ impl Network {
     }
 
     /// Whether no link is cut, lossy or slow.
+    #[inline]
     pub fn is_healthy(&self) -> bool {
         self.cut.is_empty() && self.troubled.is_empty()
     }
 
     /// Whether no message with an order is on the link.
+    #[inline]
     pub fn is_quiet(&self, from: Endpoint, to: Endpoint, now: Instant) -> bool {
         self.links.get(from, to).is_none_or(|link| link.last_arrival <= now)
     }

@@ -83,6 +83,7 @@ impl<E, N> Out<E, N> {
     }
 
     /// Writes a trace record and makes it the cause of further requests.
+    #[inline]
     pub fn note(&mut self, note: N) -> RecordId {
         let id = self.aside(note);
         self.cause = id;
@@ -90,6 +91,7 @@ impl<E, N> Out<E, N> {
     }
 
     /// Writes a trace record without making it a cause.
+    #[inline]
     pub fn aside(&mut self, note: N) -> RecordId {
         let id = RecordId(self.next_record);
         self.next_record += 1;
@@ -98,16 +100,19 @@ impl<E, N> Out<E, N> {
     }
 
     /// Sends `event` to `to`, leaving after `delay`.
+    #[inline]
     pub fn send(&mut self, to: Endpoint, delay: Duration, event: E) {
         self.actions.push(Action::Send { to, delay, event, cause: self.cause });
     }
 
     /// Delivers `event` to the component itself after `delay`.
+    #[inline]
     pub fn after(&mut self, delay: Duration, event: E) {
         self.at(self.now + delay, event);
     }
 
     /// Delivers `event` to the component itself at `at`.
+    #[inline]
     pub fn at(&mut self, at: Instant, event: E) {
         self.actions.push(Action::Timer { at: at.max(self.now), event, cause: self.cause });
     }

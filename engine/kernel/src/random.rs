@@ -30,18 +30,21 @@ pub struct Rng {
 
 impl Rng {
     /// A uniform 64-bit number.
+    #[inline]
     pub fn bits(&mut self) -> u64 {
         self.generator.next_u64()
     }
 
     /// A uniform number below `n`; `n` must not be zero. (Multiply-shift; the bias is below 2^-32 for the sizes used
     /// here.)
+    #[inline]
     pub fn below(&mut self, n: u64) -> u64 {
         assert!(n > 0, "a draw below zero");
         ((u128::from(self.bits()) * u128::from(n)) >> 64) as u64
     }
 
     /// A uniform float in [0, 1).
+    #[inline]
     pub fn unit(&mut self) -> f64 {
         (self.bits() >> 11) as f64 * (1.0 / (1u64 << 53) as f64)
     }
@@ -83,6 +86,7 @@ pub const fn hash_words(words: &[u64]) -> u64 {
 }
 
 /// A bijective mixer (the finaliser of SplitMix64).
+#[inline]
 pub const fn mix(mut x: u64) -> u64 {
     x = (x ^ (x >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     x = (x ^ (x >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

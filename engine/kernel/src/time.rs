@@ -21,11 +21,13 @@ impl Instant {
     pub const NEVER: Instant = Instant(i64::MAX);
 
     /// At most [`Instant::NEVER`].
+    #[inline]
     pub const fn from_nanos(ns: u64) -> Self {
         if ns > i64::MAX as u64 { Instant::NEVER } else { Instant(ns as i64) }
     }
 
     /// Of an instant after the start; see [`Instant::signed_nanos`].
+    #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0 as u64
     }
@@ -46,17 +48,20 @@ impl Instant {
     }
 
     /// The time since `earlier`; zero if `earlier` is later.
+    #[inline]
     pub const fn since(self, earlier: Instant) -> Duration {
         let time = self.0.saturating_sub(earlier.0);
         Duration(if time < 0 { 0 } else { time as u64 })
     }
 
     /// This instant moved by a signed number of nanoseconds.
+    #[inline]
     pub const fn moved(self, by: i64) -> Instant {
         Instant(self.0.saturating_add(by))
     }
 
     /// This instant plus `by`, at most [`Instant::NEVER`].
+    #[inline]
     pub const fn after(self, by: Duration) -> Instant {
         Instant(self.0.saturating_add_unsigned(by.0))
     }
@@ -65,6 +70,7 @@ impl Instant {
 impl Duration {
     pub const ZERO: Duration = Duration(0);
 
+    #[inline]
     pub const fn from_nanos(ns: u64) -> Self {
         Duration(ns)
     }
@@ -73,19 +79,23 @@ impl Duration {
         Duration(us * 1_000)
     }
 
+    #[inline]
     pub const fn from_millis(ms: u64) -> Self {
         Duration(ms * 1_000_000)
     }
 
+    #[inline]
     pub const fn from_secs(s: u64) -> Self {
         Duration(s * 1_000_000_000)
     }
 
     /// `ms` milliseconds; negative and non-finite values count as zero.
+    #[inline]
     pub fn from_millis_f64(ms: f64) -> Self {
         Duration((ms * 1e6).max(0.0) as u64)
     }
 
+    #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
@@ -96,11 +106,13 @@ impl Duration {
     }
 
     /// For display.
+    #[inline]
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
 
     /// Multiplies, saturating.
+    #[inline]
     pub const fn times(self, n: u64) -> Duration {
         Duration(self.0.saturating_mul(n))
     }
@@ -108,12 +120,17 @@ impl Duration {
     /// This duration times `numerator` / `denominator`.
     #[inline]
     pub fn fraction(self, numerator: u64, denominator: u64) -> Duration {
-        Duration((u128::from(self.0) * u128::from(numerator) / u128::from(denominator)) as u64)
+        // A division of 128 bits is a call.
+        Duration(match self.0.checked_mul(numerator) {
+            Some(product) => product / denominator,
+            None => (u128::from(self.0) * u128::from(numerator) / u128::from(denominator)) as u64,
+        })
     }
 }
 
 impl Add<Duration> for Instant {
     type Output = Instant;
+    #[inline]
     fn add(self, by: Duration) -> Instant {
         self.after(by)
     }
@@ -121,12 +138,14 @@ impl Add<Duration> for Instant {
 
 impl Add for Duration {
     type Output = Duration;
+    #[inline]
     fn add(self, other: Duration) -> Duration {
         Duration(self.0.saturating_add(other.0))
     }
 }
 
 impl AddAssign for Duration {
+    #[inline]
     fn add_assign(&mut self, other: Duration) {
         *self = *self + other;
     }
@@ -177,5 +196,6 @@ mod tests {
     #[test]
     fn a_fraction_does_not_overflow_for_long_durations() {
         assert_eq!(Duration::from_secs(4_000_000_000).fraction(1, 4), Duration::from_secs(1_000_000_000));
+        assert_eq!(Duration::from_secs(4_000_000_000).fraction(30, 40), Duration::from_secs(3_000_000_000));
     }
 }

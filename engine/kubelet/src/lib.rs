@@ -237,7 +237,7 @@ impl Kubelet {
             KubeletEvent::Rewatch => self.informer.start(self.agent(), &mut self.connection, out),
             KubeletEvent::NodeReady => self.node_ready(setup, out),
             KubeletEvent::StatusCheck => self.check_node_status(setup, out),
-            KubeletEvent::RenewLease => self.renew_lease(setup, out),
+            KubeletEvent::RenewLease => self.renew_lease(out),
             KubeletEvent::Pod(_, boot, _) if boot != self.boots => return,
             KubeletEvent::Pod(uid, _, event @ PodEvent::Wake(..)) => {
                 // Containers go on without their kubelet.
@@ -271,8 +271,19 @@ impl Kubelet {
             KubeletEvent::Directory => self.read_directory(setup, out),
             KubeletEvent::Mirror => self.sync_mirrors(setup, out),
         }
+        self.upkeep(setup, out);
+    }
+
+    /// What follows every event of a running kubelet.
+    fn upkeep(&mut self, setup: &Setup, out: &mut Effects) {
         self.mind_other_watches(setup, out.now());
         self.recorder.pump(Agent::Kubelet(self.index), &mut self.connection, Duration::ZERO, out);
+    }
+
+    /// Whether [`Kubelet::upkeep`] would do nothing.
+    #[inline]
+    fn has_no_upkeep(&self, now: Instant) -> bool {
+        !self.other_watches.are_over(now) && self.recorder.is_idle()
     }
 
     /// Handles an event of a container while no kubelet runs.

@@ -14,7 +14,7 @@ use objects::node::{NodeImage, NodeStatus, Taint};
 use objects::{Condition, Key, Kind, Labels, Lease, Name, Node, Object, ObjectMeta, ObjectReference};
 use protocol::client::connection::Call;
 use protocol::event::{Effects, Event};
-use protocol::request::Patch;
+use protocol::request::{Patch, Request};
 use protocol::setup::{NodeSpec, Setup};
 
 /// The state of the node's registration, lease and status.
@@ -216,14 +216,12 @@ impl Kubelet {
 
     /// Reports the node's status now, if there is a change.
     pub(super) fn report_node(&mut self, setup: &Setup, out: &mut Effects) {
-        let timing = &setup.profile.kubelet;
-        let pressures = self.note_pressures(out);
-        let due = out.now().since(self.node.reported_at) >= timing.status_report;
-        let basis = (self.images.changes(), self.node.ready, self.shutting_down.as_ref().map(|down| down.since));
-        let same = self.node.compared.replace(basis) == Some(basis) && !pressures;
-        if same && !due && self.node.reported.is_some() {
+        if self.status_is_reported(setup, out.now()) {
             return;
         }
+        self.note_pressures(out);
+        self.node.compared = Some(self.basis());
+        let due = self.report_is_due(setup, out.now());
         let status = self.node_status(setup, out.wall());
         if due || self.node.reported.as_ref().is_none_or(|reported| differs(reported, &status)) {
             self.node.reported = Some(status.clone());
@@ -236,18 +234,37 @@ impl Kubelet {
         }
     }
 
-    /// Records events for pressure conditions that changed since the last report. Returns whether there are any.
-    fn note_pressures(&mut self, out: &mut Effects) -> bool {
-        let mut changed = false;
+    /// Whether the last report is recent, and nothing that it follows from has changed.
+    fn status_is_reported(&self, setup: &Setup, now: Instant) -> bool {
+        let mut pressures = Pressure::ALL.into_iter().zip(&self.node.pressures);
+        self.node.reported.is_some()
+            && !self.report_is_due(setup, now)
+            && self.node.compared == Some(self.basis())
+            && pressures.all(|(pressure, (reported, _))| *reported == self.evictions.under(pressure))
+    }
+
+    fn report_is_due(&self, setup: &Setup, now: Instant) -> bool {
+        now.since(self.node.reported_at) >= setup.profile.kubelet.status_report
+    }
+
+    fn basis(&self) -> Basis {
+        (self.images.changes(), self.node.ready, self.shutting_down.as_ref().map(|down| down.since))
+    }
+
+    /// Whether [`KubeletEvent::StatusCheck`] would do nothing but set its timer again.
+    pub fn has_nothing_to_report(&self, setup: &Setup, now: Instant) -> bool {
+        self.status_is_reported(setup, now) && self.has_no_upkeep(now)
+    }
+
+    /// Records events for pressure conditions that changed since the last report.
+    fn note_pressures(&mut self, out: &mut Effects) {
         for (n, pressure) in Pressure::ALL.into_iter().enumerate() {
             let under = self.evictions.under(pressure);
             if self.node.pressures[n].0 != under {
-                changed = true;
                 self.node.pressures[n] = (under, second(out.wall()));
                 self.node_event(pressure.words(under).2, out);
             }
         }
-        changed
     }
 
     fn get_lease(&mut self, out: &mut Effects) {
@@ -280,24 +297,11 @@ impl Kubelet {
             }
             (Purpose::LeaseGet, Ok(answer)) => {
                 self.node.lease = answer.object().cloned();
-                self.renew_lease(setup, out);
+                self.renew_lease(out);
             }
             (_, Ok(answer)) => {
                 self.node.lease = answer.object().cloned();
-                // The node's conditions may be Unknown by now. A real kubelet sees that in its cache, whose watch it
-                // resumes.
-                if self.node.last_renewal.is_some_and(|last_renewal| out.now().since(last_renewal) >= SILENCE) {
-                    let call = Call::get(Kind::Node, Key { namespace: "".into(), name: self.name.clone() });
-                    let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
-                    self.requests.insert(number, Purpose::NodeAgain);
-                }
-                self.node.last_renewal = Some(out.now());
-                // Jitter of up to 4 % keeps the nodes apart.
-                let interval = setup.profile.kubelet.lease_renew;
-                let jitter = setup.rng("kubelet", "lease", &self.name, self.node.renewals).below(40);
-                self.node.renewals += 1;
-                let wait = interval + interval.fraction(jitter, 1_000);
-                out.after(wait, Event::Kubelet(self.index, KubeletEvent::RenewLease));
+                self.lease_written(setup, out);
             }
             (purpose, Err(_)) => {
                 self.node.lease = None;
@@ -305,6 +309,23 @@ impl Kubelet {
                 out.after(wait, Event::Kubelet(self.index, KubeletEvent::RenewLease));
             }
         }
+    }
+
+    /// Sets the timer of the next renewal.
+    fn lease_written(&mut self, setup: &Setup, out: &mut Effects) {
+        // The node's conditions may be Unknown by now. A real kubelet sees that in its cache, whose watch it resumes.
+        if self.node.last_renewal.is_some_and(|last_renewal| out.now().since(last_renewal) >= SILENCE) {
+            let call = Call::get(Kind::Node, Key { namespace: "".into(), name: self.name.clone() });
+            let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
+            self.requests.insert(number, Purpose::NodeAgain);
+        }
+        self.node.last_renewal = Some(out.now());
+        // Jitter of up to 4 % keeps the nodes apart.
+        let interval = setup.profile.kubelet.lease_renew;
+        let jitter = setup.rng("kubelet", "lease", &self.name, self.node.renewals).below(40);
+        self.node.renewals += 1;
+        let wait = interval + interval.fraction(jitter, 1_000);
+        out.after(wait, Event::Kubelet(self.index, KubeletEvent::RenewLease));
     }
 
     /// Handles the node's object, read after a time without renewals: the next report corrects changes by other
@@ -318,13 +339,44 @@ impl Kubelet {
         }
     }
 
-    pub(super) fn renew_lease(&mut self, _setup: &Setup, out: &mut Effects) {
-        let Some(Object::Lease(lease)) = self.node.lease.as_deref() else {
-            return self.get_lease(out);
-        };
-        let lease = Lease { renewed: out.wall(), ..lease.clone() };
-        let number = self.connection.send(self.agent(), Call::update(Object::Lease(lease)), Duration::ZERO, out);
+    pub(super) fn renew_lease(&mut self, out: &mut Effects) {
+        let Some(call) = self.renewal_call(out.wall()) else { return self.get_lease(out) };
+        let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
+        self.await_renewal(number);
+    }
+
+    /// `None`: the lease has to be read first.
+    #[inline]
+    fn renewal_call(&self, wall: Instant) -> Option<Call> {
+        let Some(Object::Lease(lease)) = self.node.lease.as_deref() else { return None };
+        Some(Call::update(Object::Lease(Lease { renewed: wall, ..lease.clone() })))
+    }
+
+    /// The request of [`KubeletEvent::RenewLease`], if that would do nothing but send it at once. The caller goes on
+    /// with [`Kubelet::renewed`], or with [`Kubelet::await_renewal`] if the reply will be an event.
+    #[inline]
+    pub fn renewal(&mut self, now: Instant, wall: Instant) -> Option<Request> {
+        if !self.has_no_upkeep(now) || !self.connection.has_room(self.agent(), now) {
+            return None;
+        }
+        let call = self.renewal_call(wall)?;
+        Some(self.connection.request(self.agent(), call, now).0)
+    }
+
+    /// Expects a reply to the renewal with this number.
+    pub fn await_renewal(&mut self, number: u64) {
         self.requests.insert(number, Purpose::LeaseRenew);
+    }
+
+    /// Handles the successful reply to the renewal with this number.
+    pub fn renewed(&mut self, number: u64, lease: Arc<Object>, setup: &Setup, out: &mut Effects) {
+        // An emptied tree keeps a node, which a search would fetch from memory.
+        if !self.requests.is_empty() {
+            self.requests.remove(&number);
+        }
+        self.node.lease = Some(lease);
+        self.lease_written(setup, out);
+        self.upkeep(setup, out);
     }
 
     fn node_object(&self, spec: &NodeSpec, setup: &Setup, now: Instant) -> Node {

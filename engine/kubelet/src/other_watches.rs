@@ -42,6 +42,12 @@ impl OtherWatches {
         self.until = None;
     }
 
+    /// Whether their time is over.
+    #[inline]
+    pub(super) fn are_over(&self, now: Instant) -> bool {
+        self.until.is_some_and(|until| until <= now)
+    }
+
     pub(super) fn pod_ended(&mut self) {
         self.outdated = true;
     }
@@ -73,7 +79,7 @@ impl Kubelet {
 
     /// Reopens them if their time is over.
     pub(super) fn mind_other_watches(&mut self, setup: &Setup, now: Instant) {
-        if self.other_watches.until.is_some_and(|until| until <= now) {
+        if self.other_watches.are_over(now) {
             self.open_other_watches(setup, now);
         }
     }

@@ -245,7 +245,7 @@ pub fn event(from: core::Event, kind: &dyn Fn(&str, &str) -> Kind) -> EventObjec
         last: moment_of(&series.last_observed_time).or(moment_of(&from.last_timestamp)),
         count: series.count.or(from.count).unwrap_or(0),
         event_time: moment_of(&from.event_time),
-        action: text(&from.action),
+        action: Some(text(&from.action)).filter(|action| !action.is_empty()).map(Box::new),
         instance: name(&from.reporting_instance),
     }
 }

@@ -35,7 +35,9 @@ impl From<bool> for ConditionStatus {
     }
 }
 
+// In this order in memory: kind and status are read together.
 #[derive(Clone, PartialEq, Debug)]
+#[repr(C)]
 pub struct Condition {
     /// `Ready`, `Progressing`, …
     pub kind: Text,
@@ -74,6 +76,7 @@ impl Condition {
     }
 
     /// Whether the status is `True`.
+    #[inline]
     pub fn holds(&self) -> bool {
         self.status == ConditionStatus::True
     }

@@ -59,8 +59,8 @@ pub struct EventObject {
     pub count: i32,
     /// `eventTime` of the newer recorder.
     pub event_time: Option<Instant>,
-    /// `action` of the newer recorder; empty for none.
-    pub action: Text,
+    /// `action` of the newer recorder. In a box, because the size of an Event is that of every [`Object`](crate::Object).
+    pub action: Option<Box<Text>>,
     /// `reportingInstance`; empty for the older recorder's control-plane events.
     pub instance: Name,
 }

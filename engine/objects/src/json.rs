@@ -495,7 +495,7 @@ fn event_fields(event: &EventObject, root: &mut Map<String, Value>) {
         root.insert("series".into(), json!({"count": event.count, "lastObservedTime": last}));
     }
     root.insert("eventTime".into(), event.event_time.map_or(Value::Null, |at| micro_time(at).into()));
-    put(root, "action", &*event.action);
+    put(root, "action", event.action.as_deref().map_or("", |action| &**action));
     root.insert("reportingComponent".into(), (*event.component).into());
     root.insert("reportingInstance".into(), (*event.instance).into());
     let mut source = Map::new();

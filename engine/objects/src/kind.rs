@@ -248,6 +248,7 @@ impl Kind {
     ];
 
     /// Position in [`Kind::ALL`]; [`Kind::COUNT`] for an added kind.
+    #[inline]
     pub const fn index(self) -> usize {
         match self {
             Kind::Pod => 0,
@@ -294,6 +295,7 @@ impl Kind {
     }
 
     /// The definition of a kind that is not in [`Kind::ALL`].
+    #[inline]
     pub const fn definition(self) -> Option<&'static Definition> {
         if let Kind::Custom(definition) = self { Some(definition) } else { None }
     }

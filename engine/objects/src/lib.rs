@@ -42,7 +42,7 @@ pub use custom::Custom;
 pub use event::{EventObject, EventType, ObjectReference};
 pub use kind::Kind;
 pub use labels::Labels;
-pub use meta::{Deletion, Key, Name, ObjectMeta, OwnerReference, Uid, UidWords};
+pub use meta::{Deletion, Key, KeyOf, Name, ObjectMeta, OwnerReference, Uid, UidWords};
 pub use node::Node;
 pub use pod::{ContainerState, ContainerStatus, Phase, Pod, PodSpec, PodStatus, PodTemplate};
 pub use resource::Resource;
@@ -91,6 +91,7 @@ macro_rules! objects {
         }
 
         impl Object {
+            #[inline]
             pub fn kind(&self) -> Kind {
                 match self {
                     Object::Pod(_) => Kind::Pod,
@@ -167,6 +168,7 @@ macro_rules! objects {
                 }
             }
 
+            #[inline]
             pub fn meta_mut(&mut self) -> &mut ObjectMeta {
                 with_object!(self, object => &mut object.meta)
             }
@@ -191,10 +193,12 @@ impl Object {
         self.meta().key()
     }
 
+    #[inline]
     pub fn as_pod(&self) -> Option<&Pod> {
         if let Object::Pod(pod) = self { Some(pod) } else { None }
     }
 
+    #[inline]
     pub fn as_node(&self) -> Option<&Node> {
         if let Object::Node(node) = self { Some(node) } else { None }
     }
@@ -228,5 +232,14 @@ impl Object {
             resource_version: meta.resource_version,
             field_path: None,
         }
+    }
+}
+
+#[cfg(test)]
+mod size_tests {
+    /// The allocator's next size is 512 bytes. Then all objects start in the same eighth of the processor's caches.
+    #[test]
+    fn an_object_and_its_counts_fit_in_seven_cache_lines() {
+        assert!(size_of::<super::Object>() + 16 <= 7 * 64, "{}", size_of::<super::Object>());
     }
 }

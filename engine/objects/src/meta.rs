@@ -189,6 +189,30 @@ impl Key {
     }
 }
 
+/// Finds an object's [`Key`] in a map without a copy of it.
+#[derive(Hash)]
+pub struct KeyOf<'a> {
+    // In the order of the key's fields, for the same hash.
+    namespace: &'a Name,
+    name: &'a Name,
+}
+
+impl<'a> From<&'a ObjectMeta> for KeyOf<'a> {
+    #[inline]
+    fn from(meta: &'a ObjectMeta) -> Self {
+        KeyOf { namespace: &meta.namespace, name: &meta.name }
+    }
+}
+
+impl kernel::maps::Equivalent<Key> for KeyOf<'_> {
+    #[inline]
+    fn equivalent(&self, key: &Key) -> bool {
+        // The versions of an object share their names, which saves reading them.
+        let same = |one: &Name, other: &Name| Arc::ptr_eq(one, other) || one == other;
+        same(self.name, &key.name) && same(self.namespace, &key.namespace)
+    }
+}
+
 impl std::fmt::Display for Key {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.namespace.is_empty() { f.write_str(&self.name) } else { write!(f, "{}/{}", self.namespace, self.name) }

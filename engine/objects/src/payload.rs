@@ -7,7 +7,11 @@ impl Payload for Object {
     /// An estimate of the protobuf size from the parts that vary between objects.
     fn size(&self) -> usize {
         let meta = self.meta();
-        let labels = |labels: &Labels| labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>();
+        // Leases have none, and etcd asks for their size several times per renewal.
+        let labels = |labels: &Labels| match labels.is_empty() {
+            true => 0,
+            false => labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>(),
+        };
         let base = match self {
             Object::Pod(pod) => 1_600 + 400 * pod.spec.api.containers.len(),
             Object::Node(node) => 2_000 + 120 * node.status.images.len(),
@@ -30,6 +34,7 @@ impl Payload for Object {
         self.meta().uid.cmp(&other.meta().uid)
     }
 
+    #[inline]
     fn revision(&self) -> u64 {
         self.meta().resource_version
     }

@@ -14,6 +14,7 @@ pub enum Text {
 
 impl Deref for Text {
     type Target = str;
+    #[inline]
     fn deref(&self) -> &str {
         match self {
             Text::Known(text) => text,

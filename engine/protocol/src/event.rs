@@ -110,6 +110,7 @@ impl Event {
         if let Delivery::Watch { number, .. } = self.delivered()? { Some(*number) } else { None }
     }
 
+    #[inline]
     pub fn receiver(&self) -> Endpoint {
         match self {
             Event::Etcd(member, _) => Endpoint::Etcd(*member),

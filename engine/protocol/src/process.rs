@@ -99,6 +99,7 @@ impl Process {
     }
 
     /// The process at an address; `None` for a shell, which is not part of the cluster.
+    #[inline]
     pub fn at(endpoint: Endpoint) -> Option<Process> {
         Some(match endpoint {
             Endpoint::Outside => return None,
@@ -203,11 +204,13 @@ impl Default for Processes {
 
 impl Processes {
     /// Whether a process runs; not valid for etcd members.
+    #[inline]
     pub fn running(&self, process: Process) -> bool {
         self.incarnations.get(&process).is_none_or(|incarnation| incarnation.running)
     }
 
     /// Whether all processes are in their first incarnation.
+    #[inline]
     pub fn none_has_ended(&self) -> bool {
         self.incarnations.is_empty()
     }

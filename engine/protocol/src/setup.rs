@@ -381,6 +381,7 @@ impl Setup {
     }
 
     /// The one-way latency of a link.
+    #[inline]
     pub fn link(&self, from: Endpoint, to: Endpoint) -> &Latency {
         match (from, to) {
             (Endpoint::Etcd(_), Endpoint::Etcd(_)) => &self.profile.link_peers,

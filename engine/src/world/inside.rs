@@ -56,6 +56,7 @@ impl World {
     }
 
     /// Takes what streamed commands have sent, by their numbers.
+    #[inline]
     pub fn take_sent(&mut self) -> Vec<(u64, Part)> {
         self.outside.as_mut().map(|outside| std::mem::take(&mut outside.sent)).unwrap_or_default()
     }
@@ -77,6 +78,7 @@ impl World {
     }
 
     /// Takes what programs in containers ask of `kubectl`, `etcdctl` and `etcdutl`.
+    #[inline]
     pub fn take_client_requests(&mut self) -> Vec<(Place, u64, Request)> {
         self.outside.as_mut().map(|outside| std::mem::take(&mut outside.clients)).unwrap_or_default()
     }

@@ -9,6 +9,7 @@ use kernel::Rng;
 use objects::{Key, Kind, Object, json as api_json};
 use protocol::process::Process;
 use protocol::profiles;
+use protocol::trace::TraceLevel;
 use serde_json::Value;
 
 /// A cluster of one etcd member: four nodes and a Deployment.
@@ -71,7 +72,19 @@ fn in_a_quiet_cluster_a_short_cut_leaves_the_same_history() {
             assert!(a.since(b).max(b.since(a)) < Duration::from_millis(100), "{key:?}: {a:?}, {b:?}");
         }
     }
+    assert_eq!(short.watches_opened(), every.watches_opened());
     assert!(short.handled() * 3 < every.handled(), "{} of {} events", short.handled(), every.handled());
+}
+
+/// Records of renewals are hashed without being built if they are not kept.
+#[test]
+fn the_fingerprint_does_not_depend_on_the_records_that_are_kept() {
+    let [full, hashed] = [TraceLevel::Full, TraceLevel::FingerprintOnly].map(|trace| {
+        let mut world = World::new(Setup { trace, ..Setup::new(5, 4, 1, profiles::production()) }.shared());
+        run(&mut world, SECOND.times(600));
+        (world.trace().fingerprint(), world.trace().next_id())
+    });
+    assert_eq!(full, hashed);
 }
 
 /// One fault after the other, and a single pod. With more, two requests of the same millisecond may change places, as

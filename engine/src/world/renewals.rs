@@ -9,16 +9,19 @@
 use super::World;
 use super::etcd_link::EtcdEffects;
 use apiserver::{ApiServerEvent, key_in_etcd, renewal};
-use objects::{Kind, Object};
+use objects::{Key, Kind, Object};
 use protocol::setup::Setup;
 
 use etcd::{Reply, WatchReply};
 use kernel::out::{Action, Out, RecordId};
 use kernel::{Duration, Endpoint, Instant, Network};
-use kubelet::KubeletEvent;
+use kubelet::{Kubelet, KubeletEvent};
+use protocol::client::Agent;
 use protocol::event::{Effects, EtcdValue, Event, Queued};
 use protocol::process::Process;
-use protocol::request::{Body, Delivery, Request};
+use protocol::request::{self, Answer, Body, Delivery, Request};
+use protocol::trace::What;
+use protocol::trace::note::Change;
 use std::sync::Arc;
 
 type EtcdResponse = etcd::Response<EtcdValue>;
@@ -27,11 +30,47 @@ const API_SERVER: Endpoint = Endpoint::ApiServer(0);
 const ETCD: Endpoint = Endpoint::Etcd(0);
 
 impl World {
+    /// Carries out a kubelet's periodic event, if it finds nothing to do but the usual. Returns whether it did. The
+    /// result is that of the way of other events, which takes longer.
+    #[inline]
+    pub(super) fn calm_heartbeat(&mut self, event: &Event, cause: RecordId) -> bool {
+        match event {
+            Event::Kubelet(node, KubeletEvent::StatusCheck) => self.calm_status_check(*node, cause),
+            Event::Kubelet(node, KubeletEvent::RenewLease) => self.calm_renewal(*node, cause),
+            _ => false,
+        }
+    }
+
+    fn calm_status_check(&mut self, node: u32, cause: RecordId) -> bool {
+        let calm = |kubelet: &&mut Kubelet| kubelet.has_nothing_to_report(&self.setup, self.now);
+        let Some(kubelet) = self.kubelets.get_mut(node as usize).filter(|_| !self.setup.every_renewal).filter(calm)
+        else {
+            return false;
+        };
+        self.kubelet_watches += kubelet.take_opened_watches();
+        let (from, event) = (Endpoint::Kubelet(node), Event::Kubelet(node, KubeletEvent::StatusCheck));
+        let incarnation = self.processes.incarnation(from);
+        self.push(self.now + self.setup.profile.kubelet.status_check, from, Queued { event, cause, incarnation });
+        true
+    }
+
+    fn calm_renewal(&mut self, node: u32, cause: RecordId) -> bool {
+        let from = Endpoint::Kubelet(node);
+        let (free, wall) = (self.way_of_renewals_is_free(), self.now.moved(self.clock_of(from)));
+        let Some(kubelet) = self.kubelets.get_mut(node as usize).filter(|_| free) else { return false };
+        let Some(request) = kubelet.renewal(self.now, wall) else { return false };
+        self.kubelet_watches += kubelet.take_opened_watches();
+        self.renew(from, request, cause);
+        true
+    }
+
     /// Whether a request is a renewal with nothing in its way. `delay`: how long its client's rate limit holds it back.
     pub(super) fn is_short(&self, request: &Request, delay: Duration) -> bool {
-        renewal::renews(request)
-            && delay == Duration::ZERO
-            && !self.setup.every_renewal
+        renewal::renews(request) && delay == Duration::ZERO && self.way_of_renewals_is_free()
+    }
+
+    fn way_of_renewals_is_free(&self) -> bool {
+        !self.setup.every_renewal
             && self.apiservers.len() == 1
             && self.network.is_healthy()
             && self.backlog_until < self.now
@@ -50,72 +89,82 @@ impl World {
     }
 
     /// Carries out a renewal that its client sends now.
-    pub(super) fn renew(&mut self, from: Endpoint, request: Box<Request>, cause: RecordId) {
-        if let Some(request) = self.renewed_at_once(from, request, cause) {
-            let event = Event::ApiServer(0, ApiServerEvent::Request(request));
+    pub(super) fn renew(&mut self, from: Endpoint, mut request: Request, cause: RecordId) {
+        let Some((lease, leaves, cause)) = self.renewed_at_once(from, &mut request, cause) else {
+            if let Endpoint::Kubelet(node) = from {
+                self.kubelets[node as usize].await_renewal(request.number);
+            }
+            let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
             let incarnation = self.processes.incarnation(API_SERVER);
-            self.transmit(from, API_SERVER, Duration::ZERO, Queued { event, cause, incarnation });
-        }
+            return self.transmit(from, API_SERVER, Duration::ZERO, Queued { event, cause, incarnation });
+        };
+        let Endpoint::Kubelet(node) = from else {
+            let (number, result) = (request.number, Ok(Answer::Object(lease)));
+            let reply = Delivery::Reply(Box::new(request::Reply { number, result, warnings: Vec::new() }));
+            return self.send_later(API_SERVER, from, leaves, Event::delivery(from, reply), cause);
+        };
+        // A kubelet only notes the time, which needs no event.
+        let at = leaves + self.latency(API_SERVER, from);
+        let mut out = self.later(from, at, cause);
+        self.kubelets[node as usize].renewed(request.number, lease, &self.setup, &mut out);
+        self.apply_later(from, at, out);
     }
 
-    /// Returns the request if something is in its way after all.
-    fn renewed_at_once(&mut self, from: Endpoint, mut request: Box<Request>, cause: RecordId) -> Option<Box<Request>> {
-        let setup = self.setup.clone();
-        let ([server, ..], [member, ..]) = (&self.apiservers[..], &self.etcd[..]) else { return Some(request) };
-        let Some(renewal) = server.plan_renewal(&request, &setup) else { return Some(request) };
-        let stored = member
-            .stored(&key_in_etcd(request.kind, &request.key))
-            .filter(|(_, revision)| *revision == renewal.replaces);
-        let (Some((key, _)), Body::Object(lease)) = (stored, &mut request.body) else { return Some(request) };
-        let (key, revision) = (key.clone(), member.store().revision() + 1);
+    /// The renewed Lease, when the reply leaves, and its record. `None`: something is in the way after all, and nothing
+    /// has changed.
+    fn renewed_at_once(
+        &mut self,
+        from: Endpoint,
+        request: &mut Request,
+        cause: RecordId,
+    ) -> Option<(Arc<Object>, Instant, RecordId)> {
+        let (server, member) = (self.apiservers.first()?, self.etcd.first()?);
+        let renewal = server.plan_renewal(request, &self.setup)?;
+        let (_, watch) = server.watch_of_leases();
+        let stored = member.stored(&key_in_etcd(request.kind, &request.key));
+        let key = stored.filter(|(_, revision)| *revision == renewal.replaces)?.0.clone();
+        let revision = member.store().revision() + 1;
+        let Body::Object(mut lease) = std::mem::replace(&mut request.body, Body::None) else {
+            unreachable!("a renewal has an object")
+        };
         // The client has not kept the object, so this is no copy. All caches share it.
-        Arc::make_mut(lease).meta_mut().resource_version = revision;
-        let lease = lease.clone();
+        Arc::make_mut(&mut lease).meta_mut().resource_version = revision;
 
         let arrives = self.now + self.latency(from, API_SERVER);
         let asks = arrives + renewal.before_storage();
         let at_etcd = asks + self.latency(API_SERVER, ETCD);
-        let mut out = self.later(API_SERVER, self.now, cause);
-        let arrival = self.apiservers[0].arrived(&request, &mut out);
+        let what = What::Request { from: request.agent, verb: request.verb, subresource: request.subresource };
+        let arrival = self.record_of_lease(&request.key, cause, what);
+        let mut out = self.later(API_SERVER, self.now, arrival);
         let mut effects = EtcdEffects { member: 0, members: 1, calm: true, out: &mut out };
         let (client, value) = ((API_SERVER, renewal.id), (key, EtcdValue::Object(lease.clone())));
-        let written =
-            self.etcd[0].write_beside(client, value, at_etcd, (setup.seed, &setup.profile.etcd), &mut effects);
+        let setup = (self.setup.seed, &self.setup.profile.etcd);
+        let written = self.etcd[0].write_beside(client, watch, value, at_etcd, setup, &mut effects);
         self.apply_later(ETCD, self.now, out);
-        for (client, events) in written.told {
-            if self.apiservers[0].watch_of_leases() == (client.endpoint, client.id) {
-                self.pass_to_watchers(lease.clone(), written.at, arrival);
-                continue;
-            }
+        for (client, event) in written.others {
             let at = written.at + self.latency(ETCD, client.endpoint);
-            let body = Ok(Reply::Watch(WatchReply::Events { causes: vec![arrival; events.len()], events }));
+            let body = Ok(Reply::Watch(WatchReply::Events { causes: vec![arrival], events: vec![event] }));
             let response = Box::new(etcd::Response { revision, term: self.etcd[0].raft().term(), body });
             self.push(at, ETCD, Queued::to_any(Event::Operator(client.id, response), arrival));
         }
+        if written.watched {
+            self.pass_to_watchers(&request.key, lease.clone(), written.at, arrival);
+        }
         let at = written.at + self.latency(ETCD, API_SERVER);
-        let mut out = self.later(API_SERVER, at, arrival);
-        let reply = self.apiservers[0].renewed(*request, &renewal, at.since(asks), &mut out);
-        let cause = out.cause();
-        self.apply_later(API_SERVER, at, out);
-        let (reply, delay) = reply?;
-        let reply = Delivery::Reply(Box::new(reply));
-        let Endpoint::Kubelet(node) = from else {
-            self.send_later(API_SERVER, from, at + delay, Event::delivery(from, reply), cause);
-            return None;
-        };
-        // A kubelet only notes the time, which needs no event.
-        let at = at + delay + self.latency(API_SERVER, from);
-        let mut out = self.later(from, at, cause);
-        self.kubelets[node as usize].handle(KubeletEvent::Delivery(reply), &setup, &mut out);
-        self.apply_later(from, at, out);
-        None
+        let (what, delay) = self.apiservers[0].renewed(request, &renewal, at.since(asks));
+        Some((lease, at + delay, self.record_of_lease(&request.key, arrival, what)))
+    }
+
+    /// Writes a record of the API server about a Lease.
+    fn record_of_lease(&mut self, key: &Key, cause: RecordId, what: What) -> RecordId {
+        self.trace.record_about(self.now, cause, Agent::ApiServer(0), (Kind::Lease, key), what)
     }
 
     /// Passes a Lease that etcd has written to the API server's cache and its watchers. Usually those are controller
     /// managers, which take it without an event; then no latency on its way is needed.
-    fn pass_to_watchers(&mut self, lease: Arc<Object>, written: Instant, cause: RecordId) {
+    fn pass_to_watchers(&mut self, key: &Key, lease: Arc<Object>, written: Instant, cause: RecordId) {
         let revision = lease.meta().resource_version;
-        let mut out = self.later(API_SERVER, written, cause);
+        let cause = self.record_of_lease(key, cause, What::Committed { revision, change: Change::Modified });
         let mut others = Vec::new();
         let World { apiservers, controller_managers, network, setup, .. } = self;
         let mut deliver = |(client, number), event| {
@@ -128,9 +177,7 @@ impl World {
                 None => count_message(network, setup, API_SERVER, client),
             }
         };
-        apiservers[0].renewal_seen(lease, &mut deliver, &mut out);
-        let cause = out.cause();
-        self.apply_later(API_SERVER, written, out);
+        apiservers[0].renewal_seen((key, lease), (written, cause), &mut deliver);
         if others.is_empty() {
             return count_message(&mut self.network, &self.setup, ETCD, API_SERVER);
         }

@@ -38,11 +38,11 @@ impl World {
 
     fn objects_below(&self, prefix: String) -> Vec<Arc<Object>> {
         let Some(member) = self.latest() else { return Vec::new() };
-        let mut stored = Vec::new();
-        member.store().current(&etcd::KeyRange::Prefix(prefix.into())).for_each(|kv| stored.push(&**kv));
-        let (mut all, mut batch) = (Vec::with_capacity(stored.len()), Vec::with_capacity(BATCH));
-        for stored in stored.chunks(BATCH) {
-            batch.extend(stored.iter().filter_map(|kv| kv.value.object()));
+        let range = etcd::KeyRange::Prefix(prefix.into());
+        let mut stored = member.store().values(&range).filter_map(|value| value.object()).peekable();
+        let (mut all, mut batch) = (Vec::new(), Vec::with_capacity(BATCH));
+        while stored.peek().is_some() {
+            batch.extend(stored.by_ref().take(BATCH));
             // Counting a reference waits for memory, one object at a time. Plain reads fetch many at once.
             std::hint::black_box(batch.iter().map(|object| Arc::strong_count(object)).sum::<usize>());
             all.extend(batch.drain(..).cloned());

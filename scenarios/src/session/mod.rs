@@ -340,7 +340,8 @@ impl Session {
     pub fn next_at(&mut self) -> Option<Nanos> {
         let timer = self.timers.first().map(|(at, _, _)| *at);
         let write = self.next_write().map(|(at, _)| at);
-        let next = [timer, write, self.workstation_at(), self.world.next_at()].into_iter().flatten().min()?;
+        let earlier = |one: Option<Instant>, other| one.min(other).or(one).or(other);
+        let next = earlier(earlier(timer, write), earlier(self.workstation_at(), self.world.next_at()))?;
         Some(next.since(self.zero).as_nanos())
     }
 

@@ -8,7 +8,9 @@
 //! tryUpdateNodeHealth, processTaintBaseEviction). A node without heartbeats is queued for its NoExecute taint by the
 //! same check, as recorded.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::iter::Peekable;
 use std::sync::Arc;
 
 use super::zones::{Count, Verdict};
@@ -91,7 +93,7 @@ impl NodeLifecycleController {
     /// Runs a check of all nodes.
     pub(super) fn monitor(&mut self, caches: &Caches, wake: &mut Wake<'_>) {
         let now = wake.now();
-        let mut known = std::mem::take(&mut self.health).into_iter().peekable();
+        let mut known = std::mem::take(&mut self.health).into_iter();
         let namespace: Name = LEASES.into();
         let mut leases = caches.store(Kind::Lease).in_namespace(&namespace).peekable();
         let mut health = Vec::with_capacity(caches.nodes().len());
@@ -100,17 +102,18 @@ impl NodeLifecycleController {
         let quiet = self.retry.is_empty() && !self.zones.waiting();
         for node in caches.nodes().iter().filter_map(super::node) {
             let name = &node.meta.name;
-            while let Some(other) = known.next_if(|known| order(&known.name, name).is_lt()) {
-                gone.push(other);
-            }
-            while leases.next_if(|lease| order(&lease.meta().name, name).is_lt()).is_some() {}
-            let renewed = match leases.next_if(|lease| order(&lease.meta().name, name).is_eq()).map(|lease| &**lease) {
+            let renewed = match find(&mut leases, name) {
                 Some(Object::Lease(lease)) => Some(lease.renewed),
                 _ => None,
             };
-            let before = known.next_if(|known| order(&known.name, name).is_eq());
-            let new = before.is_none();
-            let mut one = before.unwrap_or_else(|| Health::new(node, now));
+            let new = loop {
+                match known.as_slice().first().map(|known| order(&known.name, name)) {
+                    Some(Ordering::Less) => gone.extend(known.next()),
+                    found => break found != Some(Ordering::Equal),
+                }
+            };
+            health.extend(if new { Some(Health::new(node, now)) } else { known.next() });
+            let Some(one) = health.last_mut() else { continue };
             one.observe(node, renewed, now);
             if new {
                 wake.record_event(one.reference(), "RegisteredNode", || {
@@ -127,7 +130,6 @@ impl NodeLifecycleController {
             if !healthy || !quiet {
                 self.check_node(node, &one.zone, ready, current, wake);
             }
-            health.push(one);
         }
         gone.extend(known);
         for one in &gone {
@@ -202,8 +204,19 @@ impl NodeLifecycleController {
 }
 
 /// A node, its lease and its state usually share their name, which then need not be read.
-fn order(a: &Name, b: &Name) -> std::cmp::Ordering {
-    if Arc::ptr_eq(a, b) { std::cmp::Ordering::Equal } else { a.cmp(b) }
+fn order(a: &Name, b: &Name) -> Ordering {
+    if Arc::ptr_eq(a, b) { Ordering::Equal } else { a.cmp(b) }
+}
+
+/// The object with this name, among objects that are ordered by name; it and those before it are consumed.
+fn find<'a>(objects: &mut Peekable<impl Iterator<Item = &'a Arc<Object>>>, name: &Name) -> Option<&'a Object> {
+    loop {
+        match order(&objects.peek()?.meta().name, name) {
+            Ordering::Less => objects.next(),
+            Ordering::Equal => return objects.next().map(|object| &**object),
+            Ordering::Greater => return None,
+        };
+    }
 }
 
 /// Whether a node has one of the NoExecute taints of this controller.

@@ -61,6 +61,7 @@ pub enum Agent {
 
 impl Agent {
     /// The name in logs, audit events and event sources: without the node of a kubelet or the number of a replica.
+    #[inline]
     pub const fn name(self) -> &'static str {
         match self {
             Agent::Script => "script",
@@ -118,6 +119,7 @@ impl Agent {
     }
 
     /// Distinguishes agents of the same name.
+    #[inline]
     pub fn index(self) -> u64 {
         match self {
             Agent::Kubectl(n) | Agent::Load(n) | Agent::Etcdctl(n) | Agent::Kubelet(n) => n.into(),

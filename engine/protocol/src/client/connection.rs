@@ -8,7 +8,7 @@ use super::rate_limit::TokenBucket;
 use crate::api_server::ApiServerEvent;
 use crate::event::{Effects, Event};
 use crate::request::{Body, DeleteOptions, ListOptions, Patch, Request, Subresource, Verb, WriteOptions};
-use kernel::{Duration, Endpoint};
+use kernel::{Duration, Endpoint, Instant};
 use objects::selector::Selector;
 use objects::{Key, Kind, Name, Object};
 use std::collections::BTreeMap;
@@ -26,6 +26,7 @@ pub struct Call {
 }
 
 impl Call {
+    #[inline]
     fn new(verb: Verb, kind: Kind, key: Key, body: Body) -> Self {
         Call { verb, kind, subresource: Subresource::None, key, body }
     }
@@ -60,6 +61,7 @@ impl Call {
         Call::new(Verb::Create, kind, key, Body::Object(Arc::new(object)))
     }
 
+    #[inline]
     pub fn update(object: Object) -> Self {
         let (kind, key) = (object.kind(), object.key());
         Call::new(Verb::Update, kind, key, Body::Object(Arc::new(object)))
@@ -133,14 +135,28 @@ impl Connection {
 
     /// Sends `call` as `agent` after `work`, or later if its limit says so. Returns the request's number.
     pub fn send(&mut self, agent: Agent, call: Call, work: Duration, out: &mut Effects) -> u64 {
+        let work = out.cpu(work);
+        let (request, wait) = self.request(agent, call, out.now() + work);
+        let number = request.number;
+        // The load balancer chooses the server.
+        out.send(Endpoint::ApiServer(0), work + wait, Event::ApiServer(0, ApiServerEvent::Request(Box::new(request))));
+        number
+    }
+
+    /// Whether the agent's limit lets a request leave now.
+    pub fn has_room(&self, agent: Agent, now: Instant) -> bool {
+        self.agents.get(&agent).is_none_or(|limit| { limit.bucket }.reserve(now) == Duration::ZERO)
+    }
+
+    /// The request for a call that is ready at `at`, and how long the limit holds it back. The caller sends it.
+    #[inline]
+    pub fn request(&mut self, agent: Agent, call: Call, at: Instant) -> (Request, Duration) {
         let number = self.next;
         self.next += 1;
-        let work = out.cpu(work);
-        let leaves = out.now() + work;
         let (qps, burst) = (self.qps, self.burst);
         let limit = self.agents.entry(agent).or_insert_with(|| Limit { sent: 0, bucket: bucket(agent, qps, burst) });
         limit.sent += 1;
-        let wait = if call.verb == Verb::Watch { Duration::ZERO } else { limit.bucket.reserve(leaves) };
+        let wait = if call.verb == Verb::Watch { Duration::ZERO } else { limit.bucket.reserve(at) };
         let request = Request {
             from: self.endpoint,
             number,
@@ -153,9 +169,7 @@ impl Connection {
             body: call.body,
             options: WriteOptions::default(),
         };
-        // The load balancer chooses the server.
-        out.send(Endpoint::ApiServer(0), work + wait, Event::ApiServer(0, ApiServerEvent::Request(Box::new(request))));
-        number
+        (request, wait)
     }
 }
 

@@ -137,6 +137,7 @@ impl Informer {
     }
 
     /// Whether the watch has this request number.
+    #[inline]
     pub fn is(&self, number: u64) -> bool {
         self.number == number
     }
@@ -152,6 +153,7 @@ impl Informer {
     }
 
     /// Whether initial events are still arriving.
+    #[inline]
     pub fn filling(&self) -> bool {
         !self.synced || self.unseen.is_some()
     }

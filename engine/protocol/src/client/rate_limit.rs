@@ -55,6 +55,9 @@ impl TokenBucket {
         let now = self.scaled(now);
         self.full_at = self.full_at.max(now) + u128::from(self.period);
         let short = (self.full_at - now).saturating_sub(self.capacity());
+        if short == 0 {
+            return Duration::ZERO;
+        }
         Duration::from_nanos(u64::try_from(short.div_ceil(u128::from(self.rate))).unwrap_or(u64::MAX))
     }
 

@@ -165,7 +165,7 @@ impl Recorder {
             last: (!self.newer).then_some(out.wall()),
             count: i32::from(!self.newer),
             event_time: self.newer.then_some(out.wall()),
-            action: action.into(),
+            action: (!action.is_empty()).then(|| Box::new(action.into())),
             instance: self.host.clone(),
         };
         self.queue.push_back(Said { event: Box::new(event), stamp, reason, cause });
@@ -174,9 +174,15 @@ impl Recorder {
     /// Sends queued events after `work`; the older generation sends one at a time.
     #[inline]
     pub fn pump(&mut self, agent: Agent, connection: &mut Connection, work: Duration, out: &mut Effects) {
-        if !self.queue.is_empty() || self.retry.is_some() {
+        if !self.is_idle() {
             self.send_queued(agent, connection, work, out);
         }
+    }
+
+    /// Whether there is nothing to send.
+    #[inline]
+    pub fn is_idle(&self) -> bool {
+        self.queue.is_empty() && self.retry.is_none()
     }
 
     fn send_queued(&mut self, agent: Agent, connection: &mut Connection, work: Duration, out: &mut Effects) {
@@ -422,7 +428,7 @@ struct SeriesKey {
     resource_version: u64,
     field_path: Option<Name>,
     reason: Text,
-    action: Text,
+    action: Option<Box<Text>>,
 }
 
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use kernel::SortedMap;
-use objects::{Key, Name, Object, Uid};
+use objects::{Key, KeyOf, Name, Object, Uid};
 
 /// A cache of objects of one kind.
 #[derive(Clone, Debug, Default)]
@@ -80,15 +80,16 @@ impl Store {
 
     /// Adds or replaces an object; returns the previous one.
     pub fn insert(&mut self, object: Arc<Object>) -> Option<Arc<Object>> {
-        let key = object.key();
         let objects = Arc::make_mut(&mut self.objects);
-        if !self.indexed {
-            return objects.insert(key, object);
-        }
-        let old = match objects.get_mut(&key) {
+        let old = match objects.get_mut(&KeyOf::from(object.meta())) {
+            Some(known) if !self.indexed || same_indexes(known, &object) => {
+                return Some(std::mem::replace(known, object));
+            }
             Some(known) => Some(std::mem::replace(known, object.clone())),
-            None => objects.insert(key.clone(), object.clone()),
+            None if !self.indexed => return objects.insert(object.key(), object),
+            None => objects.insert(object.key(), object.clone()),
         };
+        let key = object.key();
         match &old {
             Some(old) if Arc::ptr_eq(&old.meta().owners, &object.meta().owners) => {}
             Some(old) => {
@@ -155,6 +156,11 @@ fn others(object: &Object) -> impl Iterator<Item = Uid> {
 
 fn node(object: &Object) -> Option<&Name> {
     object.as_pod()?.node.as_ref()
+}
+
+/// Whether two versions of an object stand at the same places of the indexes.
+fn same_indexes(one: &Object, other: &Object) -> bool {
+    Arc::ptr_eq(&one.meta().owners, &other.meta().owners) && node(one) == node(other)
 }
 
 fn controller(object: &Object) -> Uid {

@@ -9,6 +9,7 @@ use kernel::random::mix;
 pub struct Fingerprint(u64);
 
 impl Fingerprint {
+    #[inline]
     fn word(&mut self, word: u64) {
         self.0 = mix(self.0.rotate_left(5) ^ word).wrapping_add(0x9e37_79b9_7f4a_7c15);
     }
@@ -19,6 +20,7 @@ impl Hasher for Fingerprint {
         self.0
     }
 
+    #[inline]
     fn write(&mut self, bytes: &[u8]) {
         self.word(bytes.len() as u64);
         let (words, rest) = bytes.as_chunks();
@@ -28,34 +30,42 @@ impl Hasher for Fingerprint {
         }
     }
 
+    #[inline]
     fn write_u8(&mut self, value: u8) {
         self.word(value.into());
     }
 
+    #[inline]
     fn write_u16(&mut self, value: u16) {
         self.word(value.into());
     }
 
+    #[inline]
     fn write_u32(&mut self, value: u32) {
         self.word(value.into());
     }
 
+    #[inline]
     fn write_u64(&mut self, value: u64) {
         self.word(value);
     }
 
+    #[inline]
     fn write_usize(&mut self, value: usize) {
         self.word(value as u64);
     }
 
+    #[inline]
     fn write_isize(&mut self, value: isize) {
         self.word(value as u64);
     }
 
+    #[inline]
     fn write_i32(&mut self, value: i32) {
         self.word(value as u64);
     }
 
+    #[inline]
     fn write_i64(&mut self, value: i64) {
         self.word(value as u64);
     }

@@ -309,6 +309,7 @@ impl Note {
         Note { by, object: None, what }
     }
 
+    #[inline]
     pub fn about(by: Agent, kind: Kind, key: Key, what: What) -> Self {
         Note { by, object: Some((kind, key)), what }
     }

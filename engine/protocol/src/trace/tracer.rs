@@ -4,9 +4,11 @@ use std::hash::{Hash, Hasher};
 
 use super::fingerprint::Fingerprint;
 use super::note::{Note, What};
+use crate::client::Agent;
 use etcd::EtcdNote;
 use kernel::Instant;
 use kernel::out::RecordId;
+use objects::{Key, Kind};
 
 /// Which records are kept. The fingerprint does not depend on it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -57,12 +59,47 @@ impl Trace {
 
     /// Adds a record; returns its id.
     pub fn record(&mut self, at: Instant, cause: RecordId, note: Note) -> RecordId {
+        let id = self.count(at, cause, note.by, note.object.as_ref().map(|(kind, key)| (*kind, key)), &note.what);
+        if is_landmark(&note.what) {
+            self.landmarks.push(Record { id, at, cause, note: note.clone() });
+        }
+        if self.level == TraceLevel::Full {
+            self.records.push(Record { id, at, cause, note });
+        }
+        id
+    }
+
+    /// The same for a note about an object, whose key is copied only if the record is kept.
+    #[inline]
+    pub fn record_about(
+        &mut self,
+        at: Instant,
+        cause: RecordId,
+        by: Agent,
+        object: (Kind, &Key),
+        what: What,
+    ) -> RecordId {
+        if self.level == TraceLevel::Full || is_landmark(&what) {
+            return self.record(at, cause, Note::about(by, object.0, object.1.clone(), what));
+        }
+        self.count(at, cause, by, Some(object), &what)
+    }
+
+    /// Gives a record its id, and adds it to the fingerprint.
+    fn count(
+        &mut self,
+        at: Instant,
+        cause: RecordId,
+        by: Agent,
+        object: Option<(Kind, &Key)>,
+        what: &What,
+    ) -> RecordId {
         let id = RecordId(self.next);
         self.next += 1;
         let hash = &mut self.fingerprint;
         (at.as_nanos(), cause.0).hash(hash);
-        note.by.hash(hash);
-        if let Some((kind, key)) = &note.object {
+        by.hash(hash);
+        if let Some((kind, key)) = object {
             hash.write_u8(kind.index() as u8);
             if let Some(definition) = kind.definition() {
                 definition.hash(hash);
@@ -70,13 +107,7 @@ impl Trace {
             key.namespace.hash(hash);
             key.name.hash(hash);
         }
-        note.what.hash(hash);
-        if is_landmark(&note.what) {
-            self.landmarks.push(Record { id, at, cause, note: note.clone() });
-        }
-        if self.level == TraceLevel::Full {
-            self.records.push(Record { id, at, cause, note });
-        }
+        what.hash(hash);
         id
     }
 
@@ -131,6 +162,7 @@ impl Trace {
     }
 }
 
+#[inline]
 fn is_landmark(what: &What) -> bool {
     matches!(
         what,
@@ -147,7 +179,6 @@ fn is_landmark(what: &What) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::Agent;
 
     #[test]
     fn landmarks_are_kept_where_nothing_else_is() {
