@@ -59,7 +59,7 @@ pub struct EventObject {
     pub count: i32,
     /// `eventTime` of the newer recorder.
     pub event_time: Option<Instant>,
-    /// `action` of the newer recorder. In a box, because the size of an Event is that of every [`Object`](crate::Object).
+    /// `action` of the newer recorder. In a box, because an Event is the largest object and sets the size of all.
     pub action: Option<Box<Text>>,
     /// `reportingInstance`; empty for the older recorder's control-plane events.
     pub instance: Name,
