@@ -29,10 +29,15 @@ pub(super) fn budget(object: &Object) -> Option<Budget> {
 }
 
 impl Scheduler {
-    pub(super) fn pod_changed(&mut self, change: Change, out: &mut Effects) {
+    pub(super) fn pod_changed(&mut self, mut change: Change, out: &mut Effects) {
         let object = change.object().clone();
         let Object::Pod(pod) = &*object else { return };
         let (uid, info) = (pod.meta.uid, PodInfo::of(pod));
+        // After a new list, a pod that was replaced under its name looks like a change. Upstream exits if the nodes of
+        // both differ, and its next process knows only the new pod.
+        if let Some(replaced) = change.old.take_if(|old| old.meta().uid != uid) {
+            self.pod_changed(Change { old: Some(replaced), new: None, cause: change.cause }, out);
+        }
 
         if change.new.is_none() || pod.status.phase.terminal() {
             self.gone(info, out);

@@ -229,20 +229,22 @@ fn annotations_say_what_probes_and_signals_do() {
 
 #[test]
 fn a_pod_that_was_replaced_between_two_lists_frees_its_resources() {
-    let mut cluster = Cluster::new();
-    let spec =
-        json!({"containers": [{"name": "a", "image": "nginx:1.25", "resources": {"requests": {"cpu": "2500m"}}}]});
-    cluster.create(Kind::Pod, "default", pod("db-0", spec.clone()));
-    cluster.run(8_000);
-    let deaf = Fault::WatchDrop { client: Endpoint::Kubelet(0), when: DropWhen::Share(1.0), expired: true };
-    let fault = cluster.world.begin_fault("drop", vec![deaf]);
-    let at_once = protocol::request::DeleteOptions { grace: Some(0), ..Default::default() };
-    let body = protocol::request::Body::Delete(at_once);
-    assert!(cluster.ask(protocol::request::Verb::Delete, Kind::Pod, Key::new("default", "db-0"), body).is_ok());
-    cluster.create(Kind::Pod, "default", pod("db-0", spec));
-    cluster.world.end_fault(fault);
-    cluster.run(60_000);
-    assert_eq!(shown(&cluster, "db-0")["status"]["phase"], "Running");
+    for client in [Endpoint::Kubelet(0), Endpoint::Scheduler(0)] {
+        let mut cluster = Cluster::new();
+        let spec =
+            json!({"containers": [{"name": "a", "image": "nginx:1.25", "resources": {"requests": {"cpu": "2500m"}}}]});
+        cluster.create(Kind::Pod, "default", pod("db-0", spec.clone()));
+        cluster.run(8_000);
+        let deaf = Fault::WatchDrop { client, when: DropWhen::Share(1.0), expired: true };
+        let fault = cluster.world.begin_fault("drop", vec![deaf]);
+        let at_once = protocol::request::DeleteOptions { grace: Some(0), ..Default::default() };
+        let body = protocol::request::Body::Delete(at_once);
+        assert!(cluster.ask(protocol::request::Verb::Delete, Kind::Pod, Key::new("default", "db-0"), body).is_ok());
+        cluster.create(Kind::Pod, "default", pod("db-0", spec));
+        cluster.world.end_fault(fault);
+        cluster.run(60_000);
+        assert_eq!(shown(&cluster, "db-0")["status"]["phase"], "Running", "{client:?}");
+    }
 }
 
 #[test]
