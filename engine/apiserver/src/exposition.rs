@@ -57,7 +57,7 @@ impl ApiServer {
     fn expose_requests(&self, text: &mut Text) {
         let name = "apiserver_request_total";
         text.metric(name, "counter", "Requests by their labels and the code of the response.");
-        for (series, requests) in &self.metrics.requests {
+        for (series, requests) in self.metrics.requests.range::<Series, _>(..) {
             for (code, count) in &requests.codes {
                 let code = code.to_string();
                 text.sample(name, &[&labels(series)[..], &[("code", code.as_str())]].concat(), count);
@@ -65,7 +65,7 @@ impl ApiServer {
         }
         let name = "apiserver_request_duration_seconds";
         text.metric(name, "histogram", "Durations of requests from arrival to response; watches have none.");
-        for (series, requests) in &self.metrics.requests {
+        for (series, requests) in self.metrics.requests.range::<Series, _>(..) {
             let labels = labels(series);
             let total: u64 = requests.buckets.iter().map(|count| u64::from(*count)).sum();
             if total == 0 {

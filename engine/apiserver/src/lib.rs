@@ -185,7 +185,7 @@ impl ApiServer {
         }
         let mut metrics = std::mem::take(&mut self.metrics);
         metrics.watches += self.cache.reopened(now);
-        metrics.requests.clear();
+        metrics.requests = Default::default();
         *self = ApiServer { me: self.me, slower: self.slower, life: self.life + 1, metrics, ..ApiServer::default() };
         heard
     }

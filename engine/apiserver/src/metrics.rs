@@ -3,9 +3,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/metrics/metrics.go
 //! (`apiserver_request_duration_seconds`, `apiserver_request_total`). As there, a watch has no duration.
 
-use std::collections::BTreeMap;
-
-use kernel::{Duration, Spread};
+use kernel::{Duration, SortedMap, Spread};
 use objects::Kind;
 use protocol::request::{Body, Patch, Request, Subresource, Verb};
 
@@ -21,11 +19,11 @@ pub struct Metrics {
     /// Number of requests that ended with 429 or a 5xx code.
     pub errors: u64,
     /// The requests by the labels that they have in Prometheus.
-    pub requests: BTreeMap<Series, Requests>,
+    pub requests: SortedMap<Series, Requests>,
 }
 
 /// What the labels of a request are made of, except for its code.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Series {
     pub kind: Kind,
     pub subresource: Subresource,
@@ -37,7 +35,7 @@ pub struct Series {
 }
 
 /// What a request is about.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Scope {
     Cluster,
     Namespace,
@@ -76,7 +74,7 @@ impl Metrics {
     pub fn observe(&mut self, request: &Request, code: u16, steps: [Duration; 6]) {
         let took = steps.into_iter().fold(Duration::ZERO, |sum, step| sum + step);
         let opened = request.verb == Verb::Watch && code < 300;
-        self.requests.entry(Series::of(request)).or_default().add(code, (!opened).then_some(took));
+        self.requests.or_default(Series::of(request)).add(code, (!opened).then_some(took));
         if opened {
             self.watches += 1;
             return;

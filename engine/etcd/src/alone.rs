@@ -71,8 +71,8 @@ impl<V: Value> Member<V> {
         let client = Client { endpoint, id, via: self.me, rpc: Rpc::Txn };
         let mut at = Later { now: arrival + settings.costs.request.sample(&mut client.rng(seed, b"request")), out };
         self.settle(setup, &at);
-        let proposal = Proposal::Put(Put::new(key, value));
-        let bytes = proposal.size() + Txn::<V>::size_beside(&proposal);
+        let put = Put::new(key, value);
+        let bytes = Txn::size_of_conditional(&put);
         let took = self.disk.beside(bytes, self.me, (at.now, self.database.busy_until()), seed, &settings.costs);
         at.now = at.now + took;
         self.named += 1;
@@ -88,17 +88,15 @@ impl<V: Value> Member<V> {
         self.metrics.apply.observe(wait);
         at.now = at.now + wait;
         let before = self.store.revision();
-        if let Proposal::Put(put) = &proposal {
-            // It fits, and has no lease: it succeeds.
-            let _previous = self.store.put(put);
-        }
-        self.after_change(before, &proposal, setup, &mut at);
+        // It fits, and has no lease: it succeeds.
+        let _previous = self.store.put(&put);
+        self.after_change(before, &Proposal::Put(put), setup, &mut at);
         self.metrics.puts += 1;
         self.metrics.txns += 1;
         self.metrics.calls.count(client.rpc, None);
         self.arm(setup, &mut at);
         let mut written = Written { at: at.now, watched: false, others: Vec::new() };
-        let Some(event) = self.store.events_from(before + 1).next() else { return written };
+        let Some(event) = self.store.last_event() else { return written };
         self.watchers.notify_of_last(event, |client, prev_kv| {
             self.metrics.events += 1;
             match (client.endpoint, client.id) == (endpoint, watch) {

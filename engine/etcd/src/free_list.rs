@@ -18,12 +18,14 @@ pub(super) struct FreeList {
     edges: Vec<u32>,
     /// The starts of runs of 1, 2, … pages.
     short: [PageSet; SHORT],
+    /// A bit for each of those sets that is not empty.
+    lengths: u16,
     /// Length and start of the other runs.
     long: BTreeSet<(u32, u32)>,
     pages: u32,
 }
 
-const SHORT: usize = 16;
+const SHORT: usize = u16::BITS as usize;
 
 impl FreeList {
     /// Number of free pages.
@@ -39,34 +41,51 @@ impl FreeList {
         }
         let before = start.checked_sub(1).map_or(0, |page| self.edges[page as usize]);
         let behind = self.edges[end as usize];
-        self.mark(start - before, before, false);
-        self.mark(end, behind, false);
-        self.mark(start - before, before + pages + behind, true);
+        if before > 0 {
+            self.remove(start - before, before);
+        }
+        if behind > 0 {
+            self.remove(end, behind);
+        }
+        self.add(start - before, before + pages + behind);
         self.pages += pages;
     }
 
     /// Takes pages from the first of the shortest runs that are long enough.
     pub(super) fn take(&mut self, pages: u32) -> Option<Run> {
-        let mut short = self.short.iter().zip(1..).skip(pages as usize - 1);
-        let short = short.find_map(|(starts, length)| Some((length, starts.first()?)));
-        let (length, start) = short.or_else(|| self.long.range((pages, 0)..).next().copied())?;
-        self.mark(start, length, false);
-        self.mark(start + pages, length - pages, true);
+        let (length, start) = match self.lengths.unbounded_shr(pages - 1) {
+            0 => *self.long.range((pages, 0)..).next()?,
+            enough => {
+                let length = pages + enough.trailing_zeros();
+                (length, self.short[length as usize - 1].first()?)
+            }
+        };
+        self.remove(start, length);
+        if length > pages {
+            self.add(start + pages, length - pages);
+        }
         self.pages -= pages;
         Some(Run { start, pages })
     }
 
-    /// Adds or removes a run, unless it is empty.
-    #[inline]
-    fn mark(&mut self, start: u32, length: u32, free: bool) {
-        let Some(last) = length.checked_sub(1) else { return };
-        for edge in [start, start + last] {
-            self.edges[edge as usize] = if free { length } else { 0 };
+    fn add(&mut self, start: u32, length: u32) {
+        let last = length - 1;
+        (self.edges[start as usize], self.edges[(start + last) as usize]) = (length, length);
+        match self.short.get_mut(last as usize) {
+            Some(starts) => {
+                starts.insert(start);
+                self.lengths |= 1 << last;
+            }
+            None => drop(self.long.insert((length, start))),
         }
-        match (self.short.get_mut(last as usize), free) {
-            (Some(starts), _) => starts.set(start, free),
-            (None, true) => drop(self.long.insert((length, start))),
-            (None, false) => drop(self.long.remove(&(length, start))),
+    }
+
+    fn remove(&mut self, start: u32, length: u32) {
+        let last = length - 1;
+        (self.edges[start as usize], self.edges[(start + last) as usize]) = (0, 0);
+        match self.short.get_mut(last as usize) {
+            Some(starts) => self.lengths &= !(u16::from(starts.remove(start)) << last),
+            None => drop(self.long.remove(&(length, start))),
         }
     }
 }
@@ -76,23 +95,35 @@ impl FreeList {
 struct PageSet([Vec<u64>; 3]);
 
 impl PageSet {
-    fn set(&mut self, page: u32, mut member: bool) {
+    #[inline]
+    fn insert(&mut self, page: u32) {
         let mut place = page as usize;
         for words in &mut self.0 {
-            let bit = place % 64;
+            let bit = 1 << (place % 64);
             place /= 64;
             if words.len() <= place {
                 words.resize(place + 1, 0);
             }
-            let before = words[place];
-            words[place] = before & !(1 << bit) | u64::from(member) << bit;
-            member = words[place] != 0;
-            if member == (before != 0) {
-                return;
-            }
+            words[place] |= bit;
         }
     }
 
+    /// Removes a member. Returns whether it was the last.
+    #[inline]
+    fn remove(&mut self, page: u32) -> bool {
+        let mut place = page as usize;
+        for words in &mut self.0 {
+            let bit = 1 << (place % 64);
+            place /= 64;
+            words[place] &= !bit;
+            if words[place] != 0 {
+                return false;
+            }
+        }
+        self.0[2].iter().all(|word| *word == 0)
+    }
+
+    #[inline]
     fn first(&self) -> Option<u32> {
         let top = self.0[2].iter().position(|word| *word != 0)?;
         Some(self.0.iter().rfold(top, |place, words| place * 64 + words[place].trailing_zeros() as usize) as u32)

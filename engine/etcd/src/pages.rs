@@ -57,6 +57,8 @@ struct Leaf {
     run: Run,
     records: u32,
     bytes: u32,
+    /// Whether it is among [`Pages::touched`].
+    touched: bool,
 }
 
 impl Default for Pages {
@@ -106,7 +108,9 @@ impl Pages {
         let Some((first, leaf)) = self.leaves.range_mut(..=place).next_back() else { return };
         leaf.records = leaf.records.saturating_sub(1);
         leaf.bytes = leaf.bytes.saturating_sub(bytes + ELEMENT);
-        self.touched.push(*first);
+        if !std::mem::replace(&mut leaf.touched, true) {
+            self.touched.push(*first);
+        }
     }
 
     /// Writes the changes; returns the number of pages written.
@@ -165,7 +169,7 @@ impl Pages {
             let (count, bytes) = split(&self.tail[done..]);
             let run = self.allocate(pages(bytes));
             written += run.pages;
-            self.leaves.insert(self.tail[done].0, Leaf { run, records: count as u32, bytes });
+            self.leaves.insert(self.tail[done].0, Leaf { run, records: count as u32, bytes, touched: false });
             done += count;
             rest -= bytes;
         }
@@ -178,7 +182,6 @@ impl Pages {
         let mut written = 0;
         let mut touched = std::mem::take(&mut self.touched);
         touched.sort_unstable();
-        touched.dedup();
         for first in touched {
             let Some(leaf) = self.leaves.get(&first).copied() else { continue };
             self.pending.push(leaf.run);
@@ -198,7 +201,7 @@ impl Pages {
             };
             let run = self.allocate(pages(bytes));
             written += run.pages;
-            self.leaves.insert(place, Leaf { run, records, bytes });
+            self.leaves.insert(place, Leaf { run, records, bytes, touched: false });
         }
         written
     }

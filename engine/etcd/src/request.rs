@@ -363,11 +363,9 @@ impl<V: Value> Put<V> {
 }
 
 impl<V: Value> Txn<V> {
-    /// What a transaction has besides `write` if it compares the revision of its key first, and reads it otherwise.
-    /// [bytes]
-    pub(super) fn size_beside(write: &Proposal<V>) -> usize {
-        let key = if let Proposal::Put(put) = write { put.key.len() } else { 0 };
-        2 * (FRAME + key) + FRAME
+    /// Size of a transaction that writes if the key's revision is the expected one, and reads it otherwise. [bytes]
+    pub(super) fn size_of_conditional(put: &Put<V>) -> usize {
+        put.size() + 2 * (FRAME + put.key.len()) + FRAME
     }
 
     /// Size in a message. [bytes]

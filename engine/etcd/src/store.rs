@@ -219,6 +219,11 @@ impl<V: Value> Store<V> {
         std::mem::take(&mut self.compacted)
     }
 
+    /// The last change, unless it is compacted.
+    pub(super) fn last_event(&self) -> Option<&KeyEvent<V>> {
+        self.log.back()
+    }
+
     /// The database records of the changes from revision `from` on.
     pub fn records_from(&self, from: u64) -> impl Iterator<Item = Record> {
         self.events_from(from).map(|event| Record {

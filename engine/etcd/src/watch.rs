@@ -27,6 +27,8 @@ pub struct Watchers<W> {
     spans: BTreeSet<W>,
     /// Kept to save allocations; empty between calls.
     matched: Vec<W>,
+    /// A prefix whose keys all have the same watches, and those. It saves the search for a series of such keys.
+    recent: Option<(Key, Vec<W>)>,
 }
 
 #[derive(Clone, Debug)]
@@ -69,6 +71,7 @@ impl<W> Default for Watchers<W> {
             prefix_ends: Vec::new(),
             spans: BTreeSet::new(),
             matched: Vec::new(),
+            recent: None,
         }
     }
 }
@@ -92,6 +95,7 @@ impl<W: Ord + Copy> Watchers<W> {
     pub fn remove(&mut self, id: W) -> bool {
         let Some(watcher) = self.watchers.remove(&id) else { return false };
         self.unsynced.remove(&id);
+        self.recent = None;
         let shelf = match &watcher.request.range {
             KeyRange::Key(key) => Some((&mut self.keys, key)),
             KeyRange::Prefix(prefix) => Some((&mut self.prefixes, prefix)),
@@ -141,7 +145,13 @@ impl<W: Ord + Copy> Watchers<W> {
     /// whether it asks for the previous key-value.
     pub fn notify_of_last<V>(&mut self, event: &KeyEvent<V>, mut found: impl FnMut(W, bool)) {
         let mut ids = std::mem::take(&mut self.matched);
-        self.matching(&event.key, &mut ids);
+        match &self.recent {
+            Some((prefix, known)) if event.key.starts_with(&**prefix) => ids.extend(known.iter().copied()),
+            _ => {
+                self.matching(&event.key, &mut ids);
+                self.recent = self.uniform_prefix(&event.key).map(|prefix| (prefix.clone(), ids.clone()));
+            }
+        }
         for id in ids.drain(..) {
             if let Some(watcher) = self.watchers.get_mut(&id).filter(|watcher| event.revision >= watcher.next) {
                 (watcher.quiet, watcher.last, watcher.next) = (false, event.revision, event.revision + 1);
@@ -158,6 +168,7 @@ impl<W: Ord + Copy> Watchers<W> {
 
     /// Makes all watches unsynced after the store was replaced.
     pub fn restart(&mut self) {
+        self.recent = None;
         self.keys.clear();
         self.prefixes.clear();
         self.spans.clear();
@@ -247,6 +258,7 @@ impl<W: Ord + Copy> Watchers<W> {
     }
 
     fn index(&mut self, id: W, range: &KeyRange) {
+        self.recent = None;
         match range {
             KeyRange::Key(key) => self.keys.entry(key.clone()).or_default().insert(id),
             KeyRange::Prefix(prefix) => {
@@ -258,6 +270,16 @@ impl<W: Ord + Copy> Watchers<W> {
             }
             KeyRange::Span { .. } | KeyRange::From(_) => self.spans.insert(id),
         };
+    }
+
+    /// A watched prefix of `key` that no synced watch covers only in part.
+    fn uniform_prefix(&self, key: &str) -> Option<&Key> {
+        if !self.keys.is_empty() || !self.spans.is_empty() {
+            return None;
+        }
+        let longest = self.prefixes.keys().filter(|prefix| key.starts_with(&***prefix)).max_by_key(|one| one.len())?;
+        let is_part = |other: &Key| other.len() > longest.len() && other.starts_with(&**longest);
+        (!self.prefixes.keys().any(is_part)).then_some(longest)
     }
 
     /// The synced watches whose range contains `key`.
@@ -334,6 +356,30 @@ mod tests {
         (0..9).for_each(|id| assert!(watchers.remove(id)));
         put(&mut store, "/r/pods/ab");
         assert!(watchers.notify(&store, 3).is_empty());
+    }
+
+    #[test]
+    fn a_single_change_reaches_the_same_watches_while_watches_come_and_go() {
+        let keys = ["/r/leases/a/1", "/r/leases/a/2", "/r/leases/b/1", "/r/pods/a/1", "/x"];
+        let mut ranges = ["/r/", "/r/leases/", "/r/leases/a/", "/r/leases/a/1", "/r/pods/"].map(prefix).to_vec();
+        ranges.extend([KeyRange::Key(keys[1].into()), KeyRange::From(keys[2].into())]);
+        let mut rng = kernel::Seed(1).rng(0, 0, 0, 0);
+        let (mut store, mut watchers, mut open) = (Store::default(), Watchers::default(), BTreeSet::new());
+        for _ in 0..3_000 {
+            let id = rng.below(4 * ranges.len() as u64) as usize;
+            if watchers.remove(id) {
+                open.remove(&id);
+            } else if let Some(range) = ranges.get(id) {
+                watchers.add(id, watch(range.clone(), 0), store.revision());
+                open.insert(id);
+            }
+            let key = keys[rng.below(keys.len() as u64) as usize];
+            put(&mut store, key);
+            let mut found = Vec::new();
+            watchers.notify_of_last(store.last_event().unwrap(), |id, _| found.push(id));
+            found.sort_unstable();
+            assert!(found.iter().eq(open.iter().filter(|id| ranges[**id].contains(key))), "{key}: {found:?}");
+        }
     }
 
     #[test]

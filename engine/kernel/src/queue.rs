@@ -16,6 +16,10 @@ use super::time::Instant;
 
 /// Entries are sorted in spans of 2²⁴ ns, 17 ms. The steps of a request fit in one, and so never pass through a wheel.
 const SPAN: u64 = 1 << (3 * DIGIT);
+/// A bucket of the next wheel, 4.3 s, is sorted as a whole if it has few entries: most would be alone in their span.
+const LONG_WHEEL: usize = 4;
+const LONG_SPAN: u64 = 1 << (LONG_WHEEL as u32 * DIGIT);
+const FEW_CHUNKS: usize = 8;
 
 /// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -55,7 +59,7 @@ impl<T> Queue<T> {
         Queue {
             near: Vec::new(),
             late: BinaryHeap::new(),
-            horizon: end_of_span(Instant::START),
+            horizon: end_of_span(Instant::START, SPAN),
             far: Buckets::new(),
             cancelled: BTreeSet::new(),
             last: Instant::START,
@@ -160,8 +164,9 @@ impl<T> Queue<T> {
     /// Moves the horizon to the next entries, which makes them near or late; false if there are none.
     fn refill(&mut self) -> bool {
         let Some((bucket, mut chunks)) = self.far.take_first() else { return false };
-        let first = chunks.iter().flatten().map(|entry| entry.at).min();
-        self.horizon = first.map_or(self.horizon, end_of_span);
+        let first = chunks.iter().flatten().map(|entry| entry.at).min().unwrap_or(self.horizon);
+        let sparse = bucket >> DIGIT == LONG_WHEEL && chunks.len() <= FEW_CHUNKS;
+        self.horizon = end_of_span(first, if sparse { LONG_SPAN } else { SPAN });
         for mut chunk in chunks.drain(..) {
             for entry in chunk.drain(..) {
                 if entry.at > self.horizon {
@@ -178,8 +183,8 @@ impl<T> Queue<T> {
     }
 }
 
-fn end_of_span(at: Instant) -> Instant {
-    Instant::from_nanos(at.as_nanos() | (SPAN - 1))
+fn end_of_span(at: Instant, span: u64) -> Instant {
+    Instant::from_nanos(at.as_nanos() | (span - 1))
 }
 
 #[derive(Clone, Debug)]

@@ -1,33 +1,19 @@
 //! `Payload` for objects: their estimated size in etcd, and the revision that readers see.
 
-use crate::{Labels, Object};
+use crate::{Labels, Lease, Object};
 use kernel::Payload;
 
+/// Size of an object with little more than a name. [bytes]
+const SMALL: usize = 300;
+
 impl Payload for Object {
-    /// An estimate of the protobuf size from the parts that vary between objects.
+    #[inline]
     fn size(&self) -> usize {
-        let meta = self.meta();
-        // Leases have none, and etcd asks for their size several times per renewal.
-        let labels = |labels: &Labels| match labels.is_empty() {
-            true => 0,
-            false => labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>(),
-        };
-        let base = match self {
-            Object::Pod(pod) => 1_600 + 400 * pod.spec.api.containers.len(),
-            Object::Node(node) => 2_000 + 120 * node.status.images.len(),
-            Object::Deployment(_) | Object::ReplicaSet(_) => 900,
-            Object::Event(event) => 500 + event.message.len(),
-            Object::ConfigMap(map) => 150 + map.data.iter().map(|(k, v)| k.len() + v.len()).sum::<usize>(),
-            Object::Namespace(_) | Object::ServiceAccount(_) | Object::Lease(_) => 300,
-            Object::StatefulSet(_) | Object::DaemonSet(_) | Object::Job(_) | Object::CronJob(_) => 1_300,
-            Object::EndpointSlice(slice) => 400 + 180 * slice.api.endpoints.as_ref().map_or(0, Vec::len),
-            Object::Secret(secret) => {
-                200 + secret.api.data.iter().flatten().map(|(k, v)| k.len() + v.0.len()).sum::<usize>()
-            }
-            Object::Custom(custom) => 120 + custom.content.values().map(json_size).sum::<usize>(),
-            _ => 450,
-        };
-        base + labels(&meta.labels) + labels(&meta.annotations)
+        match self {
+            // etcd asks several times per renewal.
+            Object::Lease(Lease { meta, .. }) if meta.labels.is_empty() && meta.annotations.is_empty() => SMALL,
+            _ => estimated_size(self),
+        }
     }
 
     fn order(&self, other: &Self) -> std::cmp::Ordering {
@@ -42,6 +28,28 @@ impl Payload for Object {
     fn set_revision(&mut self, revision: u64) {
         self.meta_mut().resource_version = revision;
     }
+}
+
+/// An estimate of the protobuf size from the parts that vary between objects. [bytes]
+fn estimated_size(object: &Object) -> usize {
+    let meta = object.meta();
+    let labels = |labels: &Labels| labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>();
+    let base = match object {
+        Object::Pod(pod) => 1_600 + 400 * pod.spec.api.containers.len(),
+        Object::Node(node) => 2_000 + 120 * node.status.images.len(),
+        Object::Deployment(_) | Object::ReplicaSet(_) => 900,
+        Object::Event(event) => 500 + event.message.len(),
+        Object::ConfigMap(map) => 150 + map.data.iter().map(|(k, v)| k.len() + v.len()).sum::<usize>(),
+        Object::Namespace(_) | Object::ServiceAccount(_) | Object::Lease(_) => SMALL,
+        Object::StatefulSet(_) | Object::DaemonSet(_) | Object::Job(_) | Object::CronJob(_) => 1_300,
+        Object::EndpointSlice(slice) => 400 + 180 * slice.api.endpoints.as_ref().map_or(0, Vec::len),
+        Object::Secret(secret) => {
+            200 + secret.api.data.iter().flatten().map(|(k, v)| k.len() + v.0.len()).sum::<usize>()
+        }
+        Object::Custom(custom) => 120 + custom.content.values().map(json_size).sum::<usize>(),
+        _ => 450,
+    };
+    base + labels(&meta.labels) + labels(&meta.annotations)
 }
 
 /// An estimate of the length as JSON. [bytes]

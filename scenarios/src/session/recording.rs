@@ -67,12 +67,12 @@ impl Spool {
 
 impl Recording {
     /// Adds records; their ids must continue the existing ones.
-    pub fn add(&mut self, records: impl Iterator<Item = Record>) {
+    pub fn add(&mut self, records: &[Record]) {
         for record in records {
             if self.missing.is_some() {
                 continue;
             }
-            self.packing.add(&record);
+            self.packing.add(record);
             if self.packing.open().1.len() >= BLOCK {
                 self.close(record.at);
             }
@@ -166,11 +166,12 @@ mod tests {
     use wavetank_engine::trace::{Note, What};
 
     /// A record of 1 KB for each id.
-    fn records(ids: std::ops::Range<u64>, text: &'static str) -> impl Iterator<Item = Record> {
-        ids.map(move |id| {
+    fn records(ids: std::ops::Range<u64>, text: &'static str) -> Vec<Record> {
+        ids.map(|id| {
             let note = Note::new(Agent::Script, What::Remark { text: format!("{text} {id:1000}").into() });
             Record { id: RecordId(id), at: Instant::START + Duration::from_millis(id), cause: RecordId(id / 2), note }
         })
+        .collect()
     }
 
     fn all(recording: &Recording, wanted: Wanted<'_>) -> Vec<String> {
@@ -179,25 +180,25 @@ mod tests {
         found
     }
 
-    fn lines(records: impl Iterator<Item = Record>) -> Vec<String> {
-        records.map(|record| format!("{record:?}")).collect()
+    fn lines(records: Vec<Record>) -> Vec<String> {
+        records.iter().map(|record| format!("{record:?}")).collect()
     }
 
     #[test]
     fn memory_is_bounded_and_everything_is_read_again_even_by_forks() {
         let mut recording = Recording::default();
-        recording.add(records(1..10_000, "a"));
+        recording.add(&records(1..10_000, "a"));
         assert!(recording.spool.is_none() && recording.held > 0, "a short run needs no file");
-        recording.add(records(10_000..20_000, "a"));
+        recording.add(&records(10_000..20_000, "a"));
         let mut fork = recording.clone();
         for (recording, text) in [(&mut recording, "a"), (&mut fork, "b")] {
-            recording.add(records(20_000..21_000, text));
+            recording.add(&records(20_000..21_000, text));
             assert_eq!(recording.held, 0);
             assert!(recording.packing.open().1.len() < BLOCK);
-            recording.add(records(21_000..22_000, text));
+            recording.add(&records(21_000..22_000, text));
         }
         assert!(all(&recording, Wanted::All) == lines(records(1..22_000, "a")));
-        assert!(all(&fork, Wanted::All) == lines(records(1..20_000, "a").chain(records(20_000..22_000, "b"))));
+        assert!(all(&fork, Wanted::All) == lines([records(1..20_000, "a"), records(20_000..22_000, "b")].concat()));
         let one = Wanted::Id(RecordId(20_500));
         assert_eq!(all(&fork, one), lines(records(20_500..20_501, "b")));
         assert_eq!(recording.gap(), None);
@@ -208,7 +209,7 @@ mod tests {
         let unwritable = File::open(env!("CARGO_MANIFEST_PATH")).unwrap();
         let spool = Some(Arc::new(Spool(Mutex::new((unwritable, 0)))));
         let mut recording = Recording { spool, ..Recording::default() };
-        recording.add(records(1..1_000, "a"));
+        recording.add(&records(1..1_000, "a"));
         let (since, why) = recording.gap().unwrap();
         let kept = all(&recording, Wanted::All).len() as u64;
         assert!((1..1_000).contains(&kept) && !why.is_empty());

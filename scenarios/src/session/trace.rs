@@ -24,10 +24,12 @@ impl Session {
     /// Moves older records out of the world, if there are enough of them.
     pub(super) fn keep_trace(&mut self) {
         if self.world.trace().records().len() >= 2 * BATCH {
+            let oldest = &self.world.trace().records()[..BATCH];
             if let Some(states) = &mut self.states {
-                states.take(&self.world.trace().records()[..BATCH], &self.world);
+                states.take(oldest, &self.world);
             }
-            self.recording.add(self.world.drain_trace(BATCH));
+            self.recording.add(oldest);
+            drop(self.world.drain_trace(BATCH));
         }
     }
 

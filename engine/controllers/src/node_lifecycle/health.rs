@@ -38,9 +38,11 @@ pub(super) struct Health {
     uid: Uid,
     labels: Arc<Labels>,
     zone: Name,
-    /// The last version of the node that was read, its condition Ready, and whether it counts for its zone.
-    version: u64,
+    /// The last version of the node that was read, its condition Ready, whether it has taints, and whether it counts
+    /// for its zone.
+    read: Option<Arc<Object>>,
     ready: Option<ConditionStatus>,
+    tainted: bool,
     counts: bool,
     /// The heartbeat of the condition Ready. `None` if the condition was missing.
     heartbeat: Option<Instant>,
@@ -55,18 +57,19 @@ impl Health {
         let seen = if heartbeat.is_some() { now } else { meta.created };
         let zone = zone(&meta.labels);
         let (name, uid, labels) = (meta.name.clone(), meta.uid, meta.labels.clone());
-        Health { name, uid, labels, zone, version: 0, ready: None, counts: true, heartbeat, renewed: None, seen }
+        let (read, ready, renewed) = (None, None, None);
+        Health { name, uid, labels, zone, read, ready, tainted: false, counts: true, heartbeat, renewed, seen }
     }
 
-    /// Updates the state from the caches.
-    fn observe(&mut self, node: &Node, renewed: Option<Instant>, now: Instant) {
-        if renewed > self.renewed {
-            (self.renewed, self.seen) = (renewed, now);
-        }
-        if self.version > 0 && (self.uid, self.version) == (node.meta.uid, node.meta.resource_version) {
-            return;
-        }
-        (self.uid, self.version) = (node.meta.uid, node.meta.resource_version);
+    /// Whether this is the state of the very object, which then need not be fetched from memory.
+    fn has_read(&self, object: &Arc<Object>) -> bool {
+        self.read.as_ref().is_some_and(|read| Arc::ptr_eq(read, object))
+    }
+
+    /// Updates the state from another version of the node.
+    fn observe(&mut self, object: &Arc<Object>, node: &Node, now: Instant) {
+        (self.uid, self.read) = (node.meta.uid, Some(object.clone()));
+        self.tainted = !node.taints.is_empty();
         self.ready = node.condition("Ready").map(|condition| condition.status);
         self.counts = !node.meta.labels.contains_key(EXCLUDED);
         if !Arc::ptr_eq(&self.labels, &node.meta.labels) {
@@ -100,25 +103,34 @@ impl NodeLifecycleController {
         let mut counts: BTreeMap<Name, Count> = BTreeMap::new();
         let mut gone = Vec::new();
         let quiet = self.retry.is_empty() && !self.zones.waiting();
-        for node in caches.nodes().iter().filter_map(super::node) {
-            let name = &node.meta.name;
-            let renewed = match find(&mut leases, name) {
-                Some(Object::Lease(lease)) => Some(lease.renewed),
-                _ => None,
-            };
-            let new = loop {
-                match known.as_slice().first().map(|known| order(&known.name, name)) {
-                    Some(Ordering::Less) => gone.extend(known.next()),
-                    found => break found != Some(Ordering::Equal),
-                }
-            };
-            health.extend(if new { Some(Health::new(node, now)) } else { known.next() });
-            let Some(one) = health.last_mut() else { continue };
-            one.observe(node, renewed, now);
-            if new {
-                wake.record_event(one.reference(), "RegisteredNode", || {
-                    format!("Node {name} event: Registered Node {name} in Controller")
+        for object in caches.nodes().iter() {
+            if known.as_slice().first().is_some_and(|known| known.has_read(object)) {
+                health.extend(known.next());
+            } else {
+                let Some(node) = object.as_node() else { continue };
+                let name = &node.meta.name;
+                let found = loop {
+                    match known.as_slice().first().map(|known| order(&known.name, name)) {
+                        Some(Ordering::Less) => gone.extend(known.next()),
+                        Some(Ordering::Equal) => break known.next(),
+                        _ => break None,
+                    }
+                };
+                let mut one = found.unwrap_or_else(|| {
+                    let new = Health::new(node, now);
+                    wake.record_event(new.reference(), "RegisteredNode", || {
+                        format!("Node {name} event: Registered Node {name} in Controller")
+                    });
+                    new
                 });
+                one.observe(object, node, now);
+                health.push(one);
+            }
+            let Some(one) = health.last_mut() else { continue };
+            if let Some(Object::Lease(lease)) = find(&mut leases, &one.name)
+                && Some(lease.renewed) > one.renewed
+            {
+                (one.renewed, one.seen) = (Some(lease.renewed), now);
             }
             let silent = one.silent(now);
             let ready = one.ready;
@@ -126,8 +138,10 @@ impl NodeLifecycleController {
             if one.counts {
                 count(&mut counts, &one.zone, current == Some(ConditionStatus::True));
             }
-            let healthy = current == Some(ConditionStatus::True) && node.taints.is_empty();
-            if !healthy || !quiet {
+            let healthy = current == Some(ConditionStatus::True) && !one.tainted;
+            if (!healthy || !quiet)
+                && let Some(node) = object.as_node()
+            {
                 self.check_node(node, &one.zone, ready, current, wake);
             }
         }

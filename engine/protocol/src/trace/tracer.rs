@@ -79,10 +79,14 @@ impl Trace {
         object: (Kind, &Key),
         what: What,
     ) -> RecordId {
-        if self.level == TraceLevel::Full || is_landmark(&what) {
+        if is_landmark(&what) {
             return self.record(at, cause, Note::about(by, object.0, object.1.clone(), what));
         }
-        self.count(at, cause, by, Some(object), &what)
+        let id = self.count(at, cause, by, Some(object), &what);
+        if self.level == TraceLevel::Full {
+            self.records.push(Record { id, at, cause, note: Note::about(by, object.0, object.1.clone(), what) });
+        }
+        id
     }
 
     /// Gives a record its id, and adds it to the fingerprint.
