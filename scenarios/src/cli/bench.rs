@@ -95,7 +95,7 @@ const WORKLOADS: [Workload; 9] = [
         name: "rollout-100000",
         what: "100,000 pods start on 1,000 nodes",
         script: "cluster(#{ nodes: 1000, profile: \"production\", trace: \"fingerprint\" });\n\
-            kubectl(\"create deployment web --image=nginx:1.25 --replicas=100000\");\nrun_for(\"84m\");",
+            kubectl(\"create deployment web --image=nginx:1.25 --replicas=100000\");\nrun_for(\"85m\");",
         long: true,
     },
     Workload {
