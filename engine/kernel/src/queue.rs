@@ -17,9 +17,11 @@ use super::time::Instant;
 /// Entries are sorted in spans of 2²⁴ ns, 17 ms. The steps of a request fit in one, and so never pass through a wheel.
 const SPAN: u64 = 1 << (3 * DIGIT);
 /// A bucket of the next wheel, 4.3 s, is sorted as a whole if it has few entries: most would be alone in their span.
+/// Few must have been pushed since the previous one too, as those that follow go through the heap.
 const LONG_WHEEL: usize = 4;
 const LONG_SPAN: u64 = 1 << (LONG_WHEEL as u32 * DIGIT);
 const FEW_CHUNKS: usize = 8;
+const FEW_PUSHES: u64 = 512;
 
 /// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -43,6 +45,8 @@ pub struct Queue<T> {
     /// The instant of the last pop; nothing may be queued before it.
     last: Instant,
     pushed: u64,
+    /// The value of `pushed` when a bucket of [`LONG_WHEEL`] was last taken.
+    pushed_earlier: u64,
     pending: usize,
     shuffle: Option<u64>,
 }
@@ -64,6 +68,7 @@ impl<T> Queue<T> {
             cancelled: BTreeSet::new(),
             last: Instant::START,
             pushed: 0,
+            pushed_earlier: 0,
             pending: 0,
             shuffle,
         }
@@ -165,7 +170,11 @@ impl<T> Queue<T> {
     fn refill(&mut self) -> bool {
         let Some((bucket, mut chunks)) = self.far.take_first() else { return false };
         let first = chunks.iter().flatten().map(|entry| entry.at).min().unwrap_or(self.horizon);
-        let sparse = bucket >> DIGIT == LONG_WHEEL && chunks.len() <= FEW_CHUNKS;
+        let mut sparse = false;
+        if bucket >> DIGIT == LONG_WHEEL {
+            sparse = chunks.len() <= FEW_CHUNKS && self.pushed - self.pushed_earlier <= FEW_PUSHES;
+            self.pushed_earlier = self.pushed;
+        }
         self.horizon = end_of_span(first, if sparse { LONG_SPAN } else { SPAN });
         for mut chunk in chunks.drain(..) {
             for entry in chunk.drain(..) {
