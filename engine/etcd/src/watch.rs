@@ -27,7 +27,7 @@ pub struct Watchers<W> {
     spans: BTreeSet<W>,
     /// Kept to save allocations; empty between calls.
     matched: Vec<W>,
-    /// A prefix whose keys all have the same watches, and those. It saves the search for a series of such keys.
+    /// Cache of `notify_of_last`: a prefix, and the watches that every key under it matches.
     recent: Option<(Key, Vec<W>)>,
 }
 
@@ -272,7 +272,7 @@ impl<W: Ord + Copy> Watchers<W> {
         };
     }
 
-    /// A watched prefix of `key` that no synced watch covers only in part.
+    /// The longest watched prefix of `key`, if all keys under it are sure to match the same watches.
     fn uniform_prefix(&self, key: &str) -> Option<&Key> {
         if !self.keys.is_empty() || !self.spans.is_empty() {
             return None;

@@ -16,8 +16,9 @@ use super::time::Instant;
 
 /// Entries are sorted in spans of 2²⁴ ns, 17 ms. The steps of a request fit in one, and so never pass through a wheel.
 const SPAN: u64 = 1 << (3 * DIGIT);
-/// A bucket of the next wheel, 4.3 s, is sorted as a whole if it has few entries: most would be alone in their span.
-/// Few must have been pushed since the previous one too, as those that follow go through the heap.
+/// In a quiet run, a bucket of this wheel (4.3 s) is sorted at once, as most entries would be alone in their span.
+/// Quiet means few entries in the bucket and few pushes since the last bucket: new entries of its time go to `late`,
+/// which is slow when there are many.
 const LONG_WHEEL: usize = 4;
 const LONG_SPAN: u64 = 1 << (LONG_WHEEL as u32 * DIGIT);
 const FEW_CHUNKS: usize = 8;

@@ -33,8 +33,8 @@ impl Scheduler {
         let object = change.object().clone();
         let Object::Pod(pod) = &*object else { return };
         let (uid, info) = (pod.meta.uid, PodInfo::of(pod));
-        // After a new list, a pod that was replaced under its name looks like a change. Upstream exits if the nodes of
-        // both differ, and its next process knows only the new pod.
+        // After a new list, a pod that was replaced under its name looks like a change. Upstream exits if the old pod
+        // was bound and the new one is not on that node; after its restart it knows only the new pod.
         if let Some(replaced) = change.old.take_if(|old| old.meta().uid != uid) {
             self.pod_changed(Change { old: Some(replaced), new: None, cause: change.cause }, out);
         }
