@@ -8,6 +8,7 @@ mod explore;
 mod kubectl_answers;
 mod lab_scripts;
 mod reference;
+mod released_paths;
 mod scheduler_speed;
 mod swarm;
 mod swarm_seeds;
