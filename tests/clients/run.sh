@@ -22,7 +22,7 @@ if [ "${1:-}" = --install ] && ! command -v etcdctl > /dev/null; then
 fi
 
 # With the same features as `cargo test`, so that nothing is compiled again after it.
-cargo test --quiet --workspace --no-run --test serve
+cargo build --quiet --workspace --bin wavetank
 tools=$(cd "$tools" && pwd)
 export PATH="$tools/kubectl:$tools/helm:$tools/python/bin:$PATH"
 program=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)/debug/wavetank

@@ -24,8 +24,8 @@ fi
 
 if [ -z "${WAVETANK:-}" ]; then
   # Built as by `cargo test`, which then need not build it again.
-  (cd "$tests/../.." && cargo test -q --workspace --no-run --test clusters)
-  WAVETANK=$tests/../../target/debug/wavetank
+  (cd "$tests/../.." && cargo build -q --workspace --bin wavetank)
+  WAVETANK=$(cd "$tests/../.." && cd "${CARGO_TARGET_DIR:-target}" && pwd)/debug/wavetank
 fi
 WAVETANK=$(realpath "$WAVETANK")
 runs=${RUNS:-1200}

@@ -1,10 +1,10 @@
 //! Checks the timeline's layout with the gallery's models and thousands of random ones: nothing overlaps or leaves the
 //! picture, files stay small, and the same values give the same bytes.
 
-#[path = "../examples/gallery/models.rs"]
+#[path = "../../examples/gallery/models.rs"]
 mod models;
 
-#[path = "../examples/gallery/explanations.rs"]
+#[path = "../../examples/gallery/explanations.rs"]
 mod explanations;
 
 use wavetank_reports::canvas::{Area, Scene};

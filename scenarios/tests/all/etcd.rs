@@ -1,5 +1,5 @@
 //! Requests of etcd's clients to a served cluster, and the recording of them. The way over the network is tested in
-//! `server/tests/etcd.rs`; `tests/clients/etcdctl.sh` has the real etcdctl.
+//! `server/tests/all/etcd.rs`; `tests/clients/etcdctl.sh` has the real etcdctl.
 
 #![expect(clippy::disallowed_methods, reason = "the test reads the recording, and its client runs beside the cluster")]
 

@@ -65,7 +65,7 @@ impl Cluster {
         let output = program().current_dir(&self.folder).arg("ctl").args(order.split(' ')).output().unwrap();
         (
             output.status.success(),
-            String::from_utf8(output.stdout).unwrap() + &String::from_utf8(output.stderr).unwrap(),
+            String::from_utf8(output.stdout).unwrap() + String::from_utf8(output.stderr).unwrap().as_str(),
         )
     }
 }

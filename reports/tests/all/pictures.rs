@@ -12,7 +12,7 @@ use wavetank_reports::{Size, Theme};
 
 /// A run of the lab's script about the scheduler, as stored by the first version.
 fn run() -> Known {
-    let stored = include_str!("../../tests/snapshots/version-1/04-scheduler.trace");
+    let stored = include_str!("../../../tests/snapshots/version-1/04-scheduler.trace");
     let mut lines = stored[stored.find("{\"wavetank_trace\"").unwrap()..].lines().filter(|line| line.starts_with('{'));
     let mut header = Header::parse(lines.next().unwrap()).unwrap();
     let mut found = Found::default();

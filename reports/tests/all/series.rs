@@ -1,7 +1,7 @@
 //! Checks the layout of time series with the gallery's charts and hundreds of random ones: nothing overlaps or leaves
 //! the picture, files stay small, and the same values give the same bytes.
 
-#[path = "../examples/gallery/charts.rs"]
+#[path = "../../examples/gallery/charts.rs"]
 mod charts;
 
 use wavetank_reports::canvas::Area;

@@ -1,0 +1,5 @@
+//! The package's integration tests, in one program: each further program would be linked again after every edit.
+
+mod gallery;
+mod pictures;
+mod series;

@@ -1,0 +1,4 @@
+//! The package's integration tests, in one program: each further program would be linked again after every edit.
+
+mod etcd;
+mod messages;

@@ -1,0 +1,10 @@
+//! The package's integration tests, in one program: each further program would be linked again after every edit.
+
+mod access;
+mod clusters;
+mod command_line;
+mod etcd;
+mod load;
+mod serve;
+mod streams;
+mod sweep;
