@@ -1,8 +1,7 @@
 //! `wavetank serve` under load: clients that all watch what others change.
 //!
 //! `cargo test -p wavetank --test all load:: -- --ignored --nocapture` holds the full load for a minute and
-//! prints its figures. WAVETANK
-//! names another program to measure, such as a release build.
+//! prints its figures. WAVETANK names another program to measure, such as a release build.
 
 #![expect(clippy::disallowed_types, reason = "the test measures a real program")]
 

@@ -140,7 +140,9 @@ fn known(set: &PluginSet, path: &str, point: Option<Point>) -> Result<Vec<Weight
 fn find(name: &str, path: &str) -> std::result::Result<Plugin, ConfigurationError> {
     Plugin::from_name(name).ok_or_else(|| {
         let names: Vec<&str> = DEFAULT_PLUGINS.iter().map(|(plugin, _)| plugin.name()).collect();
-        fail(path, format!("there is no plugin {name:?}; there are {}", names.join(", ")))
+        // If LLVM knows the number of names it unrolls `join`, and its constraint elimination takes minutes.
+        let names = std::hint::black_box(names).join(", ");
+        fail(path, format!("there is no plugin {name:?}; there are {names}"))
     })
 }
 
