@@ -17,8 +17,8 @@ use kernel::Instant;
 use objects::pod_terms::QosClass;
 use objects::pod_terms::requests::is_sidecar;
 use objects::quantity::{Format, Quantity};
+use objects::status::Status;
 use objects::{Kind, Object, Pod};
-use protocol::status::Status;
 
 /// Quantities by the name of a resource.
 pub type Usage = BTreeMap<String, Quantity>;

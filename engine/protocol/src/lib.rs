@@ -31,7 +31,8 @@ pub mod request;
 pub mod scheduler;
 pub mod scripted;
 pub mod setup;
-pub mod status;
 pub mod trace;
 pub mod traffic;
 pub mod user;
+
+pub use objects::status;

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::status::Status;
 use super::user::User;
 use crate::client::Agent;
 use kernel::out::RecordId;
@@ -15,41 +14,10 @@ use kernel::{Duration, Endpoint, Instant};
 use objects::node::{NodeStatus, Taint};
 use objects::patch::PatchType;
 use objects::selector::{FieldSelector, Selector};
+use objects::status::Status;
 use objects::{Condition, Key, Kind, Name, Object, OwnerReference, PodStatus, Uid};
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-#[allow(missing_docs)]
-pub enum Verb {
-    Get,
-    List,
-    Watch,
-    Create,
-    Update,
-    Patch,
-    Delete,
-    DeleteCollection,
-}
-
-impl Verb {
-    /// The spelling in authorization and audit.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Verb::Get => "get",
-            Verb::List => "list",
-            Verb::Watch => "watch",
-            Verb::Create => "create",
-            Verb::Update => "update",
-            Verb::Patch => "patch",
-            Verb::Delete => "delete",
-            Verb::DeleteCollection => "deletecollection",
-        }
-    }
-
-    /// Whether it is a write.
-    pub fn mutating(self) -> bool {
-        !matches!(self, Verb::Get | Verb::List | Verb::Watch)
-    }
-}
+pub use objects::verb::Verb;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Default)]
 #[allow(missing_docs)]

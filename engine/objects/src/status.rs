@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use super::request::Verb;
-use objects::{Kind, Object, Text};
+use crate::verb::Verb;
+use crate::{Kind, Object, Text};
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct Status {
