@@ -5,6 +5,7 @@
 pub mod admission;
 pub mod defaulting;
 pub mod expressions;
+pub mod names;
 pub mod pod_security;
 pub mod priority;
 pub mod quota;

@@ -5,7 +5,6 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::{Map, Value, json};
 
-use super::calendar;
 use super::condition::Condition;
 use super::managed_fields::Type;
 use super::meta::{ObjectMeta, OwnerReference, Uid};
@@ -16,28 +15,7 @@ use super::workload::{Deployment, IntOrPercent, ReplicaSet, Strategy};
 use super::{EventObject, Kind, Labels, Lease, Namespace, Object, ObjectReference};
 use kernel::{Instant, hash_bytes, hash_words};
 
-/// Unix time of the start of the simulated cluster: Thursday, 2026-01-01 00:00:00 UTC. [ns]
-pub const EPOCH_NS: i64 = 1_767_225_600_000_000_000;
-
-/// Unix time of an instant. [ns]
-pub const fn unix(at: Instant) -> i64 {
-    EPOCH_NS.saturating_add(at.signed_nanos())
-}
-
-/// The instant of a Unix time. [ns]
-pub const fn instant(unix: i64) -> Instant {
-    Instant::from_signed_nanos(unix.saturating_sub(EPOCH_NS))
-}
-
-/// `2026-01-01T00:00:12Z`.
-pub fn time(at: Instant) -> String {
-    calendar::rfc3339(unix(at).div_euclid(1_000_000_000))
-}
-
-/// `2026-01-01T00:00:12.000345Z`.
-pub fn micro_time(at: Instant) -> String {
-    calendar::rfc3339_micro(unix(at))
-}
+pub use crate::epoch::{EPOCH_NS, instant, micro_time, time, unix};
 
 /// The JSON of an object, with `metadata.managedFields`.
 pub fn with_managed_fields(object: &Object) -> Value {

@@ -9,8 +9,7 @@ use super::labels::Labels;
 use super::managed_fields::Managers;
 use kernel::Instant;
 
-/// A name or any other short text, shared.
-pub type Name = Arc<str>;
+pub use crate::text::Name;
 
 /// A unique id, printed as an RFC 4122 UUID.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]

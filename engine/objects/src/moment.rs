@@ -3,17 +3,17 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, Time};
 use k8s_openapi::jiff::Timestamp;
 
-use super::json::{self, EPOCH_NS};
+use crate::epoch::{self, EPOCH_NS};
 use kernel::Instant;
 
 /// Truncated to whole seconds.
 pub fn time(at: Instant) -> Time {
-    let second = json::unix(at).div_euclid(1_000_000_000);
+    let second = epoch::unix(at).div_euclid(1_000_000_000);
     Time(Timestamp::from_second(second).unwrap_or_default())
 }
 
 pub fn micro_time(at: Instant) -> MicroTime {
-    let micros = (json::unix(at)).div_euclid(1_000);
+    let micros = epoch::unix(at).div_euclid(1_000);
     MicroTime(Timestamp::from_microsecond(micros).unwrap_or_default())
 }
 

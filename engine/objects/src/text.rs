@@ -1,4 +1,5 @@
-//! `Text`: a string that is usually one of a few constants, which need no allocation; others are shared.
+//! `Text`: a string that is usually one of a few constants, which need no allocation; others are shared. `Name`
+//! is always shared.
 
 use std::fmt;
 use std::ops::Deref;
@@ -90,3 +91,6 @@ impl From<Arc<str>> for Text {
         Text::Shared(text)
     }
 }
+
+/// A name or any other short text, shared.
+pub type Name = Arc<str>;

@@ -10,7 +10,7 @@ use cel::common::types::{STRING_TYPE, Type};
 use cel::{DeclarationError, Env, Value};
 
 use super::library::{Outcome, cel_type, failed, method, on_values, own, text};
-use crate::validation::names;
+use crate::names;
 
 /// Decides what users may do.
 pub trait Permissions: Send + Sync {

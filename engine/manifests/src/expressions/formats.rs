@@ -12,7 +12,7 @@ use cel::{DeclarationError, Env, Value};
 
 use super::library::{Outcome, cel_type, function, method, on_values, own, text};
 use super::url::Url;
-use crate::validation::names;
+use crate::names;
 use objects::calendar;
 
 /// A format by its name.

@@ -19,7 +19,6 @@ mod handler;
 mod jobs;
 mod labels;
 mod metadata;
-pub mod names;
 mod networking;
 mod node;
 mod others;
@@ -45,6 +44,7 @@ mod volumes;
 mod warnings;
 mod workloads;
 
+pub use crate::names;
 pub use extensions::{approval, custom, custom_update, definition, webhooks};
 pub use field::{ErrorType, Errors, FieldError, Path};
 pub use jobs::job_status;

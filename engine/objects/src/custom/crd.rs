@@ -10,9 +10,9 @@ use std::cmp::Reverse;
 use serde_json::{Map, Value, json};
 
 use super::columns::{PrinterColumn, columns};
-use super::schema::Schema;
 use crate::definition::{self, Definition, Names};
-use crate::{Kind, json as api_json};
+use crate::schema::Schema;
+use crate::{Kind, epoch};
 use kernel::Instant;
 
 /// A compiled CustomResourceDefinition.
@@ -171,7 +171,7 @@ pub fn condition_is(content: &Map<String, Value>, kind: &str, status: &str) -> b
 pub fn condition(status: &Value, kind: &str, [value, reason, message]: [&str; 3], now: Instant) -> Value {
     let mut status = if status.is_object() { status.clone() } else { json!({}) };
     let mut new = json!({
-        "lastTransitionTime": api_json::time(now), "message": message, "reason": reason, "status": value, "type": kind,
+        "lastTransitionTime": epoch::time(now), "message": message, "reason": reason, "status": value, "type": kind,
     });
     let mut conditions = status["conditions"].as_array().cloned().unwrap_or_default();
     match conditions.iter_mut().find(|old| old["type"] == kind) {

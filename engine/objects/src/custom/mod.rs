@@ -6,7 +6,6 @@
 
 mod columns;
 mod crd;
-mod schema;
 mod webhook;
 
 use std::sync::Arc;
@@ -15,9 +14,9 @@ use serde_json::{Map, Value};
 
 pub use self::columns::PrinterColumn;
 pub use self::crd::{Defined, ScalePaths, Version, accepted, condition, condition_is, field_at, names_of, priority};
-pub use self::schema::{Additional, Pattern, Schema, ValidationRule};
 pub use self::webhook::{FailurePolicy, Rule, Webhook, selector};
 use super::{Kind, ObjectMeta};
+pub use crate::schema::{Additional, Pattern, Schema, ValidationRule};
 
 /// An object stored as JSON.
 #[derive(Clone, Debug)]

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 pub use self::compare::duplicates;
 pub use self::fields::Fields;
 pub use self::types::Type;
-use crate::{Name, json as api_json};
+use crate::{Name, epoch};
 use kernel::Instant;
 
 /// The annotation in which client-side apply keeps the manifest.
@@ -218,7 +218,7 @@ impl Managers {
                 "apiVersion": writer.api_version, "fieldsType": "FieldsV1", "fieldsV1": fields.to_json(),
             });
             if let Some(time) = manager.time {
-                entry["time"] = api_json::time(time).into();
+                entry["time"] = epoch::time(time).into();
             }
             if !writer.subresource.is_empty() {
                 entry["subresource"] = writer.subresource.into();

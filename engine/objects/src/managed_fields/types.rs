@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::fields::Step;
 use crate::Kind;
-use crate::custom::{Additional, Schema};
+use crate::schema::{Additional, Schema};
 
 /// The type of a value.
 #[derive(Clone, Copy, Debug)]

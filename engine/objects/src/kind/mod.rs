@@ -5,7 +5,9 @@
 //! Models: kubernetes v1.36.2 pkg/kubeapiserver/default_storage_factory_builder.go (key prefixes), discovery of the
 //! real server. Left out: cluster-scoped kinds that no simulated component reads.
 
-use super::definition::Definition;
+pub mod definition;
+
+use definition::Definition;
 
 /// A kind of API object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
