@@ -10,6 +10,7 @@ const COVERED: &[&str] = &[
     "engine/apiserver",
     "engine/certificates",
     "engine/container",
+    "engine/container-data",
     "engine/controllers",
     "engine/etcd",
     "engine/go",

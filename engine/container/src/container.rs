@@ -10,19 +10,10 @@ use crate::files::Files;
 use crate::process::Process;
 use crate::streams::{Output, Session, Streams, Target};
 use crate::{
-    Disposition, Ended, Environment, Errno, Fd, HttpReply, HttpRequest, Pid, ProcessInfo, Reply, Request, Signal, User,
+    Disposition, Ended, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, Pid, ProcessInfo, Reply, Request,
+    Signal, User,
 };
 use kernel::{Duration, Instant};
-
-/// Whose wording and options the programs have.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Flavor {
-    /// Alpine and busybox.
-    #[default]
-    Busybox,
-    /// Debian and others with bash and coreutils.
-    Gnu,
-}
 
 /// What is fixed for the life of a container.
 #[derive(Clone, Debug)]

@@ -6,16 +6,13 @@
 
 mod buffer;
 mod container;
-mod errno;
 mod escapes;
 pub mod files;
 mod filter;
 pub mod images;
 mod neighbours;
-mod privileges;
 mod process;
 mod program;
-mod request;
 pub mod shell;
 mod signal;
 mod spawn;
@@ -25,14 +22,14 @@ mod terminal;
 pub mod tools;
 mod turns;
 
-pub use container::{Container, Flavor, Setup, Start};
-pub use errno::Errno;
+pub use container::{Container, Setup, Start};
+pub use container_data::{
+    Address, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, NetError, Pid, Privileges, Reply, Request, User,
+};
 pub use filter::{Filtered, filter};
 pub use neighbours::Neighbour;
-pub use privileges::Privileges;
-pub use process::{Disposition, Environment, ProcessInfo, User};
-pub use program::{Ended, Fd, Once, Pid, Program, Prompt, Step, Tool, Wait};
-pub use request::{Address, HttpReply, HttpRequest, NetError, Reply, Request};
+pub use process::{Disposition, ProcessInfo};
+pub use program::{Ended, Once, Program, Prompt, Step, Tool, Wait};
 pub use signal::Signal;
 pub use spawn::Spawn;
 pub use streams::{Output, Read};

@@ -4,52 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::streams::OpenId;
-use crate::{Ended, Fd, Pid, Privileges, Program, Signal, Wait};
+use crate::{Ended, Environment, Fd, Pid, Program, Signal, User, Wait};
 use kernel::{Duration, Instant};
-
-/// The user of a process.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct User {
-    pub uid: u32,
-    pub gid: u32,
-    /// Supplementary groups.
-    pub groups: Vec<u32>,
-    pub privileges: Privileges,
-}
-
-/// Environment variables in their order.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Environment(Arc<Vec<(Arc<str>, Arc<str>)>>);
-
-impl Environment {
-    pub fn get(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(it, _)| &**it == name).map(|(_, value)| &**value)
-    }
-
-    /// Sets a variable at its old place, or at the end.
-    pub fn set(&mut self, name: &str, value: &str) {
-        let all = Arc::make_mut(&mut self.0);
-        match all.iter_mut().find(|(it, _)| &**it == name) {
-            Some((_, old)) => *old = value.into(),
-            None => all.push((name.into(), value.into())),
-        }
-    }
-
-    pub fn remove(&mut self, name: &str) {
-        Arc::make_mut(&mut self.0).retain(|(it, _)| &**it != name);
-    }
-
-    pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().map(|(name, value)| (&**name, &**value))
-    }
-}
-
-impl<N: Into<Arc<str>>, V: Into<Arc<str>>> FromIterator<(N, V)> for Environment {
-    /// The names must differ.
-    fn from_iter<T: IntoIterator<Item = (N, V)>>(pairs: T) -> Self {
-        Environment(Arc::new(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).collect()))
-    }
-}
 
 /// What `ps` and `/proc` show of a process.
 #[derive(Clone, Debug)]

@@ -2,27 +2,8 @@
 
 use std::fmt::Debug;
 
-use crate::{Signal, System};
+use crate::{Fd, Pid, Signal, System};
 use kernel::Instant;
-
-/// A process number inside the container.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Pid(pub u32);
-
-/// A file descriptor.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Fd(pub u32);
-
-impl Pid {
-    /// The process that a container runs.
-    pub const INIT: Pid = Pid(1);
-}
-
-impl Fd {
-    pub const STDIN: Fd = Fd(0);
-    pub const STDOUT: Fd = Fd(1);
-    pub const STDERR: Fd = Fd(2);
-}
 
 /// A running program.
 ///

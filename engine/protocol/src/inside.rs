@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use container::files::Tree;
-use container::{HttpRequest, Reply, Request};
+use container_data::files::Tree;
+use container_data::{HttpRequest, Reply, Request};
 use objects::{Name, Uid};
 
 /// One run of a container.

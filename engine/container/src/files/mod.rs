@@ -5,22 +5,18 @@
 //! runs and takes them out afterwards, so that containers share them without sharing memory.
 
 mod change;
-mod content;
 mod proc;
-mod publish;
 #[cfg(test)]
 mod tests;
-mod tree;
 mod walk;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub use content::Content;
+pub(crate) use container_data::files::BINARY;
+pub use container_data::files::{Content, Device, Inode, Kind, Node, Tree};
 pub use proc::Processes;
-pub(crate) use tree::BINARY;
-pub use tree::{Device, Inode, Kind, Node, Tree};
 pub(crate) use walk::Place;
 
 use crate::{Errno, Pid, User};

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::tree::MOST_LINKS;
 use super::{Files, Inode, Kind, Node, PROC, ROOT, Tree};
 use crate::{Errno, Pid};
+use container_data::files::MOST_LINKS;
 
 /// A node of a mounted volume.
 #[derive(Clone, PartialEq, Eq, Debug)]

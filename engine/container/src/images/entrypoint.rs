@@ -3,36 +3,10 @@
 //! Models: the entry points of the official images, which complete a command that begins with an option, and run their
 //! server as a user of its own.
 
-use serde::{Deserialize, Serialize};
-
 use super::description;
-use super::service::{Needs, filled};
+use super::service::{check, filled};
 use crate::{Errno, System, User};
-
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Entrypoint {
-    /// The program to which options belong.
-    pub program: String,
-    /// All arguments belong to the program, unless the first one is a program itself.
-    pub completes: bool,
-    /// A command that always runs, with the arguments behind it.
-    pub always: Vec<String>,
-    /// User and group of the program, if it is started by root: `999:999`.
-    pub user: String,
-    /// What must be set to start the program for the first time.
-    pub needs: Option<Needs>,
-    /// A file that exists after the first start: then nothing is needed.
-    pub initialized: String,
-    /// What is printed before the program starts, and only at the first start.
-    pub text: String,
-}
-
-impl Entrypoint {
-    pub(super) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
-        [&mut self.text].into_iter().chain(self.needs.as_mut().map(|needs| &mut needs.message))
-    }
-}
+use container_data::images::Entrypoint;
 
 pub(super) fn run(system: &mut System<'_>) -> Result<i32, i32> {
     let entrypoint: Entrypoint = description(system);
@@ -50,7 +24,7 @@ pub(super) fn run(system: &mut System<'_>) -> Result<i32, i32> {
         let path = filled(system, &entrypoint.initialized, None, 0, 0);
         let first = path.is_empty() || !system.files().exists(&path);
         if let Some(needs) = entrypoint.needs.as_ref().filter(|_| first) {
-            needs.check(system)?;
+            check(needs, system)?;
         }
         if first {
             let text = filled(system, &entrypoint.text, None, 0, 0);

@@ -1,12 +1,9 @@
-//! Images: what is in them, what they run, and how their servers answer.
+//! Images: the programs that only they have, and what their servers answer to probes.
 //!
-//! A table of YAML files says it, one entry an image. Users extend it with entries of the same form, see [`Image`]. An
-//! entry names its source, the Dockerfile of the image, in a comment.
+//! What images contain and run is described in [`container_data::images`], and re-exported here.
 
 mod agnhost;
-mod base;
 mod busybox;
-mod catalog;
 mod clients;
 mod coredns;
 mod dotnet;
@@ -17,7 +14,6 @@ mod httpd;
 mod ingress;
 mod interpreters;
 mod nginx;
-mod outline;
 mod pi;
 mod redis;
 mod server;
@@ -25,20 +21,14 @@ mod service;
 mod small;
 mod trial;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use serde::Deserialize;
 
-use serde::{Deserialize, Serialize};
-
-use crate::files::{BINARY, Inode, Kind, Node, Tree};
 use crate::tools::Entry;
-use crate::{Environment, Flavor, User};
 
-pub use base::Base;
-pub use catalog::{Images, Observed, read_yaml};
-pub use entrypoint::Entrypoint;
-pub use outline::{Arguments, Outline, Start};
-pub use service::{Line, Needs, Page, Service};
+pub use container_data::images::{
+    Arguments, Base, Entrypoint, Image, Images, Line, Needs, Observed, Outline, Page, Service, Start,
+};
+pub use container_data::read_yaml;
 pub use trial::{Asks, Question};
 
 /// Programs that only images have.
@@ -72,232 +62,6 @@ pub(crate) const PROGRAMS: &[Entry] = &[
     ("service", "", service::program),
     ("whoami-server", "[--port PORT] [--name NAME]", small::whoami),
 ];
-
-/// An entry of the table.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Image {
-    /// The last parts of the names for which the entry holds: `nginx` is also `docker.io/library/nginx`.
-    pub names: Vec<String>,
-    /// Patterns for tags, such as `*alpine*`, separated by spaces; empty for all. Of several entries with a name the
-    /// first that fits holds.
-    pub tags: String,
-    /// Name of another entry, without tags, that says what this one leaves out.
-    pub like: String,
-    /// The distribution, which brings shells and tools.
-    pub base: Base,
-    /// The version of `latest`. `{version}` stands for the version of the tag in other fields.
-    pub version: String,
-    /// Whether all of its programs are known, so that others do not exist.
-    pub complete: bool,
-    /// Newest versions of each series, for tags such as `1.25`.
-    pub releases: Vec<String>,
-    pub entrypoint: Vec<String>,
-    pub command: Vec<String>,
-    /// Name or number, also with a group: `101:101`. Root if empty.
-    pub user: String,
-    /// Working directory.
-    pub folder: String,
-    /// `NAME=value`
-    pub env: Vec<String>,
-    pub ports: Vec<u16>,
-    /// Signal that ends the container, if not SIGTERM.
-    pub stop: String,
-    /// Further lines of `/etc/passwd`. Each user has a group of the same name.
-    pub users: Vec<String>,
-    /// Directories with user and group: `/data: "999:999"`.
-    pub owners: BTreeMap<String, String>,
-    /// Texts by path.
-    pub files: BTreeMap<String, String>,
-    /// Symbolic links by path.
-    pub links: BTreeMap<String, String>,
-    /// Simulated programs by path: names of [`crate::tools::find`].
-    pub programs: BTreeMap<String, String>,
-    /// Servers that the table describes, by path.
-    pub services: BTreeMap<String, Service>,
-    /// Scripts that prepare a start, by path.
-    pub entrypoints: BTreeMap<String, Entrypoint>,
-}
-
-impl Image {
-    /// Takes from another entry what this one leaves out.
-    fn filled_from(self, base: &Image) -> Image {
-        fn or<T: Default + PartialEq + Clone>(own: T, base: &T) -> T {
-            if own == T::default() { base.clone() } else { own }
-        }
-        fn both<V: Clone>(own: BTreeMap<String, V>, base: &BTreeMap<String, V>) -> BTreeMap<String, V> {
-            base.clone().into_iter().chain(own).collect()
-        }
-        Image {
-            names: self.names,
-            tags: self.tags,
-            like: base.like.clone(),
-            base: or(self.base, &base.base),
-            version: or(self.version, &base.version),
-            complete: self.complete || base.complete,
-            releases: or(self.releases, &base.releases),
-            entrypoint: or(self.entrypoint, &base.entrypoint),
-            command: or(self.command, &base.command),
-            user: or(self.user, &base.user),
-            folder: or(self.folder, &base.folder),
-            env: or(self.env, &base.env),
-            ports: or(self.ports, &base.ports),
-            stop: or(self.stop, &base.stop),
-            users: or(self.users, &base.users),
-            owners: both(self.owners, &base.owners),
-            files: both(self.files, &base.files),
-            links: both(self.links, &base.links),
-            programs: both(self.programs, &base.programs),
-            services: both(self.services, &base.services),
-            entrypoints: both(self.entrypoints, &base.entrypoints),
-        }
-    }
-
-    /// Puts the version of a tag in all texts.
-    fn of_version(mut self, tag: &str) -> Image {
-        let number = tag.trim_start_matches('v').split(['-', '_']).next().unwrap_or("").to_owned();
-        let numeric = number.starts_with(|c: char| c.is_ascii_digit());
-        let series = self.releases.iter().find(|release| release.starts_with(&format!("{number}.")));
-        let version = match series {
-            Some(release) if numeric => release.clone(),
-            _ if numeric && number.contains('.') => number,
-            _ => self.version.clone(),
-        };
-        self.version.clone_from(&version);
-        let major = version.split('.').next().unwrap_or("").to_owned();
-        let fill = |text: &mut String| *text = text.replace("{version}", &version).replace("{major}", &major);
-        self.env.iter_mut().chain(&mut self.command).chain(&mut self.entrypoint).for_each(fill);
-        self.files.values_mut().for_each(fill);
-        self.services.values_mut().for_each(|service| service.texts().for_each(fill));
-        self.entrypoints.values_mut().for_each(|entrypoint| entrypoint.texts().for_each(fill));
-        self
-    }
-
-    /// What a container runs: its `command` and `args` replace those of the image, as Kubernetes has it.
-    pub fn argv(&self, command: &[String], args: &[String]) -> Vec<String> {
-        match (command, args) {
-            ([], []) => [&self.entrypoint[..], &self.command].concat(),
-            ([], args) => [&self.entrypoint[..], args].concat(),
-            (command, args) => [command, args].concat(),
-        }
-    }
-
-    pub fn flavor(&self) -> Flavor {
-        if matches!(self.base, Base::Busybox | Base::Alpine | Base::None) { Flavor::Busybox } else { Flavor::Gnu }
-    }
-
-    /// The image's variables, with `PATH` first as runtimes have it.
-    pub fn environment(&self) -> Environment {
-        let mut env = Environment::default();
-        env.set("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-        self.env.iter().filter_map(|pair| pair.split_once('=')).for_each(|(name, value)| env.set(name, value));
-        env
-    }
-
-    /// The image's files. Trees of the same base share its files; a caller that starts many containers keeps the tree.
-    pub fn tree(&self) -> Arc<Tree> {
-        let mut tree = Tree::over(self.base.tree());
-        if !self.users.is_empty() {
-            let fields = |line: &String| line.split(':').map(str::to_owned).collect::<Vec<_>>();
-            let group = |line: &String| fields(line).get(3).map(|gid| format!("{}:x:{gid}:\n", fields(line)[0]));
-            let accounts = self.users.iter().map(|line| format!("{line}\n")).collect::<String>();
-            append(&mut tree, "/etc/passwd", &accounts);
-            append(&mut tree, "/etc/group", &self.users.iter().filter_map(group).collect::<String>());
-        }
-        for (path, owner) in &self.owners {
-            let ids: Vec<u32> = owner.split(':').filter_map(|id| id.parse().ok()).collect();
-            let owned = Node::directory().owned(ids.first().copied().unwrap_or(0), ids.last().copied().unwrap_or(0));
-            tree.put(path, owned);
-        }
-        for (path, text) in &self.files {
-            let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };
-            tree.put(path, Node::file(text.as_str(), mode));
-        }
-        for (path, name) in &self.programs {
-            // An entry without a program leaves out that of `like`.
-            if !name.is_empty() {
-                tree.put(path, Node::binary(name, if path.ends_with(".sh") { 1_620 } else { 1 << 20 }));
-            }
-        }
-        for (path, service) in &self.services {
-            tree.put(path, described("service", service));
-        }
-        for (path, entrypoint) in &self.entrypoints {
-            tree.put(path, described("entrypoint", entrypoint));
-        }
-        for (path, target) in &self.links {
-            tree.put(path, Node::link(target));
-        }
-        if !self.folder.is_empty() && tree.find(&self.folder).is_none() {
-            tree.put(&self.folder, Node::directory());
-        }
-        stamp(&mut tree, Tree::ROOT);
-        Arc::new(tree)
-    }
-
-    /// The user of a field such as [`Image::user`] or `runAsUser`, with its group from the image's `/etc/passwd`.
-    pub fn user(&self, tree: &Tree, user: &str) -> User {
-        let user = if user.is_empty() { "0" } else { user };
-        let (user, group) = user.split_once(':').map_or((user, None), |(user, group)| (user, Some(group)));
-        let lines = |path: &str| -> Vec<Vec<String>> {
-            text_of(tree, path).lines().map(|line| line.split(':').map(str::to_owned).collect()).collect()
-        };
-        let number = |fields: &[String], at: usize| fields.get(at).and_then(|field| field.parse::<u32>().ok());
-        let accounts = lines("/etc/passwd");
-        let known = accounts.iter().find(|fields| fields[0] == user || fields.get(2).is_some_and(|uid| uid == user));
-        let uid = known.and_then(|fields| number(fields, 2)).or_else(|| user.parse().ok()).unwrap_or(0);
-        let groups = lines("/etc/group");
-        let named = group.and_then(|group| groups.iter().find(|fields| fields[0] == group)?.get(2)?.parse().ok());
-        let gid = match group {
-            Some(group) => named.or_else(|| group.parse().ok()),
-            None => known.and_then(|fields| number(fields, 3)),
-        };
-        let gid = gid.unwrap_or(0);
-        // Container runtimes add the groups that list the user.
-        let name = known.map_or("", |fields| fields[0].as_str());
-        let lists = |fields: &&Vec<String>| {
-            fields.get(3).is_some_and(|users| users.split(',').any(|it| !it.is_empty() && it == name))
-        };
-        let more = groups.iter().filter(lists).filter_map(|fields| number(fields, 2)).filter(|it| *it != gid);
-        User { uid, gid, groups: [gid].into_iter().chain(more).collect(), ..User::default() }
-    }
-}
-
-fn text_of(tree: &Tree, path: &str) -> String {
-    match tree.find(path).map(|node| &node.kind) {
-        Some(Kind::File(content)) => String::from_utf8_lossy(&content.bytes().unwrap_or_default()).into_owned(),
-        _ => String::new(),
-    }
-}
-
-/// When images were built, in seconds since 1970: 2026-04-14. Their files have that time.
-const BUILT: i64 = 1_776_124_800;
-
-/// Gives files and directories without a time that of the image.
-fn stamp(tree: &mut Tree, id: Inode) {
-    let Some(node) = tree.get(id) else { return };
-    let below: Vec<Inode> = match &node.kind {
-        Kind::Directory(names) => names.values().copied().collect(),
-        _ => Vec::new(),
-    };
-    if node.modified == 0
-        && let Some(node) = tree.get_mut(id)
-    {
-        node.modified = BUILT;
-    }
-    below.into_iter().for_each(|id| stamp(tree, id));
-}
-
-fn append(tree: &mut Tree, path: &str, more: &str) {
-    let text = text_of(tree, path) + more;
-    tree.put(path, Node::file(text, 0o644));
-}
-
-/// An executable that holds what a program of the table does.
-fn described(program: &str, what: &impl Serialize) -> Node {
-    let text = serde_json::to_string(what).unwrap_or_default();
-    Node::file(format!("{BINARY}{program}\n{text}"), 0o755)
-}
 
 /// What the running program's executable says, if it is one of the table's.
 fn description<T: for<'a> Deserialize<'a> + Default>(system: &mut crate::System<'_>) -> T {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::grpc::{self, Health};
-use super::{Image, Outline};
 use crate::files::Files;
 use crate::{Container, HttpReply, HttpRequest, NetError, Reply, Setup, Start};
+use container_data::images::{BuiltIn, Image, Images, Outline, Tries};
 use kernel::{Duration, Instant};
 
 /// Longest time that a server may take to listen.
@@ -42,17 +42,13 @@ struct Trial {
     answers: Mutex<BTreeMap<(u16, String), bool>>,
 }
 
-/// The trials of a table's entries, each made when it is first needed.
-pub(super) struct Trials(Vec<OnceLock<Option<Trial>>>);
-
-impl Trials {
-    pub fn of(entries: usize) -> Self {
-        Trials((0..entries).map(|_| OnceLock::new()).collect())
-    }
-
-    /// Whether the server of the entry `at` answers with success.
-    pub fn succeeds(&self, at: usize, (image, outline): &(Image, Outline), question: Question<'_>) -> bool {
-        let trial = self.0.get(at).and_then(|trial| trial.get_or_init(|| Trial::of(image, outline)).as_ref());
+impl Tries<Question<'_>> for Images {
+    fn tries(entry: BuiltIn, question: Question<'_>) -> bool {
+        /// The trials of the table's entries, each made when it is first needed.
+        static TRIALS: OnceLock<Vec<OnceLock<Option<Trial>>>> = OnceLock::new();
+        let trials = TRIALS.get_or_init(|| Images::built_in().map(|_| OnceLock::new()).collect());
+        let of = || Trial::of(entry.image, entry.outline);
+        let trial = trials.get(entry.number).and_then(|trial| trial.get_or_init(of).as_ref());
         trial.is_some_and(|trial| trial.since <= question.after && trial.answers(question))
     }
 }

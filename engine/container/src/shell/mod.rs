@@ -18,7 +18,6 @@ mod failure;
 mod jobs;
 mod parameters;
 mod parse;
-pub(crate) mod pattern;
 mod prompt;
 mod redirect;
 mod scan;
@@ -33,6 +32,7 @@ mod variables;
 mod words;
 
 use crate::{Program, Prompt, Signal, Step, System, Tool, Wait};
+use container_data::pattern;
 
 use control::Frame;
 use state::State;

@@ -24,7 +24,7 @@ use crate::files::Kind;
 use crate::streams::Target;
 use crate::{Fd, Flavor, Program, Step, System, Tool, Wait};
 
-pub(crate) use crate::shell::pattern::fits as glob;
+pub(crate) use container_data::pattern::fits as glob;
 pub(crate) use host::HostProgram;
 
 /// A program's name, its options and operands, and how it starts.

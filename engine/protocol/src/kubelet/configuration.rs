@@ -4,7 +4,7 @@
 //! pkg/kubelet/eviction/{defaults_linux,helpers}.go (ParseThresholdConfig). Left out: thresholds of inodes and of a
 //! separate container filesystem.
 
-use container::images::Images;
+use container_data::images::Images;
 use kernel::Duration;
 use objects::quantity::{Format, Quantity};
 

@@ -116,7 +116,7 @@ fn listen_on_ipv6(system: &mut System<'_>) -> i32 {
 
 /// The default configuration as the table has it.
 fn packaged() -> String {
-    let image = super::super::Images::default().find("nginx");
+    let image = container_data::images::Images::default().find("nginx");
     image.and_then(|image| image.files.get(DEFAULT).cloned()).unwrap_or_default()
 }
 

@@ -5,8 +5,10 @@
 //! another pod, `log` prints what the server has printed since, and `TERM` sends that signal. Carriage returns are
 //! left out.
 
+use std::collections::BTreeMap;
+
 use super::*;
-use crate::files::Files;
+use crate::files::{Files, Node};
 use crate::{Container, HttpReply, HttpRequest, NetError, Pid, Reply, Request, Setup, Signal, Start};
 use kernel::{Duration, Instant};
 
@@ -185,7 +187,7 @@ fn examples_answer() {
 #[test]
 fn every_image_starts() {
     let mut wrong = String::new();
-    for image in catalog::all() {
+    for image in Images::built_in().map(|entry| entry.image) {
         let tag = if image.tags.is_empty() { "latest" } else { image.tags.split(' ').next().unwrap_or("") };
         let name = format!("{}:{}", image.names[0], tag.replace("[0-8]", "8").replace('*', ""));
         let run = start(&[&name, "POSTGRES_PASSWORD=x", "MYSQL_ROOT_PASSWORD=x", "MARIADB_ROOT_PASSWORD=x"]);
@@ -200,24 +202,12 @@ fn every_image_starts() {
 }
 
 #[test]
-fn entries_of_users_come_first() {
+fn a_trial_answers_probes_of_built_in_images_only() {
+    // The type of the question is inferred, as long as `Tries` has one implementation.
+    let _ = Images::succeeds;
+    let question = |port| Question { port, asks: Asks::Path("/"), after: Duration::from_secs(60) };
     let mut images = Images::default();
-    let text =
-        "[{names: [shop], like: nginx, files: {/usr/share/nginx/html/index.html: hi}}, {names: [nginx], user: web}]";
-    images.add(catalog::parse(text).expect("a list")).expect("known images");
-    let shop = images.find("registry.example:5000/team/shop:3@sha256:00").expect("an entry");
-    assert_eq!(shop.user, "web");
-    assert_eq!(text_of(&shop.tree(), "/usr/share/nginx/html/index.html"), "hi");
-    assert!(images.find("workshop").is_none());
-    assert!(catalog::parse("[{name: shop}]").expect_err("no such field").contains("name"));
-}
-
-#[test]
-fn versions_come_from_tags() {
-    let versions =
-        [("nginx", "1.29.8"), ("nginx:1.27.0-alpine", "1.27.0"), ("docker.io/library/nginx:stable", "1.29.8")];
-    for (image, version) in versions {
-        let found = Images::default().find(image).expect("an entry");
-        assert_eq!(found.environment().get("NGINX_VERSION"), Some(version), "{image}");
-    }
+    assert!(images.succeeds("nginx", question(80)) && !images.succeeds("nginx", question(81)));
+    images.add(vec![Image { names: vec!["nginx".to_owned()], ..Image::default() }]).expect("an entry");
+    assert!(!images.succeeds("nginx", question(80)));
 }

@@ -82,7 +82,7 @@ struct PluginConfig {
 impl SchedulerConfiguration {
     /// Parses a document in YAML.
     pub fn from_yaml(text: &str) -> Result<Self> {
-        let value = serde_saphyr::from_str::<Value>(text);
+        let value = container_data::read_yaml(text);
         Self::from_value(&value.map_err(|error| fail("(document)", format!("not YAML: {error}")))?)
     }
 

@@ -183,7 +183,7 @@ PRETTY_NAME=\"Oracle Linux Server 9.6\"
 
 impl Base {
     /// The files of the distribution, which are made once.
-    pub(crate) fn tree(self) -> Arc<Tree> {
+    pub fn tree(self) -> Arc<Tree> {
         static TREES: [OnceLock<Arc<Tree>>; 6] = [const { OnceLock::new() }; 6];
         TREES[self as usize].get_or_init(|| Arc::new(self.build())).clone()
     }

@@ -79,12 +79,12 @@ impl Privileges {
         self.capabilities = if allowed { self.capabilities | bits } else { self.capabilities & !bits };
     }
 
-    pub(crate) fn has(self, name: &str) -> bool {
+    pub fn has(self, name: &str) -> bool {
         NAMES.iter().position(|it| *it == name).is_some_and(|number| self.capabilities & 1 << number != 0)
     }
 
     /// The lines of `/proc/PID/status`.
-    pub(crate) fn status(self, root: bool) -> String {
+    pub fn status(self, root: bool) -> String {
         let (bound, own) = (self.capabilities, if root { self.capabilities } else { 0 });
         let lines = [("CapInh", 0), ("CapPrm", own), ("CapEff", own), ("CapBnd", bound), ("CapAmb", 0)];
         let lines: String = lines.iter().map(|(name, bits)| format!("{name}:\t{bits:016x}\n")).collect();

@@ -42,7 +42,7 @@ pub struct Node {
     /// Number of names.
     pub links: u32,
     /// Number of open descriptors.
-    pub(crate) opened: u32,
+    pub opened: u32,
 }
 
 impl Node {
@@ -62,7 +62,7 @@ impl Node {
         Node::new(Kind::Link(target.into()), 0o777)
     }
 
-    /// The program `name` of [`crate::tools::find`] as an executable of `size` bytes.
+    /// The program `name` of the container's tools as an executable of `size` bytes.
     pub fn binary(name: &str, size: u64) -> Self {
         let mut content = Content::from(format!("{BINARY}{name}\n"));
         content.truncate(size.max(content.len()));
@@ -85,10 +85,10 @@ impl Node {
 }
 
 /// Most symbolic links that a path may lead through, as in Linux.
-pub(super) const MOST_LINKS: u32 = 40;
+pub const MOST_LINKS: u32 = 40;
 
 /// First bytes of the executables that [`Node::binary`] makes.
-pub(crate) const BINARY: &str = "\x7fELF\u{2}\u{1}\u{1} ";
+pub const BINARY: &str = "\x7fELF\u{2}\u{1}\u{1} ";
 
 /// A tree of files. A copy shares unchanged content with its original.
 #[derive(Clone, Debug)]
@@ -179,12 +179,12 @@ impl Tree {
         self.detach(parent, name, id);
     }
 
-    pub(crate) fn locate(&self, path: &str) -> Option<Inode> {
+    pub fn locate(&self, path: &str) -> Option<Inode> {
         path.split('/').filter(|name| !name.is_empty()).try_fold(Tree::ROOT, |at, name| self.child(at, name))
     }
 
     /// As [`Tree::locate`], following symbolic links within the tree.
-    pub(crate) fn follow(&self, path: &str) -> Option<Inode> {
+    pub fn follow(&self, path: &str) -> Option<Inode> {
         let mut ahead: Vec<String> = path.split('/').rev().map(str::to_owned).collect();
         let (mut at, mut links) = (Tree::ROOT, 0);
         while let Some(name) = ahead.pop() {
@@ -203,12 +203,13 @@ impl Tree {
         Some(at)
     }
 
-    pub(crate) fn get(&self, id: Inode) -> Option<&Node> {
+    #[inline]
+    pub fn get(&self, id: Inode) -> Option<&Node> {
         self.nodes.get(&id).or_else(|| self.base.as_ref()?.get(id))
     }
 
     /// A node to be changed; copied from the base if need be.
-    pub(crate) fn get_mut(&mut self, id: Inode) -> Option<&mut Node> {
+    pub fn get_mut(&mut self, id: Inode) -> Option<&mut Node> {
         self.changes += 1;
         self.upper(id)
     }
@@ -221,7 +222,8 @@ impl Tree {
         self.nodes.get_mut(&id)
     }
 
-    pub(crate) fn child(&self, directory: Inode, name: &str) -> Option<Inode> {
+    #[inline]
+    pub fn child(&self, directory: Inode, name: &str) -> Option<Inode> {
         match &self.get(directory)?.kind {
             Kind::Directory(names) => names.get(name).copied(),
             _ => None,
@@ -229,7 +231,7 @@ impl Tree {
     }
 
     /// Adds a new node to a directory.
-    pub(crate) fn attach(&mut self, directory: Inode, name: &str, node: Node) -> Inode {
+    pub fn attach(&mut self, directory: Inode, name: &str, node: Node) -> Inode {
         let id = Inode(self.next);
         self.next += 1;
         if let Kind::File(content) = &node.kind {
@@ -241,14 +243,14 @@ impl Tree {
     }
 
     /// Enters a name for an existing node.
-    pub(crate) fn name(&mut self, directory: Inode, name: &str, id: Inode) {
+    pub fn name(&mut self, directory: Inode, name: &str, id: Inode) {
         if let Some(Node { kind: Kind::Directory(names), .. }) = self.get_mut(directory) {
             names.insert(name.into(), id);
         }
     }
 
     /// Removes a name, and the node with its last name unless it is open.
-    pub(crate) fn detach(&mut self, directory: Inode, name: &str, id: Inode) {
+    pub fn detach(&mut self, directory: Inode, name: &str, id: Inode) {
         if let Some(Node { kind: Kind::Directory(names), .. }) = self.get_mut(directory) {
             names.remove(name);
         }
@@ -267,13 +269,13 @@ impl Tree {
         }
     }
 
-    pub(crate) fn open(&mut self, id: Inode) {
+    pub fn open(&mut self, id: Inode) {
         if let Some(node) = self.upper(id) {
             node.opened += 1;
         }
     }
 
-    pub(crate) fn close(&mut self, id: Inode) {
+    pub fn close(&mut self, id: Inode) {
         if let Some(node) = self.nodes.get_mut(&id) {
             node.opened = node.opened.saturating_sub(1);
             self.release(id);
@@ -281,7 +283,7 @@ impl Tree {
     }
 
     /// Changes the content of a file and accounts for its size.
-    pub(crate) fn edit(
+    pub fn edit(
         &mut self,
         id: Inode,
         grows_to: u64,

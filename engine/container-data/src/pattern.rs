@@ -5,10 +5,10 @@
 //! text's. The crate regex would need longer to compile a pattern than most scripts need to use it.
 
 /// Marks the next character as literal. No value of a shell contains it.
-pub(super) const LITERAL: char = '\0';
+pub const LITERAL: char = '\0';
 
 /// Adds text whose characters stand for themselves.
-pub(super) fn push_literal(out: &mut String, text: &str) {
+pub fn push_literal(out: &mut String, text: &str) {
     for c in text.chars().filter(|c| *c != LITERAL) {
         if matches!(c, '*' | '?' | '[' | ']' | '\\' | '-' | '!' | '^') {
             out.push(LITERAL);
@@ -18,12 +18,12 @@ pub(super) fn push_literal(out: &mut String, text: &str) {
 }
 
 /// Expanded text as a value.
-pub(super) fn plain(text: &str) -> String {
+pub fn plain(text: &str) -> String {
     if text.contains(LITERAL) { text.replace(LITERAL, "") } else { text.to_owned() }
 }
 
 /// Whether text has to be matched with files.
-pub(super) fn is_pattern(text: &str) -> bool {
+pub fn is_pattern(text: &str) -> bool {
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
         match c {
@@ -53,7 +53,7 @@ enum Range {
 }
 
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Pattern(Vec<Part>);
+pub struct Pattern(Vec<Part>);
 
 impl Pattern {
     pub fn new(text: &str) -> Self {
@@ -203,12 +203,12 @@ fn class(chars: &[char], start: usize) -> Option<(usize, Part)> {
 }
 
 /// Whether a pattern fits a whole text.
-pub(crate) fn fits(pattern: &str, text: &str) -> bool {
+pub fn fits(pattern: &str, text: &str) -> bool {
     Pattern::new(pattern).fits(text)
 }
 
 /// Removes what a pattern fits from the start or the end of a text.
-pub(super) fn trim(text: &str, pattern: &str, suffix: bool, longest: bool) -> String {
+pub fn trim(text: &str, pattern: &str, suffix: bool, longest: bool) -> String {
     let mut pattern = Pattern::new(pattern);
     let mut chars: Vec<char> = text.chars().collect();
     if suffix {
@@ -220,7 +220,7 @@ pub(super) fn trim(text: &str, pattern: &str, suffix: bool, longest: bool) -> St
 }
 
 /// `${x/pattern/with}`; `anchor` is `#` for the start, `%` for the end, `/` for all places.
-pub(super) fn replace(text: &str, pattern: &str, anchor: char, with: &str) -> String {
+pub fn replace(text: &str, pattern: &str, anchor: char, with: &str) -> String {
     if pattern.is_empty() {
         return text.to_owned();
     }

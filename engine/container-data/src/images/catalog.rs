@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use super::trial::{Question, Trials};
 use super::{Image, Outline, Start};
-use crate::shell::pattern::Pattern;
+use crate::pattern::Pattern;
 use kernel::{Duration, hash_bytes, hash_words};
 
 /// The table, with the entries of users before those that are built in.
@@ -23,6 +22,29 @@ pub enum Observed {
     Runs,
     /// It ended after this time with this exit code.
     Ended(Duration, i32),
+}
+
+/// An entry of the table that is built in.
+#[derive(Clone, Copy, Debug)]
+pub struct BuiltIn {
+    /// Its place among [`Images::built_in`].
+    pub number: usize,
+    pub image: &'static Image,
+    pub outline: &'static Outline,
+}
+
+impl BuiltIn {
+    fn at(number: usize) -> Self {
+        let (image, outline) = &built_in().entries[number];
+        BuiltIn { number, image, outline }
+    }
+}
+
+/// Starts the server of an image and asks it a question of the type `Q`. That takes the shell and the tools, so the
+/// crate `container` implements it for [`Images`].
+pub trait Tries<Q> {
+    /// Whether the server answers with success.
+    fn tries(entry: BuiltIn, question: Q) -> bool;
 }
 
 /// A container's program: image, command and arguments.
@@ -65,14 +87,6 @@ fn built_in() -> &'static Table {
 }
 
 pub(super) fn parse(text: &str) -> Result<Vec<Image>, String> {
-    serde_saphyr::from_str(text).map_err(|error| error.to_string())
-}
-
-/// Reads a YAML document.
-///
-/// # Errors
-/// It is not valid; the error has the line.
-pub fn read_yaml(text: &str) -> Result<serde_json::Value, String> {
     serde_saphyr::from_str(text).map_err(|error| error.to_string())
 }
 
@@ -134,12 +148,20 @@ impl Images {
 
     /// Whether the image's own program, started without arguments, answers a probe with success. False also for images
     /// that a user has added, as their programs are always run.
-    pub fn succeeds(&self, image: &str, question: Question<'_>) -> bool {
-        static TRIALS: OnceLock<Trials> = OnceLock::new();
+    ///
+    /// The question is a `Question` of the crate `container`, which runs the program.
+    pub fn succeeds<Q>(&self, image: &str, question: Q) -> bool
+    where
+        Self: Tries<Q>,
+    {
         let (name, tag) = parts(image);
         let at = built_in().position(name, tag).filter(|_| self.own.position(name, tag).is_none());
-        let Some((at, entry)) = at.and_then(|at| Some((at, built_in().entries.get(at)?))) else { return false };
-        TRIALS.get_or_init(|| Trials::of(built_in().entries.len())).succeeds(at, entry, question)
+        at.is_some_and(|at| Self::tries(BuiltIn::at(at), question))
+    }
+
+    /// The entries that are built in, in the order of the table.
+    pub fn built_in() -> impl ExactSizeIterator<Item = BuiltIn> {
+        (0..built_in().entries.len()).map(BuiltIn::at)
     }
 
     /// How containers of an image start that a user has added.
@@ -204,14 +226,4 @@ impl Table {
         };
         self.by_name.get(last(name))?.iter().copied().find(fits)
     }
-
-    #[cfg(test)]
-    pub fn images() -> impl Iterator<Item = &'static Image> {
-        built_in().entries.iter().map(|(image, _)| image)
-    }
-}
-
-#[cfg(test)]
-pub(super) fn all() -> impl Iterator<Item = &'static Image> {
-    Table::images()
 }

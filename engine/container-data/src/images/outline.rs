@@ -48,7 +48,7 @@ pub enum Start {
     Runs,
 }
 
-/// Programs of [`super::PROGRAMS`], and shells, that read their input.
+/// Programs of images, and shells, that read their input.
 const READERS: [&str; 10] = ["ash", "bash", "busybox", "dash", "node", "perl", "python", "python3", "sh", "zsh"];
 /// Programs that neither serve nor read.
 const OTHERS: [&str; 4] = ["curl", "dotnet", "hello-world", "kube-webhook-certgen"];
@@ -102,8 +102,8 @@ impl Outline {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Images;
     use super::*;
+    use crate::images::Images;
 
     #[test]
     fn images_start_as_their_dockerfiles_say() {

@@ -1,6 +1,6 @@
 //! What a program asks of the world outside its container, and what a container serves.
 
-/// A request of a program. The host replies with [`crate::Container::answer`], at any later time.
+/// A request of a program. The host replies with `Container::answer`, at any later time.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Request {
     Http(HttpRequest),

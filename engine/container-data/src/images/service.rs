@@ -1,0 +1,73 @@
+//! Servers as the table describes them: their log, pages and end.
+
+use serde::{Deserialize, Serialize};
+
+/// What a server does. In texts, `{hostname}`, `{address}` (of the pod), `{uuid}` (of the run), `{env:NAME}` and
+/// `{time:%H:%M:%S}` are filled in; for requests also `{method}`, `{path}`, `{client}`, `{headers}`, `{status}` and
+/// `{size}`.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Service {
+    pub ports: Vec<u16>,
+    /// A variable that names another port.
+    pub port: String,
+    /// Time from the start until it listens. [s]
+    pub ready: f64,
+    pub log: Vec<Line>,
+    /// The first page that fits a request is its reply; 404 if there is none.
+    pub pages: Vec<Page>,
+    /// Whether it also speaks gRPC and reports that all its services are `SERVING`.
+    pub health: bool,
+    /// A line for each request.
+    pub access: String,
+    pub needs: Option<Needs>,
+    /// Exit code after SIGTERM. Without one the signal is ignored, as process 1 does without a handler.
+    pub exit: Option<i32>,
+    /// Time from that signal to its end. [s]
+    pub stops: f64,
+    /// What it prints at its end.
+    pub farewell: String,
+    /// Program that runs without listening: it ends with this code after its log.
+    pub ends: Option<i32>,
+}
+
+/// A text that a server prints.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Line {
+    /// Time from the start. [s]
+    pub after: f64,
+    pub text: String,
+    /// To standard error.
+    pub errors: bool,
+}
+
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Page {
+    /// A pattern, such as `/health*`; empty for all.
+    pub path: String,
+    /// 200 if it is 0.
+    pub status: u16,
+    /// `Content-Type`; plain text if empty.
+    pub kind: String,
+    pub text: String,
+    /// Further headers, `Name: value`.
+    pub headers: Vec<String>,
+}
+
+/// Variables of which one must be set.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Needs {
+    pub any: Vec<String>,
+    pub message: String,
+}
+
+impl Service {
+    pub(super) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
+        let log = self.log.iter_mut().map(|line| &mut line.text);
+        let pages = self.pages.iter_mut().flat_map(|page| [&mut page.text].into_iter().chain(&mut page.headers));
+        log.chain(pages).chain([&mut self.farewell])
+    }
+}
