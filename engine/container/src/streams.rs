@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::buffer::Buffer;
 use crate::files::{Device, Place};
+use crate::process_info::OpenId;
 use crate::{Errno, Pid, Signal};
 use kernel::Instant;
 
@@ -13,9 +14,6 @@ const PIPE_SIZE: usize = 64 << 10;
 const TERMINAL_SIZE: usize = 4 << 10;
 /// Output that a command may produce before the host takes it. [bytes]
 const MOST_OUTPUT: usize = 32 << 20;
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct OpenId(u64);
 
 /// The result of reading.
 #[derive(Clone, PartialEq, Eq, Debug)]

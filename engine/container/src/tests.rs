@@ -61,7 +61,7 @@ fn the_files_of_proc_show_processes() {
 
 #[test]
 fn a_process_holds_what_it_has_read_and_not_written() {
-    let mut processor = process::Processor::default();
+    let mut processor = runtime::process::Processor::default();
     assert!((0..100).all(|_| {
         let holds = processor.holds(100 << 20);
         processor.has_written(100 << 20);

@@ -1,7 +1,8 @@
-//! The programs that images contain, by name: those of busybox and coreutils, and the network's.
+//! The programs that images contain, by name: those of busybox and coreutils, the network's, and applications.
 //!
 //! A program has the options that people use; another one is refused with its name. Wording follows [`crate::Flavor`].
 
+pub(crate) mod applications;
 mod cfssl;
 pub(crate) mod date;
 mod files;
@@ -80,15 +81,8 @@ pub const COMPUTER: &[&str] = &[
 struct Tools;
 
 impl Tools {
-    const ALL: [&'static [Entry]; 7] = [
-        cfssl::TOOLS,
-        text::TOOLS,
-        files::TOOLS,
-        system::TOOLS,
-        network::TOOLS,
-        openssl::TOOLS,
-        crate::images::PROGRAMS,
-    ];
+    const ALL: [&'static [Entry]; 7] =
+        [cfssl::TOOLS, text::TOOLS, files::TOOLS, system::TOOLS, network::TOOLS, openssl::TOOLS, applications::TOOLS];
 
     fn entry(name: &str) -> Option<&'static Entry> {
         let of =

@@ -1,8 +1,8 @@
 //! Programs at a terminal: `watch`, `history`.
 
 use crate::files::{Files, Node};
-use crate::images::Base;
 use crate::{Container, Environment, Flavor, Pid, Setup, Start};
+use container_data::images::Base;
 use kernel::Duration;
 
 fn terminal() -> (Container, Pid) {

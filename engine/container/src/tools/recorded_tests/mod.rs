@@ -6,8 +6,8 @@
 
 use super::COMPUTER;
 use crate::files::{Files, Node};
-use crate::images::Base;
 use crate::{Container, Environment, Flavor, Output, Pid, Setup, Start};
+use container_data::images::Base;
 
 /// 2026-10-14, after the times of all files
 const EPOCH: i64 = 1_792_000_000;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::files::Files;
-use crate::process::Process;
+use crate::runtime::process::Process;
 use crate::streams::{Output, Session, Streams, Target};
 use crate::{
     Disposition, Ended, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, Pid, ProcessInfo, Reply, Request,

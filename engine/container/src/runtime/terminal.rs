@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::process::Process;
+use crate::runtime::process::Process;
 use crate::streams::{Session, Target};
 use crate::{Container, Pid, ProcessInfo, Prompt, Wait};
 

@@ -3,10 +3,10 @@
 //! Models: nginx src/http/ngx_http_special_response.c, modules/ngx_http_static_module.c, ngx_http_index_module.c,
 //! ngx_http_autoindex_module.c.
 
-use super::super::server::{Answer, date, header, http_time, typed};
 use super::requests::{Outcome, Scope, about, filled};
 use super::{Nginx, report, version};
 use crate::files::FileKind;
+use crate::tools::applications::server::{Answer, date, header, http_time, typed};
 use crate::tools::date::stamp;
 use crate::tools::network::reason;
 use crate::{Errno, HttpReply, HttpRequest, System};

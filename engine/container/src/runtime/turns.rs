@@ -2,8 +2,8 @@
 
 use std::ops::Bound;
 
-use crate::process::Process;
-use crate::streams::OpenId;
+use crate::process_info::OpenId;
+use crate::runtime::process::Process;
 use crate::{Container, Ended, Errno, Fd, Pid, Signal, Step, System, Wait};
 use kernel::Instant;
 

@@ -1,23 +1,19 @@
 //! Processes and descriptors: starting programs, waiting for them, opening files.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use crate::files::{BINARY, Device, FileKind, Kind, Place};
-use crate::process::{Descriptor, Process};
-use crate::streams::{OpenId, Target};
-use crate::tools::{self, HostProgram};
+use crate::files::{Device, FileKind, Kind, Place};
+use crate::process_info::{Descriptor, OpenId};
+use crate::runtime::process::Process;
+use crate::streams::Target;
 use crate::{
     Container, Disposition, Ended, Environment, Errno, Fd, OpenOptions, Pid, ProcessInfo, Program, Signal, System,
-    shell,
 };
 
 /// Most processes of a container. Kubernetes has no limit of its own.
 const MOST_PROCESSES: usize = 1_000;
 /// Steps in whose time a process starts.
 const START: u32 = 500;
-/// Most scripts that are each other's interpreter.
-const MOST_INTERPRETERS: usize = 4;
 
 /// A program to be started.
 #[derive(Clone, Debug, Default)]
@@ -28,9 +24,6 @@ pub struct Spawn {
     /// Descriptors of the new process with those of the caller that they are copies of. It inherits the others.
     pub streams: Vec<(Fd, Fd)>,
 }
-
-/// A program with its arguments and path, ready to run.
-type Loaded = (Box<dyn Program>, Arc<[String]>, Arc<str>);
 
 impl System<'_> {
     /// Starts a program as a child. A name without a slash is looked for in `PATH`.
@@ -317,31 +310,5 @@ impl Container {
             }
         }
         Err(missing)
-    }
-
-    /// Finds the program for a command line: a tool, a script's interpreter, or a program that only the host has.
-    pub(crate) fn load(&self, argv: &[String], env: &Environment) -> Result<Loaded, Errno> {
-        let mut args = argv.to_vec();
-        let mut path = self.find_program(args.first().ok_or(Errno::NotFound)?, env.get("PATH"))?;
-        for _ in 0..MOST_INTERPRETERS {
-            let place = self.files.existing(&path, true)?;
-            let node = self.files.node(&place).ok_or(Errno::NotFound)?;
-            let Kind::File(content) = &node.kind else { return Err(Errno::Denied) };
-            let head = content.read(0, 256);
-            let head = String::from_utf8_lossy(&head);
-            let line = head.lines().next().unwrap_or("");
-            if let Some(name) = line.strip_prefix(BINARY) {
-                let (tool, args) = tools::choose(name, args);
-                let tool = tool.or_else(|| shell::find(name, args.first().map_or("", String::as_str)));
-                let program = tool.map_or_else(|| Box::new(HostProgram::default()) as Box<dyn Program>, |tool| tool());
-                return Ok((program, args.into(), path.into()));
-            }
-            let Some(interpreter) = line.strip_prefix("#!") else { return Err(Errno::NotExecutable) };
-            let (name, option) = interpreter.trim().split_once(' ').unwrap_or((interpreter.trim(), ""));
-            let option = Some(option.trim().to_owned()).filter(|option| !option.is_empty());
-            args.splice(..1, [name.to_owned()].into_iter().chain(option).chain([path]));
-            path = self.find_program(name, None)?;
-        }
-        Err(Errno::Loop)
     }
 }

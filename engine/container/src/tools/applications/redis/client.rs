@@ -6,7 +6,7 @@ use super::{METHOD, PORT, Value};
 use crate::{Fd, HttpRequest, NetError, Program, Read, Reply, Request, Step, System, Wait};
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::images) struct Client {
+pub(in crate::tools::applications) struct Client {
     setup: Option<Setup>,
     input: Vec<u8>,
     request: Option<u64>,

@@ -5,14 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use super::super::server::{Answer, Server, Serving, Start, header, plain, typed};
 use super::{METHOD, PORT, Store, Value};
+use crate::tools::applications::server::{Answer, Server, Serving, Start, header, plain, typed};
 use crate::tools::date::stamp;
 use crate::tools::{glob, size};
 use crate::{HttpRequest, Program, Signal, System};
 use kernel::Duration;
 
-pub(in crate::images) fn program() -> Box<dyn Program> {
+pub(in crate::tools::applications) fn program() -> Box<dyn Program> {
     Serving::<Redis>::program()
 }
 

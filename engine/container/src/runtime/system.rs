@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::files::{Device, FileKind, Files, Kind};
-use crate::streams::{OpenId, Target};
+use crate::process_info::OpenId;
+use crate::streams::Target;
 use crate::{
     Container, Disposition, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, Pid, ProcessInfo, Read, Reply,
     Request, Signal, User,
@@ -178,7 +179,7 @@ impl System<'_> {
         })
     }
 
-    pub(crate) fn process(&mut self) -> Option<&mut crate::process::Process> {
+    pub(crate) fn process(&mut self) -> Option<&mut crate::runtime::process::Process> {
         self.container.processes.get_mut(&self.pid)
     }
 

@@ -5,9 +5,9 @@
 
 use regex::Regex;
 
-use super::super::server::{Answer, client, header, path, sent};
 use super::config::{Directive, all, value};
 use super::{Nginx, log, ports, report};
+use crate::tools::applications::server::{Answer, client, header, path, sent};
 use crate::tools::date::stamp;
 use crate::tools::network::own_address;
 use crate::{HttpReply, HttpRequest, NetError, Reply, Request, System};
@@ -43,7 +43,7 @@ impl Nginx {
             let reply = super::pages::error(system, 404);
             return Answer::Reply(self.finish(system, request, reply));
         };
-        let mut uri = super::super::server::decoded(path(request));
+        let mut uri = crate::tools::applications::server::decoded(path(request));
         for _ in 0..10 {
             let location = choose_location(&server.block, &uri);
             let mut blocks: Vec<&[Directive]> = location.iter().map(|it| &it.block[..]).collect();
@@ -192,7 +192,7 @@ impl Nginx {
     fn finish(&self, system: &mut System<'_>, request: &HttpRequest, mut reply: HttpReply) -> HttpReply {
         let http = self.http.clone();
         let server = choose_server(&http, request);
-        let uri = super::super::server::decoded(path(request));
+        let uri = crate::tools::applications::server::decoded(path(request));
         let location = server.and_then(|server| choose_location(&server.block, &uri));
         let blocks = location.into_iter().chain(server).map(|it| &it.block[..]).chain([&http[..]]).collect();
         let scope = Scope { blocks, location, uri };
@@ -350,7 +350,7 @@ fn variable(system: &mut System<'_>, request: &HttpRequest, scope: &Scope<'_>, n
         "msec" => format!("{seconds}.000"),
         _ => match (name.strip_prefix("http_"), name.strip_prefix("arg_")) {
             (Some(name), _) => header(request, &name.replace('_', "-")).unwrap_or("-").to_owned(),
-            (_, Some(name)) => super::super::server::parameter(request, name).unwrap_or_default(),
+            (_, Some(name)) => crate::tools::applications::server::parameter(request, name).unwrap_or_default(),
             _ => {
                 let set = scope.blocks.iter().flat_map(|block| all(block, "set"));
                 let value = set.into_iter().find(|it| it.args.first().is_some_and(|it| it[1..] == *name));

@@ -1,0 +1,13 @@
+//! The part of a container that an operating system would be.
+//!
+//! These modules are one thing: a [`container`] has [`process`]es, each runs a [`program`] in its [`turns`], and a
+//! program calls the [`system`], which changes the container or [`spawn`]s another process.
+
+pub(crate) mod container;
+pub(crate) mod neighbours;
+pub(crate) mod process;
+pub(crate) mod program;
+pub(crate) mod spawn;
+pub(crate) mod system;
+pub(crate) mod terminal;
+mod turns;
