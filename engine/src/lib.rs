@@ -10,19 +10,18 @@
 
 pub mod bootstrap;
 pub mod faults;
+pub mod protocol;
 pub mod world;
 
 #[cfg(test)]
 mod tests;
 
-pub use ::{
-    addons, apiserver, autoscaler, container, controllers, etcd, kernel, kubelet, objects, protocol, scheduler,
-};
+pub use self::protocol::image_registry as registry;
+pub use self::protocol::process::{Ending, Process};
+pub use self::protocol::setup::Setup;
+pub use self::protocol::{client, distribution, event, inside, process, profiles, scripted, setup, trace};
+pub use ::{addons, apiserver, autoscaler, container, controllers, etcd, kernel, kubelet, objects, scheduler};
 pub use addons::{metrics_server, proxy, traffic};
 pub use controllers::custom;
 pub use faults::{Fault, FaultId};
-pub use protocol::image_registry as registry;
-pub use protocol::process::{Ending, Process};
-pub use protocol::setup::Setup;
-pub use protocol::{client, distribution, event, inside, process, profiles, scripted, setup, trace};
 pub use world::World;

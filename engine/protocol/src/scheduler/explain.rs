@@ -110,7 +110,7 @@ pub const SHOWN: usize = 20;
 
 impl Woken {
     /// The end of the phrase for [`Woken::Early`].
-    pub(crate) const EARLY: &str = ", before the end of its back-off";
+    pub const EARLY: &str = ", before the end of its back-off";
 
     /// A short phrase for output.
     pub fn text(&self) -> String {

@@ -1,10 +1,8 @@
 //! The trace of a run: records with an id, a virtual time, the component, the object, and the record that caused them;
-//! and a fingerprint over all of them.
+//! and a fingerprint over all of them. The crate `trace-file` writes and reads records.
 
 mod fingerprint;
-pub mod jsonl;
 pub mod note;
-pub mod packed;
 pub mod tracer;
 
 pub use fingerprint::Fingerprint;

@@ -12,11 +12,11 @@ mod notes;
 mod values;
 
 use self::values::{Names, Packed, Packer, Unpacker};
-use super::note::{Note, What};
-use super::tracer::Record;
 use kernel::Instant;
 use kernel::out::RecordId;
 use objects::{Key, Kind};
+use protocol::trace::note::{Note, What};
+use protocol::trace::tracer::Record;
 
 /// Sorts of records that can be searched for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

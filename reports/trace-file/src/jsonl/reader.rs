@@ -7,20 +7,20 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{SCHEMA_VERSION, STEPS, agent_name};
-use crate::client::Agent;
-use crate::process::Ending;
-use crate::request::{Subresource, Verb};
-use crate::setup::Setup;
-use crate::trace::note::{Change, Passing, PodState, PodStep, Scaling, TrafficStep, WebhookCall};
-use crate::trace::packed::variants;
-use crate::trace::{Note, Record, What};
-use crate::traffic::Loss;
+use crate::packed::variants;
 use etcd::{EtcdNote, LeaseId};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::definition::{Definition, Names};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Key, Kind, Phase, Text};
+use protocol::client::Agent;
+use protocol::process::Ending;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, Passing, PodState, PodStep, Scaling, TrafficStep, WebhookCall};
+use protocol::trace::{Note, Record, What};
+use protocol::traffic::Loss;
 
 mod fields;
 mod scheduling;

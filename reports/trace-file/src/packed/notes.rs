@@ -4,15 +4,15 @@
 //! reads packed records. A missing variant or field does not compile.
 
 use super::values::{Packed, Packer, Unpacker};
-use crate::client::Agent;
-use crate::process::Ending;
-use crate::request::{Subresource, Verb};
-use crate::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
-use crate::trace::note::{Change, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall, What};
-use crate::traffic::Loss;
 use etcd::{EtcdNote, LeaseId};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Phase};
+use protocol::client::Agent;
+use protocol::process::Ending;
+use protocol::request::{Subresource, Verb};
+use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
+use protocol::trace::note::{Change, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall, What};
+use protocol::traffic::Loss;
 
 /// Variants without a value, with one (`Name(x)`), or with named fields; each with its number.
 macro_rules! variants {

@@ -5,19 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::*;
-use crate::process::Ending;
-use crate::profiles;
-use crate::request::{Subresource, Verb};
-use crate::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
-use crate::trace::Note;
-use crate::trace::note::{Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall};
-use crate::trace::packed::{Packing, Reading, Sort, Wanted};
-use crate::traffic::Loss;
+use crate::packed::{Packing, Reading, Sort, Wanted};
 use etcd::LeaseId;
 use kernel::Seed;
 use kernel::out::RecordId;
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Key, Kind, Phase};
+use protocol::process::Ending;
+use protocol::profiles;
+use protocol::request::{Subresource, Verb};
+use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
+use protocol::trace::Note;
+use protocol::trace::note::{Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall};
+use protocol::traffic::Loss;
 
 const SCHEMA: &str = include_str!("../SCHEMA.md");
 

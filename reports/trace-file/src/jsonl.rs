@@ -7,14 +7,14 @@
 
 use std::collections::BTreeMap;
 
-use super::note::{Change, Passing, TrafficStep, What};
-use super::tracer::Record;
-use crate::client::Agent;
-use crate::process::Process;
-use crate::setup::Setup;
-use crate::traffic::Loss;
 use etcd::EtcdNote;
 use kernel::{Duration, Instant};
+use protocol::client::Agent;
+use protocol::process::Process;
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, Passing, TrafficStep, What};
+use protocol::trace::tracer::Record;
+use protocol::traffic::Loss;
 
 mod header;
 mod json;

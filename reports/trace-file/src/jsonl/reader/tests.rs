@@ -1,8 +1,8 @@
 //! Every record type is written, read, and written again.
 
-use super::super::{Found, Header, header, line};
 use super::*;
-use crate::profiles;
+use crate::jsonl::{Found, Header, header, line};
+use protocol::profiles;
 
 fn again(setup: &Setup, text: &str) -> String {
     let zero = Instant::from_nanos(5);
@@ -30,9 +30,9 @@ fn a_setup_is_rebuilt_from_the_header() {
     let mut setup = Setup::new(42, 3, 3, profiles::production());
     setup.api_servers = 2;
     setup.nodes[1].labels.push(("topology.kubernetes.io/zone".into(), "b".into()));
-    setup.schedulers.push(crate::setup::SchedulerSpec { process: "packer".into(), ..setup.schedulers[0].clone() });
-    setup.custom = vec![crate::custom::CustomProcess {
-        spec: crate::custom::CustomSpec::of("auto-delete", Kind::Pod).into(),
+    setup.schedulers.push(protocol::setup::SchedulerSpec { process: "packer".into(), ..setup.schedulers[0].clone() });
+    setup.custom = vec![protocol::custom::CustomProcess {
+        spec: protocol::custom::CustomSpec::of("auto-delete", Kind::Pod).into(),
         replica: 1,
     }];
     let zero = Instant::from_nanos(15_000_000_001);

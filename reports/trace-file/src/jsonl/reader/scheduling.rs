@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::fields::{Fields, Missing, Rejection};
 use super::shared;
-use crate::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
-use crate::trace::note::Scheduling;
 use objects::Name;
+use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
+use protocol::trace::note::Scheduling;
 
 pub fn read(fields: &Fields<'_>) -> Result<Scheduling, Missing> {
     Ok(Scheduling {

@@ -10,12 +10,12 @@ use serde::Deserialize;
 use super::SCHEMA_VERSION;
 use super::json::Json;
 use super::reader::TraceError;
-use crate::custom::{CustomProcess, CustomSpec};
-use crate::process::Process;
-use crate::profiles;
-use crate::setup::{MOST_REPLICAS, NodeSpec, SchedulerSpec, Setup};
 use kernel::Instant;
 use objects::{Kind, calendar, json};
+use protocol::custom::{CustomProcess, CustomSpec};
+use protocol::process::Process;
+use protocol::profiles;
+use protocol::setup::{MOST_REPLICAS, NodeSpec, SchedulerSpec, Setup};
 
 /// The label with a node's zone.
 const ZONE: &str = "topology.kubernetes.io/zone";

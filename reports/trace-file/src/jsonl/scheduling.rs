@@ -1,8 +1,8 @@
 //! The fields of a scheduling decision.
 
 use super::Json;
-use crate::scheduler::explain::Explanation;
-use crate::trace::note::Scheduling;
+use protocol::scheduler::explain::Explanation;
+use protocol::trace::note::Scheduling;
 
 pub fn fields(scheduling: &Scheduling, json: &mut Json) {
     if let Some(node) = &scheduling.node {
