@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::event::EtcdValue;
 use crate::request::Request;
-use etcd::Response;
+use etcd::{Response, Stored};
 use kernel::{Duration, Endpoint, Latency};
-use objects::{Kind, Name};
+use objects::{Kind, Name, Object};
 
 #[derive(Clone, Debug)]
 pub enum ApiServerEvent {
@@ -66,6 +65,9 @@ pub enum ApiServerEvent {
     /// An object of this kind extends the API: a CRD, an APIService or a webhook configuration.
     Extend(Kind),
 }
+
+/// A value in etcd: an API object, or bytes that other clients have written.
+pub type EtcdValue = Stored<Arc<Object>>;
 
 /// The program behind a webhook.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::client::Agent;
+use crate::agent::Agent;
 use crate::request::Delivery;
 use objects::{Key, Kind};
 

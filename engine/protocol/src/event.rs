@@ -4,9 +4,9 @@ use crate::api_server::ApiServerEvent;
 use crate::controller_manager::ControllerManagerEvent;
 use crate::custom::CustomEvent;
 use crate::distribution::ContainerStep;
-use crate::image_registry::PullRequest;
 use crate::inside::InsideEvent;
 use crate::kubelet::KubeletEvent;
+use crate::kubelet::pull::PullRequest;
 use crate::machines::MachineOrder;
 use crate::metrics::MetricsEvent;
 use crate::process::Process;
@@ -15,11 +15,11 @@ use crate::request::Delivery;
 use crate::scheduler::SchedulerEvent;
 use crate::trace::Note;
 use crate::traffic::TrafficEvent;
-use etcd::{EtcdEvent, Response, Stored};
+use etcd::{EtcdEvent, Response};
 use kernel::Endpoint;
 use kernel::out::{Out, RecordId};
-use objects::Object;
-use std::sync::Arc;
+
+pub use crate::api_server::EtcdValue;
 
 /// An event for a component. Large content is boxed.
 #[derive(Clone, Debug)]
@@ -62,9 +62,6 @@ pub enum Event {
     /// An etcd member's response to a client outside the cluster, with the number of the request.
     Operator(u64, Box<Response<EtcdValue>>),
 }
-
-/// A value in etcd: an API object, or bytes that other clients have written.
-pub type EtcdValue = Stored<Arc<Object>>;
 
 /// The [`Out`] of every component.
 pub type Effects = Out<Event, Note>;

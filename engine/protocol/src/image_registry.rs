@@ -4,17 +4,18 @@
 //! images from their names. A fault concerns all registries, one host, or one image: the registry is unreachable or
 //! slow, limits pulls per minute (for all nodes together, as behind one address), or lacks the image.
 //!
-//! Models: the texts of containerd v2 core/remotes/docker/resolver.go (one HEAD for the manifest; dialling gives up
-//! after 30 s), wrapped as kubernetes v1.36.2 staging/src/k8s.io/cri-client/pkg/remote_image.go passes them on: without
-//! the code where that is Unknown. Left out: tokens and credentials, mirrors, DNS; a pull that breaks off halfway.
+//! Models: containerd v2 core/remotes/docker/resolver.go (one HEAD for the manifest; dialling gives up after 30 s).
+//! Left out: tokens and credentials, mirrors, DNS; a pull that breaks off halfway.
 
 use std::collections::BTreeMap;
 
-use crate::client::rate_limit::TokenBucket;
 use crate::event::Event;
 use crate::kubelet::KubeletEvent;
-use kernel::{Duration, Instant, hash_bytes};
-use objects::{Name, UidWords};
+use crate::rate_limit::TokenBucket;
+use kernel::{Duration, Instant};
+use objects::Name;
+
+pub use crate::kubelet::pull::{Failure, PullRequest};
 
 /// The present faults of the registries.
 #[derive(Clone, Debug, Default)]
@@ -47,37 +48,8 @@ pub enum Trouble {
     Lacks,
 }
 
-/// An image pull of a node.
-#[derive(Clone, Debug)]
-pub struct PullRequest {
-    pub node: u32,
-    /// The boot of the node's machine.
-    pub boot: u32,
-    pub pod: UidWords,
-    /// The full name of the image.
-    pub image: Name,
-    /// Whether the image's name marks it as missing.
-    pub missing: bool,
-    /// Duration of the pull without a fault.
-    pub takes: Duration,
-    /// Bytes to transfer.
-    pub bytes: u64,
-    /// Time until the registry responds that an image is missing.
-    pub refusal: Duration,
-}
-
 /// The registry's response to a pull: the bandwidth limit, if there is one [bytes/s], or why the pull fails.
 type PullAnswer = Result<Option<u64>, Failure>;
-
-/// Why a pull fails.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Failure {
-    NotFound,
-    Timeout,
-    /// The connection was refused.
-    Refused,
-    TooManyRequests,
-}
 
 /// Timeout for dialling; containerd: the dialler's timeout of core/remotes/docker/config, 30 s.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(30);
@@ -184,45 +156,6 @@ impl Trouble {
             Trouble::Slow(_) => 1,
             Trouble::Limited(_) => 2,
             Trouble::Lacks => 3,
-        }
-    }
-}
-
-impl Failure {
-    /// The error of a pull as the kubelet gets it from the container runtime; `image` is the full name.
-    pub fn text(self, image: &str) -> String {
-        let (host, rest) = image.split_once('/').unwrap_or(("docker.io", image));
-        let (repository, tag) = rest.rsplit_once(':').unwrap_or((rest, "latest"));
-        let server = if host == "docker.io" { "registry-1.docker.io" } else { host };
-        let (name, port) = server.rsplit_once(':').unwrap_or((server, "443"));
-        // An address of the block reserved for documentation, derived from the host name.
-        let address = format!("203.0.113.{}:{port}", 1 + hash_bytes(name.as_bytes()) % 254);
-        let pull = format!("failed to pull and unpack image \"{image}\": ");
-        let resolve = format!("{pull}failed to resolve reference \"{image}\": ");
-        let url = format!("https://{server}/v2/{repository}/manifests");
-        match self {
-            Failure::NotFound => format!("rpc error: code = NotFound desc = {resolve}{image}: not found"),
-            Failure::Timeout => format!(
-                "rpc error: code = DeadlineExceeded desc = {resolve}failed to do request: Head \"{url}/{tag}\": dial tcp \
-                 {address}: i/o timeout"
-            ),
-            Failure::Refused => format!(
-                "{resolve}failed to do request: Head \"{url}/{tag}\": dial tcp {address}: connect: connection refused"
-            ),
-            Failure::TooManyRequests => {
-                let word = |n: u64| kernel::hash_words(&[hash_bytes(image.as_bytes()), n]);
-                let digest = format!("sha256:{:016x}{:016x}{:016x}{:016x}", word(5), word(6), word(7), word(8));
-                let hint = match host {
-                    "docker.io" => {
-                        "You have reached your unauthenticated pull rate limit. https://www.docker.com/increase-rate-limit"
-                    }
-                    _ => "too many requests",
-                };
-                format!(
-                    "{pull}failed to copy: httpReadSeeker: failed open: unexpected status code {url}/{digest}: 429 Too Many \
-                     Requests - Server message: toomanyrequests: {hint}"
-                )
-            }
         }
     }
 }

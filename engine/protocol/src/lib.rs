@@ -9,15 +9,22 @@
 //! - [`request`], [`status`], [`user`]: requests to the API server, its replies, users.
 //! - [`process`]: the processes of the cluster, their ends and restarts. [`setup`], [`profiles`]: constants of a run.
 //!   [`distribution`]: the pods in which they run, in clusters that have such pods.
-//! - [`client`]: informers, work queues, leader election, event recorder.
+//! - [`client`]: informers, work queues, leader election, event recorder. Its parts that send nothing stand below
+//!   the events: [`agent`], [`store`], [`backoff`], [`rate_limit`].
 //! - [`image_registry`]: where nodes pull images from. [`scripted`]: the trait that runs functions written in scripts.
+//! - [`machines`]: nodes, and orders to their provider. [`inside`]: messages to and from simulated containers.
 //! - [`trace`]: records of what happened, each with its cause.
 
+pub mod agent;
 pub mod api_server;
+pub mod backoff;
+mod call;
 pub mod client;
+mod control_plane;
 pub mod controller_manager;
 pub mod custom;
 pub mod distribution;
+mod election;
 pub mod event;
 pub mod image_registry;
 pub mod inside;
@@ -27,10 +34,12 @@ pub mod metrics;
 pub mod process;
 pub mod profiles;
 pub mod proxy;
+pub mod rate_limit;
 pub mod request;
 pub mod scheduler;
 pub mod scripted;
 pub mod setup;
+pub mod store;
 pub mod trace;
 pub mod traffic;
 pub mod user;

@@ -12,8 +12,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::Agent;
-use crate::client::backoff::Backoff;
+use crate::agent::Agent;
+use crate::backoff::Backoff;
 use crate::setup::Setup;
 use kernel::{Duration, Endpoint, Instant, Lookup};
 

@@ -1,7 +1,7 @@
 //! Events of a kube-proxy, and the objects from which it builds its rules.
 
-use crate::client::Store;
 use crate::request::Delivery;
+use crate::store::Store;
 
 #[derive(Clone, Debug)]
 pub enum ProxyEvent {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::user::User;
-use crate::client::Agent;
+use crate::agent::Agent;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use objects::node::{NodeStatus, Taint};

@@ -14,10 +14,9 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use crate::client::Store;
-use crate::client::connection::Call;
-use crate::client::routine::Outcome;
+use crate::call::{Call, Outcome};
 use crate::machines::MachineOrder;
+use crate::store::Store;
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::labels::Labels;

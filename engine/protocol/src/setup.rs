@@ -11,12 +11,13 @@ use crate::distribution::Distribution;
 use crate::kubelet::{KubeletConfiguration, Signal};
 use crate::scheduler::config::SchedulerConfiguration;
 use crate::scripted::{NoScripts, Scripts};
-use crate::trace::TraceLevel;
 use etcd::{EtcdSettings, Formation};
 use kernel::{Duration, Endpoint, Instant, Latency, Rng, Seed, hash_bytes};
 use objects::pod_terms::CpuMemory;
 use objects::quantity::Quantity;
 use objects::{Name, Object};
+
+pub use crate::machines::NodeSpec;
 
 /// The constants of a run.
 #[derive(Clone, Debug)]
@@ -93,6 +94,15 @@ impl Setup {
     }
 }
 
+/// Which records are kept. The fingerprint does not depend on it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum TraceLevel {
+    #[default]
+    Full,
+    /// None but landmarks, for large clusters.
+    FingerprintOnly,
+}
+
 /// Maximum number of API servers, of controller managers, and of schedulers.
 pub const MOST_REPLICAS: u8 = 32;
 
@@ -149,57 +159,6 @@ impl ServiceNetwork {
 impl fmt::Display for ServiceNetwork {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.first, self.prefix)
-    }
-}
-
-/// Configuration of a node.
-#[derive(Clone, Debug, PartialEq)]
-pub struct NodeSpec {
-    pub name: Name,
-    /// A quantity.
-    pub cpu: Name,
-    /// A quantity.
-    pub memory: Name,
-    /// Local ephemeral storage, a quantity.
-    pub ephemeral_storage: Name,
-    /// Maximum number of pods.
-    pub pods: u32,
-    /// Extended resources (GPUs).
-    pub extended: Vec<(Name, Name)>,
-    /// Labels in addition to the kubelet's.
-    pub labels: Vec<(Name, Name)>,
-    /// Key, value, effect.
-    pub taints: Vec<(Name, Name, Name)>,
-    /// Images present from the start, with their sizes in bytes.
-    pub images: Vec<(Name, u64)>,
-    /// Size of the disk for images, logs and volumes; `None`: unlimited. [bytes]
-    pub disk: Option<u64>,
-    /// Its internal address, instead of the usual one.
-    pub address: Option<Ipv4Addr>,
-    /// The network of its pods, a /24, instead of the usual one.
-    pub pod_network: Option<Ipv4Addr>,
-    /// What pods can use, instead of the capacity less the kubelet's reserve.
-    pub allocatable: Vec<(Name, Name)>,
-}
-
-impl NodeSpec {
-    /// The `n`-th node of a cluster with default nodes: `worker-1`, 4 CPUs, 8 GiB, 110 pods.
-    pub fn plain(n: usize) -> Self {
-        NodeSpec {
-            name: format!("worker-{}", n + 1).into(),
-            cpu: "4".into(),
-            memory: "8Gi".into(),
-            ephemeral_storage: "100Gi".into(),
-            pods: 110,
-            extended: Vec::new(),
-            labels: Vec::new(),
-            taints: Vec::new(),
-            images: Vec::new(),
-            disk: None,
-            address: None,
-            pod_network: None,
-            allocatable: Vec::new(),
-        }
     }
 }
 

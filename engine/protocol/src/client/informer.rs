@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::agent::Agent;
 use super::connection::{Call, Connection};
-use super::store::Store;
+use crate::agent::Agent;
 use crate::event::Effects;
 use crate::request::{ListOptions, WatchEvent, WatchKind};
 use crate::setup::Setup;
 use crate::status::Status;
+use crate::store::Store;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Rng};
 use objects::{Key, Kind, Name, Object};

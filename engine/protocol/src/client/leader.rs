@@ -11,43 +11,15 @@
 //! staging/src/k8s.io/client-go/tools/leaderelection/{leaderelection.go,resourcelock/leaselock.go}. Left out:
 //! coordinated leader election.
 
-use super::agent::Agent;
 use super::connection::{Call, Connection};
 use super::routine::Outcome;
+use crate::agent::Agent;
 use crate::event::Effects;
 use crate::setup::Setup;
 use kernel::{Duration, Instant};
 use objects::{Key, Kind, Lease, Name, Object, ObjectMeta, ObjectReference};
 
-/// Configuration of a leader election.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Election {
-    /// Whether there is an election; without one a process is active from its start. – leaderElect, true.
-    pub elects: bool,
-    /// Namespace of the Lease. – resourceNamespace, kube-system.
-    pub namespace: Name,
-    /// Name of the Lease. – resourceName, the component's.
-    pub name: Name,
-    /// Time for which the Lease is valid without being renewed. – leaseDuration, 15 s.
-    pub lease: Duration,
-    /// Time for which a leader tries to renew before it gives up. – renewDeadline, 10 s.
-    pub renew_deadline: Duration,
-    /// Interval between attempts. – retryPeriod, 2 s.
-    pub retry: Duration,
-}
-
-impl Election {
-    /// The defaults for a component of the control plane. Kubernetes: component-base/config/v1alpha1/defaults.go.
-    pub fn of(component: &str) -> Self {
-        let (lease, renew_deadline, retry) = (Duration::from_secs(15), Duration::from_secs(10), Duration::from_secs(2));
-        Election { elects: true, namespace: "kube-system".into(), name: component.into(), lease, renew_deadline, retry }
-    }
-
-    /// Timeout of a request. Kubernetes: resourcelock.NewFromKubeconfig.
-    fn timeout(&self) -> Duration {
-        self.renew_deadline.fraction(1, 2).max(Duration::from_secs(1))
-    }
-}
+pub use crate::election::Election;
 
 /// Time from losing the election to the end of the process – read off recorded runs: 13 to 20 ms, in which the event is
 /// sent but not answered; Kubernetes: klog.FlushAndExit.

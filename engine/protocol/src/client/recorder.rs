@@ -13,10 +13,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::connection::{Call, Connection};
-use super::rate_limit::TokenBucket;
 use super::routine::Outcome;
-use crate::client::Agent;
+use crate::agent::Agent;
 use crate::event::Effects;
+use crate::rate_limit::TokenBucket;
 use crate::request::Patch;
 use crate::trace::{Note, What};
 use kernel::out::RecordId;

@@ -6,12 +6,13 @@
 //! are first reached. So the state of a worker is a value: inputs and replies.
 
 use super::connection::Call;
-use crate::request::Answer;
 use crate::status::Status;
 use crate::trace::What;
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Key, Kind, ObjectReference, Text};
+
+pub use crate::call::Outcome;
 
 /// Why a reconcile stopped early.
 #[derive(Clone, Debug, PartialEq)]
@@ -36,9 +37,6 @@ impl From<Status> for Interrupt {
 
 /// The result of a step of a reconcile.
 pub type Step<T> = Result<T, Interrupt>;
-
-/// The result of a request.
-pub type Outcome = Result<Answer, Status>;
 
 /// An effect of a reconcile other than a request.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::rate_limit::QueueLimiter;
+use crate::rate_limit::QueueLimiter;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::Key;

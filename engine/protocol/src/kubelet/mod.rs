@@ -4,6 +4,7 @@ mod configuration;
 mod image;
 mod probe;
 mod program_override;
+pub(crate) mod pull;
 pub mod schedule;
 
 pub use configuration::{Amount, KubeletConfiguration, Pressure, Signal, Threshold, binary};
@@ -11,7 +12,7 @@ pub use image::full_image_name;
 pub use probe::{Outcome, ProbeKind};
 pub use program_override::{Override, ProgramOverride, StandingOverride};
 
-use crate::image_registry::Failure;
+use self::pull::Failure;
 use crate::request::Delivery;
 use objects::UidWords;
 

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::profile::{Plugin, Profile};
-use crate::client::leader::Election;
+use crate::election::Election;
 use kernel::Duration;
 use objects::labels;
 use objects::meta::Name;

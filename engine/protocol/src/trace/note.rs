@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::client::Agent;
+use crate::agent::Agent;
 use crate::process::Ending;
 use crate::request::{Subresource, Verb};
 use crate::scheduler::explain::Explanation;

@@ -4,20 +4,13 @@ use std::hash::{Hash, Hasher};
 
 use super::fingerprint::Fingerprint;
 use super::note::{Note, What};
-use crate::client::Agent;
+use crate::agent::Agent;
 use etcd::EtcdNote;
 use kernel::Instant;
 use kernel::out::RecordId;
 use objects::{Key, Kind};
 
-/// Which records are kept. The fingerprint does not depend on it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum TraceLevel {
-    #[default]
-    Full,
-    /// None but landmarks, for large clusters.
-    FingerprintOnly,
-}
+pub use crate::setup::TraceLevel;
 
 /// A record of the trace.
 #[derive(Clone, Debug)]

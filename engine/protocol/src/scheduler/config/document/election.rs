@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{Result, decode, fail, invalid};
-use crate::client::leader::Election;
+use crate::election::Election;
 use kernel::Duration;
 
 const PATH: &str = "leaderElection";

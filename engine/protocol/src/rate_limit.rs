@@ -8,7 +8,7 @@
 //! client-go/tools/record/events_cache.go (EventSourceObjectSpamFilter).
 //! Left out: Go's rounding to 64-bit floats, below one nanosecond per call.
 
-use super::backoff::ItemBackoff;
+use crate::backoff::ItemBackoff;
 use kernel::{Duration, Instant};
 
 /// Default QPS and burst of client-go.
