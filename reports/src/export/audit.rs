@@ -11,15 +11,16 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
+use kernel::Instant;
+use kernel::out::RecordId;
+use objects::status::Status;
+use objects::{Key, Kind, Uid, json};
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
 use serde::Serialize;
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::apiserver::status::Status;
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::objects::{Key, Kind, Uid, json};
-use wavetank_engine::trace::{Record, What, jsonl};
+use trace_file::jsonl;
 
 /// Version in the user agents.
 const VERSION: &str = "v1.36.2";

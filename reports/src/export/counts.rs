@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use wavetank_engine::Setup;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{ConditionStatus, Key, Kind, Phase};
-use wavetank_engine::trace::note::Change;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{ConditionStatus, Key, Kind, Phase};
+use protocol::setup::Setup;
+use protocol::trace::note::Change;
+use protocol::trace::{Record, What};
 
 use crate::csv::field;
 use crate::from_trace::Reported;

@@ -13,14 +13,15 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use wavetank_engine::Setup;
-use wavetank_engine::client::Agent;
-use wavetank_engine::etcd::EtcdNote;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::note::PodStep;
-use wavetank_engine::trace::{Record, What, jsonl};
+use etcd::EtcdNote;
+use kernel::Instant;
+use kernel::out::RecordId;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::setup::Setup;
+use protocol::trace::note::PodStep;
+use protocol::trace::{Record, What};
+use trace_file::jsonl;
 
 use super::counts::Pods;
 use super::trace_event::{Argument, Event, Track, event, lasted};

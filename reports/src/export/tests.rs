@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use protocol::trace::Record;
 use serde_json::Value;
-use wavetank_engine::trace::Record;
-use wavetank_engine::trace::jsonl::{Header, Reader};
+use trace_file::jsonl::{Header, Reader};
 
 use super::audit::AuditLog;
 use super::counts::Rows;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::objects::Kind;
-use wavetank_engine::process::Process;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use kernel::out::RecordId;
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::process::Process;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
 
 use super::background;
 use super::drawing::{Drawing, Window, failure};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use protocol::client::Agent;
+use protocol::trace::{Record, What};
 
 use super::drawing::{Drawing, Window};
 use crate::timeline::{Lane, LaneGroup, Mark, SpanKind, TickKind};

@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::Setup;
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::jsonl::agent_name;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
+use trace_file::jsonl::agent_name;
 
 use super::drawing::{Drawing, Window, failure};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};

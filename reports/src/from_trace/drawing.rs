@@ -1,7 +1,7 @@
 //! Builds a lane: converts instants of the run into those of the chart and removes what lies outside. The number of
 //! spans and ticks is limited for long runs, see [`super::merging`].
 
-use wavetank_engine::kernel::Instant;
+use kernel::Instant;
 
 use super::merging::{self, MOST};
 use crate::timeline::{Lane, LaneGroup, Span, SpanKind, Tick, TickKind};

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::Setup;
-use wavetank_engine::client::Agent;
-use wavetank_engine::etcd::EtcdNote;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::process::Process;
-use wavetank_engine::trace::{Record, What};
+use etcd::EtcdNote;
+use kernel::Instant;
+use protocol::client::Agent;
+use protocol::process::Process;
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use crate::timeline::Band;

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::Setup;
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{ConditionStatus, EventType, Key, Kind};
-use wavetank_engine::setup::NodeSpec;
-use wavetank_engine::trace::note::{Change, PodStep};
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{ConditionStatus, EventType, Key, Kind};
+use protocol::client::Agent;
+use protocol::setup::NodeSpec;
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, PodStep};
+use protocol::trace::{Record, What};
 
 use super::drawing::{Drawing, Window};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::trace::note::TrafficStep;
-use wavetank_engine::trace::{Record, What};
-use wavetank_engine::traffic::Loss;
+use kernel::Instant;
+use protocol::trace::note::TrafficStep;
+use protocol::trace::{Record, What};
+use protocol::traffic::Loss;
 
 use super::drawing::Window;
 

@@ -30,12 +30,12 @@ mod workloads;
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
 
 use self::apiserver::ApiServers;
 use self::clients::Clients;

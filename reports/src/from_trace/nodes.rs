@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::Setup;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::pod_terms::CpuMemory;
-use wavetank_engine::objects::{ConditionStatus, Key, Kind};
-use wavetank_engine::trace::jsonl::PresentPod;
-use wavetank_engine::trace::note::Change;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::pod_terms::CpuMemory;
+use objects::{ConditionStatus, Key, Kind};
+use protocol::setup::Setup;
+use protocol::trace::note::Change;
+use protocol::trace::{Record, What};
+use trace_file::jsonl::PresentPod;
 
 use super::drawing::Window;
 

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::suffix::ALPHABET;
-use wavetank_engine::objects::{Key, Kind, Phase};
-use wavetank_engine::trace::note::{self, Change, PodStep};
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::suffix::ALPHABET;
+use objects::{Key, Kind, Phase};
+use protocol::client::Agent;
+use protocol::trace::note::{self, Change, PodStep};
+use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use super::merging;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wavetank_engine::apiserver::request::Verb;
-use wavetank_engine::client::Agent;
-use wavetank_engine::etcd::EtcdNote;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::objects::{Key, Kind, Phase};
-use wavetank_engine::trace::note::{Change, PodStep};
-use wavetank_engine::trace::{Record, What};
+use etcd::EtcdNote;
+use kernel::Instant;
+use kernel::out::RecordId;
+use objects::{Key, Kind, Phase};
+use protocol::client::Agent;
+use protocol::request::Verb;
+use protocol::trace::note::{Change, PodStep};
+use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 

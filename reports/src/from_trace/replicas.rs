@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::note::Change;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{Key, Kind};
+use protocol::trace::note::Change;
+use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use super::workloads::Workloads;

@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::Subresource;
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::setup::SchedulerSpec;
-use wavetank_engine::trace::note::{Change, Scheduling};
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::request::Subresource;
+use protocol::setup::SchedulerSpec;
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, Scheduling};
+use protocol::trace::{Record, What};
 
 use super::drawing::{Drawing, Window, failure};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};

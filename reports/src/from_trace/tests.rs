@@ -1,15 +1,15 @@
 //! Checks the lanes, bars and marks that are built from hand-written records.
 
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::etcd::EtcdNote;
-use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::kernel::{Duration, Instant};
-use wavetank_engine::objects::{EventType, Key, Kind, Phase};
-use wavetank_engine::profiles;
-use wavetank_engine::trace::note::{Change, PodState as Known, PodStep, Scheduling};
-use wavetank_engine::trace::{Note, Record, What};
+use etcd::EtcdNote;
+use kernel::out::RecordId;
+use kernel::{Duration, Instant};
+use objects::{EventType, Key, Kind, Phase};
+use protocol::client::Agent;
+use protocol::profiles;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, PodState as Known, PodStep, Scheduling};
+use protocol::trace::{Note, Record, What};
 
 use super::timeline;
 use crate::timeline::{Lane, LaneGroup, Mark, PodState, Timeline};
@@ -374,7 +374,7 @@ fn a_node_under_pressure_is_tinted_and_one_without_power_pulls_no_more() {
     run.step(10, PodStep::PullStarted, "nginx");
     run.about(15, Agent::Kubelet(0), Kind::Node, "worker-1", said("NodeHasSufficientMemory"));
     run.about(16, Agent::Kubelet(0), Kind::Node, "worker-1", said("NodeHasDiskPressure"));
-    run.by(18, Agent::Kubelet(0), What::Ended { how: wavetank_engine::Ending::Killed });
+    run.by(18, Agent::Kubelet(0), What::Ended { how: protocol::process::Ending::Killed });
     let drawn = drawn(&run.timeline(1, 20), "kubelet worker-1");
     let expected = ["5..15 outage MemoryPressure", "10..18 image pull nginx", "16..20 outage DiskPressure"];
     assert_eq!(drawn[..3], expected, "{drawn:?}");

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::trace::note::TrafficStep;
-use wavetank_engine::trace::{Record, What};
+use kernel::Instant;
+use protocol::trace::note::TrafficStep;
+use protocol::trace::{Record, What};
 
 use super::drawing::{Drawing, Window};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};
@@ -56,11 +56,11 @@ impl Users {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use wavetank_engine::client::Agent;
-    use wavetank_engine::kernel::Duration;
-    use wavetank_engine::kernel::out::RecordId;
-    use wavetank_engine::trace::Note;
-    use wavetank_engine::trace::note::Passing;
+    use kernel::Duration;
+    use kernel::out::RecordId;
+    use protocol::client::Agent;
+    use protocol::trace::Note;
+    use protocol::trace::note::Passing;
 
     #[test]
     fn a_window_of_losses_is_a_span_as_long_as_it_lasted() {

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::objects::{Key, Kind};
+use objects::{Key, Kind};
 
 /// Kinds of workloads.
 const KINDS: [Kind; 5] = [Kind::Deployment, Kind::ReplicaSet, Kind::StatefulSet, Kind::DaemonSet, Kind::Job];

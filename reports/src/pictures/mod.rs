@@ -12,10 +12,10 @@ mod focus;
 mod nodes;
 mod panels;
 
-use wavetank_engine::Setup;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::trace::Record;
-use wavetank_engine::trace::jsonl::PresentPod;
+use kernel::Instant;
+use protocol::setup::Setup;
+use protocol::trace::Record;
+use trace_file::jsonl::PresentPod;
 
 use crate::canvas::Scene;
 use crate::cascade;

@@ -168,7 +168,7 @@ fn cells(group: &[&NodeUse], measure: Measure, (start, end): (u64, u64)) -> Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use wavetank_engine::objects::pod_terms::CpuMemory;
+    use objects::pod_terms::CpuMemory;
 
     fn node(name: &str, loads: &[(u64, i64)]) -> NodeUse {
         let load = |(at, cpu): &(u64, i64)| Load { at: *at, pods: 1, requests: CpuMemory { cpu: *cpu, memory: 0 } };

@@ -3,9 +3,9 @@
 //! A few records have no cause, because a component acts by its clock: the node controller notices that a kubelet has
 //! stopped reporting. There the chain continues at what the component reacts to, and the link is marked as inferred.
 
-use wavetank_engine::client::Agent;
-use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::note::{Change, PodStep};
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::trace::note::{Change, PodStep};
 
 use super::log::{Act, Entry, Log, Place};
 

@@ -7,10 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::apiserver::request::Verb;
-use wavetank_engine::client::Agent;
-use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::note::Change;
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::request::Verb;
+use protocol::trace::note::Change;
 
 use super::chain::chain;
 use super::log::{Act, Log, Place};
@@ -339,7 +339,7 @@ fn figures(log: &Log<'_>) -> Vec<(&'static str, String)> {
 
 fn nodes_lost(log: &Log<'_>) -> usize {
     let lost = |place: &u32| match &log.entry(*place as Place).act {
-        Act::Committed(Change::Node { condition, .. }) => *condition != wavetank_engine::objects::ConditionStatus::True,
+        Act::Committed(Change::Node { condition, .. }) => *condition != objects::ConditionStatus::True,
         _ => false,
     };
     log.objects().iter().filter(|object| object.kind == Kind::Node && object.commits.iter().any(lost)).count()

@@ -5,8 +5,8 @@
 
 use std::mem::discriminant;
 
-use wavetank_engine::apiserver::request::Verb;
-use wavetank_engine::objects::Kind;
+use objects::Kind;
+use protocol::request::Verb;
 
 use super::chain::is_ready;
 use super::log::{Log, Place};

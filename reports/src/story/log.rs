@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::Setup;
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::note::{Change, PodStep, Scaling};
-use wavetank_engine::trace::{Record, What, jsonl};
+use kernel::Instant;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::note::{Change, PodStep, Scaling};
+use protocol::trace::{Record, What};
+use trace_file::jsonl;
 
 /// Position of an entry in the log.
 pub(super) type Place = usize;

@@ -34,9 +34,9 @@ pub use states::State;
 pub use text::text;
 pub use waterfall::{png, scene, svg, titled_scene};
 
+use objects::Kind;
+use protocol::client::Agent;
 use serde::Serialize;
-use wavetank_engine::client::Agent;
-use wavetank_engine::objects::Kind;
 
 use self::states::Reached;
 use self::steps::{Action, Span};

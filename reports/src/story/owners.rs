@@ -1,6 +1,6 @@
 //! Which object belongs to which, as the trace shows it: a controller created it while it handled its owner.
 
-use wavetank_engine::trace::note::Change;
+use protocol::trace::note::Change;
 
 use super::log::{Act, Log, Place};
 

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
-use wavetank_engine::client::Agent;
-use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::note::Change;
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::trace::note::Change;
 
 use super::chain::{chain, is_ready};
 use super::log::{Act, Log, Object, Place};

@@ -2,8 +2,8 @@
 //!
 //! Marks, faults, commands and what happens to processes and nodes belong to every scope.
 
-use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::Record;
+use objects::Kind;
+use protocol::trace::Record;
 
 use super::log::{Act, Log, Place};
 use super::owners::Owners;

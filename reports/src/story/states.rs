@@ -1,8 +1,8 @@
 //! The states that an object reached, as the API server stored them, and finding an object by the name that a user
 //! types.
 
-use wavetank_engine::objects::{ConditionStatus, Kind, Phase};
-use wavetank_engine::trace::note::{Change, PodState};
+use objects::{ConditionStatus, Kind, Phase};
+use protocol::trace::note::{Change, PodState};
 
 use super::log::{Act, Log, Object, Place};
 

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::trace::note::{Change, PodStep};
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::trace::note::{Change, PodStep};
 
 use super::chain::Link;
 use super::log::{Act, Log, Place};

@@ -1,6 +1,6 @@
 //! The stories of a small recorded trace: `kubectl create deployment web`, until its only pod is ready.
 
-use wavetank_engine::trace::jsonl::{Header, Reader};
+use trace_file::jsonl::{Header, Reader};
 
 use super::*;
 

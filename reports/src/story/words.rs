@@ -1,9 +1,9 @@
 //! Steps in the words that an engineer uses.
 
-use wavetank_engine::apiserver::request::{Subresource, Verb};
-use wavetank_engine::client::Agent;
-use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::note::Change;
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::trace::note::Change;
 
 use super::log::{Act, Entry, Log, Object};
 use super::states::{State, reached};

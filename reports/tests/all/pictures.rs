@@ -1,8 +1,8 @@
 //! Checks the pictures for slides and pages: letters are large enough, nothing overlaps, every kind has an alternative
 //! text, and the same run gives the same bytes.
 
-use wavetank_engine::kernel::{Duration, Instant};
-use wavetank_engine::trace::jsonl::{Found, Header, Reader};
+use kernel::{Duration, Instant};
+use trace_file::jsonl::{Found, Header, Reader};
 use wavetank_reports::canvas::{self, Area, Scene};
 use wavetank_reports::from_trace::losses::LossPeriod;
 use wavetank_reports::pictures::{Facts, Kind, Known, Options};
