@@ -17,7 +17,7 @@
 //! * [`spread`] – how figures vary between runs.
 //! * [`comparison`] – one workload under several configurations.
 //! * [`player`] – the page of a run, with the cluster at any instant.
-//! * [`theme`] – colours and sizes; light and dark.
+//! * [`theme`] – colours and sizes; light and dark. `meanings` – what the colours stand for.
 //! * [`canvas`] – the list of shapes and texts that every chart is laid out on, and its outputs SVG, PNG and PDF.
 //! * [`font`] – the embedded font and the user's fonts: measuring, shortening, missing letters.
 //! * [`duration`] – formats nanoseconds; [`markup`] – escapes texts for HTML and SVG.
@@ -39,6 +39,7 @@ pub mod export;
 pub mod font;
 pub mod from_trace;
 pub mod markup;
+mod meanings;
 pub mod output;
 pub mod pictures;
 pub mod player;

@@ -5,8 +5,7 @@
 //! pods that are not running are lower.
 
 use crate::font::Fonts;
-use crate::series::Hue;
-use crate::timeline::model::{PodState, SpanKind, TickKind};
+use crate::meanings::{Hue, PodState, SpanKind, TickKind};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Color {

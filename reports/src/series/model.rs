@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::meanings::Hue;
 pub use crate::timeline::model::{Band, Mark};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,34 +118,6 @@ pub struct Point {
     pub at: u64,
     /// `None` is a gap in the line.
     pub value: Option<u64>,
-}
-
-/// The meaning of a colour.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Hue {
-    /// No particular meaning.
-    #[default]
-    Plain,
-    /// A member of a group, by its number.
-    Member(u8),
-    /// A workload, by its number in the run.
-    Workload(u8),
-    /// A number that should be reached; its line is dashed.
-    Wanted,
-    Read,
-    Write,
-    Error,
-}
-
-/// Number of colours for workloads. Further ones repeat them.
-const WORKLOADS: usize = 7;
-
-impl Hue {
-    /// The colour of a workload, by its number in the run.
-    pub fn workload(number: usize) -> Hue {
-        Hue::Workload((number % WORKLOADS) as u8)
-    }
 }
 
 /// A horizontal line at a limit.

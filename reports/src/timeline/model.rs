@@ -5,6 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::meanings::{PodState, SpanKind, TickKind};
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Timeline {
@@ -83,63 +85,6 @@ pub struct Span {
     pub count: usize,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum SpanKind {
-    /// A command of a user or script.
-    Command,
-    /// A request until its answer.
-    Request,
-    /// One pass of a controller over one key.
-    Reconcile,
-    /// A write to disk.
-    Write,
-    /// A scheduling decision.
-    Decision,
-    /// Pulling an image.
-    Image,
-    /// Creating, starting, probing or stopping a container.
-    Container,
-    /// Waiting on purpose: back-off, grace period, rate limit.
-    Waiting,
-    /// A member of etcd leads the others.
-    Leader,
-    /// The component is down or unreachable; also tints the lane.
-    Outage,
-}
-
-impl SpanKind {
-    /// In the order of the legend.
-    pub const ALL: [SpanKind; 10] = [
-        SpanKind::Command,
-        SpanKind::Request,
-        SpanKind::Write,
-        SpanKind::Reconcile,
-        SpanKind::Decision,
-        SpanKind::Image,
-        SpanKind::Container,
-        SpanKind::Waiting,
-        SpanKind::Leader,
-        SpanKind::Outage,
-    ];
-
-    /// The name in the legend.
-    pub fn title(self) -> &'static str {
-        match self {
-            SpanKind::Command => "command",
-            SpanKind::Request => "request",
-            SpanKind::Write => "disk write",
-            SpanKind::Reconcile => "reconcile",
-            SpanKind::Decision => "decision",
-            SpanKind::Image => "image pull",
-            SpanKind::Container => "container",
-            SpanKind::Waiting => "waiting",
-            SpanKind::Leader => "leader",
-            SpanKind::Outage => "outage",
-        }
-    }
-}
-
 /// An event without a duration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tick {
@@ -157,55 +102,6 @@ pub struct Tick {
 
 fn one() -> usize {
     1
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum TickKind {
-    /// An object was read or listed.
-    Read,
-    /// An object was created, changed or deleted.
-    Write,
-    /// A watch delivered a change.
-    Watch,
-    /// An Event was recorded.
-    Event,
-    /// A pod was bound to a node.
-    Bound,
-    /// A write failed because of a concurrent one.
-    Conflict,
-    /// Any other failure.
-    Error,
-    /// Any other event.
-    Other,
-}
-
-impl TickKind {
-    /// In the order of the legend.
-    pub const ALL: [TickKind; 8] = [
-        TickKind::Read,
-        TickKind::Write,
-        TickKind::Watch,
-        TickKind::Event,
-        TickKind::Bound,
-        TickKind::Conflict,
-        TickKind::Error,
-        TickKind::Other,
-    ];
-
-    /// The name in the legend.
-    pub fn title(self) -> &'static str {
-        match self {
-            TickKind::Read => "read",
-            TickKind::Write => "write",
-            TickKind::Watch => "watch event",
-            TickKind::Event => "Event",
-            TickKind::Bound => "bound",
-            TickKind::Conflict => "conflict",
-            TickKind::Error => "error",
-            TickKind::Other => "other",
-        }
-    }
 }
 
 /// The states of one pod over time.
@@ -251,74 +147,6 @@ pub struct Segment {
     /// [ns]
     pub end: u64,
     pub state: PodState,
-}
-
-/// The state of a pod, summarised from phase, conditions and container states.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum PodState {
-    /// Not bound to a node.
-    Pending,
-    /// Bound to a node; the kubelet has not started to work on it.
-    Scheduled,
-    /// The kubelet creates sandbox, volumes or containers.
-    ContainerCreating,
-    /// An image is being pulled.
-    PullingImage,
-    /// Containers run, but the pod is not ready.
-    RunningNotReady,
-    Ready,
-    /// Marked for deletion, but still existing.
-    Terminating,
-    /// All containers ended successfully.
-    Succeeded,
-    /// A container ended with an error.
-    Failed,
-    /// The kubelet waits before a retry: crash loop or image pull back-off.
-    BackOff,
-}
-
-impl PodState {
-    /// In the order of the legend.
-    pub const ALL: [PodState; 10] = [
-        PodState::Pending,
-        PodState::Scheduled,
-        PodState::ContainerCreating,
-        PodState::PullingImage,
-        PodState::RunningNotReady,
-        PodState::Ready,
-        PodState::Terminating,
-        PodState::BackOff,
-        PodState::Failed,
-        PodState::Succeeded,
-    ];
-
-    /// The name in the legend and in the bar.
-    pub fn title(self) -> &'static str {
-        match self {
-            PodState::Pending => "pending",
-            PodState::Scheduled => "scheduled",
-            PodState::ContainerCreating => "creating",
-            PodState::PullingImage => "pulling image",
-            PodState::RunningNotReady => "running, not ready",
-            PodState::Ready => "ready",
-            PodState::Terminating => "terminating",
-            PodState::Succeeded => "completed",
-            PodState::Failed => "failed",
-            PodState::BackOff => "back-off",
-        }
-    }
-
-    /// Whether the pod is wanted and not ready yet.
-    pub fn is_on_its_way(self) -> bool {
-        use PodState::{BackOff, ContainerCreating, Pending, PullingImage, RunningNotReady, Scheduled};
-        matches!(self, Pending | Scheduled | ContainerCreating | PullingImage | RunningNotReady | BackOff)
-    }
-
-    /// Whether containers are running; such periods are drawn at full height.
-    pub fn is_running(self) -> bool {
-        matches!(self, PodState::RunningNotReady | PodState::Ready | PodState::Terminating)
-    }
 }
 
 /// An instant that the script's author has marked.

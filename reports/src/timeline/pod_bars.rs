@@ -14,7 +14,7 @@ use super::strip::{Series, Strip};
 use crate::canvas::Area;
 use crate::duration;
 use crate::font::{self, Weight};
-use crate::series::Hue;
+use crate::meanings::Hue;
 use crate::theme::Theme;
 
 /// Maximum font size of names, relative to the theme's.

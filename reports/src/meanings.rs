@@ -1,0 +1,205 @@
+//! What the colours and shapes of charts stand for. Models of charts contain these values, and a theme colours them.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SpanKind {
+    /// A command of a user or script.
+    Command,
+    /// A request until its answer.
+    Request,
+    /// One pass of a controller over one key.
+    Reconcile,
+    /// A write to disk.
+    Write,
+    /// A scheduling decision.
+    Decision,
+    /// Pulling an image.
+    Image,
+    /// Creating, starting, probing or stopping a container.
+    Container,
+    /// Waiting on purpose: back-off, grace period, rate limit.
+    Waiting,
+    /// A member of etcd leads the others.
+    Leader,
+    /// The component is down or unreachable; also tints the lane.
+    Outage,
+}
+
+impl SpanKind {
+    /// In the order of the legend.
+    pub const ALL: [SpanKind; 10] = [
+        SpanKind::Command,
+        SpanKind::Request,
+        SpanKind::Write,
+        SpanKind::Reconcile,
+        SpanKind::Decision,
+        SpanKind::Image,
+        SpanKind::Container,
+        SpanKind::Waiting,
+        SpanKind::Leader,
+        SpanKind::Outage,
+    ];
+
+    /// The name in the legend.
+    pub fn title(self) -> &'static str {
+        match self {
+            SpanKind::Command => "command",
+            SpanKind::Request => "request",
+            SpanKind::Write => "disk write",
+            SpanKind::Reconcile => "reconcile",
+            SpanKind::Decision => "decision",
+            SpanKind::Image => "image pull",
+            SpanKind::Container => "container",
+            SpanKind::Waiting => "waiting",
+            SpanKind::Leader => "leader",
+            SpanKind::Outage => "outage",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TickKind {
+    /// An object was read or listed.
+    Read,
+    /// An object was created, changed or deleted.
+    Write,
+    /// A watch delivered a change.
+    Watch,
+    /// An Event was recorded.
+    Event,
+    /// A pod was bound to a node.
+    Bound,
+    /// A write failed because of a concurrent one.
+    Conflict,
+    /// Any other failure.
+    Error,
+    /// Any other event.
+    Other,
+}
+
+impl TickKind {
+    /// In the order of the legend.
+    pub const ALL: [TickKind; 8] = [
+        TickKind::Read,
+        TickKind::Write,
+        TickKind::Watch,
+        TickKind::Event,
+        TickKind::Bound,
+        TickKind::Conflict,
+        TickKind::Error,
+        TickKind::Other,
+    ];
+
+    /// The name in the legend.
+    pub fn title(self) -> &'static str {
+        match self {
+            TickKind::Read => "read",
+            TickKind::Write => "write",
+            TickKind::Watch => "watch event",
+            TickKind::Event => "Event",
+            TickKind::Bound => "bound",
+            TickKind::Conflict => "conflict",
+            TickKind::Error => "error",
+            TickKind::Other => "other",
+        }
+    }
+}
+
+/// The state of a pod, summarised from phase, conditions and container states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PodState {
+    /// Not bound to a node.
+    Pending,
+    /// Bound to a node; the kubelet has not started to work on it.
+    Scheduled,
+    /// The kubelet creates sandbox, volumes or containers.
+    ContainerCreating,
+    /// An image is being pulled.
+    PullingImage,
+    /// Containers run, but the pod is not ready.
+    RunningNotReady,
+    Ready,
+    /// Marked for deletion, but still existing.
+    Terminating,
+    /// All containers ended successfully.
+    Succeeded,
+    /// A container ended with an error.
+    Failed,
+    /// The kubelet waits before a retry: crash loop or image pull back-off.
+    BackOff,
+}
+
+impl PodState {
+    /// In the order of the legend.
+    pub const ALL: [PodState; 10] = [
+        PodState::Pending,
+        PodState::Scheduled,
+        PodState::ContainerCreating,
+        PodState::PullingImage,
+        PodState::RunningNotReady,
+        PodState::Ready,
+        PodState::Terminating,
+        PodState::BackOff,
+        PodState::Failed,
+        PodState::Succeeded,
+    ];
+
+    /// The name in the legend and in the bar.
+    pub fn title(self) -> &'static str {
+        match self {
+            PodState::Pending => "pending",
+            PodState::Scheduled => "scheduled",
+            PodState::ContainerCreating => "creating",
+            PodState::PullingImage => "pulling image",
+            PodState::RunningNotReady => "running, not ready",
+            PodState::Ready => "ready",
+            PodState::Terminating => "terminating",
+            PodState::Succeeded => "completed",
+            PodState::Failed => "failed",
+            PodState::BackOff => "back-off",
+        }
+    }
+
+    /// Whether the pod is wanted and not ready yet.
+    pub fn is_on_its_way(self) -> bool {
+        use PodState::{BackOff, ContainerCreating, Pending, PullingImage, RunningNotReady, Scheduled};
+        matches!(self, Pending | Scheduled | ContainerCreating | PullingImage | RunningNotReady | BackOff)
+    }
+
+    /// Whether containers are running; such periods are drawn at full height.
+    pub fn is_running(self) -> bool {
+        matches!(self, PodState::RunningNotReady | PodState::Ready | PodState::Terminating)
+    }
+}
+
+/// The meaning of a colour.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Hue {
+    /// No particular meaning.
+    #[default]
+    Plain,
+    /// A member of a group, by its number.
+    Member(u8),
+    /// A workload, by its number in the run.
+    Workload(u8),
+    /// A number that should be reached; its line is dashed.
+    Wanted,
+    Read,
+    Write,
+    Error,
+}
+
+/// Number of colours for workloads. Further ones repeat them.
+const WORKLOADS: usize = 7;
+
+impl Hue {
+    /// The colour of a workload, by its number in the run.
+    pub fn workload(number: usize) -> Hue {
+        Hue::Workload((number % WORKLOADS) as u8)
+    }
+}
