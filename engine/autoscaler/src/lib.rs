@@ -20,6 +20,7 @@ mod scale_up;
 mod scan;
 mod settings;
 mod status;
+mod utilization;
 
 pub use settings::{Expander, Group, Members, Settings};
 

@@ -10,6 +10,9 @@ use objects::{Key, Name};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::caches::Caches;
+use super::settings::Settings;
+
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Memory {
@@ -124,6 +127,22 @@ pub(crate) fn passed(since: u64, time: Duration, now: Instant) -> bool {
 pub(crate) fn pair(key: &Key) -> (String, String) {
     let text = |name: &Name| name.to_string();
     (text(&key.namespace), text(&key.name))
+}
+
+/// The number of machines in each group: those that run, and those that were ordered.
+pub(crate) fn sizes(settings: &Settings, caches: Caches<'_>, memory: &Memory) -> Vec<usize> {
+    let mut sizes = vec![0; settings.groups.len()];
+    for node in caches.nodes().filter(|node| memory.removal(&node.meta.name).is_none()) {
+        if let Some(group) = settings.group_of(node).filter(|_| !memory.booting.contains_key(&*node.meta.name)) {
+            sizes[group] += 1;
+        }
+    }
+    for machine in memory.booting.values() {
+        if let Some(group) = settings.groups.iter().position(|group| *group.name == *machine.group) {
+            sizes[group] += 1;
+        }
+    }
+    sizes
 }
 
 #[cfg(test)]

@@ -21,8 +21,8 @@ use protocol::scripted::{Again, End, Logged, Ran, Reconcile};
 use super::caches::Caches;
 use super::drain::{Budgets, grace, is_daemon, is_mirror, pods_to_move};
 use super::memory::{Memory, Removal, Step, pair, passed};
-use super::scale_down::utilization;
 use super::settings::Settings;
+use super::utilization::utilization;
 use super::{done, event, own_event};
 
 /// The taint of nodes that are removed.

@@ -1,13 +1,12 @@
 //! Scale-down: which nodes are not needed, and which of them are removed now.
 //!
 //! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/scaledown/{planner,eligibility,unneeded,budgets},
-//! core/scaledown/actuation/softtaint.go, simulator/{cluster.go,utilization/info.go}.
+//! core/scaledown/actuation/softtaint.go, simulator/cluster.go.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kernel::{Duration, Instant};
-use objects::pod_terms::Resources;
 use objects::{Key, Kind, Name, Node, Object, Uid};
 use protocol::scripted::Logged;
 use scheduler::fitting::Fitting;
@@ -17,6 +16,7 @@ use super::drain::{Budgets, pods_to_move};
 use super::memory::{Memory, Removal, passed};
 use super::removal::{CANDIDATE, DELETED, has_taint};
 use super::settings::Settings;
+use super::utilization::utilization;
 
 const DISABLED: &str = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
 /// Time for which a node that can't be removed is not looked at; Kubernetes: `--unremovable-node-recheck-timeout`.
@@ -49,38 +49,6 @@ pub(crate) fn candidates<'a>(
     // Nodes whose time is running come first, so that it goes on.
     found.sort_by_key(|node| !memory.unneeded.contains_key(&*node.meta.name));
     found
-}
-
-/// The parts of a node's CPU and memory that its pods request.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Utilization {
-    cpu: f64,
-    memory: f64,
-}
-
-impl Utilization {
-    fn highest(self) -> f64 {
-        self.cpu.max(self.memory)
-    }
-}
-
-impl std::fmt::Display for Utilization {
-    /// As Go prints upstream's structure, which has two more fields for GPUs and other devices.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let name = if self.cpu > self.memory { "cpu" } else { "memory" };
-        write!(f, "{{{} {} 0 0 {name} {}}}", self.cpu, self.memory, self.highest())
-    }
-}
-
-pub(crate) fn utilization(node: &Node, caches: Caches<'_>) -> Utilization {
-    let all = Resources::of(node.status.allocatable.iter().map(|(name, quantity)| (&**name, &**quantity)));
-    let pods = caches.pods_on(&node.meta.name).filter_map(|object| object.as_pod());
-    let (cpu, memory) = pods.fold((0, 0), |(cpu, memory), pod| {
-        let asked = &pod.spec.terms.requests.effective;
-        (cpu + asked.cpu, memory + asked.memory)
-    });
-    let part = |asked: i64, all: i64| if all > 0 { asked as f64 / all as f64 } else { f64::INFINITY };
-    Utilization { cpu: part(cpu, all.cpu), memory: part(memory, all.memory) }
 }
 
 /// Finds out which candidates are not needed, and begins to remove those whose time has come, if `may_begin`.

@@ -16,7 +16,7 @@ use scheduler::fitting::Fitting;
 use super::caches::{Caches, is_expendable};
 use super::daemons::Template;
 use super::drain::{is_daemon, is_mirror};
-use super::memory::{Memory, Step, passed};
+use super::memory::{Memory, Step, passed, sizes};
 use super::scale_down::{candidates, scale_down, taints};
 use super::scale_up::{WAVE, Waiting, scale_up};
 use super::settings::Settings;
@@ -107,22 +107,6 @@ fn is_unhealthy(caches: Caches<'_>, memory: &Memory) -> bool {
     };
     let unready = caches.nodes().filter(is_expected).filter(|node| !node.ready()).count();
     unready > UNREADY.0 && unready * 100 > UNREADY.1 * caches.nodes().count()
-}
-
-/// The number of machines in each group: those that run, and those that were ordered.
-pub(crate) fn sizes(settings: &Settings, caches: Caches<'_>, memory: &Memory) -> Vec<usize> {
-    let mut sizes = vec![0; settings.groups.len()];
-    for node in caches.nodes().filter(|node| memory.removal(&node.meta.name).is_none()) {
-        if let Some(group) = settings.group_of(node).filter(|_| !memory.booting.contains_key(&*node.meta.name)) {
-            sizes[group] += 1;
-        }
-    }
-    for machine in memory.booting.values() {
-        if let Some(group) = settings.groups.iter().position(|group| *group.name == *machine.group) {
-            sizes[group] += 1;
-        }
-    }
-    sizes
 }
 
 /// The pods that the scheduler found no node for, and those that will need another because theirs is drained.

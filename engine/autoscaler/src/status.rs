@@ -14,8 +14,7 @@ use protocol::scripted::{Again, End, Logged, Ran, Reconcile};
 use serde_json::json;
 
 use super::caches::Caches;
-use super::memory::Memory;
-use super::scan::sizes;
+use super::memory::{Memory, sizes};
 use super::settings::Settings;
 
 pub(crate) const NAME: &str = "cluster-autoscaler-status";
