@@ -7,9 +7,8 @@
 
 use super::error::EtcdError;
 use super::event::{Effects, EtcdEvent, EtcdNote, ProcessEvent};
-use super::member::{Member, Setup};
+use super::member::{Member, Pending, Setup};
 use super::members::AlarmKind;
-use super::propose::Pending;
 use super::reply::Reply;
 use super::request::{Proposal, Value};
 use kernel::{Duration, hash_bytes};

@@ -11,7 +11,6 @@ use std::collections::VecDeque;
 use super::disk::Disk;
 use super::pages::{PAGE, Pages};
 use super::settings::EtcdSettings;
-use super::store::Record;
 use kernel::{Duration, Instant, Seed, hash_bytes};
 
 #[derive(Clone, Debug, Default)]
@@ -38,6 +37,14 @@ pub struct Work<'a> {
     pub settings: &'a EtcdSettings,
     /// The disk that holds the database file.
     pub disk: &'a Disk,
+}
+
+/// A record in the database.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Record {
+    /// Main and sub revision.
+    pub place: (u64, u32),
+    pub bytes: u32,
 }
 
 /// Records examined per step of a compaction. – constant; etcd: --experimental-compaction-batch-limit, 1000.

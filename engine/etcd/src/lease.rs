@@ -9,15 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::error::EtcdError;
 use super::request::Key;
+pub use super::request::LeaseId;
 use kernel::{Duration, Instant, SortedMap};
-
-/// A lease id; etcdctl prints it in hexadecimal.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
-pub struct LeaseId(pub i64);
-
-impl LeaseId {
-    pub const NONE: LeaseId = LeaseId(0);
-}
 
 #[derive(Clone, Debug)]
 pub struct Lease {

@@ -1,9 +1,9 @@
 //! A simulated etcd: the replicated key-value store of Kubernetes.
 //!
-//! Reading order: `request`, `reply` and `error` (the API), `store` with `index`, `range` and `txn` (revisioned keys),
-//! `lease`, `watch`, `members`, `hash`; then `raft` (replication); on disk: `wal`, `database` with `pages`, `image`;
-//! and the process: `event`, `member` and `apply` (the path of a write), `propose`, `serve`, `upkeep`, `reconfigure`,
-//! `lifecycle`, with `disk`, `reads`, `auto_compaction`, `metrics`, `settings`.
+//! Reading order: `request`, `reply` and `error` (the API), `store` with `index`, `range`, `changes` and `txn`
+//! (revisioned keys), `lease`, `watch`, `members`, `hash`; then `raft` (replication); on disk: `wal`, `database` with
+//! `pages`, `image`; and the process: `event`, `member` and `apply` (the path of a write), `propose`, `serve`,
+//! `upkeep`, `reconfigure`, `lifecycle`, with `disk`, `reads`, `auto_compaction`, `metrics`, `settings`.
 //!
 //! The store is independent of commits, time and random numbers, and Raft is independent of keys. `member` connects
 //! them.
@@ -14,6 +14,7 @@
 mod alone;
 mod apply;
 pub mod auto_compaction;
+mod changes;
 pub mod database;
 pub mod disk;
 pub mod error;
@@ -51,7 +52,7 @@ pub use alone::Written;
 pub use error::{Code, EtcdError};
 pub use event::{Client, Effects, EtcdEvent, EtcdNote};
 pub use image::{Image, ImageStatus, RestoreOptions};
-pub use lease::{Lease, LeaseId};
+pub use lease::Lease;
 pub use member::Member;
 pub use members::{AlarmKind, AlarmMember, AlarmRequest, Formation, MemberInfo, Members};
 pub use metrics::{Gauges, Histogram, Metrics};

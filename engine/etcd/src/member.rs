@@ -21,7 +21,6 @@ use super::event::{Client, Effects, EtcdEvent, EtcdNote, PeerMessage, ProcessEve
 use super::image::Image;
 use super::lease::Lessor;
 use super::metrics::Metrics;
-use super::propose::Pending;
 use super::raft::node::Saved;
 use super::raft::{Body, Entry, Mark, Moment, Raft, Ready, Snapshot};
 use super::reads::Reads;
@@ -133,6 +132,27 @@ pub(super) struct Setup<'a> {
     pub(super) seed: Seed,
     pub(super) settings: &'a EtcdSettings,
 }
+
+/// A proposal that is not applied yet.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Pending {
+    /// The waiting client; `None` if the member itself made the proposal.
+    pub(super) client: Option<Client>,
+    pub(super) cause: RecordId,
+    /// Time of the request.
+    pub(super) since: Instant,
+    /// Whether it was passed to Raft, which needs a leader.
+    pub(super) proposed: bool,
+    /// The error to return instead of the result.
+    pub(super) refuse: Option<EtcdError>,
+    /// The member publishes its name and client URLs. Re-proposed until applied.
+    pub(super) publish: bool,
+    /// The client waits until a compaction has removed its records from the database.
+    pub(super) physical: bool,
+}
+
+/// Silence after which a connection counts as lost. – constant; etcd: ConnReadTimeout, 5 s.
+pub(super) const CONNECTION_PATIENCE: Duration = Duration::from_secs(5);
 
 impl<'a> Setup<'a> {
     pub(super) fn moment<V>(&self, out: &impl Effects<V>) -> Moment<'a> {
@@ -281,7 +301,7 @@ impl<V: Value> Member<V> {
         let now = out.now();
         let (last, since) = self.contacts.get(&from).copied().unwrap_or((now, now));
         // A member does not send anything while heartbeats are suspended, without being disconnected.
-        let gap = !self.raft.clock().resting() && now.since(last) > super::propose::CONNECTION_PATIENCE;
+        let gap = !self.raft.clock().resting() && now.since(last) > CONNECTION_PATIENCE;
         let since = if gap { now } else { since };
         self.contacts.insert(from, (now, since));
         self.disconnected.remove(&from);
@@ -427,7 +447,7 @@ impl<V: Value> Member<V> {
 
     /// Whether a message to this member fails: its process has ended, or the leader has received nothing for too long.
     fn unreachable(&self, peer: u8, now: Instant) -> bool {
-        let silent = |(last, _): &(Instant, Instant)| now.since(*last) > super::propose::CONNECTION_PATIENCE;
+        let silent = |(last, _): &(Instant, Instant)| now.since(*last) > CONNECTION_PATIENCE;
         self.disconnected.contains(&peer)
             || self.raft.is_leader() && !self.raft.clock().resting() && self.contacts.get(&peer).is_some_and(silent)
     }

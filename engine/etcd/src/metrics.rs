@@ -291,7 +291,7 @@ impl Metrics {
         ] {
             single(name, help, kind, value, &mut text);
         }
-        self.calls.render(&mut text);
+        render_calls(&self.calls, &mut text);
         text
     }
 }
@@ -306,6 +306,19 @@ fn head(name: &str, help: &str, kind: &str, text: &mut String) {
 fn single(name: &str, help: &str, kind: &str, value: u64, text: &mut String) {
     head(name, help, kind, text);
     let _ = writeln!(text, "{name} {}", number(value as f64));
+}
+
+fn render_calls(calls: &Calls, text: &mut String) {
+    let name = "grpc_server_handled_total";
+    let help = "Total number of RPCs completed on the server, regardless of success or failure.";
+    let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} counter");
+    for (code, rpc, count) in calls.rows() {
+        let (service, kind) = (rpc.service(), rpc.kind());
+        let labels = format!(
+            "grpc_code=\"{code}\",grpc_method=\"{rpc:?}\",grpc_service=\"etcdserverpb.{service}\",grpc_type=\"{kind}\""
+        );
+        let _ = writeln!(text, "{name}{{{labels}}} {}", number(count as f64));
+    }
 }
 
 /// Formats a number like Go's shortest `g` format: with an exponent below 0.0001 and from a million on.

@@ -10,34 +10,13 @@ use std::sync::Arc;
 
 use super::error::EtcdError;
 use super::event::{Client, Effects, EtcdEvent, EtcdNote, ProcessEvent};
-use super::member::{Member, Setup};
+use super::member::{CONNECTION_PATIENCE, Member, Pending, Setup};
 use super::members::{AlarmKind, AlarmMember, AlarmRequest};
 use super::raft::leading::Dropped;
 use super::reads::Overdue;
 use super::request::{Command, Proposal, Value};
-use kernel::out::RecordId;
-use kernel::{Duration, Instant};
+use kernel::Instant;
 
-/// A proposal that is not applied yet.
-#[derive(Clone, Copy, Debug)]
-pub struct Pending {
-    /// The waiting client; `None` if the member itself made the proposal.
-    pub(super) client: Option<Client>,
-    pub(super) cause: RecordId,
-    /// Time of the request.
-    pub(super) since: Instant,
-    /// Whether it was passed to Raft, which needs a leader.
-    pub(super) proposed: bool,
-    /// The error to return instead of the result.
-    pub(super) refuse: Option<EtcdError>,
-    /// The member publishes its name and client URLs. Re-proposed until applied.
-    pub(super) publish: bool,
-    /// The client waits until a compaction has removed its records from the database.
-    pub(super) physical: bool,
-}
-
-/// Silence after which a connection counts as lost. – constant; etcd: ConnReadTimeout, 5 s.
-pub(super) const CONNECTION_PATIENCE: Duration = Duration::from_secs(5);
 /// Election time-outs without a leader after which watches with `require_leader` end. – constant; etcd: maxNoLeaderCnt,
 /// 3.
 const LEADERLESS: u64 = 3;

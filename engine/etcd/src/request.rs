@@ -6,13 +6,20 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use super::lease::LeaseId;
 use super::members::{AlarmRequest, MemberChange};
 use kernel::Payload;
 use kernel::out::RecordId;
 
 /// A shared key.
 pub type Key = Arc<str>;
+
+/// A lease id; etcdctl prints it in hexadecimal.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
+pub struct LeaseId(pub i64);
+
+impl LeaseId {
+    pub const NONE: LeaseId = LeaseId(0);
+}
 
 /// The value of a key; etcd treats it as bytes.
 pub trait Value: Clone {

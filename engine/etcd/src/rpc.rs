@@ -6,7 +6,6 @@
 //! metrics.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use super::error::{Code, EtcdError};
 use super::request::Request;
@@ -93,7 +92,7 @@ impl Rpc {
         }
     }
 
-    fn service(self) -> &'static str {
+    pub(super) fn service(self) -> &'static str {
         match self {
             Rpc::Range | Rpc::Put | Rpc::DeleteRange | Rpc::Txn | Rpc::Compact => "KV",
             Rpc::Watch => "Watch",
@@ -105,7 +104,7 @@ impl Rpc {
         }
     }
 
-    fn kind(self) -> &'static str {
+    pub(super) fn kind(self) -> &'static str {
         match self {
             Rpc::Watch | Rpc::LeaseKeepAlive => "bidi_stream",
             Rpc::Snapshot => "server_stream",
@@ -131,10 +130,8 @@ impl Calls {
         self.0.get(&(rpc, code)).copied().unwrap_or(0)
     }
 
-    pub(super) fn render(&self, text: &mut String) {
-        let name = "grpc_server_handled_total";
-        let help = "Total number of RPCs completed on the server, regardless of success or failure.";
-        let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} counter");
+    /// Code, method and number of calls, sorted. Every method has a row for `OK`.
+    pub(super) fn rows(&self) -> Vec<(String, Rpc, u64)> {
         let succeeded = ALL.iter().map(|rpc| (*rpc, None));
         let failed = self.0.keys().filter(|(_, code)| code.is_some()).copied();
         let mut rows: Vec<(String, Rpc, u64)> = succeeded
@@ -145,12 +142,6 @@ impl Calls {
             })
             .collect();
         rows.sort();
-        for (code, rpc, count) in rows {
-            let (service, kind) = (rpc.service(), rpc.kind());
-            let labels = format!(
-                "grpc_code=\"{code}\",grpc_method=\"{rpc:?}\",grpc_service=\"etcdserverpb.{service}\",grpc_type=\"{kind}\""
-            );
-            let _ = writeln!(text, "{name}{{{labels}}} {}", super::metrics::number(count as f64));
-        }
+        rows
     }
 }

@@ -4,19 +4,19 @@
 //! contains each key's versions; a log contains the changes since the compact revision in order, so that a watch from a
 //! revision reads a slice. Both share the key-values.
 //!
-//! Models: etcd v3.6 server/storage/mvcc/kvstore.go, kvstore_txn.go, index.go, kvstore_compaction.go;
-//! server/etcdserver/apply/apply.go (what an alarm forbids). `database` models the records on disk.
+//! Models: etcd v3.6 server/storage/mvcc/kvstore.go, kvstore_txn.go, index.go, kvstore_compaction.go. `database`
+//! models the records on disk.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+pub use super::database::Record;
 use super::error::EtcdError;
 use super::index::{KeyIndex, Version, record_size};
 use super::keys::Keys;
 use super::lease::{LeaseId, Leases};
-use super::members::{AlarmKind, MemberChange, Members};
-use super::reply::{DeleteReply, Reply};
-use super::request::{DeleteRange, Key, KeyEvent, KeyRange, KeyValue, Proposal, Put, Value};
+use super::members::Members;
+use super::request::{DeleteRange, Key, KeyEvent, KeyRange, KeyValue, Put, Value};
 
 /// The store. It applies committed changes in order, and serves reads.
 #[derive(Clone, Debug)]
@@ -28,19 +28,11 @@ pub struct Store<V> {
     revision: u64,
     /// The oldest readable revision; 0 if never compacted (etcd: -1).
     compact_revision: u64,
-    leases: Leases,
-    members: Members,
+    pub(super) leases: Leases,
+    pub(super) members: Members,
     size: Size,
     /// Compacted records that are to be removed from the database.
     compacted: Vec<Record>,
-}
-
-/// A record in the database.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Record {
-    /// Main and sub revision.
-    pub place: (u64, u32),
-    pub bytes: u32,
 }
 
 /// The size of the store.
@@ -77,34 +69,6 @@ impl<V> Default for Store<V> {
 }
 
 impl<V: Value> Store<V> {
-    /// Applies one committed change. After an error the store is unchanged.
-    pub fn apply(&mut self, proposal: &Proposal<V>) -> Result<Reply<V>, EtcdError> {
-        if self.members.alarmed(AlarmKind::NoSpace) && proposal.quota_cost() > 0 {
-            return Err(EtcdError::NoSpace);
-        }
-        match proposal {
-            Proposal::Put(put) => self.put(put).map(Reply::Put),
-            Proposal::Delete(delete) => Ok(Reply::Delete(self.delete_range(delete))),
-            Proposal::Txn(txn) => self.txn(txn).map(Reply::Txn),
-            Proposal::Compact(revision) => self.compact(*revision).map(|()| Reply::Compacted),
-            Proposal::LeaseGrant { id, ttl } => {
-                self.leases.grant(*id, *ttl).map(|()| Reply::Lease { id: *id, ttl: *ttl })
-            }
-            Proposal::LeaseRevoke(id) => self.revoke(*id).map(|()| Reply::LeaseRevoked),
-            Proposal::Alarm(request) => Ok(Reply::Alarms(self.members.alarm(*request))),
-            Proposal::Members(change) => self.change_members(change),
-        }
-    }
-
-    fn change_members(&mut self, change: &MemberChange) -> Result<Reply<V>, EtcdError> {
-        let added = self.members.apply(change)?;
-        let list = self.members.list();
-        Ok(match added {
-            Some(member) => Reply::MemberAdded(Box::new(member), list),
-            None => Reply::Members(list),
-        })
-    }
-
     /// Writes a key; returns the previous key-value, if requested.
     pub fn put(&mut self, put: &Put<V>) -> Result<Option<Arc<KeyValue<V>>>, EtcdError> {
         self.check_put(put)?;
@@ -112,14 +76,6 @@ impl<V: Value> Store<V> {
         let before = self.put_in(&mut write, put);
         self.end(write);
         Ok(before)
-    }
-
-    /// Deletes keys. The revision does not change if there are none.
-    pub fn delete_range(&mut self, delete: &DeleteRange) -> DeleteReply<V> {
-        let mut write = self.begin();
-        let reply = self.delete_in(&mut write, delete);
-        self.end(write);
-        reply
     }
 
     /// Removes history; `revision` is then the oldest readable one.
@@ -314,20 +270,8 @@ impl<V: Value> Store<V> {
         reply
     }
 
-    pub(super) fn delete_in(&mut self, write: &mut Write, delete: &DeleteRange) -> DeleteReply<V> {
-        let deleted: Vec<_> = match &delete.range {
-            KeyRange::Key(key) => self.get(key).cloned().into_iter().collect(),
-            range => self.current(range).cloned().collect(),
-        };
-        for kv in &deleted {
-            self.leases.detach(kv.lease, &kv.key);
-            self.record_deletion(write, kv.clone());
-        }
-        DeleteReply { deleted: deleted.len(), prev_kvs: if delete.prev_kv { deleted } else { Vec::new() } }
-    }
-
     /// Records a deletion in the versions, the log and the sizes.
-    fn record_deletion(&mut self, write: &mut Write, before: Arc<KeyValue<V>>) {
+    pub(super) fn record_deletion(&mut self, write: &mut Write, before: Arc<KeyValue<V>>) {
         let key = before.key.clone();
         let version = Version::Tombstone(write.main, write.changes);
         self.size.add(&key, &version, None, Some(&before));
