@@ -16,7 +16,7 @@ use super::cache::pod_info::PodInfo;
 use super::cost::Work;
 use super::plugins::{self, Candidate, Filter, Halt, OwnFailure};
 pub use super::profile::{Plugin, Point, Profile, Ties};
-use super::reasons::Reasons;
+pub use super::verdict::{MAX_SCORE, Rejection};
 use objects::Text;
 use std::sync::Arc;
 
@@ -46,7 +46,8 @@ pub struct Decision {
     pub refused: Option<(Plugin, Text)>,
     /// Number of nodes in the cluster.
     pub nodes: u32,
-    /// Reasons given by user-defined plugins; [`Reasons::own`] refers to them by position.
+    /// Reasons given by user-defined plugins; [`Reasons::own`](crate::reasons::Reasons::own) refers to them by
+    /// position.
     pub own_reasons: Vec<Text>,
     /// The failure of a user-defined plugin, which ended the cycle.
     pub failure: Option<Box<OwnFailure>>,
@@ -65,18 +66,6 @@ pub struct Rating {
     pub normalized: Vec<i64>,
 }
 
-/// Why a node is not feasible.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Rejection {
-    /// The filter that rejected it.
-    pub plugin: Plugin,
-    /// Whether removing pods can't help: UnschedulableAndUnresolvable.
-    pub unresolvable: bool,
-    pub reasons: Reasons,
-}
-
-/// The highest normalized score. Kubernetes: MaxNodeScore.
-pub const MAX_SCORE: i64 = 100;
 impl Cycle<'_> {
     /// Runs the cycle. `start` is the position in the node order where the last cycle stopped. `draw(n)` returns a
     /// random number below n; it is called only when nodes tie and the profile breaks ties randomly.

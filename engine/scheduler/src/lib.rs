@@ -1,10 +1,10 @@
 //! kube-scheduler: assigns pods to nodes, one pod at a time. Binding runs concurrently with the next pod's cycle.
 //!
-//! Reading order: `queue` and `hints` (which pod is next, and which events wake a pod), `framework` with `plugins` (the
-//! choice of the node), `preemption` (the choice of victims), `cache` (nodes with their pods, assumed ones included),
-//! `diagnosis` and `explain` (reasons), `config`. This file handles the events of the process: `watching` updates the
-//! cache and the queue, `cycle` decides and binds, `binding_volumes` binds a pod's claims before the pod,
-//! `victim_deletion` deletes the victims of a preemption.
+//! Reading order: `queue` and `hints` (which pod is next, and which events wake a pod), `framework` with `plugins` and
+//! `verdict` (the choice of the node), `preemption` (the choice of victims), `cache` (nodes with their pods, assumed
+//! ones included), `diagnosis` and `explain` (reasons), `config`. This file handles the events of the process:
+//! `watching` updates the cache and the queue, `cycle` decides and binds, `binding_volumes` binds a pod's claims before
+//! the pod, `victim_deletion` deletes the victims of a preemption.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/{scheduler,schedule_one,eventhandlers}.go. Left out: extenders, permit
 //! plugins, resource claims, pod groups, CSI nodes, drivers and capacities, and the informer for Services (the cache
@@ -24,6 +24,7 @@ pub mod plugins;
 pub mod preemption;
 mod queue;
 pub mod reasons;
+mod verdict;
 mod victim_deletion;
 mod watching;
 

@@ -6,9 +6,9 @@
 
 use std::sync::Arc;
 
-use super::super::config::{Balanced, FitArgs};
-use super::super::framework::{Plugin, Profile};
 use super::nodes::Nodes;
+use crate::config::{Balanced, FitArgs};
+use crate::profile::{Plugin, Profile};
 use objects::PodSpec;
 
 /// Results for the pods that were scheduled last, the latest first.

@@ -4,10 +4,11 @@
 //! ResourceSlices and the allocation of their devices, missing claims and device classes, which upstream reports before
 //! it looks at nodes.
 
-use super::super::cache::pod_info::PodInfo;
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::Reason;
 use super::unresolvable_unless;
+use crate::cache::pod_info::PodInfo;
+use crate::profile::Plugin;
+use crate::reasons::Reason;
+use crate::verdict::Rejection;
 
 /// Applies to pods with resource claims.
 pub struct DynamicResources;

@@ -2,8 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/imagelocality/image_locality.go.
 
-use super::super::cache::nodes::{ImageState, Nodes};
-use super::super::framework::MAX_SCORE;
+use crate::cache::nodes::{ImageState, Nodes};
+use crate::verdict::MAX_SCORE;
 
 use objects::meta::Name;
 use objects::pod_terms::PodTerms;

@@ -3,12 +3,13 @@
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/interpodaffinity/filtering.go. Differs: matching pods are
 //! looked up per node, and terms of existing pods are matched once for all pods of a template.
 
-use super::super::cache::Cache;
-use super::super::cache::pod_info::PodInfo;
-use super::super::cache::topology::{NO_DOMAIN, Topology};
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::Candidate;
+use crate::cache::Cache;
+use crate::cache::pod_info::PodInfo;
+use crate::cache::topology::{NO_DOMAIN, Topology};
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::Rejection;
 use objects::pod_terms::{AffinityTerm, PodAffinity};
 
 /// The sets of existing pods that the incoming pod's terms select.

@@ -5,13 +5,14 @@
 //! upstream's Skip. The plugins for declared features and volume limits (NodeVolumeLimits: CSI nodes are not modelled)
 //! never apply.
 
-use super::cache::Cache;
-use super::cache::kept::Results;
-use super::cache::node_info::{NodeInfo, NodeTerms};
-use super::cache::nodes::Nodes;
-use super::cache::pod_info::PodInfo;
-use super::framework::{MAX_SCORE, Plugin, Profile, Rejection};
-use super::reasons::{Reason, Reasons};
+use crate::cache::Cache;
+use crate::cache::kept::Results;
+use crate::cache::node_info::{NodeInfo, NodeTerms};
+use crate::cache::nodes::Nodes;
+use crate::cache::pod_info::PodInfo;
+use crate::profile::{Plugin, Profile};
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::{MAX_SCORE, Rejection};
 use objects::Text;
 use objects::meta::Name;
 

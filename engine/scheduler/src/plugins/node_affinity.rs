@@ -2,10 +2,11 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/nodeaffinity/node_affinity.go.
 
-use super::super::config::NodeAffinityArgs;
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::Reason;
 use super::{Candidate, unresolvable_unless};
+use crate::config::NodeAffinityArgs;
+use crate::profile::Plugin;
+use crate::reasons::Reason;
+use crate::verdict::Rejection;
 use objects::meta::Name;
 use objects::pod_terms::node_selector::Named;
 use objects::pod_terms::{PodTerms, PreferredNodes, RequiredNodes};

@@ -2,9 +2,10 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/nodename/node_name.go.
 
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::Reason;
 use super::{Candidate, unresolvable_unless};
+use crate::profile::Plugin;
+use crate::reasons::Reason;
+use crate::verdict::Rejection;
 use objects::pod_terms::PodTerms;
 
 /// `spec.nodeName`.

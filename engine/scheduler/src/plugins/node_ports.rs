@@ -2,9 +2,10 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/nodeports/node_ports.go.
 
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::Candidate;
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::Rejection;
 use objects::pod_terms::{HostPort, PodTerms};
 
 /// The host ports of the pod.

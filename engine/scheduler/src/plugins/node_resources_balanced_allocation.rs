@@ -5,10 +5,10 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/noderesources/balanced_allocation.go.
 
-use super::super::config::{Resource, ResourceWeight};
-use super::super::framework::MAX_SCORE;
 use super::Candidate;
 use super::node_resources_fit::used_and_offered;
+use crate::config::{Resource, ResourceWeight};
+use crate::verdict::MAX_SCORE;
 use objects::pod_terms::PodTerms;
 
 /// The pod's requests for each configured resource, without defaults.

@@ -3,11 +3,12 @@
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/noderesources/{fit,least_allocated,most_allocated,
 //! requested_to_capacity_ratio,resource_allocation}.go, plugins/helper/shape_score.go.
 
-use super::super::cache::node_info::{NodeInfo, NodeTerms};
-use super::super::config::{FitArgs, Resource, ResourceWeight, Strategy};
-use super::super::framework::{MAX_SCORE, Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::Candidate;
+use crate::cache::node_info::{NodeInfo, NodeTerms};
+use crate::config::{FitArgs, Resource, ResourceWeight, Strategy};
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::{MAX_SCORE, Rejection};
 use objects::pod_terms::{PodTerms, Resources};
 
 /// The pod's requests.

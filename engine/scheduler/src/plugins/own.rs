@@ -12,8 +12,9 @@
 use super::Candidate;
 use crate::cache::Cache;
 use crate::cache::pod_info::PodInfo;
-use crate::framework::{Plugin, Rejection};
+use crate::profile::Plugin;
 use crate::reasons::Reasons;
+use crate::verdict::Rejection;
 use objects::{Name, Text};
 use protocol::scheduler::OwnPlugins;
 use protocol::scripted::{Mistake, SeenNode, SeenPod};

@@ -3,13 +3,14 @@
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/podtopologyspread/{common,filtering,scoring}.go. Differs:
 //! the number of matching pods on a node is looked up, not counted.
 
-use super::super::cache::Cache;
-use super::super::cache::pod_info::PodInfo;
-use super::super::cache::topology::{NO_DOMAIN, Topology};
-use super::super::config::SpreadArgs;
-use super::super::framework::{MAX_SCORE, Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::Candidate;
+use crate::cache::Cache;
+use crate::cache::pod_info::PodInfo;
+use crate::cache::topology::{NO_DOMAIN, Topology};
+use crate::config::SpreadArgs;
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::{MAX_SCORE, Rejection};
 use objects::labels;
 use objects::pod_terms::tolerations::tolerated;
 use objects::pod_terms::{PodTerms, SpreadConstraint};

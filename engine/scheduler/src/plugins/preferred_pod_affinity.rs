@@ -2,12 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/interpodaffinity/scoring.go.
 
-use super::super::cache::Cache;
-use super::super::cache::pod_info::PodInfo;
-use super::super::config::PodAffinityArgs;
-use super::super::framework::MAX_SCORE;
 use super::Candidate;
 use super::inter_pod_affinity::{AffinitySets, Domains, domains_of};
+use crate::cache::Cache;
+use crate::cache::pod_info::PodInfo;
+use crate::config::PodAffinityArgs;
+use crate::verdict::MAX_SCORE;
 use objects::pod_terms::AffinityTerm;
 
 /// Sums of the weights by domain, one entry per topology key.

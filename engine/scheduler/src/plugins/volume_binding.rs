@@ -12,11 +12,12 @@
 
 use std::sync::Arc;
 
-use super::super::cache::pod_info::PodInfo;
-use super::super::cache::volumes::{ClaimInfo, ClassInfo, VolumeInfo, Volumes};
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::{Candidate, missing};
+use crate::cache::pod_info::PodInfo;
+use crate::cache::volumes::{ClaimInfo, ClassInfo, VolumeInfo, Volumes};
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::Rejection;
 use objects::{Key, Text};
 
 /// The claims of the pod.

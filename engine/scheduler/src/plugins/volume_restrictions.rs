@@ -3,11 +3,12 @@
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/volumerestrictions/volume_restrictions.go. Left out:
 //! disks that a pod refers to directly instead of by a claim (`node(s) had no available disk`).
 
-use super::super::cache::pod_info::PodInfo;
-use super::super::cache::volumes::Volumes;
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::{Reason, Reasons};
 use super::missing;
+use crate::cache::pod_info::PodInfo;
+use crate::cache::volumes::Volumes;
+use crate::profile::Plugin;
+use crate::reasons::{Reason, Reasons};
+use crate::verdict::Rejection;
 use objects::{Key, Name, Text};
 
 /// The pod's ReadWriteOncePod claims, and the number of their uses by other pods.

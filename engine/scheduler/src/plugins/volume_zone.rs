@@ -2,11 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/volumezone/volume_zone.go.
 
-use super::super::cache::pod_info::PodInfo;
-use super::super::cache::volumes::Volumes;
-use super::super::framework::{Plugin, Rejection};
-use super::super::reasons::Reason;
 use super::{Candidate, missing, unresolvable_unless};
+use crate::cache::pod_info::PodInfo;
+use crate::cache::volumes::Volumes;
+use crate::profile::Plugin;
+use crate::reasons::Reason;
+use crate::verdict::Rejection;
 use objects::labels::{REGION, REGION_BETA, ZONE, ZONE_BETA};
 use objects::{Key, Name, Text};
 
