@@ -7,31 +7,12 @@
 use std::sync::Arc;
 
 use super::etcd_client::Own;
+use super::in_flight::Held;
 use super::registry;
 use super::{ApiServer, Pending, storage};
 use objects::{Key, Kind, Object, ObjectMeta, Uid};
 use protocol::event::Effects;
 use protocol::setup::Setup;
-
-/// Changes of a request to addresses.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Addresses {
-    /// Still to be allocated.
-    wanted: Vec<Key>,
-    /// Allocated, with their versions.
-    taken: Vec<(Key, u64)>,
-    /// To be released if the request succeeds.
-    freed: Vec<Key>,
-}
-
-/// The write of a Service that waits for its addresses.
-#[derive(Clone, Debug)]
-pub(super) struct Held {
-    key: Key,
-    version: Option<u64>,
-    object: Option<Arc<Object>>,
-    then: Box<Pending>,
-}
 
 impl ApiServer {
     /// Writes a Service once its addresses are allocated.

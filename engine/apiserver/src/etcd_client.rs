@@ -16,7 +16,7 @@ mod reconnecting;
 use std::collections::BTreeMap;
 
 use super::ApiServerEvent;
-use etcd::{Code, EtcdError, EtcdEvent, Reply, Request, Response, WatchReply};
+use etcd::{Code, EtcdError, EtcdEvent, KeyRange, Reply, Request, Response, WatchReply, WatchRequest};
 use kernel::{Duration, Endpoint};
 use objects::Kind;
 use protocol::event::{Effects, EtcdValue, Event};
@@ -277,7 +277,7 @@ impl EtcdClient {
 
     fn open_watch(&mut self, kind: Kind, out: &mut Effects) {
         let told = self.known_revision(kind);
-        let request = super::storage::watch_request(kind, told + 1);
+        let request = watch_request(kind, told + 1);
         let group = self.group(kind);
         let connection = self.connection_mut(group);
         connection.watched = (connection.member, connection.stream);
@@ -452,6 +452,17 @@ impl EtcdClient {
 /// Whether the client library may repeat a request whose result is unknown. etcd: client/v3 retry.go.
 fn repeatable(request: &Request<EtcdValue>) -> bool {
     matches!(request, Request::Range(_) | Request::LeaseGrant { .. } | Request::Status)
+}
+
+/// The request for a watch of a kind from `start_revision` on.
+fn watch_request(kind: Kind, start_revision: u64) -> Request<EtcdValue> {
+    Request::Watch(WatchRequest {
+        range: KeyRange::Prefix(kind.key_prefix().into()),
+        start_revision,
+        prev_kv: true,
+        progress_notify: true,
+        require_leader: true,
+    })
 }
 
 #[cfg(test)]

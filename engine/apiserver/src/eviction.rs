@@ -12,10 +12,12 @@ use std::sync::Arc;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
 
+use super::in_flight::{Changed, Eviction, EvictionStep};
+use super::storage::stamped;
 use super::{ApiServer, ApiServerEvent, Pending, registry, storage};
 use kernel::{Duration, Instant};
 use objects::disruption::allowed_condition;
-use objects::{Condition, Key, Kind, Name, Object, Pod, Resource, Uid, moment};
+use objects::{Condition, Key, Kind, Object, Pod, Resource, Uid, moment};
 use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Body, DeleteOptions, ListOptions};
 use protocol::setup::Setup;
@@ -27,43 +29,6 @@ const WAIT: Duration = Duration::from_millis(500);
 /// Maximum number of evictions that a budget's controller has not processed; Kubernetes: MaxDisruptedPodSize.
 const MAX_DISRUPTED: usize = 2000;
 const REFUSED: &str = "Cannot evict pod as it would violate the pod's disruption budget.";
-
-/// The state of an eviction.
-#[derive(Clone, Debug)]
-pub(super) struct Eviction {
-    options: DeleteOptions,
-    dry_run: bool,
-    step: Step,
-    tries: u32,
-    /// The version that the pod must still have when the condition is added, and what happens otherwise.
-    version: Option<(u64, Changed)>,
-    /// The budget that selects the pod.
-    budget: Name,
-}
-
-/// The present request to etcd.
-#[derive(Clone, Debug)]
-enum Step {
-    /// Read the pod.
-    Pod,
-    /// Read the budget.
-    Budget(Arc<Object>),
-    /// Decrement the budget.
-    Take(Arc<Object>),
-    /// Add the condition to the pod.
-    Mark(Arc<Object>),
-    /// Delete the pod, after an update if there is a last version.
-    Delete { last: Option<Arc<Object>> },
-}
-
-/// What happens if the pod has changed since it was read.
-#[derive(Clone, Copy, Debug)]
-enum Changed {
-    /// The eviction starts again.
-    Again,
-    /// The client has to retry later.
-    Later,
-}
 
 impl Eviction {
     /// Decodes the body of an eviction.
@@ -80,7 +45,7 @@ impl Eviction {
             _ => return Err(Status::bad_request("the request has no body")),
         };
         let dry_run = dry_run || dry;
-        Ok(Eviction { options, dry_run, step: Step::Pod, tries: 0, version: None, budget: "".into() })
+        Ok(Eviction { options, dry_run, step: EvictionStep::Pod, tries: 0, version: None, budget: "".into() })
     }
 
     fn check(&self, pod: &Pod) -> Result<(), Status> {
@@ -109,7 +74,7 @@ impl ApiServer {
         let key = flight.request.key.clone();
         let asked = match &mut flight.eviction {
             Some(eviction) => match &eviction.step {
-                Step::Budget(_) => (Kind::PodDisruptionBudget, Key { name: eviction.budget.clone(), ..key }),
+                EvictionStep::Budget(_) => (Kind::PodDisruptionBudget, Key { name: eviction.budget.clone(), ..key }),
                 _ => (Kind::Pod, key),
             },
             none => match Eviction::of(&flight.request.body, &key.name, flight.request.options.dry_run) {
@@ -130,25 +95,29 @@ impl ApiServer {
         let Some(eviction) = &flight.eviction else { return };
         let name = flight.request.key.name.clone();
         match (eviction.step.clone(), found) {
-            (Step::Pod, storage::Found::Object(Some(pod))) => self.look(id, pod, setup, out),
-            (Step::Budget(pod), storage::Found::Object(Some(budget))) => self.take_one(id, pod, &budget, setup, out),
-            (Step::Budget(_), _) => {
+            (EvictionStep::Pod, storage::Found::Object(Some(pod))) => self.look(id, pod, setup, out),
+            (EvictionStep::Budget(pod), storage::Found::Object(Some(budget))) => {
+                self.take_one(id, pod, &budget, setup, out)
+            }
+            (EvictionStep::Budget(_), _) => {
                 let status = Status::not_found(Kind::PodDisruptionBudget, &eviction.budget);
                 self.reply(id, Err(status), out);
             }
-            (Step::Take(pod), storage::Found::Written(_)) => self.mark(id, pod, setup, out),
-            (Step::Take(pod), storage::Found::Object(_)) => self.try_again(id, Step::Budget(pod), setup, out),
-            (Step::Mark(pod), storage::Found::Written(revision)) => {
-                self.delete_evicted(id, super::stamped(pod, revision), setup, out);
+            (EvictionStep::Take(pod), storage::Found::Written(_)) => self.mark(id, pod, setup, out),
+            (EvictionStep::Take(pod), storage::Found::Object(_)) => {
+                self.try_again(id, EvictionStep::Budget(pod), setup, out)
             }
-            (Step::Mark(_) | Step::Delete { .. }, storage::Found::Object(Some(current))) => {
+            (EvictionStep::Mark(pod), storage::Found::Written(revision)) => {
+                self.delete_evicted(id, stamped(pod, revision), setup, out);
+            }
+            (EvictionStep::Mark(_) | EvictionStep::Delete { .. }, storage::Found::Object(Some(current))) => {
                 self.mark(id, current, setup, out);
             }
-            (Step::Delete { last: Some(pod) }, storage::Found::Written(revision)) => {
-                self.set_step(id, Step::Delete { last: None });
+            (EvictionStep::Delete { last: Some(pod) }, storage::Found::Written(revision)) => {
+                self.set_step(id, EvictionStep::Delete { last: None });
                 self.write_pod(id, &pod, revision, None, out);
             }
-            (Step::Delete { last: None }, storage::Found::Written(_)) => self.evicted(id, out),
+            (EvictionStep::Delete { last: None }, storage::Found::Written(_)) => self.evicted(id, out),
             (_, storage::Found::Object(None) | storage::Found::Written(_)) => {
                 self.reply(id, Err(Status::not_found(Kind::Pod, &name)), out);
             }
@@ -190,7 +159,7 @@ impl ApiServer {
             eviction.version = enforce.then_some((version, Changed::Later));
             return self.mark(id, object, setup, out);
         }
-        eviction.step = Step::Budget(object);
+        eviction.step = EvictionStep::Budget(object);
         self.evict(id, out);
     }
 
@@ -206,7 +175,7 @@ impl ApiServer {
         if eviction.dry_run {
             return self.mark(id, pod, setup, out);
         }
-        eviction.step = Step::Take(pod);
+        eviction.step = EvictionStep::Take(pod);
         flight.pending = Some(Pending::Evict);
         let (key, version) = (next.meta.key(), Some(budget.meta.resource_version));
         let next = Arc::new(Object::PodDisruptionBudget(next));
@@ -220,7 +189,7 @@ impl ApiServer {
         let Some(eviction) = &mut flight.eviction else { return };
         if let Err(status) = eviction.check(pod) {
             return match eviction.version {
-                Some((_, Changed::Again)) if status.is_conflict() => self.try_again(id, Step::Pod, setup, out),
+                Some((_, Changed::Again)) if status.is_conflict() => self.try_again(id, EvictionStep::Pod, setup, out),
                 Some((_, Changed::Later)) => {
                     let budget = eviction.budget.clone();
                     self.reply(id, Err(being_processed(&budget)), out)
@@ -240,7 +209,7 @@ impl ApiServer {
             return self.delete_evicted(id, object, setup, out);
         }
         let (version, marked) = (pod.meta.resource_version, Arc::new(Object::Pod(marked)));
-        eviction.step = Step::Mark(marked.clone());
+        eviction.step = EvictionStep::Mark(marked.clone());
         self.write_pod(id, &marked, version, Some(marked.clone()), out);
     }
 
@@ -258,23 +227,23 @@ impl ApiServer {
             Err(status) => self.reply(id, Err(status), out),
             Ok(registry::Write::Answer(_)) => self.evicted(id, out),
             Ok(registry::Write::Put(next)) => {
-                self.set_step(id, Step::Delete { last: None });
+                self.set_step(id, EvictionStep::Delete { last: None });
                 let next = Arc::new(*next);
                 self.write_pod(id, &object, version, Some(next), out);
             }
             Ok(registry::Write::PutThenDelete(next)) => {
                 let next = Arc::new(*next);
-                self.set_step(id, Step::Delete { last: Some(next.clone()) });
+                self.set_step(id, EvictionStep::Delete { last: Some(next.clone()) });
                 self.write_pod(id, &object, version, Some(next), out);
             }
             Ok(registry::Write::Delete(_)) => {
-                self.set_step(id, Step::Delete { last: None });
+                self.set_step(id, EvictionStep::Delete { last: None });
                 self.write_pod(id, &object, version, None, out);
             }
         }
     }
 
-    fn set_step(&mut self, id: u64, step: Step) {
+    fn set_step(&mut self, id: u64, step: EvictionStep) {
         if let Some(eviction) = self.in_flight.get_mut(&id).and_then(|flight| flight.eviction.as_mut()) {
             eviction.step = step;
         }
@@ -287,7 +256,7 @@ impl ApiServer {
     }
 
     /// Repeats a step after a conflict and a wait.
-    fn try_again(&mut self, id: u64, step: Step, setup: &Setup, out: &mut Effects) {
+    fn try_again(&mut self, id: u64, step: EvictionStep, setup: &Setup, out: &mut Effects) {
         let Some(flight) = self.in_flight.get_mut(&id) else { return };
         let Some(eviction) = &mut flight.eviction else { return };
         eviction.tries += 1;

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::addresses::{Addresses, Held};
-use super::eviction::Eviction;
-use super::quotas::Charge;
-use super::webhooks::Review;
+use serde_json::Value;
+
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
-use objects::{Key, Object};
-use protocol::request::Request;
+use objects::custom::Webhook;
+use objects::{Key, Name, Object};
+use protocol::request::{DeleteOptions, Request};
+use protocol::status::Status;
 
 /// A request in progress.
 #[derive(Clone, Debug)]
@@ -40,6 +40,19 @@ pub(super) struct InFlight {
     pub(super) review: Option<Box<Review>>,
     /// Whether it waits until others of its priority level have ended.
     pub(super) waits: bool,
+}
+
+impl InFlight {
+    /// The duration of the steps before storage.
+    pub(super) fn before_storage(&self) -> Duration {
+        self.steps.iter().take(STORAGE).fold(Duration::ZERO, |sum, step| sum + *step)
+    }
+
+    /// The ID of the next request to etcd.
+    pub(super) fn ask(&mut self, id: u64) -> u64 {
+        self.asked += 1;
+        id | (self.asked & ATTEMPTS)
+    }
 }
 
 /// A deletion of a collection: the objects are deleted one after another (upstream: one worker).
@@ -81,17 +94,110 @@ pub(super) enum Pending {
     },
 }
 
-impl InFlight {
-    /// The duration of the steps before storage.
-    pub(super) fn before_storage(&self) -> Duration {
-        self.steps.iter().take(STORAGE).fold(Duration::ZERO, |sum, step| sum + *step)
-    }
+/// Changes of a request to addresses.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Addresses {
+    /// Still to be allocated.
+    pub(super) wanted: Vec<Key>,
+    /// Allocated, with their versions.
+    pub(super) taken: Vec<(Key, u64)>,
+    /// To be released if the request succeeds.
+    pub(super) freed: Vec<Key>,
+}
 
-    /// The ID of the next request to etcd.
-    pub(super) fn ask(&mut self, id: u64) -> u64 {
-        self.asked += 1;
-        id | (self.asked & ATTEMPTS)
-    }
+/// The write of a Service that waits for its addresses.
+#[derive(Clone, Debug)]
+pub(super) struct Held {
+    pub(super) key: Key,
+    pub(super) version: Option<u64>,
+    pub(super) object: Option<Arc<Object>>,
+    pub(super) then: Box<Pending>,
+}
+
+/// The state of an eviction.
+#[derive(Clone, Debug)]
+pub(super) struct Eviction {
+    pub(super) options: DeleteOptions,
+    pub(super) dry_run: bool,
+    pub(super) step: EvictionStep,
+    pub(super) tries: u32,
+    /// The version that the pod must still have when the condition is added, and what happens otherwise.
+    pub(super) version: Option<(u64, Changed)>,
+    /// The budget that selects the pod.
+    pub(super) budget: Name,
+}
+
+/// The present request to etcd.
+#[derive(Clone, Debug)]
+pub(super) enum EvictionStep {
+    /// Read the pod.
+    Pod,
+    /// Read the budget.
+    Budget(Arc<Object>),
+    /// Decrement the budget.
+    Take(Arc<Object>),
+    /// Add the condition to the pod.
+    Mark(Arc<Object>),
+    /// Delete the pod, after an update if there is a last version.
+    Delete { last: Option<Arc<Object>> },
+}
+
+/// What happens if the pod has changed since it was read.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Changed {
+    /// The eviction starts again.
+    Again,
+    /// The client has to retry later.
+    Later,
+}
+
+/// A write that waits for its quotas.
+#[derive(Clone, Debug)]
+pub(super) struct Charge {
+    pub(super) current: Option<Arc<Object>>,
+    pub(super) next: Arc<Object>,
+    pub(super) live: bool,
+}
+
+/// The webhook calls for a write.
+#[derive(Clone, Debug)]
+pub(super) struct Review {
+    pub(super) stage: ReviewStage,
+    /// The webhooks of this stage, in order.
+    pub(super) webhooks: Vec<Webhook>,
+    /// Number of responses, or index of the present call.
+    pub(super) next: usize,
+    /// The object to review.
+    pub(super) object: Value,
+    pub(super) old: Value,
+    /// The responses of pending calls.
+    pub(super) answers: Vec<Option<WebhookAnswer>>,
+    /// The last webhook that changed the object.
+    pub(super) changed: Option<usize>,
+    /// Whether this is the reinvocation.
+    pub(super) again: bool,
+    /// The first rejection by a validating webhook.
+    pub(super) refused: Option<Status>,
+    pub(super) warnings: Vec<String>,
+    /// Number of calls, part of the key of their random streams.
+    pub(super) calls: u64,
+}
+
+/// The stage of a review.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum ReviewStage {
+    Mutating,
+    /// The registry's result for the mutated object is to be validated.
+    Mutated,
+    Validating,
+    Done,
+}
+
+/// The result of a call.
+#[derive(Clone, Debug)]
+pub(super) enum WebhookAnswer {
+    Response(Value),
+    Failed(String),
 }
 
 /// A number that identifies the request and does not depend on other clients, as it is the key of its random stream.

@@ -4,7 +4,8 @@
 //! `validation`, `registry` (computes the object to store), `quotas`, `storing`, `storage` and `etcd_client` (write it
 //! to etcd), `cache` (watches), `caching` (keeps the cache in sync), `deadline`, `compactor`, `status` (errors);
 //! `extending` and `webhooks` (definitions and admission webhooks of users), `flow_control`, `rbac` and `reviews`,
-//! `aggregated` (the metrics server's API), `metrics` and `exposition` (`/metrics`).
+//! `aggregated` (the metrics server's API), `metrics` and `exposition` (`/metrics`). `in_flight` has the state of a
+//! request between these steps.
 //!
 //! A request arrives; authentication, authorization, admission and validation take their time; then the registry
 //! computes the object to store, storage writes it on the condition that it has not changed, and the reply is sent.
@@ -43,7 +44,9 @@ pub mod saved;
 mod selectable;
 mod storage;
 mod storing;
+mod user_info;
 pub mod webhooks;
+mod write;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -61,7 +64,6 @@ use self::metrics::Metrics;
 use self::quotas::Quotas;
 pub use self::storage::key_in_etcd;
 use self::storage::{EventLeases, Storage};
-use self::storing::stamped;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Rng};
 pub use manifests::{defaulting, expressions, validation};

@@ -13,7 +13,9 @@ use std::mem::take;
 use std::sync::Arc;
 
 use super::cache::WatchCache;
-use super::{ApiServer, ApiServerEvent, InFlight, Pending, registry, stamped, storage};
+use super::in_flight::Charge;
+use super::storage::stamped;
+use super::{ApiServer, ApiServerEvent, InFlight, Pending, registry, storage};
 use kernel::Duration;
 use manifests::quota;
 use objects::{Key, Kind, Name, Object};
@@ -43,14 +45,6 @@ struct Round {
     /// Quotas to write; the last one is in progress.
     writes: Vec<Arc<Object>>,
     retries: u32,
-}
-
-/// A write that waits for its quotas.
-#[derive(Clone, Debug)]
-pub(super) struct Charge {
-    current: Option<Arc<Object>>,
-    next: Arc<Object>,
-    live: bool,
 }
 
 impl Quotas {

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::initial;
 use crate::cache::WatchCache;
-use crate::webhooks;
+use crate::user_info::user_info;
 use manifests::expressions::{Authorizer, Permissions};
 use objects::resource::Cast;
 use objects::{Kind, Object, ObjectMeta};
@@ -50,7 +50,7 @@ pub(crate) type Decision = (bool, String);
 
 /// The `authorizer` for expressions about a request.
 pub(crate) fn authorizer(cache: &WatchCache, request: &Request, setup: &Setup) -> Authorizer {
-    let user = webhooks::user_info(request, setup);
+    let user = user_info(request, setup);
     let groups = user["groups"].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect();
     let roles = Roles::of(cache, request.options.user.is_none());
     Authorizer::new(user["username"].as_str().unwrap_or_default(), groups, Arc::new(roles))

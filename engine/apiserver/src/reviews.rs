@@ -12,10 +12,11 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
+use super::user_info::user_info;
 use super::{ApiServer, authentication};
 use crate::cache::WatchCache;
 use crate::rbac::Roles;
-use crate::{registry, validation, webhooks};
+use crate::{registry, validation};
 use kernel::Instant;
 use manifests::expressions::Authorizer;
 use objects::Kind;
@@ -55,10 +56,10 @@ fn answer(request: &Request, cache: &WatchCache, setup: &Setup, now: Instant) ->
     if !review["metadata"].is_object() {
         review["metadata"] = json!({});
     }
-    let own = || User::parse(&webhooks::user_info(request, setup).to_string());
+    let own = || User::parse(&user_info(request, setup).to_string());
     let spec = &review["spec"];
     let status = match request.kind {
-        Kind::SUBJECT_REVIEW => json!({"userInfo": webhooks::user_info(request, setup)}),
+        Kind::SUBJECT_REVIEW => json!({"userInfo": user_info(request, setup)}),
         Kind::TOKEN_REVIEW => token(spec, cache, now)?,
         Kind::RULES_REVIEW => rules(spec, own(), cache)?,
         kind => {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::etcd_client::{EtcdClient, Own};
 use etcd::{
     Compare, CompareTarget, DeleteRange, EtcdError, KeyRange, LeaseId, Op, Put, RangeRequest, Relation, Reply, Request,
-    Response, Txn, WatchRequest,
+    Response, Txn,
 };
 use kernel::{Duration, Instant};
 use objects::{Key, Kind, Object};
@@ -21,17 +21,6 @@ pub struct Storage {
     pub client: EtcdClient,
     /// Number of released addresses.
     pub releases: u8,
-}
-
-/// The request for a watch of a kind from `start_revision` on.
-pub(super) fn watch_request(kind: Kind, start_revision: u64) -> Request<EtcdValue> {
-    Request::Watch(WatchRequest {
-        range: KeyRange::Prefix(kind.key_prefix().into()),
-        start_revision,
-        prev_kv: true,
-        progress_notify: true,
-        require_leader: true,
-    })
 }
 
 impl Storage {
@@ -202,4 +191,12 @@ impl EventLeases {
         }
         (LeaseId(self.current), std::mem::take(&mut self.waiting))
     }
+}
+
+/// Sets the resource version of a written object.
+pub(super) fn stamped(mut object: Arc<Object>, revision: u64) -> Arc<Object> {
+    if object.meta().resource_version != revision {
+        Arc::make_mut(&mut object).meta_mut().resource_version = revision;
+    }
+    object
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::in_flight::Pending;
+use super::storage::stamped;
 use super::{ApiServer, registry, storage};
 use etcd::Response;
 use objects::{Key, Kind, Object};
@@ -174,12 +175,4 @@ impl ApiServer {
 /// The key of a request's object; a generated name is only in the object.
 pub(super) fn storage_key(request: &Request, object: Option<&Object>) -> Key {
     object.map_or_else(|| request.key.clone(), Object::key)
-}
-
-/// Sets the resource version of a written object.
-pub(super) fn stamped(mut object: Arc<Object>, revision: u64) -> Arc<Object> {
-    if object.meta().resource_version != revision {
-        Arc::make_mut(&mut object).meta_mut().resource_version = revision;
-    }
-    object
 }

@@ -19,10 +19,10 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use self::call::{Front, call};
-pub(crate) use self::objects_of_reviews::without_token;
 use self::objects_of_reviews::{as_sent, resubmitted};
 use self::review_request::asked;
-pub(crate) use self::review_request::user_info;
+use super::in_flight::{ADMISSION, Review, ReviewStage, WebhookAnswer};
+use super::user_info::user_info;
 use super::{ApiServer, ApiServerEvent, InFlight, registry};
 use manifests::expressions;
 use objects::custom::{FailurePolicy, Webhook};
@@ -39,47 +39,6 @@ use protocol::status::Status;
 use protocol::trace::note::WebhookCall;
 use protocol::trace::{Note, What};
 
-/// The webhook calls for a write.
-#[derive(Clone, Debug)]
-pub(super) struct Review {
-    stage: Stage,
-    /// The webhooks of this stage, in order.
-    webhooks: Vec<Webhook>,
-    /// Number of responses, or index of the present call.
-    next: usize,
-    /// The object to review.
-    object: Value,
-    old: Value,
-    /// The responses of pending calls.
-    answers: Vec<Option<Answer>>,
-    /// The last webhook that changed the object.
-    changed: Option<usize>,
-    /// Whether this is the reinvocation.
-    again: bool,
-    /// The first rejection by a validating webhook.
-    refused: Option<Status>,
-    pub(super) warnings: Vec<String>,
-    /// Number of calls, part of the key of their random streams.
-    calls: u64,
-}
-
-/// The stage of a review.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Stage {
-    Mutating,
-    /// The registry's result for the mutated object is to be validated.
-    Mutated,
-    Validating,
-    Done,
-}
-
-/// The result of a call.
-#[derive(Clone, Debug)]
-enum Answer {
-    Response(Value),
-    Failed(String),
-}
-
 impl ApiServer {
     /// Starts the review of a write if webhooks apply; returns whether the request has to wait. It continues by itself.
     pub(super) fn reviewed(
@@ -95,7 +54,7 @@ impl ApiServer {
         }
         let Some(flight) = self.in_flight.get(&id) else { return false };
         let stage = flight.review.as_ref().map(|review| review.stage);
-        if exempt(&flight.request) || stage == Some(Stage::Done) || !self.asks_about(&flight.request) {
+        if exempt(&flight.request) || stage == Some(ReviewStage::Done) || !self.asks_about(&flight.request) {
             return false;
         }
         let Some((object, labels)) = subject(&flight.request, write) else { return false };
@@ -110,13 +69,13 @@ impl ApiServer {
         };
         let mutating = if stage.is_none() { self.matching(Kind::MUTATING_WEBHOOKS, &candidate) } else { Vec::new() };
         let (stage, webhooks) = match mutating.is_empty() {
-            false => (Stage::Mutating, mutating),
+            false => (ReviewStage::Mutating, mutating),
             true if write.is_err() => return false,
-            true => (Stage::Validating, self.matching(Kind::VALIDATING_WEBHOOKS, &candidate)),
+            true => (ReviewStage::Validating, self.matching(Kind::VALIDATING_WEBHOOKS, &candidate)),
         };
         let old = old.map_or(Value::Null, |old| api_json::to_json(old));
         // Mutating webhooks get a new object without the fields that the server sets (rest.BeforeCreate comes later).
-        let sent = stage == Stage::Mutating && flight.request.verb == Verb::Create;
+        let sent = stage == ReviewStage::Mutating && flight.request.verb == Verb::Create;
         let object = if sent { as_sent(&flight.request, object) } else { object };
         let Some(flight) = self.in_flight.get_mut(&id) else { return false };
         let before = flight.review.take();
@@ -134,12 +93,15 @@ impl ApiServer {
             warnings: before.map(|review| review.warnings).unwrap_or_default(),
         };
         let nobody = review.webhooks.is_empty();
-        flight.review = Some(Box::new(if nobody { Review { stage: Stage::Done, ..review } } else { review }));
+        flight.review = Some(Box::new(if nobody { Review { stage: ReviewStage::Done, ..review } } else { review }));
         if nobody {
             return false;
         }
-        let all =
-            if stage == Stage::Validating { flight.review.as_ref().map_or(0, |one| one.webhooks.len()) } else { 1 };
+        let all = if stage == ReviewStage::Validating {
+            flight.review.as_ref().map_or(0, |one| one.webhooks.len())
+        } else {
+            1
+        };
         (0..all).for_each(|place| self.call_webhook(id, place, setup, out));
         true
     }
@@ -187,10 +149,10 @@ impl ApiServer {
             self.messages.push(ScriptMessage { at: out.now(), by, what: MessageKind::Failed(about.into(), mistake) });
         }
         let text: Arc<str> = match &answer {
-            Answer::Failed(why) => why.as_str().into(),
-            Answer::Response(response) if response["allowed"] == false => "denied".into(),
-            Answer::Response(response) if changes(response) => "changed".into(),
-            Answer::Response(_) => "allowed".into(),
+            WebhookAnswer::Failed(why) => why.as_str().into(),
+            WebhookAnswer::Response(response) if response["allowed"] == false => "denied".into(),
+            WebhookAnswer::Response(response) if changes(response) => "changed".into(),
+            WebhookAnswer::Response(_) => "allowed".into(),
         };
         if let Some(slot) = review.answers.get_mut(place) {
             *slot = Some(answer);
@@ -212,12 +174,12 @@ impl ApiServer {
         let Some(webhook) = review.webhooks.get(place).cloned() else { return };
         let verdict = review.take_in(&webhook, place, answer, kind);
         match (review.stage, verdict) {
-            (Stage::Mutating, Err(status)) => return self.end_review(id, Some(status), setup, out),
-            (Stage::Mutating, Ok(())) => {
+            (ReviewStage::Mutating, Err(status)) => return self.end_review(id, Some(status), setup, out),
+            (ReviewStage::Mutating, Ok(())) => {
                 if let Some(next) = review.after(place) {
                     return self.call_webhook(id, next, setup, out);
                 }
-                review.stage = Stage::Mutated;
+                review.stage = ReviewStage::Mutated;
                 if review.changed.is_some() && kind != Kind::Event {
                     let object = resubmitted(&flight.request, review.object.clone());
                     flight.request.body = Body::Json(Arc::new(object));
@@ -232,7 +194,7 @@ impl ApiServer {
                     return;
                 }
                 let refused = review.refused.take();
-                review.stage = Stage::Done;
+                review.stage = ReviewStage::Done;
                 if refused.is_some() {
                     return self.end_review(id, refused, setup, out);
                 }
@@ -245,7 +207,7 @@ impl ApiServer {
     fn end_review(&mut self, id: u64, refused: Option<Status>, setup: &Setup, out: &mut Effects) {
         let Some(flight) = self.in_flight.get_mut(&id) else { return };
         let now = out.now();
-        flight.steps[super::in_flight::ADMISSION] += now.since(flight.since);
+        flight.steps[ADMISSION] += now.since(flight.since);
         flight.since = now;
         out.because(flight.record);
         if let Some(status) = refused {
@@ -349,18 +311,18 @@ fn changes(response: &Value) -> bool {
 
 impl Review {
     /// Applies a result; the error is the reply to the request.
-    fn take_in(&mut self, webhook: &Webhook, place: usize, answer: Answer, kind: Kind) -> Result<(), Status> {
+    fn take_in(&mut self, webhook: &Webhook, place: usize, answer: WebhookAnswer, kind: Kind) -> Result<(), Status> {
         let response = match answer {
-            Answer::Failed(_) if webhook.failure == FailurePolicy::Ignore => return Ok(()),
-            Answer::Failed(why) => return Err(failed(webhook, &why)),
-            Answer::Response(response) => response,
+            WebhookAnswer::Failed(_) if webhook.failure == FailurePolicy::Ignore => return Ok(()),
+            WebhookAnswer::Failed(why) => return Err(failed(webhook, &why)),
+            WebhookAnswer::Response(response) => response,
         };
         let warnings = response["warnings"].as_array().into_iter().flatten();
         self.warnings.extend(warnings.filter_map(|warning| Some(warning.as_str()?.to_owned())));
         if response["allowed"] == false {
             return Err(denied(webhook, &response["status"]));
         }
-        if self.stage != Stage::Mutating {
+        if self.stage != ReviewStage::Mutating {
             return Ok(());
         }
         let next = if response["object"].is_object() {

@@ -9,8 +9,9 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use crate::registry::{Context, Write};
-use crate::{rbac, webhooks};
+use crate::rbac;
+use crate::user_info::user_info;
+use crate::write::{Context, Write};
 use manifests::expressions::{self, Failure};
 use objects::custom::{Custom, Rule, selector};
 use objects::{Key, Kind, Labels, Object, json as api_json};
@@ -146,7 +147,7 @@ impl Subject {
             "kind": {"group": request.kind.group(), "version": version, "kind": request.kind.name()},
             "resource": {"group": request.kind.group(), "version": version, "resource": request.kind.plural()},
             "subResource": request.subresource.as_str(),
-            "userInfo": webhooks::user_info(request, context.setup),
+            "userInfo": user_info(request, context.setup),
             "dryRun": request.options.dry_run,
         });
         let variables = [

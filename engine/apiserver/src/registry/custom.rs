@@ -13,7 +13,8 @@ use serde_json::{Map, Value, json};
 
 use super::{Context, Write, known, managers, manifest, put_if_changed, update};
 use crate::cache::WatchCache;
-use crate::{admission, defaulting, registry, webhooks};
+use crate::user_info::user_info;
+use crate::{admission, defaulting, registry};
 use manifests::validation::{self, ErrorType, FieldError};
 use objects::custom::{Custom, Defined, ScalePaths, field_at};
 use objects::patch::{self, PatchType};
@@ -69,7 +70,7 @@ pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {
     }
     manifest::refuse(kind, &name, &errors)?;
     if kind == Kind::CERTIFICATE_REQUEST {
-        defaulting::requested_by(&mut content, &webhooks::user_info(request, context.setup));
+        defaulting::requested_by(&mut content, &user_info(request, context.setup));
     }
     if kind == Kind::CRD {
         content.insert("status".into(), first_status(&content));

@@ -194,7 +194,7 @@ fn without_admitted(request: &Request, object: &mut Value) {
     if request.kind != Kind::Pod {
         return;
     }
-    crate::webhooks::without_token(object);
+    without_token(object);
     if let Some(spec) = object["spec"].as_object_mut() {
         ADMITTED.iter().filter(|field| sent["spec"][**field].is_null()).for_each(|field| drop(spec.remove(*field)));
     }
@@ -208,4 +208,24 @@ fn reset(request: &Request) -> bool {
     };
     let entries = body["metadata"]["managedFields"].as_array();
     entries.is_some_and(|entries| entries.iter().all(|entry| entry.as_object().is_some_and(serde_json::Map::is_empty)))
+}
+
+/// Removes the token volume of a pod: admission adds another one, and mounts it in new containers.
+pub(crate) fn without_token(pod: &mut Value) {
+    let ours = |item: &Value| item["name"].as_str().is_some_and(|name| name.starts_with("kube-api-access-"));
+    let strip = |list: &mut Value| {
+        if let Some(items) = list.as_array_mut() {
+            items.retain(|item| !ours(item));
+        }
+    };
+    if pod["spec"]["volumes"].is_array() {
+        strip(&mut pod["spec"]["volumes"]);
+    }
+    for containers in ["containers", "initContainers"] {
+        for container in pod["spec"].get_mut(containers).and_then(Value::as_array_mut).into_iter().flatten() {
+            if container["volumeMounts"].is_array() {
+                strip(&mut container["volumeMounts"]);
+            }
+        }
+    }
 }

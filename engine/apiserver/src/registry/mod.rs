@@ -21,45 +21,17 @@ pub(super) use custom::{CLEANUP, defined};
 
 use super::admission::policies;
 use super::cache::WatchCache;
-use kernel::{Instant, Rng};
+pub(super) use super::write::{Context, Write};
 use objects::Object;
-use objects::managed_fields::Managers;
 use protocol::request::{Answer, Body, Request, Subresource, Verb};
-use protocol::setup::Setup;
 use protocol::status::Status;
 
 pub(super) use self::create::ISSUER;
 pub(super) use self::delete::{check_preconditions, delete_with};
+pub(super) use self::managers::without_token;
 pub(super) use self::manifest::{compacted, refuse};
 pub(super) use self::service::{address_object, addresses};
 pub(super) use self::update::set_condition;
-
-/// The context of a request.
-pub struct Context<'a> {
-    pub request: &'a Request,
-    pub cache: &'a WatchCache,
-    pub setup: &'a Setup,
-    /// The time in whole seconds, as in the API's timestamps.
-    pub now: Instant,
-    /// For names and uids.
-    pub rng: Rng,
-    /// Warnings for the reply.
-    pub warnings: Vec<String>,
-    /// The managers after an apply.
-    pub managers: Option<Arc<Managers>>,
-}
-
-/// The change to the store.
-#[derive(Debug)]
-pub enum Write {
-    Put(Box<Object>),
-    /// Delete the object, and reply with this version.
-    Delete(Arc<Object>),
-    /// Store this version, then delete it.
-    PutThenDelete(Box<Object>),
-    /// No change; this is the reply.
-    Answer(Answer),
-}
 
 /// Handles a creation.
 pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
 
-use super::{Answer, WebhookTrouble};
+use super::{WebhookAnswer, WebhookTrouble};
 use crate::ApiServer;
 use kernel::{Duration, hash_bytes};
 use objects::custom::Webhook;
@@ -63,8 +63,8 @@ pub(super) fn call(
     front: &Front,
     mut rng: kernel::Rng,
     setup: &Setup,
-) -> (Duration, Answer, Option<Mistake>) {
-    let post = |why: &str| Answer::Failed(format!("failed to call webhook: Post {:?}: {why}", &*webhook.url));
+) -> (Duration, WebhookAnswer, Option<Mistake>) {
+    let post = |why: &str| WebhookAnswer::Failed(format!("failed to call webhook: Post {:?}: {why}", &*webhook.url));
     let server = setup.webhook_servers.iter().find(|server| server.name == webhook.name);
     let Some(server) = server else {
         let host = webhook.url.strip_prefix("https://").unwrap_or(&webhook.url);
@@ -74,7 +74,7 @@ pub(super) fn call(
             Front::Unready(address) => {
                 (REFUSED, post(&format!("dial tcp {address}:443: connect: connection refused")), None)
             }
-            Front::Ready => (ANSWERED, Answer::Response(json!({"allowed": true})), None),
+            Front::Ready => (ANSWERED, WebhookAnswer::Response(json!({"allowed": true})), None),
         };
     };
     let latency = match server.trouble {
@@ -90,13 +90,13 @@ pub(super) fn call(
         return (webhook.timeout, post("context deadline exceeded"), None);
     }
     match setup.scripts.admit(&webhook.name, request) {
-        Ok(response) => (latency, Answer::Response(response), None),
+        Ok(response) => (latency, WebhookAnswer::Response(response), None),
         Err(mistake) => {
             let why =
                 format!("an error on the server ({:?}) has prevented the request from succeeding", mistake.line());
             (
                 latency,
-                Answer::Failed(format!("failed to call webhook: {why}")),
+                WebhookAnswer::Failed(format!("failed to call webhook: {why}")),
                 Some(mistake).filter(|mistake| mistake.bug),
             )
         }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::registry::without_token;
 use objects::{Kind, json as api_json};
 use protocol::request::{Body, Request, Verb};
 
@@ -93,24 +94,4 @@ pub(super) fn as_sent(request: &Request, object: Value) -> Value {
         (0..ports).for_each(|port| only_if_sent(&format!("/spec/ports/{port}/nodePort")));
     }
     object
-}
-
-/// Removes the token volume of a pod: admission adds another one, and mounts it in new containers.
-pub(crate) fn without_token(pod: &mut Value) {
-    let ours = |item: &Value| item["name"].as_str().is_some_and(|name| name.starts_with("kube-api-access-"));
-    let strip = |list: &mut Value| {
-        if let Some(items) = list.as_array_mut() {
-            items.retain(|item| !ours(item));
-        }
-    };
-    if pod["spec"]["volumes"].is_array() {
-        strip(&mut pod["spec"]["volumes"]);
-    }
-    for containers in ["containers", "initContainers"] {
-        for container in pod["spec"].get_mut(containers).and_then(Value::as_array_mut).into_iter().flatten() {
-            if container["volumeMounts"].is_array() {
-                strip(&mut container["volumeMounts"]);
-            }
-        }
-    }
 }
