@@ -34,7 +34,7 @@ pub type Revision = Resource<ControllerRevision>;
 pub fn template(revision: &ControllerRevision) -> Option<PodTemplateSpec> {
     let mut template = revision.data.as_ref()?.0.pointer("/spec/template")?.clone();
     template.as_object_mut()?.remove("$patch");
-    serde_json::from_value(template).ok()
+    objects::from_json::pod_template(template)
 }
 
 /// JSON in Go's format: sorted keys, no spaces, `<`, `>` and `&` escaped.

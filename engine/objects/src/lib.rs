@@ -13,6 +13,7 @@ pub mod disruption;
 pub mod ephemeral;
 mod epoch;
 pub mod event;
+pub mod from_json;
 pub mod go_json;
 pub mod json;
 pub mod kind;

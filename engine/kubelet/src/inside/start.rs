@@ -57,7 +57,7 @@ impl PodWorker {
     pub(super) fn open(&mut self, n: usize, materials: &Materials, ctx: &mut Context<'_, '_>) {
         let begun = self.locate(n).1.program.begun;
         let pod = self.pod_json(ctx);
-        let spec: api::PodSpec = serde_json::from_value(pod["spec"].clone()).unwrap_or_default();
+        let spec = objects::from_json::pod_spec(pod["spec"].clone()).unwrap_or_default();
         let Some(container) = nth_container(&spec, n) else { return };
         let objects = self.objects_of(materials, ctx.out.now());
         let allocatable = || allocatable(ctx);
@@ -157,7 +157,7 @@ impl PodWorker {
     /// Writes the present ConfigMaps and Secrets to the volumes of the n-th container.
     pub(super) fn refresh_volumes(&mut self, n: usize, materials: &Materials, ctx: &mut Context<'_, '_>) {
         let pod = self.pod_json(ctx);
-        let spec: api::PodSpec = serde_json::from_value(pod["spec"].clone()).unwrap_or_default();
+        let spec = objects::from_json::pod_spec(pod["spec"].clone()).unwrap_or_default();
         let Some(container) = nth_container(&spec, n) else { return };
         let allocatable = || allocatable(ctx);
         let source = Source {

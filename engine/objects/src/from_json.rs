@@ -1,0 +1,17 @@
+//! Reads large k8s-openapi types from JSON that is known to be valid; `decode` reads what users have written.
+//!
+//! serde's readers are generic, so each crate that calls one compiles it again, with those of all types inside. These
+//! functions are not generic: their readers are compiled once.
+
+use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
+use serde_json::Value;
+
+/// `None` if the value is not a pod's spec.
+pub fn pod_spec(value: Value) -> Option<PodSpec> {
+    serde_json::from_value(value).ok()
+}
+
+/// `None` if the value is not a pod template.
+pub fn pod_template(value: Value) -> Option<PodTemplateSpec> {
+    serde_json::from_value(value).ok()
+}
