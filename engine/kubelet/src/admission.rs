@@ -9,8 +9,8 @@
 //! response about the node; if one of them would reject the pod, the node is read again.
 
 use super::node::own_labels;
-use super::pod_worker::{PodWorker, Stage};
 use super::preemption::Short;
+use super::state::{PodWorker, Rejection, Stage};
 use super::{Context, Kubelet, Outcome, Purpose, pod_of, ranking, static_pods};
 use kernel::Duration;
 use objects::event::EventType;
@@ -33,13 +33,6 @@ pub(super) struct Offer {
     resources: Resources,
     pods: i64,
     labels: Labels,
-}
-
-/// Reason and message of a pod's rejection.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Rejection {
-    pub(super) reason: String,
-    pub(super) message: String,
 }
 
 impl Offer {

@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use super::container_run::ContainerRun;
-use super::pod_worker::{Container, PodWorker, Run, Stage};
+use super::state::{Container, ContainerRun, PodWorker, Run, Stage};
 use super::static_pods::{self, is_mirror};
 use super::{Kubelet, pod_of};
 use kernel::Instant;

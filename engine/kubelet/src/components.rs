@@ -7,7 +7,7 @@
 //! Models: nothing of Kubernetes; it is what the container runtime does with the program.
 
 use super::Kubelet;
-use super::pod_worker::{PodWorker, Run};
+use super::state::{Component, PodWorker, Reported, Run};
 use super::static_pods::is_static;
 use kernel::{Duration, Instant};
 use objects::{Name, Pod, Uid};
@@ -15,25 +15,6 @@ use protocol::distribution::{ContainerStep, KUBE_PROXY};
 use protocol::event::{Effects, Event};
 use protocol::process::Process;
 use protocol::setup::Setup;
-
-/// The component that a pod runs.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) enum Component {
-    #[default]
-    Undetermined,
-    /// The pod runs something else.
-    None,
-    Of(Reported),
-}
-
-/// What was reported of a component's container.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Reported {
-    process: Process,
-    /// Number of the present run; `None` while it does not run.
-    run: Option<u32>,
-    signalled: bool,
-}
 
 /// The name of the component that a pod runs.
 fn component_of(pod: &Pod) -> Option<&str> {

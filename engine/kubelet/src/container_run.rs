@@ -4,66 +4,13 @@
 //! killer in the container's cgroup, SIGTERM, and SIGKILL after the grace period.
 
 use protocol::kubelet::PodEvent;
-use std::sync::Arc;
 
-use super::inside::Inside;
-use super::pod_worker::{PodWorker, Run};
 use super::program::{self, Program};
-use super::termination::Stop;
+use super::state::{Ending, KILLED, PodWorker, Run};
 use super::{Context, memory};
 use kernel::{Duration, Instant};
-use objects::Text;
 use protocol::event::Event;
 use protocol::inside::InsideEvent;
-
-/// Exit code after SIGKILL.
-pub(super) const KILLED: i32 = 137;
-
-/// A container's program since its last start.
-#[derive(Clone, Debug, Default)]
-pub(super) struct ContainerRun {
-    /// Time of the start, in nanoseconds.
-    pub(super) begun: Instant,
-    /// Number of this run among all of the node's containers.
-    pub(super) number: u32,
-    /// Time from which it accepts connections.
-    pub(super) listens: Instant,
-    /// Time at which it got SIGTERM.
-    pub(super) signalled: Option<Instant>,
-    /// Whether it accepts connections until its end, even after SIGTERM.
-    pub(super) drains: bool,
-    /// Whether it has ended; the kubelet may not have noticed.
-    pub(super) over: bool,
-    /// Whether its postStart hook is still running.
-    pub(super) hooked: bool,
-    /// Whether it has started in the sense of the API: its startup probe, if there is one, has succeeded.
-    pub(super) up: bool,
-    /// Its end, as far as it is known.
-    pub(super) ending: Option<Ending>,
-    /// The state of stopping it.
-    pub(super) stop: Option<Stop>,
-    /// Lines that a simulated program or a script made it print.
-    pub(super) printed: Vec<(Instant, Arc<str>)>,
-    /// Its simulated programs; `None` as long as there is nothing to simulate.
-    pub(super) inside: Option<Box<Inside>>,
-    /// Whether `inside` will be there in a moment.
-    pub(super) opening: bool,
-    /// Whether `inside` will decide when it ends.
-    pub(super) awaited: bool,
-    /// Whether `inside` prints its log.
-    pub(super) prints: bool,
-    /// Its termination message.
-    pub(super) message: Text,
-}
-
-/// The end of a container.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Ending {
-    pub(super) at: Instant,
-    pub(super) code: i32,
-    /// Whether the kernel kills it for exceeding its memory limit.
-    pub(super) oom: bool,
-}
 
 impl PodWorker {
     /// The n-th container's program has started: predicts its end, or simulates it.

@@ -3,9 +3,7 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/{kuberuntime_manager,kuberuntime_container}.go (SyncPod,
 //! startContainer).
 
-use super::container_run::{ContainerRun, Ending};
-use super::pod_worker::{Container, PodWorker, Run, Stage};
-use super::probes::Probes;
+use super::state::{Container, ContainerRun, Ending, PodWorker, Probes, Run, Stage};
 use super::status::{NOT_STARTED, START_ERROR};
 use super::{Context, program};
 use objects::event::EventType;

@@ -4,7 +4,7 @@
 //! bound), pkg/volume/csi/csi_attacher.go (waitForVolumeAttachment). Left out: `volumesAttached` of the node, which
 //! upstream checks first.
 
-use super::pod_worker::PodWorker;
+use super::state::PodWorker;
 use super::{Context, Outcome, Purpose};
 use kernel::Duration;
 use objects::attachment::Disk;

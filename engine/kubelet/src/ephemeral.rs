@@ -7,55 +7,11 @@
 //! (computePodActions, getTargetID); the error of a target that does not run is containerd's
 //! (internal/cri/server/helpers.go, validateTargetContainer).
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use k8s_openapi::api::core::v1 as api;
-
 use super::Context;
-use super::pod_worker::{Container, PodWorker, Run, Stage};
-use objects::ephemeral::as_container;
+use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage};
 use objects::json::container_id;
-use objects::{Name, ObjectMeta, Pod};
-
-#[derive(Clone, Debug)]
-pub(super) struct EphemeralContainer {
-    pub(super) container: Container,
-    pub(super) spec: api::Container,
-    /// The container whose processes it shares; may be empty.
-    pub(super) target: Name,
-    /// The pod's metadata with those annotations for programs that name this container.
-    pub(super) meta: ObjectMeta,
-}
-
-impl EphemeralContainer {
-    fn of(pod: &Pod, spec: &api::EphemeralContainer) -> Self {
-        let target = spec.target_container_name.as_deref().unwrap_or_default().into();
-        let spec = as_container(spec);
-        let own = format!(".{}", spec.name);
-        let annotations = pod.meta.annotations.iter().filter(|(key, _)| key.ends_with(&own));
-        let annotations: BTreeMap<Name, Name> = annotations.map(|(key, value)| (key.clone(), value.clone())).collect();
-        let meta = ObjectMeta { annotations: Arc::new(annotations.into_iter().collect()), ..pod.meta.clone() };
-        EphemeralContainer { container: Container::of(&spec), spec, target, meta }
-    }
-
-    /// All of a pod.
-    pub(super) fn all(pod: &Pod) -> Vec<Self> {
-        let specs = pod.spec.api.ephemeral_containers.iter().flatten();
-        specs.map(|spec| EphemeralContainer::of(pod, spec)).collect()
-    }
-}
 
 impl PodWorker {
-    /// Number of the first ephemeral container in the order of all.
-    fn first_ephemeral(&self) -> usize {
-        self.init_containers.len() + self.containers.len()
-    }
-
-    pub(super) fn ephemeral(&self, n: usize) -> Option<&EphemeralContainer> {
-        self.ephemeral.get(n.checked_sub(self.first_ephemeral())?)
-    }
-
     /// The next ephemeral container to start: `due` says whether one can.
     pub(super) fn next_ephemeral(&self, due: impl Fn(&Container, usize) -> bool) -> Option<usize> {
         let mut numbered = self.ephemeral.iter().zip(self.first_ephemeral()..);

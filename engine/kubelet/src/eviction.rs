@@ -12,10 +12,8 @@
 use protocol::kubelet::binary;
 use std::collections::BTreeMap;
 
-use super::admission::Rejection;
-use super::pod_termination::PodTermination;
-use super::pod_worker::{PodWorker, Stage};
 use super::ranking::{self, Candidate};
+use super::state::{PodTermination, PodWorker, Rejection, Stage};
 use super::{Context, Kubelet, KubeletEvent, phase, pod_of, static_pods};
 use kernel::{Duration, Instant};
 use objects::event::EventType;

@@ -8,8 +8,8 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (GetExec), server/server.go. Left out: input, terminals.
 
 use super::logs::date;
-use super::pod_worker::PodWorker;
 use super::program::{self, What};
+use super::state::PodWorker;
 use kernel::{Duration, Instant};
 
 /// Prefix of the annotations with the output of commands.

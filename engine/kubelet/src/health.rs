@@ -12,8 +12,9 @@
 use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::ProbeKind;
 
-use super::container_run::ContainerRun;
-use super::program::{self, annotation_of};
+use super::listening::{DRAINS, LISTENS_AFTER};
+use super::program::{self, ANNOTATION, STOP, annotation_of};
+use super::state::{ContainerRun, Health, HealthOverride};
 use kernel::{Duration, Instant};
 use objects::ObjectMeta;
 pub use protocol::kubelet::Outcome;
@@ -25,27 +26,11 @@ pub const HEALTH: &str = "wavetank.dev/health";
 /// Annotation by which a pod's readiness probes fail: `false`.
 pub const READY: &str = "wavetank.dev/ready";
 
-/// An override set by a script.
-#[derive(Clone, Debug)]
-struct HealthOverride {
-    /// The probe; `None`: all.
-    which: Option<ProbeKind>,
-    since: Instant,
-    schedule: Schedule<Outcome>,
-    until_restart: bool,
-}
-
-/// The probe results of a container.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Health {
-    overrides: Vec<HealthOverride>,
-    /// The results for each kind of probe from annotations.
-    annotated: [Option<Schedule<Outcome>>; 3],
-    /// Those that are predicted from the program.
-    predicted: [Option<Schedule<Outcome>>; 3],
-    unready: bool,
-    /// Whether the container has been started before.
-    begun: bool,
+/// Whether annotations describe how the program of a container answers, so that its probes are predicted.
+pub(super) fn describes_answers(pod: &ObjectMeta, container: &str) -> bool {
+    let keys = [ANNOTATION, STOP, LISTENS_AFTER, DRAINS, HEALTH];
+    let of_probes = ProbeKind::ALL.map(ProbeKind::annotation);
+    keys.into_iter().chain(of_probes).any(|key| annotation_of(pod, key, container).is_some())
 }
 
 impl Health {

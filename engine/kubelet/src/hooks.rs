@@ -15,10 +15,11 @@ use protocol::inside::{Caller, InsideEvent};
 use protocol::kubelet::PodEvent;
 
 use super::Context;
+use super::health::describes_answers;
 use super::inside::own_commands::Own;
-use super::pod_worker::{PodWorker, Run, Stage};
 use super::probes;
-use super::program::{self, Program};
+use super::program::Program;
+use super::state::{PodWorker, Run, Stage};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 
@@ -135,7 +136,7 @@ impl PodWorker {
         let Some(spec) = self.spec_of(n).filter(|_| ctx.setup.kubelet.image_programs) else { return false };
         own.handler(spec).and_then(|handler| handler.http_get.as_ref()).is_some_and(|get| {
             let to_itself = get.host.as_deref().is_none_or(str::is_empty);
-            !to_itself || !program::describes_answers(self.meta_of(n), &spec.name)
+            !to_itself || !describes_answers(self.meta_of(n), &spec.name)
         })
     }
 

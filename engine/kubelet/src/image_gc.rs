@@ -4,7 +4,7 @@
 //! It is active if the size of the node's disk is given. Left out: a maximum age (none by default); that images share
 //! layers on the disk.
 
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodWorker, Stage};
 use super::{Kubelet, KubeletEvent, pod_of};
 use kernel::{Duration, Instant};
 use objects::Name;

@@ -1,14 +1,14 @@
 //! The kubelet: registers its node, renews its lease, reports its status, and runs the pods bound to it.
 //!
-//! Reading order: `node` (registration, lease, status), `admission`, `pod_worker` (the lifecycle of a pod), `volumes`
-//! and `needs` (prerequisites of its containers), `pulls` and `images`, `containers` (starting them), `ephemeral`,
-//! `hooks`, `probes`, `restart`, `termination`, `status` and `phase` (the reported status), `report` (batching and
-//! sending it), `outage` (what remains after the end of the process, or of the machine), `adoption` (the node and pods
-//! of a saved cluster), `other_watches` (only counted). The programs in containers: `container_run` (when a program
-//! ends), `program` (predicts what its command does), `inside` (simulates it), `listening`, `health`, `memory`, `logs`,
-//! with annotations of the pod (`schedule`); `components` has those that run a part of the cluster itself. Pods are
-//! terminated by the node in `eviction` with `ranking`, `system_oom` and `image_gc`, `preemption`, `shutdown`,
-//! `pod_termination`; `static_pods` has static pods and their mirrors.
+//! Reading order: `node` (registration, lease, status), `state` (what it knows about a pod), `admission`, `pod_worker`
+//! (the lifecycle of a pod), `volumes` and `needs` (prerequisites of its containers), `pulls` and `images`,
+//! `containers` (starting them), `ephemeral`, `hooks`, `probes`, `restart`, `termination`, `status` and `phase` (the
+//! reported status), `report` (batching and sending it), `outage` (what remains after the end of the process, or of the
+//! machine), `adoption` (the node and pods of a saved cluster), `other_watches` (only counted). The programs in
+//! containers: `container_run` (when a program ends), `program` (predicts what its command does), `inside` (simulates
+//! it), `listening`, `health`, `memory`, `logs`, with annotations of the pod (`schedule`); `components` has those that
+//! run a part of the cluster itself. Pods are terminated by the node in `eviction` with `ranking`, `system_oom` and
+//! `image_gc`, `preemption`, `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
 //! config/config.go, images/image_manager.go. Left out: PLEG's polling (container states are known immediately, as with
@@ -49,6 +49,7 @@ mod report;
 mod restart;
 mod serving;
 pub mod shutdown;
+mod state;
 mod static_pods;
 mod status;
 mod system_oom;
@@ -68,9 +69,9 @@ pub use self::node::{node_of, own_labels};
 use self::other_watches::OtherWatches;
 pub use self::other_watches::visit as visit_configuration;
 use self::outage::LostContainers;
-use self::pod_worker::{PodWorker, Stage};
 use self::program_override::StandingOverride;
 use self::shutdown::ShuttingDown;
+use self::state::{PodWorker, Stage};
 use self::static_pods::StaticPods;
 pub use self::static_pods::read as read_static_pod;
 use kernel::{Duration, Endpoint, Instant, Latency};

@@ -10,8 +10,8 @@
 use k8s_openapi::api::core::v1 as api;
 
 use super::Context;
-use super::pod_worker::{Container, PodWorker, Run};
 use super::program::annotation_of;
+use super::state::{Container, PodWorker, Run};
 use kernel::{Duration, Instant};
 use protocol::kubelet::PodEvent;
 use protocol::kubelet::schedule::seconds;

@@ -14,41 +14,16 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1 as api;
 
-use super::container_run::ContainerRun;
-use super::pod_worker::{Container, PodWorker, Run};
 use super::program::{self, What, annotation_of};
+use super::state::{Container, PodWorker, Run};
 use kernel::{Duration, Instant};
-use objects::{ContainerState, ObjectMeta};
+use objects::ObjectMeta;
 
 /// Annotation with the output of a pod's containers.
 pub const LOG: &str = "wavetank.dev/log";
 
 /// Maximum number of lines kept per container.
 pub(super) const MOST_LINES: usize = 10_000;
-
-/// The output of a container's previous run.
-#[derive(Clone, Debug)]
-pub(super) struct Log {
-    begun: Instant,
-    ended: Instant,
-    printed: Vec<(Instant, Arc<str>)>,
-    /// Whether a simulated program printed it.
-    simulated: bool,
-}
-
-impl ContainerRun {
-    /// The output of the run that has ended; `last`: its state in the API.
-    pub(super) fn log(&mut self, last: Option<&ContainerState>) -> Option<Box<Log>> {
-        let Some(ContainerState::Terminated { finished, .. }) = last.filter(|_| self.number > 0) else { return None };
-        let ended = self.ending.map_or(*finished, |ending| ending.at);
-        Some(Box::new(Log {
-            begun: self.begun,
-            ended,
-            printed: std::mem::take(&mut self.printed),
-            simulated: self.prints,
-        }))
-    }
-}
 
 /// A line with the time of its output.
 pub type Line = (Instant, String);

@@ -9,8 +9,8 @@
 use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::schedule::seconds;
 
-use super::pod_worker::{PodWorker, Run};
 use super::program::annotation_of;
+use super::state::{PodWorker, Run};
 use kernel::{Duration, Instant};
 use objects::ObjectMeta;
 use objects::quantity::Quantity;

@@ -9,8 +9,8 @@ use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::PodEvent;
 
-use super::pod_worker::{PodWorker, Run, Stage};
 use super::program;
+use super::state::{PodWorker, Run, Stage};
 use super::{Context, Outcome, Purpose};
 use kernel::Duration;
 use objects::event::EventType;

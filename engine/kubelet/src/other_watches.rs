@@ -13,7 +13,7 @@
 use k8s_openapi::api::core::v1 as api;
 
 use super::Kubelet;
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodWorker, Stage};
 use kernel::{Instant, hash_bytes};
 use objects::{Kind, Pod};
 use protocol::client::informer::watch_lifetime;

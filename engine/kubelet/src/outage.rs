@@ -9,9 +9,8 @@
 //! kuberuntime/kuberuntime_manager.go (computePodActions: a sandbox that is gone); exit code and reason of containers
 //! whose end was not observed: containerd, internal/cri/server/restart.go (unknownExitCode 255, unknownExitReason).
 
-use super::ephemeral::EphemeralContainer;
 use super::node::node_reference;
-use super::pod_worker::{Container, PodWorker, Run, Stage};
+use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage, UNKNOWN_EXIT};
 use super::{Kubelet, pod_of, static_pods, status};
 use kernel::Instant;
 use objects::event::EventType;
@@ -21,9 +20,6 @@ use protocol::event::Effects;
 use protocol::kubelet::PodEvent;
 use protocol::setup::Setup;
 use protocol::trace::{Note, What};
-
-/// Exit code of a container whose end was not observed.
-pub(super) const UNKNOWN_EXIT: i32 = 255;
 
 /// The containers of a pod before a power failure.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (getPhase).
 
-use super::pod_worker::{Container, PodWorker, Run, Stage};
+use super::state::{Container, PodWorker, Run, Stage};
 use objects::Phase;
 
 pub(super) fn of(worker: &PodWorker) -> Phase {

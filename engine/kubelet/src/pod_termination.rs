@@ -4,21 +4,8 @@
 //! (mergePodStatus: phase, reason, message and condition are only set once no container runs).
 
 use super::Context;
-use super::pod_worker::{PodWorker, Stage};
-use objects::{Condition, Phase, PodStatus, Text, condition};
-
-/// Why and how the kubelet terminates a pod.
-#[derive(Clone, Debug)]
-pub(super) struct PodTermination {
-    /// `status.reason`.
-    pub(super) reason: &'static str,
-    /// `status.message`.
-    pub(super) message: Text,
-    /// The message of the condition `DisruptionTarget`; empty: no such condition.
-    pub(super) disruption: Text,
-    /// The grace period. [s]
-    pub(super) grace: u64,
-}
+use super::state::{PodTermination, PodWorker, Stage};
+use objects::{Condition, Phase, PodStatus, condition};
 
 impl PodWorker {
     /// Terminates the pod; its object stays.

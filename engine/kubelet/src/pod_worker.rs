@@ -5,200 +5,19 @@
 //! `termination`.
 
 use protocol::kubelet::PodEvent;
-use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use k8s_openapi::api::core::v1 as api;
-
-use super::admission::Rejection;
-use super::components::Component;
-use super::container_run::ContainerRun;
-use super::ephemeral::EphemeralContainer;
-use super::inside::{ObjectsRead, Shared};
-use super::logs::Log;
-use super::pod_termination::PodTermination;
-use super::probes::Probes;
-use super::pulls::Pulling;
-use super::report::Reporting;
-use super::{Context, phase, pod_of, restart};
+use super::state::{Container, PodWorker, Reporting, Run, Stage};
+use super::{Context, phase, pod_of};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
-use objects::pod_terms;
-use objects::{ContainerState, Kind, Name, Object, ObjectMeta, Pod, Text, Uid};
+use objects::{Kind, Object};
 use protocol::event::Event;
 use protocol::metrics::{MetricsEvent, PodChange};
 use protocol::trace::note::PodStep;
 use protocol::trace::{Note, What};
 
-/// The stage of a pod's lifecycle.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Stage {
-    Seen,
-    Admitted,
-    Volumes,
-    Sandbox,
-    Containers,
-    Terminating,
-    Terminated,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Container {
-    pub(super) name: Name,
-    pub(super) image: Name,
-    pub(super) run: Run,
-    /// Number of restarts.
-    pub(super) restarts: i32,
-    /// The last state before the present one.
-    pub(super) last: Option<ContainerState>,
-    /// Whether it is a restartable init container.
-    pub(super) sidecar: bool,
-    pub(super) crashes: restart::Crashes,
-    pub(super) program: ContainerRun,
-    pub(super) probes: Option<Box<Probes>>,
-    /// The output of its previous run.
-    pub(super) earlier: Option<Box<Log>>,
-}
-
-/// The state of a container.
-#[derive(Clone, Debug)]
-pub(super) enum Run {
-    Waiting { reason: Text, message: Text },
-    Running { started: Instant, id: u64, ready: bool },
-    Ended { exit_code: i32, oom: bool, started: Instant, finished: Instant, id: u64 },
-}
-
-impl Container {
-    pub(super) fn of(spec: &api::Container) -> Self {
-        let run = Run::Waiting { reason: Text::default(), message: Text::default() };
-        let (name, image) = (spec.name.as_str().into(), spec.image.as_deref().unwrap_or("").into());
-        let sidecar = pod_terms::requests::is_sidecar(spec);
-        Container {
-            name,
-            image,
-            run,
-            restarts: 0,
-            last: None,
-            sidecar,
-            crashes: restart::Crashes::default(),
-            program: ContainerRun::default(),
-            probes: Probes::of(spec),
-            earlier: None,
-        }
-    }
-
-    /// Whether the next init container can start.
-    pub(super) fn passed(&self) -> bool {
-        match self.run {
-            Run::Ended { exit_code, .. } => exit_code == 0 && !self.sidecar,
-            Run::Running { .. } => self.sidecar && self.program.up,
-            Run::Waiting { .. } => false,
-        }
-    }
-
-    pub(super) fn ready(&self) -> bool {
-        matches!(self.run, Run::Running { ready: true, .. })
-    }
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct PodWorker {
-    pub(super) uid: Uid,
-    /// As of the last watch event.
-    pub(super) object: Arc<Object>,
-    pub(super) stage: Stage,
-    pub(super) reported_stage: Stage,
-    pub(super) admitted: Option<Instant>,
-    pub(super) sandbox: bool,
-    pub(super) ip: Option<Ipv4Addr>,
-    pub(super) init_containers: Vec<Container>,
-    pub(super) containers: Vec<Container>,
-    pub(super) ephemeral: Vec<EphemeralContainer>,
-    pub(super) reporting: Reporting,
-    pub(super) reports: u64,
-    /// Why the kubelet rejected it.
-    pub(super) rejection: Option<Box<Rejection>>,
-    /// Whether a new kubelet found it on the node, and waits for its object from the API server.
-    pub(super) found: bool,
-    /// Its state as the traffic generator knows it.
-    pub(super) reported: super::serving::ReportedServer,
-    pub(super) mounts_failed: u32,
-    /// Number of objects for volumes that have been read.
-    pub(super) mounted: usize,
-    /// Number of objects that have been read for the environment of the container being started.
-    pub(super) configured: usize,
-    /// Number of failures to set up an environment.
-    pub(super) tries: u64,
-    /// Why the kubelet terminated it.
-    pub(super) failure: Option<Box<Rejection>>,
-    /// Whether a regular container has been started in this sandbox.
-    pub(super) initialized: bool,
-    /// Whether all regular containers have ended, so that the sidecars are being stopped.
-    pub(super) finishing: bool,
-    /// The container that is being started.
-    pub(super) current: Option<usize>,
-    /// Containers whose environment could not be set up at the last attempt; others can start meanwhile.
-    pub(super) unconfigured: Vec<usize>,
-    /// Its image pulls.
-    pub(super) pulling: Pulling,
-    /// Set if the kubelet terminates it by itself.
-    pub(super) termination: Option<Box<PodTermination>>,
-    /// The ConfigMaps and Secrets that were read for it.
-    pub(super) reads: Option<Box<ObjectsRead>>,
-    /// Volumes of its simulated containers.
-    pub(super) shared: Option<Box<Shared>>,
-    pub(super) component: Component,
-}
-
 impl PodWorker {
-    pub(super) fn new(object: Arc<Object>) -> Self {
-        let pod = pod_of(&object);
-        let spec = &pod.spec.api;
-        PodWorker {
-            uid: pod.meta.uid,
-            stage: Stage::Seen,
-            reported_stage: Stage::Seen,
-            admitted: None,
-            sandbox: false,
-            ip: None,
-            init_containers: spec.init_containers.iter().flatten().map(Container::of).collect(),
-            containers: spec.containers.iter().map(Container::of).collect(),
-            ephemeral: EphemeralContainer::all(pod),
-            reporting: Reporting::default(),
-            reports: 0,
-            rejection: None,
-            found: false,
-            reported: Default::default(),
-            mounts_failed: 0,
-            mounted: 0,
-            configured: 0,
-            tries: 0,
-            failure: None,
-            initialized: false,
-            finishing: false,
-            current: None,
-            unconfigured: Vec::new(),
-            pulling: Pulling::default(),
-            termination: None,
-            reads: None,
-            shared: None,
-            component: Component::default(),
-            object,
-        }
-    }
-
-    /// A pod that ended under an earlier kubelet, which has reported it.
-    pub(super) fn over(object: Arc<Object>) -> Self {
-        let mut worker = PodWorker::new(object);
-        worker.stage = Stage::Terminated;
-        worker.reporting.final_stored = true;
-        worker
-    }
-
-    pub(super) fn pod(&self) -> &Pod {
-        pod_of(&self.object)
-    }
-
     pub(super) fn note(&self, step: PodStep, detail: &str, ctx: &mut Context<'_, '_>) {
         let what = What::Pod { step, detail: detail.into() };
         ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), what));
@@ -216,52 +35,6 @@ impl PodWorker {
         let (list, container) = self.locate(container);
         regarding.field_path = Some(format!("spec.{list}{{{}}}", container.name).into());
         ctx.recorder.record(ctx.agent(), regarding, kind, reason, message.into(), ctx.out);
-    }
-
-    /// The n-th container, and its kind in the spec. Init containers come first, ephemeral ones last.
-    pub(super) fn locate(&self, n: usize) -> (&'static str, &Container) {
-        let (init, regular) = (self.init_containers.len(), self.containers.len());
-        match n {
-            n if n < init => ("initContainers", &self.init_containers[n]),
-            n if n < init + regular => ("containers", &self.containers[n - init]),
-            n => ("ephemeralContainers", &self.ephemeral[n - init - regular].container),
-        }
-    }
-
-    pub(super) fn container_mut(&mut self, n: usize) -> &mut Container {
-        let (init, regular) = (self.init_containers.len(), self.containers.len());
-        match n {
-            n if n < init => &mut self.init_containers[n],
-            n if n < init + regular => &mut self.containers[n - init],
-            n => &mut self.ephemeral[n - init - regular].container,
-        }
-    }
-
-    /// All containers in their order.
-    pub(super) fn containers(&self) -> impl Iterator<Item = &Container> {
-        self.lasting_containers().chain(self.ephemeral.iter().map(|ephemeral| &ephemeral.container))
-    }
-
-    /// The containers on which the pod's state depends: all but the ephemeral ones.
-    pub(super) fn lasting_containers(&self) -> impl Iterator<Item = &Container> {
-        self.init_containers.iter().chain(&self.containers)
-    }
-
-    pub(super) fn container_runs(&self, name: &str) -> bool {
-        let container = self.containers().find(|container| &*container.name == name);
-        container.is_some_and(|container| matches!(container.run, Run::Running { .. }) && !container.program.over)
-    }
-
-    /// The spec of the n-th container.
-    pub(super) fn spec_of(&self, n: usize) -> Option<&api::Container> {
-        let spec = &self.pod().spec.api;
-        let lasting = || spec.init_containers.iter().flatten().chain(&spec.containers).nth(n);
-        self.ephemeral(n).map(|ephemeral| &ephemeral.spec).or_else(lasting)
-    }
-
-    /// The metadata with the annotations that describe the n-th container's program.
-    pub(super) fn meta_of(&self, n: usize) -> &ObjectMeta {
-        self.ephemeral(n).map_or_else(|| &self.pod().meta, |ephemeral| &ephemeral.meta)
     }
 
     /// The next container to start. Init containers start one after the other; afterwards the regular ones start

@@ -5,8 +5,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/preemption/preemption.go (HandleAdmissionFailure, getPodsToPreempt).
 
-use super::pod_termination::PodTermination;
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodTermination, PodWorker, Stage};
 use super::{Kubelet, phase, pod_of, static_pods};
 use kernel::Duration;
 use objects::event::EventType;

@@ -6,8 +6,7 @@
 
 use std::sync::Arc;
 
-use super::container_run::Ending;
-use super::pod_worker::{PodWorker, Run};
+use super::state::{Ending, PodWorker, Run};
 use super::{Context, Kubelet};
 pub use protocol::kubelet::{Override, ProgramOverride, StandingOverride};
 

@@ -6,46 +6,16 @@
 
 use protocol::kubelet::PodEvent;
 use protocol::kubelet::full_image_name;
-use std::collections::BTreeMap;
 
 use super::Context;
-use super::images::{self, PullBackoff};
-use super::pod_worker::{PodWorker, Run, Stage};
+use super::images;
+use super::state::{PodWorker, Pulling, Run, Stage};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
-use objects::{Name, Text, pod_terms};
+use objects::{Name, pod_terms};
 use protocol::event::Event;
 use protocol::image_registry::{Failure, PullRequest};
 use protocol::trace::note::PodStep;
-
-/// The state of a pod's pulls.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Pulling {
-    /// Number of pulls so far.
-    pulls: u64,
-    /// Start of the wait for the present pull, and of the pull itself.
-    began: Option<(Instant, Instant)>,
-    size: u64,
-    /// Images whose last pull failed, with the error.
-    failed: BTreeMap<Name, Failed>,
-    /// Containers whose images could not be pulled; they wait for the next attempt while others start.
-    lacking: Vec<usize>,
-    /// Whether the next attempt is due.
-    again: bool,
-}
-
-#[derive(Clone, Debug, Default)]
-struct Failed {
-    backoff: PullBackoff,
-    error: Text,
-}
-
-impl Pulling {
-    /// Whether the n-th container waits for another attempt to get its image.
-    pub(super) fn lacks(&self, n: usize) -> bool {
-        self.lacking.contains(&n)
-    }
-}
 
 impl PodWorker {
     /// Gets the image of the n-th container, which is created afterwards.

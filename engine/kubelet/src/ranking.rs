@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1 as api;
 
 use super::Kubelet;
 use super::memory::MEMORY;
-use super::pod_worker::{PodWorker, Run};
+use super::state::{PodWorker, Run};
 use kernel::Instant;
 use objects::quantity::Quantity;
 use objects::{Pod, Uid};

@@ -5,7 +5,7 @@
 //! then, once a terminated pod's last status is stored, DELETE without grace. Left out: the GET before a DELETE that is
 //! sent again.
 
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodWorker, Stage};
 use super::{Context, Outcome, Purpose, pod_of, status};
 use kernel::Duration;
 use objects::{Condition, Kind, Object, condition};
@@ -15,25 +15,6 @@ use protocol::request::{DeleteOptions, Patch, Subresource};
 
 /// Interval of the status manager's syncs; Kubernetes: syncPeriod.
 const SYNC: Duration = Duration::from_secs(10);
-
-/// The state of a pod's reports.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Reporting {
-    /// Whether a report is in progress.
-    under_way: bool,
-    /// Whether the status changed meanwhile.
-    again: bool,
-    /// Whether the last status is stored.
-    pub(super) final_stored: bool,
-    /// Whether the DELETE without grace was sent.
-    deleted: bool,
-    /// Whether it failed, so that the next sync sends it again.
-    delete_again: bool,
-    /// Whether the pod is ready in the last status sent.
-    ready: bool,
-    /// The last version of the pod in which the API server had this kubelet's status.
-    stored: u64,
-}
 
 impl PodWorker {
     /// Schedules a report after a change of a container or the sandbox. Each change schedules its own; a report without

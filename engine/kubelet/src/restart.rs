@@ -9,8 +9,8 @@ use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::PodEvent;
 
-use super::pod_worker::{PodWorker, Run, Stage};
 use super::program::Program;
+use super::state::{Crashes, PodWorker, Run, Stage};
 use super::{Context, status};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
@@ -21,24 +21,6 @@ const BACKOFF: (Duration, Duration, Duration) =
     (Duration::from_secs(10), Duration::from_secs(300), Duration::from_secs(600));
 /// Interval of syncs of a pod in back-off; up to 50 % longer.
 const LOOK: Duration = Duration::from_secs(60);
-
-/// The restart back-off of a container.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Crashes {
-    /// The next wait; zero if it has not ended lately.
-    wait: Duration,
-    /// Time of the last increase.
-    grew: Instant,
-    /// Whether the container is in back-off.
-    pub(super) waits: bool,
-}
-
-impl Crashes {
-    /// The back-off after a restart of the kubelet, which only has it in memory.
-    pub(super) fn forgotten(self) -> Self {
-        Crashes { waits: self.waits, ..Crashes::default() }
-    }
-}
 
 impl PodWorker {
     /// `spec.restartPolicy`.

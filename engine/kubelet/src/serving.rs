@@ -2,41 +2,11 @@
 //!
 //! Models: nothing of Kubernetes; it is what the network would show.
 
-use std::net::Ipv4Addr;
-
 use super::Kubelet;
-use super::pod_worker::{PodWorker, Run};
+use super::state::{PodWorker, Run, Service};
 use kernel::{Duration, Instant};
 use protocol::event::{Effects, Event};
 use protocol::traffic::{PodServer, TrafficEvent};
-
-/// The state of a pod's server.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Service {
-    address: Option<Ipv4Addr>,
-    /// The container that handles requests, if it runs.
-    container: Option<u64>,
-    /// Whether it accepts new connections.
-    listening: bool,
-}
-
-/// The last reported state.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct ReportedServer {
-    last: Option<Service>,
-    /// The object was deleted, and all containers have ended.
-    gone: bool,
-}
-
-impl ReportedServer {
-    pub(super) fn gone(&mut self) {
-        self.gone = true;
-    }
-
-    pub(super) fn is_gone(&self) -> bool {
-        self.gone
-    }
-}
 
 impl PodWorker {
     /// The state of the pod's server: the first container that has a port, otherwise the first container.

@@ -8,8 +8,7 @@
 //! A hanging kubelet delays the machine for the grace period at most, for which it holds logind's inhibitor lock; one
 //! that ends does not delay it (`world/machines.rs`).
 
-use super::pod_termination::PodTermination;
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodTermination, PodWorker, Stage};
 use super::{Kubelet, KubeletEvent, phase, pod_of};
 use kernel::{Duration, Instant};
 use objects::Uid;

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 use serde_json::Value;
 
-use super::pod_worker::{PodWorker, Stage};
 use super::shutdown::CRITICAL;
+use super::state::{PodWorker, Stage};
 use super::{Kubelet, KubeletEvent, Outcome, Purpose, pod_of};
 use kernel::{Duration, hash_bytes, hash_words};
 use manifests::defaulting;

@@ -6,8 +6,7 @@
 use protocol::kubelet::full_image_name;
 use std::sync::Arc;
 
-use super::outage::UNKNOWN_EXIT;
-use super::pod_worker::{Container, PodWorker, Run, Stage};
+use super::state::{Container, PodWorker, Run, Stage, UNKNOWN_EXIT};
 use super::{Context, phase, pod_of, static_pods};
 use kernel::Instant;
 use objects::{Condition, ContainerState, ContainerStatus, Name, Phase, Pod, PodStatus, Text, condition};

@@ -10,10 +10,9 @@
 
 use k8s_openapi::api::core::v1 as api;
 
-use super::container_run::{Ending, KILLED};
 use super::eviction::EVERY;
-use super::pod_worker::PodWorker;
 use super::ranking::request_of;
+use super::state::{Ending, KILLED, PodWorker};
 use super::{Kubelet, KubeletEvent, shutdown};
 use kernel::{Instant, hash_bytes};
 use objects::Uid;

@@ -8,10 +8,9 @@
 //! fails to stop a container (ExceededGracePeriod).
 
 use super::Context;
-use super::admission::Rejection;
 use super::inside::own_commands::Own;
-use super::pod_worker::{PodWorker, Run, Stage};
-use kernel::{Duration, Instant};
+use super::state::{Container, Ending, KILLED, PodWorker, Rejection, Run, Stage, Stop, StopStep};
+use kernel::Duration;
 use objects::event::EventType;
 use protocol::kubelet::PodEvent;
 use protocol::trace::note::PodStep;
@@ -20,33 +19,6 @@ use protocol::trace::note::PodStep;
 const LEAST_GRACE: u64 = 2;
 /// Time to terminate a pod without running containers: from the recordings' simulated kubelets, not from upstream.
 const NOTHING_TO_STOP: Duration = Duration::from_millis(30);
-
-/// The state of stopping a container.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Stop {
-    since: Instant,
-    /// [s]
-    grace: u64,
-    /// Whether the kubelet restarts it immediately.
-    pub(super) again: bool,
-    step: Step,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Step {
-    /// Its preStop hook is running.
-    Hook,
-    /// It waits for the end of other containers.
-    Turn,
-    Signalled,
-}
-
-impl Stop {
-    /// The rest of the grace period. [s]
-    fn left(&self, now: Instant) -> u64 {
-        self.grace.saturating_sub(now.since(self.since).as_nanos() / 1_000_000_000)
-    }
-}
 
 impl PodWorker {
     /// `terminationGracePeriodSeconds`. [s]
@@ -85,10 +57,9 @@ impl PodWorker {
                 continue;
             };
             (stop.grace, stop.since) = (grace, ctx.out.now());
-            if stop.step == Step::Signalled {
-                let (at, code) =
-                    (ctx.out.now() + Duration::from_secs(grace.max(LEAST_GRACE)), super::container_run::KILLED);
-                self.ends_by(n, super::container_run::Ending { at, code, oom: false }, ctx);
+            if stop.step == StopStep::Signalled {
+                let (at, code) = (ctx.out.now() + Duration::from_secs(grace.max(LEAST_GRACE)), KILLED);
+                self.ends_by(n, Ending { at, code, oom: false }, ctx);
             } else {
                 self.after_hook(n, ctx);
             }
@@ -99,7 +70,7 @@ impl PodWorker {
     pub(super) fn resume_termination(&mut self, ctx: &mut Context<'_, '_>) {
         for n in self.running() {
             let stop = self.locate(n).1.program.stop;
-            if let Some(stop) = stop.filter(|stop| stop.step != Step::Signalled) {
+            if let Some(stop) = stop.filter(|stop| stop.step != StopStep::Signalled) {
                 self.begin_stop(n, stop.left(ctx.out.now()), stop.again, ctx);
             }
         }
@@ -132,13 +103,13 @@ impl PodWorker {
         let now = ctx.out.now();
         let hook = self.pre_stop(n, now).filter(|_| grace > 0);
         let before = self.locate(n).1.program.stop;
-        if before.is_some_and(|stop| stop.step == Step::Signalled) {
+        if before.is_some_and(|stop| stop.step == StopStep::Signalled) {
             // It is being stopped already; the shorter grace period counts.
-            let (at, code) = (now + Duration::from_secs(grace.max(LEAST_GRACE)), super::container_run::KILLED);
-            return self.ends_by(n, super::container_run::Ending { at, code, oom: false }, ctx);
+            let (at, code) = (now + Duration::from_secs(grace.max(LEAST_GRACE)), KILLED);
+            return self.ends_by(n, Ending { at, code, oom: false }, ctx);
         }
         let program = &mut self.container_mut(n).program;
-        program.stop = Some(Stop { since: now, grace, again, step: Step::Hook });
+        program.stop = Some(Stop { since: now, grace, again, step: StopStep::Hook });
         let number = program.number;
         let Some(hook) = hook else { return self.after_hook(n, ctx) };
         let executes = self.executes(n, Own::PreStop) || self.requests(n, Own::PreStop, ctx);
@@ -154,7 +125,7 @@ impl PodWorker {
     pub(super) fn pre_stopped(&mut self, n: usize, number: u32, ctx: &mut Context<'_, '_>) {
         let program = &self.locate(n).1.program;
         let Some(stop) =
-            program.stop.filter(|stop| program.number == number && !program.over && stop.step == Step::Hook)
+            program.stop.filter(|stop| program.number == number && !program.over && stop.step == StopStep::Hook)
         else {
             return;
         };
@@ -170,7 +141,7 @@ impl PodWorker {
     }
 
     pub(super) fn end_pre_stop(&mut self, n: usize, failed: bool, ctx: &mut Context<'_, '_>) {
-        if self.locate(n).1.program.stop.is_none_or(|stop| stop.step != Step::Hook) {
+        if self.locate(n).1.program.stop.is_none_or(|stop| stop.step != StopStep::Hook) {
             return;
         }
         if failed {
@@ -186,11 +157,11 @@ impl PodWorker {
         let Some(stop) = program.stop.as_mut() else { return };
         let left = stop.left(now);
         if waits && left > 0 {
-            stop.step = Step::Turn;
+            stop.step = StopStep::Turn;
             let number = program.number;
             return ctx.after(Duration::from_secs(left), self.uid, PodEvent::Turn(n as u16, number));
         }
-        stop.step = Step::Signalled;
+        stop.step = StopStep::Signalled;
         self.signal(n, Duration::from_secs(left.max(LEAST_GRACE)), ctx);
     }
 
@@ -200,9 +171,9 @@ impl PodWorker {
         if program.number != number || program.over {
             return;
         }
-        if let Some(stop) = program.stop.as_mut().filter(|stop| stop.step == Step::Turn) {
+        if let Some(stop) = program.stop.as_mut().filter(|stop| stop.step == StopStep::Turn) {
             let left = stop.left(ctx.out.now());
-            stop.step = Step::Signalled;
+            stop.step = StopStep::Signalled;
             self.signal(n, Duration::from_secs(left.max(LEAST_GRACE)), ctx);
         }
     }
@@ -210,7 +181,7 @@ impl PodWorker {
     /// A container has ended: stops sidecars that waited for it.
     pub(super) fn next_turns(&mut self, ctx: &mut Context<'_, '_>) {
         for n in 0..self.init_containers.len() {
-            let waits = self.locate(n).1.program.stop.is_some_and(|stop| stop.step == Step::Turn);
+            let waits = self.locate(n).1.program.stop.is_some_and(|stop| stop.step == StopStep::Turn);
             if waits && !self.locate(n).1.program.over && !self.serves_others(n) {
                 self.wait_ended(n, self.locate(n).1.program.number, ctx);
             }
@@ -219,7 +190,7 @@ impl PodWorker {
 
     /// Whether the n-th container is only stopped after others: a sidecar of a terminating pod.
     fn serves_others(&self, n: usize) -> bool {
-        let runs = |container: &super::pod_worker::Container| matches!(container.run, Run::Running { .. });
+        let runs = |container: &Container| matches!(container.run, Run::Running { .. });
         let ends = self.stage >= Stage::Terminating || self.finishing;
         ends && self.locate(n).1.sidecar && self.lasting_containers().skip(n + 1).any(runs)
     }

@@ -8,7 +8,7 @@ use protocol::kubelet::PodEvent;
 use protocol::setup::Setup;
 use std::net::Ipv4Addr;
 
-use super::pod_worker::{PodWorker, Stage};
+use super::state::{PodWorker, Stage};
 use super::{Context, Kubelet, Outcome, Purpose, needs};
 use kernel::Duration;
 use objects::{Key, Kind};

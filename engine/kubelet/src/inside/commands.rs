@@ -8,9 +8,9 @@ use protocol::event::{Effects, Event};
 use protocol::inside::{Caller, Command, CommandId, CommandResult, InsideEvent, Part};
 use protocol::setup::Setup;
 
-use super::{Inside, Materials, OpenCommand};
+use super::Materials;
 use crate::Kubelet;
-use crate::pod_worker::PodWorker;
+use crate::state::{Inside, OpenCommand, PodWorker};
 use kernel::{Duration, Instant};
 
 /// Results that are kept for clients that have not read them.

@@ -19,22 +19,20 @@ mod turns;
 mod user;
 mod volumes;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use container::Reply;
 use container::files::{Files, Tree};
-use container::{Container, Environment, HttpRequest, Pid, Reply, User};
-use kernel::Instant;
 use objects::{Name, Object, Uid};
 use protocol::event::Effects;
-use protocol::inside::{Caller, CommandResult, Part, Place};
+use protocol::inside::Place;
 use protocol::kubelet::PodEvent;
 use protocol::setup::Setup;
 
 use self::own_commands::Own;
 use super::Kubelet;
-use super::pod_worker::{PodWorker, Run};
-use super::probes::Asked;
+use super::state::{Inside, PodWorker, Run};
 
 /// What the kubelet does not know about a container that is opened, as it is in the API server.
 #[derive(Clone, Debug, Default)]
@@ -45,78 +43,6 @@ pub struct Materials {
     pub objects: Vec<Arc<Object>>,
     /// The volumes of the pod that outlive it: by its name for them, their own name and content.
     pub disks: BTreeMap<Name, (Name, Arc<Tree>)>,
-}
-
-/// Objects that the kubelet has read for a pod, as they were then.
-#[derive(Clone, Debug, Default)]
-pub(super) struct ObjectsRead(pub(super) Vec<Arc<Object>>);
-
-/// The volumes that a pod's containers share.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Shared {
-    volumes: BTreeMap<String, Arc<Tree>>,
-    /// Names of those that outlive the pod, by the pod's name for them.
-    disks: BTreeMap<String, Name>,
-    /// Number of changes of each at the end of the last turn.
-    seen: BTreeMap<String, u64>,
-}
-
-/// A command whose client reads the output as it comes.
-#[derive(Clone, Debug)]
-struct OpenCommand {
-    process: Pid,
-    stdout: Vec<u8>,
-    stderr: Vec<u8>,
-    /// Whether the output is sent instead, from `next` on.
-    streamed: bool,
-    next: Instant,
-}
-
-/// The simulated programs of a container.
-#[derive(Clone, Debug)]
-pub(super) struct Inside {
-    container: Container,
-    /// Whether the container ends when process 1 does, with its exit code. Otherwise `program` says when.
-    pub(super) decides: bool,
-    /// Whether its output is all that the container prints.
-    pub(super) prints: bool,
-    env: Environment,
-    user: User,
-    folder: String,
-    /// The signal that stops it.
-    stop: String,
-    /// The last line that process 1 has not finished.
-    line: Vec<u8>,
-    /// Whether its servers answer as the real ones do, if it is simulated.
-    known: bool,
-    /// Requests from outside that are being answered.
-    served: BTreeMap<u64, Caller>,
-    /// Those of probes.
-    pub(super) asked: BTreeMap<u64, Asked>,
-    /// Requests of probes before it was opened, which its next turn serves.
-    past: VecDeque<(Instant, HttpRequest)>,
-    commands: BTreeMap<u64, Pid>,
-    results: BTreeMap<u64, CommandResult>,
-    /// Commands whose clients read the output as it comes; those that are attached have process 1.
-    open: BTreeMap<u64, OpenCommand>,
-    /// What streamed commands have to send, by their numbers.
-    sent: Vec<(u64, Part)>,
-    /// The time of the next turn that is scheduled.
-    pub(super) planned: Option<Instant>,
-}
-
-impl Inside {
-    /// Whether its programs answer probes.
-    pub(super) fn answers(&self) -> bool {
-        self.prints && self.known
-    }
-
-    /// Sends a probe's request; `None` if the connection is refused.
-    pub(super) fn ask_server(&mut self, asked: Asked) -> Option<u64> {
-        let id = self.container.serve(asked.port(), asked.request())?;
-        self.asked.insert(id, asked);
-        Some(id)
-    }
 }
 
 impl PodWorker {

@@ -10,10 +10,9 @@ use protocol::event::Event;
 use protocol::inside::{Command, CommandResult, InsideEvent};
 use protocol::kubelet::{Outcome, PodEvent, ProbeKind};
 
-use super::Inside;
 use crate::Context;
-use crate::pod_worker::PodWorker;
 use crate::program;
+use crate::state::{Inside, PodWorker};
 use container::Signal;
 use kernel::Duration;
 

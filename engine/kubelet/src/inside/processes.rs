@@ -8,8 +8,7 @@ use container::{Neighbour, Pid, Signal};
 use protocol::kubelet::PodEvent;
 
 use crate::Context;
-use crate::container_run::{Ending, KILLED};
-use crate::pod_worker::PodWorker;
+use crate::state::{Ending, KILLED, PodWorker};
 use kernel::Duration;
 
 /// The container that holds a pod's namespaces is the first process: number, user and command line.

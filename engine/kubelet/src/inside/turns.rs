@@ -6,12 +6,9 @@ use protocol::event::Event;
 use protocol::inside::{InsideEvent, Part, Place};
 use protocol::kubelet::PodEvent;
 
-use super::Inside;
 use crate::Context;
-use crate::container_run::Ending;
 use crate::logs::MOST_LINES;
-use crate::pod_worker::PodWorker;
-use crate::probes::Asked;
+use crate::state::{Asked, ContainerRun, Ending, Inside, PodWorker};
 use kernel::{Duration, Instant};
 
 /// Longest termination message. [bytes] – Kubernetes: MaxContainerTerminationMessageLength.
@@ -171,7 +168,7 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-impl crate::container_run::ContainerRun {
+impl ContainerRun {
     /// Adds lines to the log, which keeps the latest.
     fn print(&mut self, lines: Vec<(Instant, String)>) {
         self.printed.extend(lines.into_iter().map(|(at, line)| (at, line.into())));

@@ -13,8 +13,8 @@ use container::files::{Files, Mount, Node, Tree};
 use k8s_openapi::api::core::v1 as api;
 
 use super::Materials;
-use super::Shared;
 use super::environment::{Source, expand};
+use crate::state::Shared;
 use objects::{Kind, Name};
 
 /// Files by path.

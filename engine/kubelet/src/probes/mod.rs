@@ -6,53 +6,18 @@
 
 mod answers;
 mod network;
-mod prober;
 
-use k8s_openapi::api::core::v1 as api;
 pub use protocol::kubelet::ProbeKind;
 use protocol::kubelet::{Outcome, PodEvent};
 
 pub(crate) use self::answers::port;
-pub(crate) use self::network::{Asked, request_of};
-use self::prober::Prober;
-use super::health::Health;
+pub(crate) use self::network::request_of;
 use super::inside::own_commands::{self, Own};
-use super::pod_worker::{PodWorker, Run, Stage};
+use super::state::{PodWorker, Prober, Probes, Run, Stage};
 use super::{Context, second};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use protocol::trace::note::PodStep;
-
-/// The probes of a container that has any.
-#[derive(Clone, Debug)]
-pub(super) struct Probes {
-    of: [Option<Prober>; 3],
-    pub(super) health: Health,
-}
-
-impl Probes {
-    pub(super) fn of(container: &api::Container) -> Option<Box<Self>> {
-        let of = ProbeKind::ALL.map(|which| which.of(container).map(Prober::new));
-        of.iter().any(Option::is_some).then(|| Box::new(Probes { of, health: Health::default() }))
-    }
-
-    pub(super) fn has(&self, which: ProbeKind) -> bool {
-        self.of.get(which as usize).is_some_and(Option::is_some)
-    }
-
-    fn get(&mut self, which: ProbeKind) -> Option<&mut Prober> {
-        self.of.get_mut(which as usize)?.as_mut()
-    }
-
-    fn each(&mut self) -> impl Iterator<Item = &mut Prober> {
-        self.of.iter_mut().flatten()
-    }
-
-    /// Whether there is a startup probe that has not succeeded yet.
-    pub(super) fn holds_back(&self) -> bool {
-        self.of.first().is_some_and(|startup| startup.as_ref().is_some_and(|startup| startup.result != Some(true)))
-    }
-}
 
 impl PodWorker {
     fn probes(&mut self, n: usize) -> Option<&mut Probes> {

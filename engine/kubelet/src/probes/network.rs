@@ -19,10 +19,10 @@ use protocol::kubelet::{Outcome, PodEvent, ProbeKind};
 
 use super::answers;
 use crate::Context;
-use crate::inside::Inside;
+use crate::health::describes_answers;
 use crate::logs::MOST_LINES;
-use crate::pod_worker::{PodWorker, Run};
 use crate::program;
+use crate::state::{Asked, Inside, PodWorker, Run};
 use kernel::{Duration, Instant};
 
 /// Most redirects that a probe follows.
@@ -32,16 +32,6 @@ const REDIRECTS: u8 = 9;
 const NOTICED: Duration = Duration::from_secs(1);
 /// The probe's `User-Agent`.
 const AGENT: &str = "kube-probe/1.36";
-
-/// A request of a probe to a server in the pod.
-#[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Asked {
-    /// Number of the container that has the probe.
-    container: u16,
-    which: ProbeKind,
-    request: HttpRequest,
-    redirects: u8,
-}
 
 /// The port of a probe that asks a server in the pod.
 fn port_of(probe: &api::Probe, container: &api::Container) -> Option<u16> {
@@ -97,14 +87,6 @@ pub(crate) fn request_of(
 }
 
 impl Asked {
-    pub(crate) fn port(&self) -> u16 {
-        self.request.port
-    }
-
-    pub(crate) fn request(&self) -> HttpRequest {
-        self.request.clone()
-    }
-
     /// The request to which a reply redirects, if that is on the same host.
     fn followed(&self, reply: &HttpReply) -> Option<Asked> {
         let redirects = self.redirects.checked_sub(1).filter(|_| matches!(reply.status, 301..=303 | 307 | 308))?;
@@ -143,7 +125,7 @@ impl PodWorker {
     pub(crate) fn needs_answers(&self, n: usize, ctx: &Context<'_, '_>) -> bool {
         let (meta, images) = (self.meta_of(n), &ctx.setup.kubelet.images);
         let Some(spec) = self.spec_of(n) else { return false };
-        if self.locate(n).1.probes.is_none() || program::describes_answers(meta, &spec.name) {
+        if self.locate(n).1.probes.is_none() || describes_answers(meta, &spec.name) {
             return false;
         }
         let mut asking = ProbeKind::ALL.into_iter().filter_map(|which| {
@@ -168,7 +150,7 @@ impl PodWorker {
     pub(super) fn asks(&self, n: usize, which: ProbeKind) -> bool {
         let program = &self.locate(n).1.program;
         let open = program.opening || program.inside.as_deref().is_some_and(|inside| inside.answers());
-        open && !program::describes_answers(self.meta_of(n), &self.locate(n).1.name)
+        open && !describes_answers(self.meta_of(n), &self.locate(n).1.name)
             && self.spec_of(n).is_some_and(|spec| which.of(spec).is_some_and(|probe| port_of(probe, spec).is_some()))
     }
 
@@ -176,7 +158,7 @@ impl PodWorker {
     pub(crate) fn past_requests(&self, n: usize, ctx: &Context<'_, '_>) -> VecDeque<(Instant, HttpRequest)> {
         let (Some(spec), Some(address)) = (self.spec_of(n), self.ip) else { return VecDeque::new() };
         let container = self.locate(n).1;
-        if container.probes.is_none() || program::describes_answers(self.meta_of(n), &container.name) {
+        if container.probes.is_none() || describes_answers(self.meta_of(n), &container.name) {
             return VecDeque::new();
         }
         let mut all = Vec::new();

@@ -1,10 +1,12 @@
 //! Predicts what a container's program does: it runs forever, or ends after some time with an exit code.
 //!
-//! Nothing is executed. `shell` understands `sleep`, `true`, `false`, `exit`, `echo` and similar commands, alone or in
-//! a script of `sh -c` with `;`, `&&`, `||`, `|`, `&`, newlines, `for … in …; do …; done` and `while true`. For all
-//! other programs there is an annotation of the pod: `wavetank.dev/run: "5s exit 1"` or `wavetank.dev/run: forever`,
-//! with the suffix `.NAME` for one container. `wavetank.dev/stop: 20s` or `never` sets the time from SIGTERM to the
-//! end.
+//! A prediction executes nothing. `shell` understands `sleep`, `true`, `false`, `exit`, `echo` and similar commands,
+//! alone or in a script of `sh -c` with `;`, `&&`, `||`, `|`, `&`, newlines, `for … in …; do …; done` and `while true`.
+//! Other programs run in the crate `container`, if it has their commands or their image: this module decides which, and
+//! [`inside`](crate::inside) runs them.
+//!
+//! An annotation of the pod comes before both: `wavetank.dev/run: "5s exit 1"` or `wavetank.dev/run: forever`, with the
+//! suffix `.NAME` for one container. `wavetank.dev/stop: 20s` or `never` sets the time from SIGTERM to the end.
 
 mod commands;
 pub(crate) mod images;
@@ -12,7 +14,6 @@ mod shell;
 
 use container::images::Images;
 use k8s_openapi::api::core::v1::{Container, PodSpec};
-use protocol::kubelet::ProbeKind;
 use protocol::kubelet::schedule::seconds;
 
 use self::commands::{base, commands, lacks_others, script};
@@ -20,8 +21,6 @@ pub(super) use self::commands::{has_known_commands, is_shell, missing, runs};
 use self::shell::Run;
 pub(super) use self::shell::{Mark, What};
 
-use super::health::HEALTH;
-use super::listening::{DRAINS, LISTENS_AFTER};
 use kernel::Duration;
 use objects::ObjectMeta;
 
@@ -185,13 +184,6 @@ pub(super) fn needs_simulation(container: &Container, pod: &ObjectMeta, images: 
 /// Whether annotations describe when the program of a container ends.
 pub(super) fn is_described(pod: &ObjectMeta, container: &str) -> bool {
     [ANNOTATION, STOP].iter().any(|key| annotation_of(pod, key, container).is_some())
-}
-
-/// Whether annotations describe how the program of a container answers, so that its probes are predicted.
-pub(super) fn describes_answers(pod: &ObjectMeta, container: &str) -> bool {
-    let keys = [ANNOTATION, STOP, LISTENS_AFTER, DRAINS, HEALTH];
-    let of_probes = ProbeKind::ALL.map(ProbeKind::annotation);
-    keys.into_iter().chain(of_probes).any(|key| annotation_of(pod, key, container).is_some())
 }
 
 /// Whether a simulated program answers at the ports of a container as the real one does.

@@ -12,7 +12,7 @@ use protocol::kubelet::Outcome;
 
 /// The worker of a container's probe; it outlives restarts of the container.
 #[derive(Clone, Debug)]
-pub(super) struct Prober {
+pub(crate) struct Prober {
     period: Duration,
     delay: Duration,
     successes: u32,
@@ -23,19 +23,19 @@ pub(super) struct Prober {
     last: Option<bool>,
     run: u32,
     /// The probe's result for the present container, once the threshold is reached.
-    pub(super) result: Option<bool>,
+    pub(crate) result: Option<bool>,
     /// Whether it had the container killed and waits for the next one.
-    pub(super) held: bool,
+    pub(crate) held: bool,
     /// The next scheduled check: its tick, and the time of its result.
-    pub(super) pending: Option<(Instant, Instant)>,
+    pub(crate) pending: Option<(Instant, Instant)>,
     /// The answer of a simulated server to the check that runs.
-    pub(super) answer: Option<Outcome>,
+    pub(crate) answer: Option<Outcome>,
     /// Whether the server has not answered at once, so that its answer needs an event.
-    pub(super) waits: bool,
+    pub(crate) waits: bool,
 }
 
 impl Prober {
-    pub(super) fn new(probe: &api::Probe) -> Self {
+    pub(crate) fn new(probe: &api::Probe) -> Self {
         let seconds = |value: Option<i32>, default: i32, least: i32| value.unwrap_or(default).max(least) as u64;
         Prober {
             period: Duration::from_secs(seconds(probe.period_seconds, 10, 1)),
@@ -54,23 +54,23 @@ impl Prober {
     }
 
     /// Sets the phase of its ticker.
-    pub(super) fn tick_from(&mut self, phase: Instant) {
+    pub(crate) fn tick_from(&mut self, phase: Instant) {
         self.phase = phase;
     }
 
     /// The worker of a new kubelet has no results yet.
-    pub(super) fn forget(&mut self, share: impl FnOnce(Duration) -> Duration, now: Instant) {
+    pub(crate) fn forget(&mut self, share: impl FnOnce(Duration) -> Duration, now: Instant) {
         (self.last, self.run, self.pending, self.waits) = (None, 0, None, false);
         self.phase = now + share(self.period);
     }
 
     /// The container was started again.
-    pub(super) fn anew(&mut self) {
+    pub(crate) fn anew(&mut self) {
         (self.result, self.held, self.pending, self.waits) = (None, false, None, false);
     }
 
     /// The first check of a container that has started at `started`, as the API shows it; `at_once`: that of readiness.
-    pub(super) fn first(&self, begun: Instant, started: Instant, at_once: bool) -> Instant {
+    pub(crate) fn first(&self, begun: Instant, started: Instant, at_once: bool) -> Instant {
         let earliest = begun.max(started + self.delay);
         if !at_once {
             return self.tick(earliest);
@@ -86,7 +86,7 @@ impl Prober {
     }
 
     /// The first tick after a check from `tick` to `end`; if a tick was missed meanwhile, the next check is immediate.
-    pub(super) fn after(&self, tick: Instant, end: Instant) -> Instant {
+    pub(crate) fn after(&self, tick: Instant, end: Instant) -> Instant {
         let next = self.tick(tick + Duration::from_nanos(1));
         next.max(end)
     }
@@ -94,7 +94,7 @@ impl Prober {
     /// The time of the next check that could change the result or has to be reported: at a tick, or at `from` itself if
     /// `exact`. `started`: the container's start as in the API. `outlook`: whether a check at a time succeeds, and
     /// until when this is valid.
-    pub(super) fn next(
+    pub(crate) fn next(
         &self,
         from: Instant,
         exact: bool,
@@ -117,7 +117,7 @@ impl Prober {
     }
 
     /// Counts a result; returns whether the probe's result has changed or is the first.
-    pub(super) fn count(&mut self, ok: bool) -> bool {
+    pub(crate) fn count(&mut self, ok: bool) -> bool {
         if self.last == Some(ok) {
             self.run = self.run.saturating_add(1);
         } else {
@@ -131,7 +131,7 @@ impl Prober {
     }
 
     /// The container will be killed: no checks until the next one starts.
-    pub(super) fn hold(&mut self) {
+    pub(crate) fn hold(&mut self) {
         (self.held, self.run, self.pending) = (true, 0, None);
     }
 }

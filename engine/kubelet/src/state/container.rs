@@ -1,0 +1,116 @@
+//! A container of a pod, across its restarts.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use k8s_openapi::api::core::v1 as api;
+
+use super::{ContainerRun, Log, Probes};
+use kernel::{Duration, Instant};
+use objects::ephemeral::as_container;
+use objects::{ContainerState, Name, ObjectMeta, Pod, Text, pod_terms};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Container {
+    pub(crate) name: Name,
+    pub(crate) image: Name,
+    pub(crate) run: Run,
+    /// Number of restarts.
+    pub(crate) restarts: i32,
+    /// The last state before the present one.
+    pub(crate) last: Option<ContainerState>,
+    /// Whether it is a restartable init container.
+    pub(crate) sidecar: bool,
+    pub(crate) crashes: Crashes,
+    pub(crate) program: ContainerRun,
+    pub(crate) probes: Option<Box<Probes>>,
+    /// The output of its previous run.
+    pub(crate) earlier: Option<Box<Log>>,
+}
+
+/// The state of a container.
+#[derive(Clone, Debug)]
+pub(crate) enum Run {
+    Waiting { reason: Text, message: Text },
+    Running { started: Instant, id: u64, ready: bool },
+    Ended { exit_code: i32, oom: bool, started: Instant, finished: Instant, id: u64 },
+}
+
+impl Container {
+    pub(crate) fn of(spec: &api::Container) -> Self {
+        let run = Run::Waiting { reason: Text::default(), message: Text::default() };
+        let (name, image) = (spec.name.as_str().into(), spec.image.as_deref().unwrap_or("").into());
+        let sidecar = pod_terms::requests::is_sidecar(spec);
+        Container {
+            name,
+            image,
+            run,
+            restarts: 0,
+            last: None,
+            sidecar,
+            crashes: Crashes::default(),
+            program: ContainerRun::default(),
+            probes: Probes::of(spec),
+            earlier: None,
+        }
+    }
+
+    /// Whether the next init container can start.
+    pub(crate) fn passed(&self) -> bool {
+        match self.run {
+            Run::Ended { exit_code, .. } => exit_code == 0 && !self.sidecar,
+            Run::Running { .. } => self.sidecar && self.program.up,
+            Run::Waiting { .. } => false,
+        }
+    }
+
+    pub(crate) fn ready(&self) -> bool {
+        matches!(self.run, Run::Running { ready: true, .. })
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct EphemeralContainer {
+    pub(crate) container: Container,
+    pub(crate) spec: api::Container,
+    /// The container whose processes it shares; may be empty.
+    pub(crate) target: Name,
+    /// The pod's metadata with those annotations for programs that name this container.
+    pub(crate) meta: ObjectMeta,
+}
+
+impl EphemeralContainer {
+    fn of(pod: &Pod, spec: &api::EphemeralContainer) -> Self {
+        let target = spec.target_container_name.as_deref().unwrap_or_default().into();
+        let spec = as_container(spec);
+        let own = format!(".{}", spec.name);
+        let annotations = pod.meta.annotations.iter().filter(|(key, _)| key.ends_with(&own));
+        let annotations: BTreeMap<Name, Name> = annotations.map(|(key, value)| (key.clone(), value.clone())).collect();
+        let meta = ObjectMeta { annotations: Arc::new(annotations.into_iter().collect()), ..pod.meta.clone() };
+        EphemeralContainer { container: Container::of(&spec), spec, target, meta }
+    }
+
+    /// All of a pod.
+    pub(crate) fn all(pod: &Pod) -> Vec<Self> {
+        let specs = pod.spec.api.ephemeral_containers.iter().flatten();
+        specs.map(|spec| EphemeralContainer::of(pod, spec)).collect()
+    }
+}
+
+/// The restart back-off of a container.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Crashes {
+    /// The next wait; zero if it has not ended lately.
+    pub(crate) wait: Duration,
+    /// Time of the last increase.
+    pub(crate) grew: Instant,
+    /// Whether the container is in back-off.
+    pub(crate) waits: bool,
+}
+
+impl Crashes {
+    /// The back-off after a restart of the kubelet, which only has it in memory.
+    pub(crate) fn forgotten(self) -> Self {
+        Crashes { waits: self.waits, ..Crashes::default() }
+    }
+}

@@ -1,0 +1,110 @@
+//! One run of a container's program: its start, its end, and its output.
+
+use std::sync::Arc;
+
+use super::Inside;
+use kernel::Instant;
+use objects::{ContainerState, Text};
+
+/// Exit code after SIGKILL.
+pub(crate) const KILLED: i32 = 137;
+
+/// Exit code of a container whose end was not observed.
+pub(crate) const UNKNOWN_EXIT: i32 = 255;
+
+/// A container's program since its last start.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ContainerRun {
+    /// Time of the start, in nanoseconds.
+    pub(crate) begun: Instant,
+    /// Number of this run among all of the node's containers.
+    pub(crate) number: u32,
+    /// Time from which it accepts connections.
+    pub(crate) listens: Instant,
+    /// Time at which it got SIGTERM.
+    pub(crate) signalled: Option<Instant>,
+    /// Whether it accepts connections until its end, even after SIGTERM.
+    pub(crate) drains: bool,
+    /// Whether it has ended; the kubelet may not have noticed.
+    pub(crate) over: bool,
+    /// Whether its postStart hook is still running.
+    pub(crate) hooked: bool,
+    /// Whether it has started in the sense of the API: its startup probe, if there is one, has succeeded.
+    pub(crate) up: bool,
+    /// Its end, as far as it is known.
+    pub(crate) ending: Option<Ending>,
+    /// The state of stopping it.
+    pub(crate) stop: Option<Stop>,
+    /// Lines that a simulated program or a script made it print.
+    pub(crate) printed: Vec<(Instant, Arc<str>)>,
+    /// Its simulated programs; `None` as long as there is nothing to simulate.
+    pub(crate) inside: Option<Box<Inside>>,
+    /// Whether `inside` will be there in a moment.
+    pub(crate) opening: bool,
+    /// Whether `inside` will decide when it ends.
+    pub(crate) awaited: bool,
+    /// Whether `inside` prints its log.
+    pub(crate) prints: bool,
+    /// Its termination message.
+    pub(crate) message: Text,
+}
+
+/// The end of a container.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Ending {
+    pub(crate) at: Instant,
+    pub(crate) code: i32,
+    /// Whether the kernel kills it for exceeding its memory limit.
+    pub(crate) oom: bool,
+}
+
+/// The state of stopping a container.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Stop {
+    pub(crate) since: Instant,
+    /// [s]
+    pub(crate) grace: u64,
+    /// Whether the kubelet restarts it immediately.
+    pub(crate) again: bool,
+    pub(crate) step: StopStep,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum StopStep {
+    /// Its preStop hook is running.
+    Hook,
+    /// It waits for the end of other containers.
+    Turn,
+    Signalled,
+}
+
+impl Stop {
+    /// The rest of the grace period. [s]
+    pub(crate) fn left(&self, now: Instant) -> u64 {
+        self.grace.saturating_sub(now.since(self.since).as_nanos() / 1_000_000_000)
+    }
+}
+
+/// The output of a container's previous run.
+#[derive(Clone, Debug)]
+pub(crate) struct Log {
+    pub(crate) begun: Instant,
+    pub(crate) ended: Instant,
+    pub(crate) printed: Vec<(Instant, Arc<str>)>,
+    /// Whether a simulated program printed it.
+    pub(crate) simulated: bool,
+}
+
+impl ContainerRun {
+    /// The output of the run that has ended; `last`: its state in the API.
+    pub(crate) fn log(&mut self, last: Option<&ContainerState>) -> Option<Box<Log>> {
+        let Some(ContainerState::Terminated { finished, .. }) = last.filter(|_| self.number > 0) else { return None };
+        let ended = self.ending.map_or(*finished, |ending| ending.at);
+        Some(Box::new(Log {
+            begun: self.begun,
+            ended,
+            printed: std::mem::take(&mut self.printed),
+            simulated: self.prints,
+        }))
+    }
+}

@@ -1,0 +1,103 @@
+//! The simulated programs of a container, and the volumes and objects that they read.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use container::files::Tree;
+use container::{Container, Environment, HttpRequest, Pid, User};
+use kernel::Instant;
+use objects::{Name, Object};
+use protocol::inside::{Caller, CommandResult, Part};
+use protocol::kubelet::ProbeKind;
+
+/// The simulated programs of a container.
+#[derive(Clone, Debug)]
+pub(crate) struct Inside {
+    pub(crate) container: Container,
+    /// Whether the container ends when process 1 does, with its exit code. Otherwise `program` says when.
+    pub(crate) decides: bool,
+    /// Whether its output is all that the container prints.
+    pub(crate) prints: bool,
+    pub(crate) env: Environment,
+    pub(crate) user: User,
+    pub(crate) folder: String,
+    /// The signal that stops it.
+    pub(crate) stop: String,
+    /// The last line that process 1 has not finished.
+    pub(crate) line: Vec<u8>,
+    /// Whether its servers answer as the real ones do, if it is simulated.
+    pub(crate) known: bool,
+    /// Requests from outside that are being answered.
+    pub(crate) served: BTreeMap<u64, Caller>,
+    /// Those of probes.
+    pub(crate) asked: BTreeMap<u64, Asked>,
+    /// Requests of probes before it was opened, which its next turn serves.
+    pub(crate) past: VecDeque<(Instant, HttpRequest)>,
+    pub(crate) commands: BTreeMap<u64, Pid>,
+    pub(crate) results: BTreeMap<u64, CommandResult>,
+    /// Commands whose clients read the output as it comes; those that are attached have process 1.
+    pub(crate) open: BTreeMap<u64, OpenCommand>,
+    /// What streamed commands have to send, by their numbers.
+    pub(crate) sent: Vec<(u64, Part)>,
+    /// The time of the next turn that is scheduled.
+    pub(crate) planned: Option<Instant>,
+}
+
+/// A command whose client reads the output as it comes.
+#[derive(Clone, Debug)]
+pub(crate) struct OpenCommand {
+    pub(crate) process: Pid,
+    pub(crate) stdout: Vec<u8>,
+    pub(crate) stderr: Vec<u8>,
+    /// Whether the output is sent instead, from `next` on.
+    pub(crate) streamed: bool,
+    pub(crate) next: Instant,
+}
+
+impl Inside {
+    /// Whether its programs answer probes.
+    pub(crate) fn answers(&self) -> bool {
+        self.prints && self.known
+    }
+
+    /// Sends a probe's request; `None` if the connection is refused.
+    pub(crate) fn ask_server(&mut self, asked: Asked) -> Option<u64> {
+        let id = self.container.serve(asked.port(), asked.request())?;
+        self.asked.insert(id, asked);
+        Some(id)
+    }
+}
+
+/// The volumes that a pod's containers share.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Shared {
+    pub(crate) volumes: BTreeMap<String, Arc<Tree>>,
+    /// Names of those that outlive the pod, by the pod's name for them.
+    pub(crate) disks: BTreeMap<String, Name>,
+    /// Number of changes of each at the end of the last turn.
+    pub(crate) seen: BTreeMap<String, u64>,
+}
+
+/// Objects that the kubelet has read for a pod, as they were then.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ObjectsRead(pub(crate) Vec<Arc<Object>>);
+
+/// A request of a probe to a server in the pod.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Asked {
+    /// Number of the container that has the probe.
+    pub(crate) container: u16,
+    pub(crate) which: ProbeKind,
+    pub(crate) request: HttpRequest,
+    pub(crate) redirects: u8,
+}
+
+impl Asked {
+    pub(crate) fn port(&self) -> u16 {
+        self.request.port
+    }
+
+    pub(crate) fn request(&self) -> HttpRequest {
+        self.request.clone()
+    }
+}

@@ -1,0 +1,20 @@
+//! What a kubelet knows about each of its pods. The steps that change it are in the modules above this one.
+//!
+//! A [`PodWorker`] has a [`Container`] for each container of its pod. That has its [`Probes`] and its present
+//! [`ContainerRun`], which has an [`Inside`] once its programs are simulated.
+
+mod container;
+mod container_run;
+mod inside;
+mod pod;
+mod prober;
+mod probes;
+
+pub(crate) use self::container::{Container, Crashes, EphemeralContainer, Run};
+pub(crate) use self::container_run::{ContainerRun, Ending, KILLED, Log, Stop, StopStep, UNKNOWN_EXIT};
+pub(crate) use self::inside::{Asked, Inside, ObjectsRead, OpenCommand, Shared};
+pub(crate) use self::pod::{
+    Component, PodTermination, PodWorker, Pulling, Rejection, Reported, Reporting, Service, Stage,
+};
+pub(crate) use self::prober::Prober;
+pub(crate) use self::probes::{Health, HealthOverride, Probes};

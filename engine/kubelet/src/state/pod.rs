@@ -1,0 +1,295 @@
+//! A pod on its node: its stage, its containers, and what each step of its lifecycle remembers.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use k8s_openapi::api::core::v1 as api;
+
+use super::{Container, EphemeralContainer, ObjectsRead, Run, Shared};
+use crate::images::PullBackoff;
+use crate::pod_of;
+use kernel::Instant;
+use objects::{Name, Object, ObjectMeta, Pod, Text, Uid};
+use protocol::process::Process;
+
+#[derive(Clone, Debug)]
+pub(crate) struct PodWorker {
+    pub(crate) uid: Uid,
+    /// As of the last watch event.
+    pub(crate) object: Arc<Object>,
+    pub(crate) stage: Stage,
+    pub(crate) reported_stage: Stage,
+    pub(crate) admitted: Option<Instant>,
+    pub(crate) sandbox: bool,
+    pub(crate) ip: Option<Ipv4Addr>,
+    pub(crate) init_containers: Vec<Container>,
+    pub(crate) containers: Vec<Container>,
+    pub(crate) ephemeral: Vec<EphemeralContainer>,
+    pub(crate) reporting: Reporting,
+    pub(crate) reports: u64,
+    /// Why the kubelet rejected it.
+    pub(crate) rejection: Option<Box<Rejection>>,
+    /// Whether a new kubelet found it on the node, and waits for its object from the API server.
+    pub(crate) found: bool,
+    /// Its state as the traffic generator knows it.
+    pub(crate) reported: ReportedServer,
+    pub(crate) mounts_failed: u32,
+    /// Number of objects for volumes that have been read.
+    pub(crate) mounted: usize,
+    /// Number of objects that have been read for the environment of the container being started.
+    pub(crate) configured: usize,
+    /// Number of failures to set up an environment.
+    pub(crate) tries: u64,
+    /// Why the kubelet terminated it.
+    pub(crate) failure: Option<Box<Rejection>>,
+    /// Whether a regular container has been started in this sandbox.
+    pub(crate) initialized: bool,
+    /// Whether all regular containers have ended, so that the sidecars are being stopped.
+    pub(crate) finishing: bool,
+    /// The container that is being started.
+    pub(crate) current: Option<usize>,
+    /// Containers whose environment could not be set up at the last attempt; others can start meanwhile.
+    pub(crate) unconfigured: Vec<usize>,
+    /// Its image pulls.
+    pub(crate) pulling: Pulling,
+    /// Set if the kubelet terminates it by itself.
+    pub(crate) termination: Option<Box<PodTermination>>,
+    /// The ConfigMaps and Secrets that were read for it.
+    pub(crate) reads: Option<Box<ObjectsRead>>,
+    /// Volumes of its simulated containers.
+    pub(crate) shared: Option<Box<Shared>>,
+    pub(crate) component: Component,
+}
+
+/// The stage of a pod's lifecycle.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Stage {
+    Seen,
+    Admitted,
+    Volumes,
+    Sandbox,
+    Containers,
+    Terminating,
+    Terminated,
+}
+
+impl PodWorker {
+    pub(crate) fn new(object: Arc<Object>) -> Self {
+        let pod = pod_of(&object);
+        let spec = &pod.spec.api;
+        PodWorker {
+            uid: pod.meta.uid,
+            stage: Stage::Seen,
+            reported_stage: Stage::Seen,
+            admitted: None,
+            sandbox: false,
+            ip: None,
+            init_containers: spec.init_containers.iter().flatten().map(Container::of).collect(),
+            containers: spec.containers.iter().map(Container::of).collect(),
+            ephemeral: EphemeralContainer::all(pod),
+            reporting: Reporting::default(),
+            reports: 0,
+            rejection: None,
+            found: false,
+            reported: Default::default(),
+            mounts_failed: 0,
+            mounted: 0,
+            configured: 0,
+            tries: 0,
+            failure: None,
+            initialized: false,
+            finishing: false,
+            current: None,
+            unconfigured: Vec::new(),
+            pulling: Pulling::default(),
+            termination: None,
+            reads: None,
+            shared: None,
+            component: Component::default(),
+            object,
+        }
+    }
+
+    /// A pod that ended under an earlier kubelet, which has reported it.
+    pub(crate) fn over(object: Arc<Object>) -> Self {
+        let mut worker = PodWorker::new(object);
+        worker.stage = Stage::Terminated;
+        worker.reporting.final_stored = true;
+        worker
+    }
+
+    pub(crate) fn pod(&self) -> &Pod {
+        pod_of(&self.object)
+    }
+
+    /// The n-th container, and its kind in the spec. Init containers come first, ephemeral ones last.
+    pub(crate) fn locate(&self, n: usize) -> (&'static str, &Container) {
+        let (init, regular) = (self.init_containers.len(), self.containers.len());
+        match n {
+            n if n < init => ("initContainers", &self.init_containers[n]),
+            n if n < init + regular => ("containers", &self.containers[n - init]),
+            n => ("ephemeralContainers", &self.ephemeral[n - init - regular].container),
+        }
+    }
+
+    pub(crate) fn container_mut(&mut self, n: usize) -> &mut Container {
+        let (init, regular) = (self.init_containers.len(), self.containers.len());
+        match n {
+            n if n < init => &mut self.init_containers[n],
+            n if n < init + regular => &mut self.containers[n - init],
+            n => &mut self.ephemeral[n - init - regular].container,
+        }
+    }
+
+    /// Number of the first ephemeral container in the order of all.
+    pub(crate) fn first_ephemeral(&self) -> usize {
+        self.init_containers.len() + self.containers.len()
+    }
+
+    /// All containers in their order.
+    pub(crate) fn containers(&self) -> impl Iterator<Item = &Container> {
+        self.lasting_containers().chain(self.ephemeral.iter().map(|ephemeral| &ephemeral.container))
+    }
+
+    /// The containers on which the pod's state depends: all but the ephemeral ones.
+    pub(crate) fn lasting_containers(&self) -> impl Iterator<Item = &Container> {
+        self.init_containers.iter().chain(&self.containers)
+    }
+
+    pub(crate) fn container_runs(&self, name: &str) -> bool {
+        let container = self.containers().find(|container| &*container.name == name);
+        container.is_some_and(|container| matches!(container.run, Run::Running { .. }) && !container.program.over)
+    }
+
+    /// The spec of the n-th container.
+    pub(crate) fn spec_of(&self, n: usize) -> Option<&api::Container> {
+        let spec = &self.pod().spec.api;
+        let lasting = || spec.init_containers.iter().flatten().chain(&spec.containers).nth(n);
+        self.ephemeral(n).map(|ephemeral| &ephemeral.spec).or_else(lasting)
+    }
+
+    /// The metadata with the annotations that describe the n-th container's program.
+    pub(crate) fn meta_of(&self, n: usize) -> &ObjectMeta {
+        self.ephemeral(n).map_or_else(|| &self.pod().meta, |ephemeral| &ephemeral.meta)
+    }
+
+    pub(crate) fn ephemeral(&self, n: usize) -> Option<&EphemeralContainer> {
+        self.ephemeral.get(n.checked_sub(self.first_ephemeral())?)
+    }
+}
+
+/// Reason and message of a pod's rejection.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Rejection {
+    pub(crate) reason: String,
+    pub(crate) message: String,
+}
+
+/// Why and how the kubelet terminates a pod.
+#[derive(Clone, Debug)]
+pub(crate) struct PodTermination {
+    /// `status.reason`.
+    pub(crate) reason: &'static str,
+    /// `status.message`.
+    pub(crate) message: Text,
+    /// The message of the condition `DisruptionTarget`; empty: no such condition.
+    pub(crate) disruption: Text,
+    /// The grace period. [s]
+    pub(crate) grace: u64,
+}
+
+/// The state of a pod's pulls.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pulling {
+    /// Number of pulls so far.
+    pub(crate) pulls: u64,
+    /// Start of the wait for the present pull, and of the pull itself.
+    pub(crate) began: Option<(Instant, Instant)>,
+    pub(crate) size: u64,
+    /// Images whose last pull failed, with the error.
+    pub(crate) failed: BTreeMap<Name, Failed>,
+    /// Containers whose images could not be pulled; they wait for the next attempt while others start.
+    pub(crate) lacking: Vec<usize>,
+    /// Whether the next attempt is due.
+    pub(crate) again: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Failed {
+    pub(crate) backoff: PullBackoff,
+    pub(crate) error: Text,
+}
+
+impl Pulling {
+    /// Whether the n-th container waits for another attempt to get its image.
+    pub(crate) fn lacks(&self, n: usize) -> bool {
+        self.lacking.contains(&n)
+    }
+}
+
+/// The state of a pod's reports.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Reporting {
+    /// Whether a report is in progress.
+    pub(crate) under_way: bool,
+    /// Whether the status changed meanwhile.
+    pub(crate) again: bool,
+    /// Whether the last status is stored.
+    pub(crate) final_stored: bool,
+    /// Whether the DELETE without grace was sent.
+    pub(crate) deleted: bool,
+    /// Whether it failed, so that the next sync sends it again.
+    pub(crate) delete_again: bool,
+    /// Whether the pod is ready in the last status sent.
+    pub(crate) ready: bool,
+    /// The last version of the pod in which the API server had this kubelet's status.
+    pub(crate) stored: u64,
+}
+
+/// The last reported state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct ReportedServer {
+    pub(crate) last: Option<Service>,
+    /// The object was deleted, and all containers have ended.
+    pub(crate) gone: bool,
+}
+
+/// The state of a pod's server.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Service {
+    pub(crate) address: Option<Ipv4Addr>,
+    /// The container that handles requests, if it runs.
+    pub(crate) container: Option<u64>,
+    /// Whether it accepts new connections.
+    pub(crate) listening: bool,
+}
+
+impl ReportedServer {
+    pub(crate) fn gone(&mut self) {
+        self.gone = true;
+    }
+
+    pub(crate) fn is_gone(&self) -> bool {
+        self.gone
+    }
+}
+
+/// The component that a pod runs.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) enum Component {
+    #[default]
+    Undetermined,
+    /// The pod runs something else.
+    None,
+    Of(Reported),
+}
+
+/// What was reported of a component's container.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Reported {
+    pub(crate) process: Process,
+    /// Number of the present run; `None` while it does not run.
+    pub(crate) run: Option<u32>,
+    pub(crate) signalled: bool,
+}

@@ -1,0 +1,62 @@
+//! The probes of a container, and the results that its program gives them.
+
+use k8s_openapi::api::core::v1 as api;
+
+use super::Prober;
+use kernel::Instant;
+use protocol::kubelet::schedule::Schedule;
+use protocol::kubelet::{Outcome, ProbeKind};
+
+/// The probes of a container that has any.
+#[derive(Clone, Debug)]
+pub(crate) struct Probes {
+    pub(crate) of: [Option<Prober>; 3],
+    pub(crate) health: Health,
+}
+
+impl Probes {
+    pub(crate) fn of(container: &api::Container) -> Option<Box<Self>> {
+        let of = ProbeKind::ALL.map(|which| which.of(container).map(Prober::new));
+        of.iter().any(Option::is_some).then(|| Box::new(Probes { of, health: Health::default() }))
+    }
+
+    pub(crate) fn has(&self, which: ProbeKind) -> bool {
+        self.of.get(which as usize).is_some_and(Option::is_some)
+    }
+
+    pub(crate) fn get(&mut self, which: ProbeKind) -> Option<&mut Prober> {
+        self.of.get_mut(which as usize)?.as_mut()
+    }
+
+    pub(crate) fn each(&mut self) -> impl Iterator<Item = &mut Prober> {
+        self.of.iter_mut().flatten()
+    }
+
+    /// Whether there is a startup probe that has not succeeded yet.
+    pub(crate) fn holds_back(&self) -> bool {
+        self.of.first().is_some_and(|startup| startup.as_ref().is_some_and(|startup| startup.result != Some(true)))
+    }
+}
+
+/// The probe results of a container.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Health {
+    pub(crate) overrides: Vec<HealthOverride>,
+    /// The results for each kind of probe from annotations.
+    pub(crate) annotated: [Option<Schedule<Outcome>>; 3],
+    /// Those that are predicted from the program.
+    pub(crate) predicted: [Option<Schedule<Outcome>>; 3],
+    pub(crate) unready: bool,
+    /// Whether the container has been started before.
+    pub(crate) begun: bool,
+}
+
+/// An override set by a script.
+#[derive(Clone, Debug)]
+pub(crate) struct HealthOverride {
+    /// The probe; `None`: all.
+    pub(crate) which: Option<ProbeKind>,
+    pub(crate) since: Instant,
+    pub(crate) schedule: Schedule<Outcome>,
+    pub(crate) until_restart: bool,
+}
