@@ -38,7 +38,7 @@ impl Facts {
 
     fn of_kubeadm(cluster: &Cluster) -> Facts {
         let map = cluster.get(Kind::ConfigMap, "kube-system", "kubeadm-config");
-        let text_of = |map: &Value| kubectl::yaml_document(text(&map["data"]["ClusterConfiguration"])).ok();
+        let text_of = |map: &Value| api::yaml_document(text(&map["data"]["ClusterConfiguration"])).ok();
         let Some(configuration) = map.and_then(text_of) else { return Facts::default() };
         Facts {
             name: known(&configuration["clusterName"]),

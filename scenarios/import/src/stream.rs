@@ -87,7 +87,7 @@ impl<'a> Stream<'a> {
         };
         // A manifest may be a mapping in braces, which YAML reads more leniently.
         let end = rest.find("\n---").map_or(rest.len(), |end| end + 1);
-        if let Ok(value @ Value::Object(_)) = kubectl::yaml_document(&rest[..end]) {
+        if let Ok(value @ Value::Object(_)) = api::yaml_document(&rest[..end]) {
             self.at += end;
             return Ok(Document { value, line, is_yaml: true });
         }
@@ -142,7 +142,7 @@ impl<'a> Stream<'a> {
         if is_empty {
             return Ok(None);
         }
-        match kubectl::yaml_document(clean.as_deref().unwrap_or(part)) {
+        match api::yaml_document(clean.as_deref().unwrap_or(part)) {
             Ok(value) => Ok(Some(Document { value, line, is_yaml: true })),
             Err(error) => Err(mistake(part, line, &error)),
         }

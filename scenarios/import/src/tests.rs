@@ -115,10 +115,10 @@ fn every_way_to_save_the_same_objects_gives_the_same_cluster() {
     assert_eq!(expected.pod_cidr.map(|range| range.to_string()).as_deref(), Some("10.244.0.0/16"));
 
     let pretty = serde_json::to_string_pretty(&dump).expect("JSON");
-    let yaml = kubectl::yaml_text(&dump);
+    let yaml = api::yaml_text(&dump);
     let lines: String = items.iter().map(|item| format!("{item}\n")).collect();
-    let documents: String = items.iter().map(|item| format!("---\n{}", kubectl::yaml_text(item))).collect();
-    let appended: String = items.iter().map(kubectl::yaml_text).collect();
+    let documents: String = items.iter().map(|item| format!("---\n{}", api::yaml_text(item))).collect();
+    let appended: String = items.iter().map(api::yaml_text).collect();
     // Typed lists of client-go have items without kind and apiVersion.
     let typed = |kind: &str| {
         let of_kind = items.iter().filter(|item| item["kind"] == kind).map(|item| {
@@ -165,7 +165,7 @@ fn every_way_to_save_the_same_objects_gives_the_same_cluster() {
 fn damaged_files_are_refused_with_line_and_cause() {
     let dump = two_pods();
     let pretty = serde_json::to_string_pretty(&dump).expect("JSON");
-    let yaml = kubectl::yaml_text(&dump);
+    let yaml = api::yaml_text(&dump);
     let cut = |text: &str, part: usize| text.as_bytes()[..text.len() * part / 10].to_vec();
     let error = |content: Vec<u8>| of(content).expect_err("refused");
     for part in 1..9 {
@@ -174,7 +174,7 @@ fn damaged_files_are_refused_with_line_and_cause() {
         assert!(error(cut(&yaml, part)).contains("cut off"), "{part}");
     }
     for part in 3..9 {
-        let why = error(cut(&kubectl::yaml_text(&web("a")), part));
+        let why = error(cut(&api::yaml_text(&web("a")), part));
         assert!(why.contains("cut off"), "{part}: {why}");
     }
     let zipped = gzip(yaml.as_bytes());
@@ -220,15 +220,15 @@ fn a_must_gather_is_read_without_its_logs() {
         .with(&format!("{image}/version"), "openshift/must-gather\n4.21.0\n")
         .with(
             &format!("{image}/cluster-scoped-resources/core/nodes/n1.yaml"),
-            format!("---\n{}", kubectl::yaml_text(&node("n1"))),
+            format!("---\n{}", api::yaml_text(&node("n1"))),
         )
         .with(
             &format!("{image}/cluster-scoped-resources/config.openshift.io/networks/cluster.yaml"),
             network.to_string(),
         )
-        .with(&format!("{image}/namespaces/shop/core/pods.yaml"), kubectl::yaml_text(&pods))
+        .with(&format!("{image}/namespaces/shop/core/pods.yaml"), api::yaml_text(&pods))
         .with(&format!("{image}/namespaces/shop/routes.yaml"), "apiVersion: v1\nitems: null\nkind: RouteList\n")
-        .with(&format!("{image}/namespaces/shop/pods/web/web.yaml"), kubectl::yaml_text(&newer))
+        .with(&format!("{image}/namespaces/shop/pods/web/web.yaml"), api::yaml_text(&newer))
         .with(&format!("{image}/namespaces/shop/pods/web/a/a/logs/current.log"), "apiVersion: {");
     let saved = disk.read("must-gather.local.1").expect("read");
     assert_eq!(saved.time, Some(1_772_446_800_500_000_000));
@@ -246,7 +246,7 @@ fn a_snapshot_of_kwok_gets_times_and_keeps_its_uids() {
             .as_object_mut()
             .expect("metadata")
             .retain(|field, _| !["creationTimestamp", "resourceVersion"].contains(&&**field));
-        text += &format!("{}---\n", kubectl::yaml_text(&object));
+        text += &format!("{}---\n", api::yaml_text(&object));
     }
     let saved = of(text).expect("read");
     let pod = found(&saved, "Pod", "shop/web-5ccdb6ffb4-aaaaa");

@@ -3,10 +3,11 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apiresources/{apiresources,apiversions}.go.
 //! Left out: -o json and yaml.
 
+use api::resources::Resource;
+
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::tabwriter::Columns;
 
 pub(crate) const FLAGS: &[Flag] = &[

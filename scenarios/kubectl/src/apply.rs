@@ -5,15 +5,16 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/{apply,patcher}.go, pkg/util/apply.go.
 //! Left out: ApplySets; the migration of managed fields from client-side to server-side apply.
 
+use api::json::{is_deleting, text};
+use api::yaml_out;
 use serde_json::{Value, json};
 
 use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::get::output::Format;
-use super::json::{is_deleting, text};
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, manifest, patch, prune, record, replace, yaml_out};
+use super::{ApiCall, ApiVerb, PatchType, create, manifest, patch, prune, record, replace};
 use objects::patch::PatchType as EnginePatch;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -289,7 +290,7 @@ pub(crate) fn patch_live(
 }
 
 /// Custom resources do not support strategic merge patches.
-fn patch_type(resource: &super::resources::Resource) -> PatchType {
+fn patch_type(resource: &api::resources::Resource) -> PatchType {
     if resource.custom.is_some() { PatchType::Merge } else { PatchType::StrategicMerge }
 }
 

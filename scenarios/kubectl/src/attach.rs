@@ -5,16 +5,16 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/attach/attach.go, pkg/cmd/run/run.go (Run,
 //! handleAttachPod, waitForPod). Left out: the sequence of keys that detaches.
 
+use api::json::{list, name, number, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::Info;
 use super::errors::Failure;
 use super::exec::execute;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, name, number, text};
 use super::logs::{self, pods_of};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::wait_deleted::watch_until;
 use super::{ApiCall, ApiVerb, LogStream, delete, podcmd};
 

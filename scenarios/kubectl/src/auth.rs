@@ -9,14 +9,14 @@
 
 use std::collections::BTreeMap;
 
+use api::json::{list, strings, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::describe::rbac;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, strings, text};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
 
@@ -397,7 +397,7 @@ pub(crate) fn whoami(session: &mut Session, args: &Args) -> Step<()> {
     let user = User::of(session, args);
     let review = json!({
         "apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview",
-        "metadata": {"creationTimestamp": super::duration::rfc3339(session.now())},
+        "metadata": {"creationTimestamp": api::duration::rfc3339(session.now())},
         "status": {"userInfo": {"groups": user.groups, "username": user.name}},
     });
     let text = match args.text("output") {

@@ -2,6 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/autoscale/autoscale.go.
 
+use api::resources::Resource;
 use objects::quantity::Quantity;
 use serde_json::{Value, json};
 
@@ -9,7 +10,6 @@ use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, create};
 
 pub(crate) const FLAGS: &[Flag] = &[

@@ -3,16 +3,17 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/{builder,visitor}.go.
 //! Left out: field-selected subsets of several types at once, URLs.
 
+use api::json::{name, namespace};
+use api::resources::Resource;
+use api::yaml_out;
 use serde_json::Value;
 
+use super::ApiCall;
 use super::ApiVerb;
 use super::errors::Failure;
 use super::flags::Args;
-use super::json::{name, namespace};
 use super::manifest;
 use super::replay::{Listed, Session, Step, attempt};
-use super::resources::Resource;
-use super::{ApiCall, yaml_out};
 
 /// Objects per page of a list – constant; Kubernetes: DefaultChunkSize, 500.
 pub(crate) const CHUNK: u64 = 500;
@@ -149,7 +150,7 @@ pub(crate) fn list_objects<'a>(
                     ),
                     yaml_out::compact(&labels.unwrap_or("").into()),
                     yaml_out::compact(&fields.unwrap_or("").into()),
-                    super::json::text(&status, "/message")
+                    api::json::text(&status, "/message")
                 )
                 .into();
             }

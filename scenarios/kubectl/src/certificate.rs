@@ -2,14 +2,15 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/certificates/certificates.go.
 
+use api::duration;
+use api::json::{list, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{list, text};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
-use super::{ApiCall, ApiVerb, create, duration, manifest};
+use super::{ApiCall, ApiVerb, create, manifest};
 
 pub(crate) const FLAGS: &[Flag] = &[("force", ' ', Takes::Bool)];
 

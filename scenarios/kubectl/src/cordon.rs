@@ -3,13 +3,13 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/drain/drain.go (`RunCordonOrUncordon`),
 //! pkg/drain/cordon.go.
 
+use api::resources::Resource;
 use serde_json::json;
 
 use super::builder::{Info, Selection, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, PatchType, builder};
 
 pub(crate) const FLAGS: &[Flag] = &[("selector", 'l', Takes::Text), ("dry-run", ' ', Takes::TextOr("unchanged"))];

@@ -4,12 +4,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/delete/delete.go.
 //! Left out: --interactive.
 
+use api::json::{self, namespace, text};
 use serde_json::Value;
 
 use super::builder::{Info, Selection, Target, checked_targets, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{self, namespace, text};
 use super::replay::{Session, Step, attempt};
 use super::wait_deleted::{DeletedObject, wait_deleted};
 use super::{ApiCall, ApiVerb, manifest, raw};

@@ -4,6 +4,7 @@
 //! two folders.
 //! Left out: --server-side, --prune, the environment variable that names another program.
 
+use api::{duration, yaml_out};
 use serde_json::{Map, Value};
 use similar::TextDiff;
 
@@ -12,7 +13,7 @@ use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, duration, manifest, yaml_out};
+use super::{ApiCall, ApiVerb, manifest};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("selector", 'l', Takes::Text),

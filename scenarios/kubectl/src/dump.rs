@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/clusterinfo/clusterinfo_dump.go.
 //! Left out: --output-directory.
 
+use api::json::{list, name, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::get::output::Format;
-use super::json::{list, name, text};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -41,7 +41,7 @@ pub(crate) fn dump(session: &mut Session, args: &Args) -> Step<()> {
     for namespace in namespaces {
         let mut pods = Value::Null;
         for plural in TYPES {
-            pods = objects(session, &format, &Resource::find(plural)?, Some(&namespace))?;
+            pods = objects(session, &format, &Resource::find(plural).map_err(Failure::from)?, Some(&namespace))?;
         }
         for pod in list(&pods, "/items") {
             for containers in ["/spec/initContainers", "/spec/containers"] {

@@ -5,15 +5,16 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/util/editor/{editor,editoptions}.go.
 //! Left out: `apply edit-last-applied`; opening the editor again after a refusal.
 
+use api::json::text;
+use api::{yaml, yaml_out};
 use regex::{NoExpand, Regex};
 use serde_json::{Value, json};
 
 use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::text;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, patch, record, yaml, yaml_out};
+use super::{ApiCall, ApiVerb, PatchType, create, patch, record};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("output-patch", ' ', Takes::Bool),
@@ -44,7 +45,7 @@ pub(crate) fn edit(session: &mut Session, args: &Args) -> Step<()> {
     let Some(edited) = edited(session, &object)? else { return Ok(()) };
     let edited = match infos.len() {
         1 => vec![edited],
-        _ => super::json::list(&edited, "/items").to_vec(),
+        _ => api::json::list(&edited, "/items").to_vec(),
     };
     for (info, object) in infos.iter().zip(edited) {
         save(session, args, info, object)?;

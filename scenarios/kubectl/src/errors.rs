@@ -3,9 +3,9 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/util/helpers.go (`checkErr`, `StandardErrorMessage`,
 //! `MultipleErrors`, `AddSourceToErr`).
 
+use api::json::{list, text};
+use api::resources::UnknownResource;
 use serde_json::Value;
-
-use super::json::{list, text};
 
 /// The server's address in the kubeconfig.
 pub(crate) const SERVER: &str = "127.0.0.1:6443";
@@ -35,6 +35,12 @@ pub(crate) enum Failure {
     Ended(i32),
     /// The messages have already been printed.
     Silent,
+}
+
+impl From<UnknownResource> for Failure {
+    fn from(unknown: UnknownResource) -> Failure {
+        Failure::Message(unknown.to_string())
+    }
 }
 
 impl Failure {

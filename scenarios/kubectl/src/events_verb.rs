@@ -2,18 +2,18 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/events/{events,event_printer}.go.
 
+use api::duration::parse_time;
+use api::json::{namespace, present, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{self, CHUNK, targets};
 use super::describe::events::interval;
-use super::duration::parse_time;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::get::output::Format;
 use super::go_sort;
-use super::json::{namespace, present, text};
 use super::replay::{Session, Step, WatchStep};
-use super::resources::Resource;
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
 
@@ -70,7 +70,7 @@ pub(crate) fn events(session: &mut Session, args: &Args) -> Step<()> {
 }
 
 /// The field selector for the events of one object, `--for`.
-fn field_selector(args: &Args, discovered: &[super::resources::Resource]) -> Result<Option<String>, Failure> {
+fn field_selector(args: &Args, discovered: &[api::resources::Resource]) -> Result<Option<String>, Failure> {
     let Some(object) = args.given("for") else { return Ok(None) };
     if !object.contains('/') {
         return Err(Failure::message("--for must be in resource/name form"));

@@ -2,15 +2,15 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/exec/exec.go. Left out: --filename.
 
+use api::json::{name, number, text};
+use api::resources::Resource;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{name, number, text};
 use super::logs::pods_of;
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, podcmd};
 
 pub(crate) const FLAGS: &[Flag] = &[

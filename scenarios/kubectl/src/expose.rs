@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/expose/expose.go, pkg/polymorphichelpers/
 //! {canbeexposed,mapbasedselectorforobject,portsforobject,protocolsforobject}.go.
 
+use api::json::{list, number, pairs, text};
+use api::resources::Resource;
 use serde_json::{Map, Value, json};
 
 use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{list, number, pairs, text};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, create, patch};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -193,7 +193,7 @@ fn selector_of(info: &Info) -> Result<Map<String, Value>, String> {
             let expressions: Vec<String> = list(&info.object, "/spec/selector/matchExpressions")
                 .iter()
                 .map(|e| {
-                    let values = super::json::strings(e, "/values").join(" ");
+                    let values = api::json::strings(e, "/values").join(" ");
                     format!("{{Key:{} Operator:{} Values:[{values}]}}", text(e, "/key"), text(e, "/operator"))
                 })
                 .collect();

@@ -3,14 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/portforward/portforward.go, pkg/cmd/proxy/proxy.go,
 //! staging/src/k8s.io/client-go/tools/portforward/portforward.go. Left out: local ports chosen at random, static files.
 
+use api::json::{list, text};
+use api::resources::Resource;
 use serde_json::Value;
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, text};
 use super::logs::pods_of;
 use super::replay::{Session, Step};
-use super::{Call, Listener, resources::Resource};
+use super::{Call, Listener};
 
 pub(crate) const FLAGS: &[Flag] = &[("address", ' ', Takes::Text), ("pod-running-timeout", ' ', Takes::Duration)];
 

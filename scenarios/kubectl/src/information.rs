@@ -2,12 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/{version,clusterinfo,top}.
 
+use api::resources::Resource;
 use serde_json::{Map, Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb};
 
 pub(crate) const VERSION_FLAGS: &[Flag] = &[("client", ' ', Takes::Bool), ("output", 'o', Takes::Text)];
@@ -40,7 +40,7 @@ pub(crate) fn version(session: &mut Session, args: &Args) -> Step<()> {
     };
     let text = match args.text("output") {
         "" => {
-            let git = |version: &Value| super::json::text(version, "/gitVersion").to_string();
+            let git = |version: &Value| api::json::text(version, "/gitVersion").to_string();
             let mut text = format!("Client Version: {}\nKustomize Version: {KUSTOMIZE}\n", git(&client));
             if let Some(server) = &server {
                 text.push_str(&format!("Server Version: {}\n", git(server)));
@@ -62,7 +62,7 @@ pub(crate) fn version(session: &mut Session, args: &Args) -> Step<()> {
             if let Some(server) = server {
                 all["serverVersion"] = server;
             }
-            super::yaml_out::yaml(&all)
+            api::yaml_out::yaml(&all)
         }
         _ => return Err(Failure::message("--output must be 'yaml' or 'json'").into()),
     };
@@ -89,8 +89,8 @@ pub(crate) fn cluster_info(session: &mut Session, _: &Args) -> Step<()> {
     let found = session.list(call)?;
     session.print_line(&format!("Kubernetes control plane is running at {server}"));
     for service in found.items() {
-        let (name, port) = (super::json::name(service), super::json::text(service, "/spec/ports/0/name"));
-        let title = match super::json::text(service, "/metadata/labels/kubernetes.io~1name") {
+        let (name, port) = (api::json::name(service), api::json::text(service, "/spec/ports/0/name"));
+        let title = match api::json::text(service, "/metadata/labels/kubernetes.io~1name") {
             "" => name,
             title => title,
         };

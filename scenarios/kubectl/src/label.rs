@@ -3,15 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/label/label.go, pkg/cmd/annotate/annotate.go.
 //! Left out: validation of keys and values, which the server does as well.
 
+use api::json::pairs;
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::pairs;
 use super::record::CHANGE_CAUSE;
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, PatchType, create, manifest, patch};
 
 pub(crate) const FLAGS: &[Flag] = &[

@@ -3,15 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/apply_view_last_applied.go.
 //! Left out: `edit-last-applied` and `set-last-applied`.
 
+use api::json::pairs;
+use api::yaml_out;
 use serde_json::Value;
 
 use super::apply::LAST_APPLIED;
 use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::pairs;
 use super::replay::{Session, Step};
-use super::yaml_out;
 
 pub(crate) const FLAGS: &[Flag] =
     &[("selector", 'l', Takes::Text), ("all", ' ', Takes::Bool), ("output", 'o', Takes::Text)];

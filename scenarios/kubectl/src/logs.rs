@@ -4,15 +4,15 @@
 //! pkg/polymorphichelpers/{logsforobject,helpers}.go, pkg/util/podutils.
 //! Left out: --insecure-skip-tls-verify-backend, interleaving of several logs without --follow.
 
+use api::json::{boolean, integer, list, name, number, pairs, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{Info, Selection, list_objects, targets};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{boolean, integer, list, name, number, pairs, text};
 use super::podcmd;
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, LogStream};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -154,7 +154,7 @@ fn request(session: &Session, args: &Args, pod: &Value, container: &str) -> ApiC
     };
     let since = args
         .given("since-time")
-        .and_then(|time| super::duration::parse_time(&time))
+        .and_then(|time| api::duration::parse_time(&time))
         .or_else(|| args.duration("since").filter(|since| *since > 0).map(|since| session.now().saturating_sub(since)));
     let options = json!({
         "container": container, "previous": args.bool("previous"), "timestamps": args.bool("timestamps"),

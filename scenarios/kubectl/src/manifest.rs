@@ -4,15 +4,16 @@
 //! `infoForData`, `RequireNamespace`), staging/src/k8s.io/kubectl/pkg/validation/schema.go.
 //! Left out: schema validation on the client (the server validates strictly).
 
+use api::json::{list, text};
+use api::resources::Resource;
+use api::yaml;
 use serde_json::Value;
 
 use super::builder::Info;
 use super::errors::Failure;
 use super::flags::Args;
-use super::json::{list, text};
 use super::replay::{Session, Step};
-use super::resources::Resource;
-use super::{kustomize, paths, yaml};
+use super::{kustomize, paths};
 
 #[derive(Debug, Default)]
 pub(crate) struct Manifests {

@@ -175,7 +175,7 @@ fn merge_value(item: &Value, merge_key: &str) -> Value {
 /// with equal keys, such as one port for UDP and TCP, are compared pair by pair.
 fn diff_keyed(old: &[Value], new: &[Value], merge_key: &str, field: Field, options: Options) -> Vec<Value> {
     let sorted = |items: &[Value]| -> Vec<(String, Value)> {
-        let text = |item: &Value| super::json::scalar(&merge_value(item, merge_key));
+        let text = |item: &Value| api::json::scalar(&merge_value(item, merge_key));
         let mut items: Vec<(String, Value)> = items.iter().map(|item| (text(item), item.clone())).collect();
         go_sort::sort(&mut items, |(a, _), (b, _)| a < b);
         items

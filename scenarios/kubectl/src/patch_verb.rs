@@ -2,6 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/patch/patch.go.
 
+use api::yaml;
 use serde_json::Value;
 
 use super::builder::Info;
@@ -9,7 +10,7 @@ use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, record, yaml};
+use super::{ApiCall, ApiVerb, PatchType, create, record};
 use objects::patch::PatchType as EnginePatch;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -63,7 +64,7 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
         }
         match attempt(session.call(call))? {
             Ok(patched) if subresource.as_deref() == Some("scale") => {
-                session.print_line(&format!("scale.autoscaling/{} patched", super::json::name(patched)));
+                session.print_line(&format!("scale.autoscaling/{} patched", api::json::name(patched)));
             }
             Ok(patched) => {
                 record::note_afterwards(session, args, info, dry_run)?;

@@ -2,10 +2,10 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/util/podcmd/podcmd.go.
 
+use api::json::{list, name, text};
 use serde_json::Value;
 
 use super::errors::Failure;
-use super::json::{list, name, text};
 
 /// The lists of containers in a pod's spec, in the order in which a name is looked for.
 pub(crate) const LISTS: [&str; 3] = ["containers", "initContainers", "ephemeralContainers"];

@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/prune.go, pkg/util/prune/prune.go.
 //! Left out: ApplySets.
 
+use api::json::{name, namespace, pairs, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::apply::LAST_APPLIED;
 use super::errors::Failure;
 use super::flags::{Args, DryRun};
-use super::json::{name, namespace, pairs, text};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, builder};
 
 /// Kinds pruned without --prune-allowlist, namespaced ones first.

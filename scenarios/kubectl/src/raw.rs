@@ -4,13 +4,14 @@
 //! staging/src/k8s.io/apiserver/pkg/endpoints/request/requestinfo.go (the parts of a path),
 //! staging/src/k8s.io/apiserver/pkg/endpoints/discovery.
 
+use api::resources::Resource;
+use api::{yaml, yaml_out};
 use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::Args;
 use super::replay::{Session, Step};
-use super::resources::Resource;
-use super::{ApiCall, ApiVerb, yaml, yaml_out};
+use super::{ApiCall, ApiVerb};
 
 /// `kubectl get --raw PATH`
 pub(crate) fn get(session: &mut Session, path: &str) -> Step<()> {

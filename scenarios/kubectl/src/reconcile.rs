@@ -4,14 +4,14 @@
 //! staging/src/k8s.io/component-helpers/auth/rbac/reconciliation/{reconcile_role,reconcile_rolebindings}.go.
 //! Left out: rules that other rules cover only in part; aggregation rules.
 
+use api::json::{list, strings, text};
+use api::resources::{RBAC, Resource};
 use serde_json::{Value, json};
 
 use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{list, strings, text};
 use super::replay::{Session, Step, attempt};
-use super::resources::{RBAC, Resource};
 use super::{ApiCall, ApiVerb, create, manifest};
 
 pub(crate) const FLAGS: &[Flag] =
@@ -76,7 +76,7 @@ fn reconcile_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRu
         if !items.is_empty() {
             let verb = if title == "missing" { "added" } else { "removed" };
             notes.push_str(&format!("\t{title} {what} {verb}:\n"));
-            items.iter().for_each(|item| notes.push_str(&format!("\t\t{}\n", super::json::go_text(item))));
+            items.iter().for_each(|item| notes.push_str(&format!("\t\t{}\n", api::json::go_text(item))));
         }
     }
     let mut changed = live.clone();

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use api::json::{list, number, text};
+use api::yaml;
 use serde_json::{Value, json};
 
-use super::json::{list, number, text};
 use super::testing::fake_server::TestFiles;
-use super::{Answer, ApiCall, ApiVerb, Call, Process, Progress, run, yaml};
+use super::{Answer, ApiCall, ApiVerb, Call, Process, Progress, run};
 
 const CASES: &str = include_str!("../../../tests/conformance/kubectl/errors.jsonl");
 
@@ -172,11 +173,11 @@ fn yaml_printed_by_the_real_kubectl_survives_reading_and_printing() {
         let (command, stdout) = (text(&case, "/command"), text(&case, "/stdout"));
         if command.contains("yaml") || command.contains("view-last-applied") {
             let object = yaml::value(stdout).expect(command);
-            assert_eq!(super::yaml_out::yaml(&object), stdout, "{command}");
+            assert_eq!(api::yaml_out::yaml(&object), stdout, "{command}");
         }
         if command.contains("json") {
             let object: Value = serde_json::from_str(stdout).expect(command);
-            assert_eq!(super::yaml_out::json(&object), stdout, "{command}");
+            assert_eq!(api::yaml_out::json(&object), stdout, "{command}");
         }
     }
 }
@@ -193,7 +194,7 @@ fn the_history_of_a_revision_shows_its_template() {
 fn a_node_is_described_as_the_real_kubectl_does() {
     use super::testing::fake_server::FakeServer;
     let mut server = FakeServer::default();
-    server.now = super::duration::parse_time("2026-11-22T07:56:57Z").unwrap_or(0);
+    server.now = api::duration::parse_time("2026-11-22T07:56:57Z").unwrap_or(0);
     server.objects.insert("nodes//worker-1".into(), yaml::value(&output("get-32")).expect("a node"));
     let lease = json!({"spec": {"holderIdentity": "worker-1", "renewTime": "2026-11-22T07:56:55.123456Z"}});
     server.objects.insert("leases/kube-node-lease/worker-1".into(), lease);
@@ -202,7 +203,7 @@ fn a_node_is_described_as_the_real_kubectl_does() {
         let name = line.split_whitespace().nth(1).unwrap_or("");
         let age: i64 =
             line.split_whitespace().last().and_then(|a| a.strip_suffix('s')).and_then(|a| a.parse().ok()).unwrap_or(0);
-        let created = super::duration::rfc3339(server.now - age * 1_000_000_000);
+        let created = api::duration::rfc3339(server.now - age * 1_000_000_000);
         let resources = match name.starts_with("web-") {
             true => {
                 json!({"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}})

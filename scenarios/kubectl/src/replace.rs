@@ -3,13 +3,13 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/replace/replace.go; `deleteAndCreate` of
 //! pkg/cmd/apply/patcher.go.
 
+use api::json::text;
 use serde_json::Value;
 
 use super::apply::{unversioned, validation, with_last_applied};
 use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun};
-use super::json::text;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, create, delete, manifest, raw, record};
 

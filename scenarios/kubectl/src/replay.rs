@@ -8,6 +8,8 @@
 
 use std::sync::Arc;
 
+use api::json::{integer, list, text};
+use api::resources::Resource;
 use kernel::Seed;
 use serde_json::Value;
 
@@ -15,8 +17,6 @@ use super::auth::{Acting, User};
 use super::config::Kubeconfigs;
 use super::errors::Failure;
 use super::flags::Globals;
-use super::json::{integer, list, text};
-use super::resources::Resource;
 use super::{Answer, ApiCall, ApiVerb, Call, Files, Kubectl, LogStream, Loop, Process, Progress, Run, SavedFile};
 
 /// Retries of a request that the server asked to retry – constant; Kubernetes: client-go's default maxRetries, 10.
@@ -62,7 +62,7 @@ pub(crate) struct Session<'a, 'f> {
 
 impl<'a, 'f> Session<'a, 'f> {
     pub fn new(replay: program::Replay<'a, Kubectl>, files: &'f dyn Files) -> Self {
-        let discovered = replay.process().program.discovered.iter().map(|one| one.0).collect();
+        let discovered = replay.process().program.discovered.iter().copied().map(Resource::from).collect();
         let kubeconfigs = replay.process().program.kubeconfigs.clone();
         let globals = Globals::default();
         Session { replay, files, globals, user: None, acting: None, discovered, kubeconfigs, suffixes: 0 }

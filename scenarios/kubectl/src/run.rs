@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/run/run.go, pkg/generate/versioned/run.go.
 //! Attaching to the pod (-i, -t, --rm) is in `attach`.
 
+use api::resources::Resource;
 use serde_json::{Map, Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{attach, create, expose, image_name, patch};
 
 pub(crate) const FLAGS: &[Flag] = &[

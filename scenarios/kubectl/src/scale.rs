@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/scale/scale.go, pkg/scale/scale.go.
 //! Left out: waiting with --timeout; jobs.
 
+use api::json::{number, text};
 use serde_json::{Value, json};
 
 use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{number, text};
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, PatchType, create, record};
 

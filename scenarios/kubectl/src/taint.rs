@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/taint/{taint,utils}.go.
 //! Left out: the check of a value's syntax.
 
+use api::json::{list, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::json::{list, text};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, PatchType, create, patch};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -41,7 +41,7 @@ pub(crate) fn taint(session: &mut Session, args: &Args) -> Step<()> {
         )
         .into());
     };
-    if Resource::find(kind.split('/').next().unwrap_or(kind))? != Resource::NODES {
+    if Resource::find(kind.split('/').next().unwrap_or(kind)).map_err(Failure::from)? != Resource::NODES {
         return Err(Failure::message(format!("invalid resource type {kind}, only node(s) is supported")).into());
     }
     if changes.is_empty() {

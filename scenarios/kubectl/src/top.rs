@@ -7,16 +7,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use api::duration::parse_time;
+use api::json::{list, name, namespace, scalar_at, text};
+use api::resources::Resource;
 use objects::quantity::Quantity;
 use serde_json::Value;
 
 use super::builder::{CHUNK, Selection, list_call};
-use super::duration::parse_time;
 use super::errors::Failure;
 use super::flags::Args;
-use super::json::{list, name, namespace, scalar_at, text};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
 

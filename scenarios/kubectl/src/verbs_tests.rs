@@ -382,7 +382,7 @@ fn daemon_sets_have_revisions_to_go_back_to() {
 #[test]
 fn all_kinds_have_tables_and_descriptions() {
     let mut server = FakeServer::default();
-    for resource in super::resources::Resource::table() {
+    for resource in api::resources::Resource::table() {
         if !resource.verbs().contains(&"list") {
             continue;
         }

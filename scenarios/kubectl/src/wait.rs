@@ -2,13 +2,13 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/wait/{wait,condition,json,delete,create}.go.
 
+use api::json::{list, text};
+use api::jsonpath::Template;
 use serde_json::Value;
 
 use super::builder::{self, Info, infos};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, text};
-use super::jsonpath::Template;
 use super::replay::{Session, Step, attempt};
 use super::wait_deleted::{DeletedObject, wait_deleted, watch_until};
 
@@ -156,9 +156,8 @@ fn is_met(object: &Value, goal: &Goal) -> bool {
         Goal::Create | Goal::Delete => false,
         Goal::Condition { kind, status } => {
             // A condition for an older generation does not count.
-            let generation = super::json::integer(object, "/metadata/generation").unwrap_or(0);
-            let stale =
-                super::json::integer(object, "/status/observedGeneration").is_some_and(|seen| seen < generation);
+            let generation = api::json::integer(object, "/metadata/generation").unwrap_or(0);
+            let stale = api::json::integer(object, "/status/observedGeneration").is_some_and(|seen| seen < generation);
             let found = list(object, "/status/conditions").iter().find(|c| text(c, "/type").eq_ignore_ascii_case(kind));
             !stale && found.is_some_and(|c| text(c, "/status").eq_ignore_ascii_case(status))
         }
@@ -166,7 +165,7 @@ fn is_met(object: &Value, goal: &Goal) -> bool {
             let values = path.values(object);
             match value {
                 None => !values.is_empty(),
-                Some(wanted) => matches!(values.as_slice(), [one] if super::json::scalar(one) == *wanted),
+                Some(wanted) => matches!(values.as_slice(), [one] if api::json::scalar(one) == *wanted),
             }
         }
     }

@@ -3,11 +3,11 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/wait/delete.go (`IsDeleted`), client-go tools/watch
 //! (`UntilWithSync`): a GET, and if the object is still there a streaming list-and-watch of that one name.
 
+use api::json::{name, text};
 use serde_json::Value;
 
 use super::builder::Info;
 use super::errors::Failure;
-use super::json::{name, text};
 use super::replay::{Session, Step, WatchStep, attempt};
 use super::{ApiCall, ApiVerb};
 

@@ -3,7 +3,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go
 //! (`defaultDeprecationWarning`).
 
-use kubectl::ApiCall;
+use api::ApiCall;
 use objects::custom::priority;
 use serde_json::Value;
 

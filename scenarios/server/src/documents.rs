@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::LazyLock;
 
+use api::rows::RowColumn;
 use flate2::read::GzDecoder;
-use kubectl::rows::RowColumn;
 use objects::custom::priority;
 use serde_json::{Map, Value, json};
 
@@ -212,7 +212,7 @@ impl Default for Documents {
 
 /// The schemas with the descriptions of their types and fields.
 fn described(mut documents: Value) -> Value {
-    let texts: BTreeMap<(&str, &str), String> = kubectl::descriptions().collect();
+    let texts: BTreeMap<(&str, &str), String> = api::schema::descriptions().collect();
     let groups = documents.as_object_mut().into_iter().flat_map(Map::values_mut);
     for (name, schema) in groups.filter_map(Value::as_object_mut).flatten() {
         let describe = |field: &str, schema: &mut Value| {

@@ -14,9 +14,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
+use api::Answer;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures_util::StreamExt;
-use kubectl::Answer;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
@@ -24,9 +24,6 @@ use tokio::time::timeout;
 use super::Message;
 use super::spdy::{self, Frame};
 use super::wire::Wire;
-
-/// The protocols that are spoken, the preferred one first. Only the first can tell that the input is complete.
-pub const PROTOCOLS: [&str; 2] = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
 
 /// Largest standard input. [bytes]
 const INPUT: usize = 16 << 20;

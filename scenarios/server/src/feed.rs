@@ -6,10 +6,10 @@ use std::sync::mpsc::Sender;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use api::Answer;
 use bytes::{Bytes, BytesMut};
 use http_body_util::Full;
 use hyper::body::{Body, Frame, SizeHint};
-use kubectl::Answer;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::{Sleep, sleep};
 

@@ -12,6 +12,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use api::{Answer, Asked};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::{join, pending, select};
@@ -21,13 +22,11 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
-use kubectl::Answer;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex, split};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::asked::Asked;
 use super::http_text;
 use super::service::Service;
 use super::spdy::{self, Frame};

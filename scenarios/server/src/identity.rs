@@ -8,13 +8,12 @@
 //! (`legacyImpersonationMode`, `processImpersonationHeaders`), pkg/serviceaccount/jwt.go. Left out: constrained
 //! impersonation.
 
+use api::asked::status;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use hyper::HeaderMap;
 use serde_json::{Map, Value, json};
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::crypto::tls13::{Hkdf, OkmBlock};
-
-use super::asked::status;
 
 /// The audience of tokens for the API server; kubeadm: --api-audiences.
 const AUDIENCE: &str = "https://kubernetes.default.svc.cluster.local";

@@ -37,12 +37,12 @@ pub(crate) fn text(server: SocketAddr, authority: &str, token: &str) -> String {
         "apiVersion": "v1", "kind": "Config", "current-context": CLUSTER,
         "clusters": clusters, "users": users, "contexts": contexts,
     });
-    format!("{MARK}\n{}", kubectl::yaml_text(&config))
+    format!("{MARK}\n{}", api::yaml_text(&config))
 }
 
 /// `None` if the kubeconfig has no served cluster.
 pub(crate) fn read(text: &str) -> Option<Contact> {
-    let config = kubectl::yaml_document(text).ok()?;
+    let config = api::yaml_document(text).ok()?;
     let cluster = &named(&config["clusters"], CLUSTER)?["cluster"];
     named(&cluster["extensions"], EXTENSION)?;
     Some(Contact {

@@ -4,7 +4,7 @@
 //! response. What the server says about itself (groups, schemas, columns) comes from documents. It knows no session and
 //! keeps no objects, except the rest of lists that a client reads in pages.
 //!
-//! * [`asked`] – a request as a value, and the call that it stands for.
+//! * [`asked`] – a request as a value, and the call that it stands for; from the crate `api`.
 //! * [`documents`], [`form`], `pages` – discovery and schemas; tables and metadata; lists in pages.
 //! * `protobuf` – objects in the other encoding that clients send.
 //! * `service` – from a request to its response; `feed`, `events` – responses that go on: watches and
@@ -19,7 +19,6 @@
 //!   their limits.
 
 pub mod access;
-pub mod asked;
 pub mod control;
 mod deprecation;
 pub mod documents;
@@ -49,11 +48,11 @@ mod wire;
 
 use std::sync::Arc;
 
-use kubectl::{Answer, ApiCall, Discovered};
+use api::{Answer, ApiCall, Discovered};
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot};
 
-pub use asked::Asked;
+pub use api::{Asked, asked};
 pub use listen::Server;
 
 /// What reaches the simulation.

@@ -7,10 +7,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use kubectl::{ApiCall, ApiVerb, PatchType};
+use api::asked::status;
+use api::{ApiCall, ApiVerb, PatchType};
 use serde_json::{Value, json};
-
-use super::asked::status;
 
 /// The options of a request, and what is wrong with them.
 struct Check<'a> {

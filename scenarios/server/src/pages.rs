@@ -6,10 +6,9 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use api::asked::status;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use serde_json::{Value, json};
-
-use super::asked::status;
 
 /// Lists that are kept; a new one replaces the oldest.
 const KEPT: usize = 32;

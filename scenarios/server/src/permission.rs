@@ -2,12 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/filters/{authentication,authorization}.go.
 
+use api::asked::status;
+use api::{Answer, Asked};
 use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
-use kubectl::Answer;
 use serde_json::{Value, json};
 
-use super::asked::{Asked, status};
 use super::identity;
 use super::service::{Gone, Service};
 

@@ -7,11 +7,11 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use api::{Answer, ApiCall, ApiVerb, PatchType};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue, RETRY_AFTER};
 use hyper::{Response, StatusCode};
-use kubectl::{Answer, ApiCall, ApiVerb, PatchType};
 use objects::calendar;
 use serde_json::{Value, json};
 
@@ -86,7 +86,7 @@ impl Encoding {
         match self {
             Self::Json => ("application/json", format!("{body}\n")),
             Self::Pretty => ("application/json", serde_json::to_string_pretty(body).unwrap_or_default()),
-            Self::Yaml => ("application/yaml", kubectl::yaml_text(body)),
+            Self::Yaml => ("application/yaml", api::yaml_text(body)),
         }
     }
 }

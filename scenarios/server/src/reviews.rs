@@ -4,12 +4,11 @@
 //! Models: kubernetes v1.36.2 pkg/registry/authentication/tokenreview/storage.go,
 //! pkg/registry/core/serviceaccount/storage/token.go.
 
+use api::{ApiCall, ApiVerb, Asked};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use kubectl::{ApiCall, ApiVerb};
 use serde_json::{Value, json};
 
 use super::access::Access;
-use super::asked::Asked;
 use super::identity::Signer;
 
 /// The administrator of the kubeconfig.
@@ -21,7 +20,7 @@ pub fn hide(asked: &mut Asked, signer: &Signer, access: &Access) -> Option<Strin
         return None;
     }
     let mut review: Value = match asked.content_type.contains("yaml") {
-        true => kubectl::yaml_document(&asked.body).ok()?,
+        true => api::yaml_document(&asked.body).ok()?,
         false => serde_json::from_str(&asked.body).ok()?,
     };
     let token = review["spec"]["token"].as_str().filter(|token| !token.is_empty())?.to_owned();

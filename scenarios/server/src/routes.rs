@@ -2,11 +2,11 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/installer.go (`registerResourceHandlers`).
 
-use kubectl::{ApiCall, ApiVerb};
+use api::asked::status;
+use api::{ApiCall, ApiVerb};
 use serde_json::Value;
 
 use super::Kinds;
-use super::asked::status;
 use super::documents::{Documents, Type};
 
 /// The type of the objects of a request. The error is a `Status`: 404 for its path, 405 for its method.

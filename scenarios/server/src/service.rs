@@ -8,16 +8,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
+use api::asked::status;
+use api::{Answer, ApiCall, ApiVerb, Asked};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderName, USER_AGENT};
 use hyper::{Method, Request, Response, StatusCode};
-use kubectl::{Answer, ApiCall, ApiVerb};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 
 use super::access::Access;
-use super::asked::{Asked, status};
 use super::documents::Documents;
 use super::events::Events;
 use super::feed::{Content, Feed};

@@ -7,15 +7,15 @@
 
 use std::sync::Arc;
 
+use api::asked::{EXEC_PROTOCOLS, status};
+use api::{Answer, Asked};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::header::{CONNECTION, HeaderName, HeaderValue, LOCATION, SEC_WEBSOCKET_PROTOCOL, UPGRADE};
 use hyper::{Request, Response, StatusCode};
 use hyper_tungstenite::is_upgrade_request;
-use kubectl::Answer;
 
-use super::asked::{Asked, status};
-use super::exec::{self, Command};
+use super::exec::Command;
 use super::feed::Content;
 use super::forward::{self, Pod};
 use super::http_text;
@@ -56,8 +56,8 @@ impl Service {
         let (header, known) = match (ports, spdy) {
             (true, true) => (SPDY_PROTOCOL, &[forward::SPDY][..]),
             (true, false) => (SEC_WEBSOCKET_PROTOCOL, &forward::PROTOCOLS[..]),
-            (false, true) => (SPDY_PROTOCOL, &exec::PROTOCOLS[..]),
-            (false, false) => (SEC_WEBSOCKET_PROTOCOL, &exec::PROTOCOLS[..]),
+            (false, true) => (SPDY_PROTOCOL, &EXEC_PROTOCOLS[..]),
+            (false, false) => (SEC_WEBSOCKET_PROTOCOL, &EXEC_PROTOCOLS[..]),
         };
         let Some(protocol) = chosen(request, &header, known) else {
             return refused(400, &format!("the client offers none of the protocols {}", known.join(", ")));

@@ -4,12 +4,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/authentication/request/x509/x509.go (common name and
 //! organisations), pkg/serviceaccount/jwt.go (subject).
 
+use api::json::text;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine};
 use serde_json::Value;
 
 use super::super::auth::User;
 use super::super::flags::Args;
-use super::super::json::text;
 use super::super::replay::Session;
 use super::{ADMIN, Config, is_local};
 

@@ -12,15 +12,15 @@ pub(crate) mod view;
 
 use std::collections::BTreeMap;
 
+use api::json::{list, text};
+use api::yaml;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};
 
 use super::auth::User;
 use super::errors::Failure;
 use super::flags::Args;
-use super::json::{list, text};
 use super::replay::{Session, Step};
-use super::yaml;
 
 /// The file used without `--kubeconfig`.
 const DEFAULT_FILE: &str = "/root/.kube/config";

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
+use api::json::text;
 use serde_json::Value;
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::get::output::Format;
-use super::super::json::text;
 use super::super::replay::{Session, Step};
 use super::super::tabwriter::Columns;
 use super::{Config, load, path};
@@ -75,7 +75,7 @@ pub(crate) fn view(session: &mut Session, args: &Args) -> Step<()> {
             ordered_json(&mut out, &config, 0);
             out + "\n"
         }
-        "yaml" if !args.has("template") => super::super::yaml_out::yaml(&config),
+        "yaml" if !args.has("template") => api::yaml_out::yaml(&config),
         _ => Format::requested(session, args)?.unwrap_or(Format::Yaml).print(&config, false)?,
     };
     session.print(&text);

@@ -8,13 +8,13 @@
 mod archive;
 pub(crate) mod paths;
 
+use api::resources::Resource;
 use serde_json::Value;
 
 use super::errors::Failure;
 use super::exec::{Ended, container_of, execute};
 use super::flags::{Args, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{Files, SavedFile};
 use paths::{FileSpec, base, clean, dir, join};
 

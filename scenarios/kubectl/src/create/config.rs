@@ -4,15 +4,15 @@
 //! create_token}.go, pkg/cmd/util/env_file.go, pkg/util/hash.
 //! Left out: --append-hash.
 
+use api::json::text;
+use api::resources::Resource;
 use serde_json::{Map, Value, json};
 
 use super::super::ApiCall;
 use super::super::ApiVerb;
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
-use super::super::json::text;
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 use super::{generated, name_argument};
 
 pub(crate) const DATA_FLAGS: &[Flag] = &[

@@ -12,6 +12,7 @@ pub(crate) mod service;
 mod tests;
 pub(crate) mod workload;
 
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::Info;
@@ -19,7 +20,6 @@ use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::get::output::Format;
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, apply, edit, manifest, raw, record};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -100,7 +100,7 @@ pub(crate) fn print_result(
     outcome: &str,
     dry_run: DryRun,
 ) -> Step<()> {
-    let full_name = format!("{}/{}", resource.kind_group(), super::json::name(object));
+    let full_name = format!("{}/{}", resource.kind_group(), api::json::name(object));
     match Format::requested(session, args)? {
         None => session.print_line(&format!("{full_name} {outcome}{}", dry_run.suffix())),
         Some(Format::Name) => session.print_line(&full_name),

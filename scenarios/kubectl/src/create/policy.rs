@@ -3,13 +3,13 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/{create_quota,create_pdb,
 //! create_priorityclass}.go.
 
+use api::resources::Resource;
 use objects::quantity::Quantity;
 use serde_json::{Map, Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
 use super::{generated, name_argument};
 
 pub(crate) const QUOTA_FLAGS: &[Flag] = &[("hard", ' ', Takes::Text), ("scopes", ' ', Takes::Text)];

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use api::resources::{RBAC, Resource};
 use serde_json::{Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::super::resources::{RBAC, Resource};
 use super::{generated, name_argument};
 
 pub(crate) const ROLE_FLAGS: &[Flag] = &[
@@ -77,7 +77,7 @@ fn resource(spec: &str, verbs: &[String]) -> Result<(String, String), Failure> {
     if plural == "*" {
         return Ok((group.into(), with_sub(plural)));
     }
-    let found = Resource::find(main);
+    let found = Resource::find(main).map_err(Failure::from);
     let (known, in_group) = match &found {
         Ok(found) => (found.plural, found.group),
         Err(_) => (plural, group),

@@ -3,13 +3,13 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/create_secret{,_docker,_tls}.go.
 //! Left out: the check that a certificate matches its key; binary data.
 
+use api::resources::Resource;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
 use super::{config, generated, name_argument};
 
 fn secret(session: &mut Session, args: &Args, kind: &str, data: Vec<(String, String)>) -> Step<()> {

@@ -2,13 +2,13 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/create_service.go.
 
+use api::resources::Resource;
 use go::strconv::parse_uint;
 use serde_json::{Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
 use super::{generated, name_argument};
 
 pub(crate) const FLAGS: &[Flag] = &[("tcp", ' ', Takes::List)];

@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/{create_deployment,create_job,
 //! create_cronjob}.go.
 
+use api::json::{name, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::super::builder::targets;
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
-use super::super::json::{name, text};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
 use super::{generated, name_argument};
 
 pub(crate) const DEPLOYMENT_FLAGS: &[Flag] =

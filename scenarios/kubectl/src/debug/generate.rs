@@ -3,11 +3,11 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/debug/debug.go (generateDebugContainer,
 //! generateNodeDebugPod, generatePodCopyWithDebugContainer).
 
+use api::json::name;
 use objects::patch::{self, PatchType};
 use serde_json::{Map, Value, json};
 
 use super::super::errors::Failure;
-use super::super::json::name;
 use super::super::podcmd;
 use super::super::replay::Session;
 use super::options::Options;

@@ -7,14 +7,14 @@ mod generate;
 mod options;
 mod profiles;
 
+use api::json::{list, name, namespace, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{self, Info};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, name, namespace, text};
 use super::replay::{Session, Step, WatchStep};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, PatchType, attach, patch};
 use options::Options;
 

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
+use api::yaml;
 use serde_json::{Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::Args;
 use super::super::replay::Session;
-use super::super::{image_name, yaml};
 use super::profiles::{Keep, Profile};
+use crate::image_name;
 
 pub(super) struct Options {
     /// The command after `--`.

@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeJob`, `describeCronJob`,
 //! `describeJobTemplate`, `capIndexesListOrNone`).
 
+use api::duration::{human, parse_time, rfc1123z};
+use api::json::{boolean, integer, list, number, present, scalar_at, text};
+use api::selectors;
+use api::selectors::selector;
 use serde_json::Value;
 
-use super::super::duration::{human, parse_time, rfc1123z};
-use super::super::json::{boolean, integer, list, number, present, scalar_at, text};
-use super::super::rollout::selector;
-use super::super::selectors;
 use super::{annotations, controlled_by, labels, put, template};
 
 pub(super) fn job(object: &Value) -> String {

@@ -3,10 +3,10 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`ConfigMapDescriber`,
 //! `describeSecret`, `describeServiceAccount`).
 
+use api::json::{list, pairs, text};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
 
-use super::super::json::{list, pairs, text};
 use super::{annotations, labels, template};
 
 pub(super) fn config_map(object: &Value) -> String {

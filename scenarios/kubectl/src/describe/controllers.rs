@@ -3,16 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeStatefulSet`,
 //! `describeDaemonSet`, `describeReplicationController`, `getPodStatusForController`, `describeVolumeClaimTemplates`).
 
+use api::duration::rfc1123z;
+use api::json::{integer, list, name, namespace, number, present, scalar_at, strings, text};
+use api::printers::storage::storage_class;
+use api::resources::Resource;
+use api::selectors::{format_labels, selector};
 use serde_json::Value;
 
 use super::super::builder::CHUNK;
-use super::super::duration::rfc1123z;
-use super::super::json::{integer, list, name, namespace, number, present, scalar_at, strings, text};
-use super::super::printers::storage::storage_class;
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
-use super::super::rollout::selector;
-use super::super::selectors::format_labels;
 use super::super::{ApiCall, ApiVerb};
 use super::{annotations, conditions, labels, put, template};
 
@@ -81,7 +80,7 @@ fn claim_templates(out: &mut String, templates: &[Value]) {
 }
 
 fn indented_pairs(out: &mut String, title: &str, object: &Value, pointer: &str) {
-    let pairs = super::super::json::pairs(object, pointer);
+    let pairs = api::json::pairs(object, pointer);
     out.push_str(&format!("  {title}:\t"));
     if pairs.is_empty() {
         out.push_str("<none>\n");

@@ -4,10 +4,9 @@
 //! `describeContainerEnvFrom`, `EnvValueRetriever`), pkg/util/fieldpath, pkg/util/resource
 //! (`ExtractContainerResourceValue`).
 
+use api::json::{list, present, scalar_at, text};
 use objects::quantity::Quantity;
 use serde_json::Value;
-
-use super::super::json::{list, present, scalar_at, text};
 
 /// ConfigMaps and Secrets whose keys all become variables.
 pub(super) fn env_from(out: &mut String, sources: &[Value]) {
@@ -63,7 +62,7 @@ pub(super) fn env(out: &mut String, container: &Value, pod: Option<&Value>) {
 
 /// The value at a path in a pod's metadata, the only fields that kubectl resolves.
 fn field_value(pod: &Value, path: &str) -> String {
-    let pairs = |field: &str| super::super::json::pairs(pod, &format!("/metadata/{field}"));
+    let pairs = |field: &str| api::json::pairs(pod, &format!("/metadata/{field}"));
     if let Some((map, key)) = path.strip_suffix("']").and_then(|path| path.split_once("['")) {
         let field = map.trim_start_matches("metadata.");
         return pairs(field).into_iter().find(|(known, _)| *known == key).map_or("", |(_, value)| value).into();

@@ -3,16 +3,16 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`DescribeEvents`), pkg/util/event/
 //! sorted_event_list.go.
 
+use api::duration::{age, parse_time};
+use api::json::{name, namespace, number, text};
+use api::resources::Resource;
 use serde_json::Value;
 
 use super::super::ApiCall;
 use super::super::ApiVerb;
 use super::super::builder::CHUNK;
-use super::super::duration::{age, parse_time};
 use super::super::go_sort;
-use super::super::json::{name, namespace, number, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 
 /// Lists and formats the events about an object. A refused list is ignored.
 pub(super) fn of(session: &mut Session, kind: &str, object: &Value) -> Step<String> {

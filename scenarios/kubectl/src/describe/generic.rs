@@ -52,7 +52,7 @@ fn content(out: &mut String, map: &Map<String, Value>, indent: &str, path: &str)
 fn shown(value: &Value) -> String {
     match value {
         Value::Null => "<nil>".into(),
-        other => super::super::json::scalar(other),
+        other => api::json::scalar(other),
     }
 }
 

@@ -3,10 +3,10 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go
 //! (`describeHorizontalPodAutoscalerV2`, `printDirectionBehavior`).
 
+use api::duration::rfc1123z;
+use api::json::{integer, list, number, present, scalar_at, text};
 use serde_json::Value;
 
-use super::super::duration::rfc1123z;
-use super::super::json::{integer, list, number, present, scalar_at, text};
 use super::{annotations, labels, put, template};
 
 pub(super) fn describe(object: &Value) -> String {

@@ -3,11 +3,11 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeIngressV1`,
 //! `describeBackendV1`, `describeIngressClassV1`).
 
+use api::json::{list, name, namespace, number, present, strings, text};
+use api::resources::Resource;
 use serde_json::Value;
 
-use super::super::json::{list, name, namespace, number, present, strings, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 use super::network::{endpoints_of, slices_of};
 use super::{annotations, labels, put};
 

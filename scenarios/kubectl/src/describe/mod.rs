@@ -24,13 +24,13 @@ pub(crate) mod template;
 mod volumes;
 mod workload;
 
+use api::duration::rfc1123z;
+use api::json::{list, name, pairs, text};
 use serde_json::Value;
 
 use super::builder::{self, Info, Selection, list_objects, targets};
-use super::duration::rfc1123z;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, name, pairs, text};
 use super::replay::{Session, Step, attempt};
 use super::{get, manifest, tabwriter};
 

@@ -4,13 +4,13 @@
 //! `describeEndpoints`, `describeEndpointSliceV1`, `formatEndpointSlices`, `describeIPAddressV1`,
 //! `describeServiceCIDRV1`).
 
+use api::json::{boolean, list, name, namespace, number, present, scalar_at, strings, text};
+use api::printers::network::join_host_port;
+use api::resources::Resource;
+use api::selectors::format_labels;
 use serde_json::Value;
 
-use super::super::json::{boolean, list, name, namespace, number, present, scalar_at, strings, text};
-use super::super::printers::network::join_host_port;
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
-use super::super::selectors::format_labels;
 use super::super::{ApiCall, ApiVerb};
 use super::{annotations, labels, put, template};
 

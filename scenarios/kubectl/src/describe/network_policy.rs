@@ -3,10 +3,10 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeNetworkPolicy`,
 //! `printNetworkPolicySpecIngressFrom`, `printNetworkPolicySpecEgressTo`).
 
+use api::json::{integer, list, present, scalar_at, strings, text};
+use api::selectors::format_selector;
 use serde_json::Value;
 
-use super::super::json::{integer, list, present, scalar_at, strings, text};
-use super::super::selectors::format_selector;
 use super::{annotations, labels, put, template};
 
 pub(super) fn describe(object: &Value) -> String {

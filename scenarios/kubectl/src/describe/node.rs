@@ -4,14 +4,14 @@
 //! `describeNodeResource`), pkg/util/resource/resource.go (`PodRequestsAndLimits`).
 //! Left out: pod-level resources, overhead.
 
+use api::duration::{age, rfc1123z};
+use api::json::{list, name, namespace, pairs, scalar, text};
+use api::resources::Resource;
 use objects::quantity::Quantity;
 use serde_json::Value;
 
 use super::super::builder::CHUNK;
-use super::super::duration::{age, rfc1123z};
-use super::super::json::{list, name, namespace, pairs, scalar, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 use super::super::{ApiCall, ApiVerb};
 use super::{annotations, labels, lines_beside};
 

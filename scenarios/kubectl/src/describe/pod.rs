@@ -3,10 +3,10 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describePod`).
 //! Left out: pod-level resources, resource claims.
 
+use api::duration::{age, rfc1123z};
+use api::json::{integer, is_deleting, list, name, namespace, number, text};
 use serde_json::Value;
 
-use super::super::duration::{age, rfc1123z};
-use super::super::json::{integer, is_deleting, list, name, namespace, number, text};
 use super::{annotations, controlled_by, labels, template, volumes};
 
 pub(super) fn describe(pod: &Value, now: i64) -> String {

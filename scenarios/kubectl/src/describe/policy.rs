@@ -3,10 +3,10 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describePodDisruptionBudgetV1`,
 //! `describePriorityClass`).
 
+use api::json::{boolean, name, number, present, scalar_at, text};
+use api::selectors::{format_labels, format_selector};
 use serde_json::Value;
 
-use super::super::json::{boolean, name, number, present, scalar_at, text};
-use super::super::selectors::{format_labels, format_selector};
 use super::{put, template};
 
 pub(super) fn budget(object: &Value) -> String {

@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeQuota`,
 //! `describeLimitRange`, `describeNamespace`, `DescribeResourceQuotas`, `DescribeLimitRanges`).
 
+use api::json::{amounts, list, name, strings, text};
+use api::resources::Resource;
 use serde_json::Value;
 
 use super::super::builder::CHUNK;
-use super::super::json::{amounts, list, name, strings, text};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
 use super::super::{ApiCall, ApiVerb};
 use super::{annotations, labels, put, template, timed_conditions};
 

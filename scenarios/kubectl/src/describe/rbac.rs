@@ -4,9 +4,9 @@
 //! `RoleBindingDescriber`, `CombineResourceGroup`), pkg/util/rbac/rbac.go (`BreakdownRule`, `CompactRules`,
 //! `SortableRuleSlice`).
 
+use api::json::{list, name, strings, text};
 use serde_json::Value;
 
-use super::super::json::{list, name, strings, text};
 use super::{annotations, labels, put};
 
 pub(super) fn role(object: &Value) -> String {

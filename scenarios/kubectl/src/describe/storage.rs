@@ -4,15 +4,15 @@
 //! `describePersistentVolumeClaim`, `getPodsForPVC`, `describeStorageClass`).
 //! Left out: volume types beyond hostPath, local, NFS and CSI: their type is not shown.
 
+use api::duration::{age, rfc1123z};
+use api::json::{boolean, is_deleting, list, name, namespace, pairs, present, scalar_at, strings, text};
+use api::printers::storage::{access_modes, bound, claim, storage_class};
+use api::resources::Resource;
+use api::selectors::format_labels;
 use serde_json::Value;
 
 use super::super::builder::CHUNK;
-use super::super::duration::{age, rfc1123z};
-use super::super::json::{boolean, is_deleting, list, name, namespace, pairs, present, scalar_at, strings, text};
-use super::super::printers::storage::{access_modes, bound, claim, storage_class};
 use super::super::replay::{Session, Step};
-use super::super::resources::Resource;
-use super::super::selectors::format_labels;
 use super::super::{ApiCall, ApiVerb};
 use super::{annotations, labels, lines_beside, put, template};
 
@@ -162,7 +162,7 @@ pub(super) fn volume_claim(session: &mut Session, object: &Value) -> Step<String
 pub(super) fn class(object: &Value) -> String {
     let mut out = String::new();
     put(&mut out, "Name", name(object));
-    let default = super::super::printers::storage::is_default(object);
+    let default = api::printers::storage::is_default(object);
     put(&mut out, "IsDefaultClass", if default { "Yes" } else { "No" });
     put(&mut out, "Annotations", format_labels(object, "/metadata/annotations"));
     put(&mut out, "Provisioner", text(object, "/provisioner"));

@@ -4,11 +4,11 @@
 //! `describeContainers`, `DescribeProbe`, `printTolerations`).
 //! Left out: devices, the container's own seccomp profile.
 
+use api::duration::rfc1123z;
+use api::json::{integer, list, name, number, pairs, scalar, text};
+use api::selectors::format_selector;
 use serde_json::Value;
 
-use super::super::duration::rfc1123z;
-use super::super::json::{integer, list, name, number, pairs, scalar, text};
-use super::super::selectors::format_selector;
 use super::{annotations, env, labels, volumes};
 
 /// The pod template of a workload. The change cause is shown as an annotation of the template.
@@ -251,5 +251,5 @@ pub(super) fn spread(out: &mut String, constraints: &[Value], space: &str) {
 }
 
 pub(super) fn heading(object: &Value) -> String {
-    format!("Name:\t{}\nNamespace:\t{}\n", name(object), super::super::json::namespace(object))
+    format!("Name:\t{}\nNamespace:\t{}\n", name(object), api::json::namespace(object))
 }

@@ -3,9 +3,9 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeVolumes`).
 //! Left out: details of the less common volume types: only their names are shown.
 
+use api::json::{list, number, scalar, text};
 use serde_json::Value;
 
-use super::super::json::{list, number, scalar, text};
 use super::env::optional;
 
 /// The volumes of a pod, or of a template, whose lines begin with `space`.

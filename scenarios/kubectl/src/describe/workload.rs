@@ -3,13 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeDeployment`,
 //! `describeReplicaSet`), pkg/util/deployment/deployment.go (`FindNewReplicaSet`, `FindOldReplicaSets`).
 
+use api::duration::rfc1123z;
+use api::json::{name, number, scalar, text};
+use api::selectors::selector;
 use serde_json::Value;
 
-use super::super::duration::rfc1123z;
-use super::super::json::{name, number, scalar, text};
 use super::super::replay::{Session, Step};
-use super::super::rollout::{replica_sets, selector, template_without_hash};
 use super::{annotations, conditions, controlled_by, controllers, labels, template};
+use crate::rollout::{replica_sets, template_without_hash};
 
 pub(super) fn deployment(session: &mut Session, object: &Value) -> Step<String> {
     let mut out = template::heading(object);

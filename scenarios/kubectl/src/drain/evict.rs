@@ -6,12 +6,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/drain/drain.go (`evictPods`, `deletePods`,
 //! `waitForDelete`).
 
+use api::json::{is_deleting, list, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::super::flags::DryRun;
-use super::super::json::{is_deleting, list, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 use super::super::{ApiCall, ApiVerb, Loop, errors::Failure};
 use super::filters::is_skipped;
 use super::{Drain, Options, PodDelete};

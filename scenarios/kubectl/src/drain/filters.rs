@@ -2,12 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/drain/filters.go.
 
+use api::duration::parse_time;
+use api::json::{is_deleting, list, namespace, pairs, present, text};
+use api::resources::Resource;
 use serde_json::Value;
 
-use super::super::duration::parse_time;
-use super::super::json::{is_deleting, list, namespace, pairs, present, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 use super::Options;
 
 /// Upstream: podDeleteStatus. The text is a warning or an error.

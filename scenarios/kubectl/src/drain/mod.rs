@@ -14,8 +14,8 @@ use super::cordon::{cordon_nodes, nodes};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb, Loop};
+use api::resources::Resource;
 use filters::{PodDeleteStatus, pod_delete_status};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -197,7 +197,7 @@ fn pods_to_delete(
     let pods: Vec<_> = found.items().collect();
     let (mut deletes, mut warnings, mut errors) = (Vec::new(), Vec::new(), Vec::new());
     for pod in pods {
-        let (namespace, name) = (super::json::namespace(pod), super::json::name(pod));
+        let (namespace, name) = (api::json::namespace(pod), api::json::name(pod));
         let pod_name = format!("{namespace}/{name}");
         let (delete, warning, error) = match pod_delete_status(session, pod, options)? {
             PodDeleteStatus::Okay => (true, None, None),
@@ -207,7 +207,7 @@ fn pods_to_delete(
             PodDeleteStatus::Error(error) => (false, None, Some(error)),
         };
         if delete {
-            let uid = super::json::text(pod, "/metadata/uid").to_string();
+            let uid = api::json::text(pod, "/metadata/uid").to_string();
             deletes.push(PodDelete { namespace: namespace.into(), name: name.into(), uid });
         }
         note(&mut warnings, warning, &pod_name);

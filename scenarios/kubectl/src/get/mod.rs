@@ -10,14 +10,15 @@ mod sort;
 mod table;
 pub mod watch;
 
+use api::jsonpath;
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::builder::{self, Selection, Target, list_objects, targets};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::resources::Resource;
-use super::{ApiCall, ApiVerb, jsonpath, manifest, raw};
+use super::{ApiCall, ApiVerb, manifest, raw};
 use output::Format;
 use table::{Options, Table};
 

@@ -5,17 +5,17 @@
 //! staging/src/k8s.io/kubectl/pkg/cmd/get/{customcolumn,customcolumn_flags,get_flags}.go.
 //! Left out: kyaml.
 
+use api::json::{go_text, list, name, text};
+use api::jsonpath::Template;
+use api::resources::Resource;
+use api::yaml_out;
 use serde_json::Value;
 
 use super::super::errors::Failure;
 use super::super::flags::Args;
 use super::super::go_template;
-use super::super::json::{go_text, list, name, text};
-use super::super::jsonpath::Template;
 use super::super::replay::Session;
-use super::super::resources::Resource;
 use super::super::tabwriter::Columns;
-use super::super::yaml_out;
 
 #[derive(Clone, Debug)]
 pub(crate) enum Format {

@@ -2,12 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/printers/tableprinter.go.
 
+use api::json::{namespace, pairs};
+use api::printers;
+use api::resources::Resource;
 use serde_json::Value;
 
 use super::super::flags::Args;
-use super::super::json::{namespace, pairs};
-use super::super::printers;
-use super::super::resources::Resource;
 use super::super::tabwriter::Columns;
 
 #[derive(Clone, Debug, Default)]

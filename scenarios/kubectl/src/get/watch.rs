@@ -4,12 +4,12 @@
 //! kubectl is stopped.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/get/get.go (`watch`).
 
+use api::json::{name, text};
 use serde_json::{Value, json};
 
 use super::super::builder::{Selection, list_call};
 use super::super::errors::Failure;
 use super::super::flags::Args;
-use super::super::json::{name, text};
 use super::super::replay::{Session, Step, WatchStep};
 use super::super::{ApiCall, ApiVerb, Loop};
 use super::output::Format;

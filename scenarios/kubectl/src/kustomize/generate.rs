@@ -3,14 +3,14 @@
 //! Models: sigs.k8s.io/kustomize v5.8.1 api/internal/generators/{configmap,secret,utils}.go, api/kv/kv.go,
 //! api/hasher/hasher.go, api/types/generatoroptions.go.
 
+use api::json::{boolean, list, name, strings, text};
+use api::yaml_out;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
 use super::super::Files;
 use super::super::errors::Failure;
-use super::super::json::{boolean, list, name, strings, text};
-use super::super::yaml_out;
 use super::{Item, join, read};
 
 /// Adds the generated objects of a layer, or merges them into those of its bases.

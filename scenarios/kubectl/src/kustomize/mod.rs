@@ -12,13 +12,14 @@ mod patches;
 mod references;
 mod transform;
 
+use api::json::{list, name, namespace, strings, text};
+use api::{yaml, yaml_out};
 use serde_json::Value;
 
+use super::Files;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, name, namespace, strings, text};
 use super::replay::{Session, Step};
-use super::{Files, yaml, yaml_out};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("output", 'o', Takes::Text),

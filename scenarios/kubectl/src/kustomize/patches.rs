@@ -4,15 +4,15 @@
 //! api/types/{patch,selector}.go.
 //! Left out: the options `allowNameChange` and `allowKindChange`.
 
+use api::json::{list, name, namespace, pairs, text};
+use api::resources::Resource;
+use api::yaml;
 use objects::patch::{self, PatchType};
 use regex::Regex;
 use serde_json::Value;
 
 use super::super::Files;
 use super::super::errors::Failure;
-use super::super::json::{list, name, namespace, pairs, text};
-use super::super::resources::Resource;
-use super::super::yaml;
 use super::{Item, read};
 
 /// `patchesStrategicMerge`: files or the patches themselves.

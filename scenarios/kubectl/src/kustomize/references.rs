@@ -4,9 +4,9 @@
 //! api/filters/nameref/nameref.go.
 //! Left out: references in annotations; a choice among several objects that had the same name.
 
+use api::json::{name, namespace, text};
 use serde_json::Value;
 
-use super::super::json::{name, namespace, text};
 use super::Item;
 
 /// Fields of a pod's spec, with the kind they refer to.

@@ -4,11 +4,11 @@
 //! ImageTag}Transformer.go, api/internal/konfig/builtinpluginconsts, api/filters/{namespace,imagetag},
 //! api/internal/image/image.go.
 
+use api::json::{boolean, list, name, text};
+use api::resources::Resource;
 use serde_json::{Map, Value};
 
 use super::super::errors::Failure;
-use super::super::json::{boolean, list, name, text};
-use super::super::resources::Resource;
 use super::Item;
 
 /// Kinds whose names get neither prefix nor suffix.
@@ -218,7 +218,7 @@ fn changed_image(image: &str, spec: &Value) -> Option<String> {
         return None;
     }
     let called = Some(text(spec, "/newName")).filter(|new| !new.is_empty()).unwrap_or(called);
-    let new_tag = spec.get("newTag").map(super::super::json::scalar).unwrap_or_default();
+    let new_tag = spec.get("newTag").map(api::json::scalar).unwrap_or_default();
     let new_digest = text(spec, "/digest");
     let (tag, digest) =
         if new_tag.is_empty() && new_digest.is_empty() { (tag, digest) } else { (new_tag.as_str(), new_digest) };

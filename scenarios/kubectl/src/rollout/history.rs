@@ -4,13 +4,13 @@
 //! pkg/polymorphichelpers/history.go.
 //! Left out: -o.
 
+use api::json::{number, text};
 use serde_json::Value;
 
 use super::super::builder::Info;
 use super::super::describe::template;
 use super::super::errors::Failure;
 use super::super::flags::Args;
-use super::super::json::{number, text};
 use super::super::replay::{Session, Step, attempt};
 use super::super::tabwriter;
 use super::{replica_sets, revision, revision_flag, revisions};

@@ -8,16 +8,17 @@ mod revisions;
 pub mod status;
 pub(crate) mod undo;
 
+use api::json::{integer, list, text};
+use api::resources::Resource;
+use api::selectors::selector;
 use serde_json::Value;
 
 use super::ApiCall;
 use super::builder::{self, Info};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{integer, list, text};
+use super::manifest;
 use super::replay::{Session, Step};
-use super::resources::Resource;
-use super::{manifest, selectors};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("selector", 'l', Takes::Text),
@@ -49,7 +50,7 @@ fn is_deployment(info: &Info) -> bool {
 /// The ReplicaSets that a Deployment controls.
 pub(crate) fn replica_sets(session: &mut Session, deployment: &Value) -> Step<Vec<Value>> {
     let uid = text(deployment, "/metadata/uid");
-    let call = Resource::REPLICASETS.call(super::ApiVerb::List, Some(super::json::namespace(deployment)));
+    let call = Resource::REPLICASETS.call(super::ApiVerb::List, Some(api::json::namespace(deployment)));
     let found = session.list(ApiCall { label_selector: Some(selector(deployment)), ..call })?;
     let owned = builder::items(&Resource::REPLICASETS, &found).filter(|set| {
         list(set, "/metadata/ownerReferences")
@@ -57,11 +58,6 @@ pub(crate) fn replica_sets(session: &mut Session, deployment: &Value) -> Step<Ve
             .any(|owner| text(owner, "/uid") == uid && owner.get("controller") == Some(&Value::Bool(true)))
     });
     Ok(owned.collect())
-}
-
-/// spec.selector as a query: `a=b,c in (d,e)`.
-pub(crate) fn selector(object: &Value) -> String {
-    object.pointer("/spec/selector").map(selectors::query).unwrap_or_default()
 }
 
 /// The pod template without the label that distinguishes the ReplicaSets.

@@ -3,14 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/rollout/rollout_{pause,resume,restart}.go,
 //! pkg/polymorphichelpers/object{pauser,resumer,restarter}.go.
 
+use api::duration;
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::super::builder::Info;
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
-use super::super::{ApiCall, ApiVerb, PatchType, create, duration};
+use crate::{ApiCall, ApiVerb, PatchType, create};
 
 pub(crate) fn pause(session: &mut Session, args: &Args) -> Step<()> {
     for_each_object(session, args, "paused", |info, _| {

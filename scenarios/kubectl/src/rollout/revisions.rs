@@ -3,14 +3,14 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/polymorphichelpers/{history,rollback}.go
 //! (`controlledHistory`, `daemonSetMatch`, `findHistory`).
 
+use api::json::{list, namespace, number, text};
+use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::super::ApiCall;
 use super::super::ApiVerb;
 use super::super::builder::Info;
-use super::super::json::{list, namespace, number, text};
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::Resource;
 
 /// Whether the kind keeps its history in ControllerRevisions.
 pub(super) fn has_revisions(info: &Info) -> bool {
@@ -24,7 +24,7 @@ pub(super) fn history<'a>(session: &mut Session<'a, '_>, info: &Info) -> Step<(&
     let object = attempt(session.get(&info.resource, info.namespace.as_deref(), &info.name))?
         .map_err(|failure| failure.wrap(&format!("failed to retrieve {kind} {}", info.name)))?;
     let call = ApiCall {
-        label_selector: Some(super::selector(object)),
+        label_selector: Some(api::selectors::selector(object)),
         ..Resource::CONTROLLERREVISIONS.call(ApiVerb::List, Some(namespace(object)))
     };
     let kind = info.resource.kind;

@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/rollout/rollout_status.go,
 //! pkg/polymorphichelpers/rollout_status.go.
 
+use api::json::{list, name, number, text};
 use serde_json::Value;
 
 use super::super::builder::Info;
 use super::super::errors::Failure;
 use super::super::flags::Args;
-use super::super::json::{list, name, number, text};
 use super::super::replay::{Session, Step, WatchStep};
 use super::super::{ApiCall, ApiVerb, Loop, manifest};
 
@@ -136,7 +136,7 @@ fn stateful_set(object: &Value) -> Result<(String, bool), Failure> {
     }
     let updated = count("updatedReplicas");
     if let Some(rolling) = object.pointer("/spec/updateStrategy/rollingUpdate").filter(|r| r.is_object()) {
-        let partitioned = super::super::json::integer(rolling, "/partition").map(|partition| wanted - partition);
+        let partitioned = api::json::integer(rolling, "/partition").map(|partition| wanted - partition);
         if let Some(wanted) = partitioned.filter(|wanted| updated < *wanted) {
             let what = format!("{updated} out of {wanted} new pods have been updated");
             return Ok((format!("Waiting for partitioned roll out to finish: {what}..."), false));

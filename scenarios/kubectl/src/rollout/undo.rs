@@ -3,13 +3,13 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/rollout/rollout_undo.go,
 //! pkg/polymorphichelpers/rollback.go.
 
+use api::json::name;
 use serde_json::{Map, Value, json};
 
 use super::super::builder::Info;
 use super::super::describe::template;
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun};
-use super::super::json::name;
 use super::super::replay::{Session, Step, attempt};
 use super::super::{ApiCall, ApiVerb, PatchType};
 use super::{replica_sets, revision, revisions, template_without_hash};

@@ -3,12 +3,12 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/set/set_env.go, env/{env_parse,env_resolve}.go.
 //! Left out: --resolve.
 
+use api::json::{list, name, pairs, present, text};
 use serde_json::{Value, json};
 
 use super::super::builder::{Info, infos, targets};
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun, Flag, Takes};
-use super::super::json::{list, name, pairs, present, text};
 use super::super::manifest;
 use super::super::replay::{Session, Step, attempt};
 use super::{Change, containers, pod_spec_of, send};

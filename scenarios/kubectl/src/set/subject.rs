@@ -2,14 +2,14 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/set/set_subject.go.
 
+use api::json::list;
+use api::resources::RBAC;
 use serde_json::{Value, json};
 
 use super::super::builder::infos;
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
-use super::super::json::list;
 use super::super::replay::{Session, Step, attempt};
-use super::super::resources::RBAC;
 use super::{Change, send};
 
 pub(crate) const FLAGS: &[Flag] =

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
+use api::json::{list, text};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 use tar::{Archive, Builder, Header};
-
-use crate::json::{list, text};
 
 /// The answer to an exec request; the files have `None` for a folder.
 pub(super) fn exec(files: &mut BTreeMap<String, Option<Vec<u8>>>, body: &Value) -> Value {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use api::json::{list, text};
 use serde_json::{Value, json};
 
 use super::container::exec;
-use crate::json::{list, text};
 use crate::{Answer, ApiCall, ApiVerb, Call, Files, PatchType, Process, Progress, Run, run};
 
 /// Files by name.
@@ -182,7 +182,7 @@ impl FakeServer {
                 self.version += 1;
                 let mut object = body;
                 object["metadata"]["uid"] = format!("uid-{}", self.version).into();
-                object["metadata"]["creationTimestamp"] = crate::duration::rfc3339(self.now).into();
+                object["metadata"]["creationTimestamp"] = api::duration::rfc3339(self.now).into();
                 if !namespace.is_empty() {
                     object["metadata"]["namespace"] = namespace.into();
                 }

@@ -7,13 +7,9 @@ use serde_json::Value;
 
 use super::Discovered;
 use super::duration::ANY_TIME;
+pub use super::duration::{END, SINCE};
 use super::printers;
 use super::resources::Resource;
-
-/// Precedes the instant from which an age is counted.
-pub const SINCE: char = '\u{1}';
-/// Follows it.
-pub const END: char = '\u{2}';
 
 /// Prints the objects of one type.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +27,7 @@ pub struct RowColumn {
 impl RowPrinter {
     /// The printer of a type; `discovered` are those of CustomResourceDefinitions.
     pub fn of(api_version: &str, kind: &str, discovered: &[Discovered]) -> Option<RowPrinter> {
-        let discovered: Vec<Resource> = discovered.iter().map(|one| one.0).collect();
+        let discovered: Vec<Resource> = discovered.iter().copied().map(Resource::from).collect();
         Resource::of_manifest_among(api_version, kind, &discovered).map(RowPrinter)
     }
 

@@ -61,7 +61,7 @@ pub(crate) struct PodStatus {
 }
 
 /// Computes the status; later rules take precedence.
-pub(crate) fn status(pod: &Value) -> PodStatus {
+pub fn status(pod: &Value) -> PodStatus {
     let mut status = PodStatus { word: text(pod, "/status/phase").into(), ..PodStatus::default() };
     let reason = text(pod, "/status/reason");
     if !reason.is_empty() {

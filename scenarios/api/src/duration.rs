@@ -2,16 +2,20 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/duration/duration.go (`HumanDuration`).
 
-use super::rows::{END, SINCE};
 use objects::calendar;
 
 const SECOND: i64 = 1_000_000_000;
+
+/// Precedes the instant from which an age is counted.
+pub const SINCE: char = '\u{1}';
+/// Follows it.
+pub const END: char = '\u{2}';
 
 /// As the present time, it turns ages into the instants from which they are counted: see [`super::rows`].
 pub(crate) const ANY_TIME: i64 = i64::MAX;
 
 /// A duration as in the column AGE; truncated, never rounded. [ns]
-pub(crate) fn human(ns: i64) -> String {
+pub fn human(ns: i64) -> String {
     if ns > ANY_TIME / 2 {
         return counted_from(ANY_TIME - ns);
     }
@@ -55,7 +59,7 @@ fn counted_from(instant: i64) -> String {
 }
 
 /// The age at `now` of something that happened at `time` (RFC 3339); `<unknown>` without a time.
-pub(crate) fn age(time: &str, now: i64) -> String {
+pub fn age(time: &str, now: i64) -> String {
     match parse_time(time) {
         Some(then) => human(now.saturating_sub(then)),
         None => "<unknown>".into(),
@@ -63,17 +67,17 @@ pub(crate) fn age(time: &str, now: i64) -> String {
 }
 
 /// RFC 3339, with or without fractions of a second. [ns since the Unix epoch]
-pub(crate) fn parse_time(text: &str) -> Option<i64> {
+pub fn parse_time(text: &str) -> Option<i64> {
     calendar::parse_rfc3339_nanos(text).ok()
 }
 
 /// RFC 3339 in UTC, whole seconds.
-pub(crate) fn rfc3339(ns: i64) -> String {
+pub fn rfc3339(ns: i64) -> String {
     calendar::rfc3339(ns.div_euclid(SECOND))
 }
 
 /// RFC 1123 with a numeric zone, as in `describe`; the text itself if it is no time.
-pub(crate) fn rfc1123z(time: &str) -> String {
+pub fn rfc1123z(time: &str) -> String {
     calendar::parse_rfc3339(time).map_or_else(|_| time.to_string(), calendar::rfc1123z)
 }
 

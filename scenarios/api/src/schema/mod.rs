@@ -3,11 +3,11 @@
 
 use serde_json::Value;
 
-use super::super::json::{list, text};
+use crate::json::{list, text};
 
 /// What a field contains.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Schema<'a> {
+pub enum Schema<'a> {
     /// A type as `fields.txt` writes it, such as `[]&api.core.v1.Container`.
     Type(&'a str),
     /// An OpenAPI schema.
@@ -17,7 +17,7 @@ pub(super) enum Schema<'a> {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Field<'a> {
+pub struct Field<'a> {
     pub name: &'a str,
     pub schema: Schema<'a>,
     pub required: bool,

@@ -7,10 +7,9 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use kubectl::{ApiCall, ApiVerb, PatchType};
 use serde_json::{Map, Value, json};
 
-use super::{exec, http_text};
+use super::{ApiCall, ApiVerb, PatchType, http_text, yaml};
 
 /// What an HTTP client has sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,6 +26,9 @@ pub struct Asked {
     pub user: String,
     pub body: String,
 }
+
+/// The protocols for commands in containers, the preferred one first. Only it can tell that the input is complete.
+pub const EXEC_PROTOCOLS: [&str; 2] = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
 
 /// Longest name of a field manager. – constant; Kubernetes: FieldManagerMaxLength.
 const MANAGER: usize = 128;
@@ -97,7 +99,7 @@ impl Asked {
             Some("exec" | "attach") => Some(self.exec_options(&parameters)),
             Some("portforward") => Some(json!({
                 "port": text("ports").and_then(|port| port.parse::<u16>().ok()), "uid": text("uid"),
-                "http": http_text::read(self),
+                "http": http_text::read(&self.content_type, &self.body),
             })),
             Some("proxy") => {
                 let given = name.take().unwrap_or_default();
@@ -171,7 +173,7 @@ impl Asked {
 
     /// The request for the program: the one in the body, or this one.
     fn proxied_request(&self) -> Value {
-        http_text::read(self).unwrap_or_else(|| {
+        http_text::read(&self.content_type, &self.body).unwrap_or_else(|| {
             let given = [("User-Agent", &self.program), ("Content-Type", &self.content_type)];
             let headers: Vec<_> = given.into_iter().filter(|(_, value)| !value.is_empty()).collect();
             let path = self.proxied().filter(|path| path.starts_with('/')).unwrap_or("/");
@@ -185,7 +187,7 @@ impl Asked {
         let words = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "command");
         let words: Vec<Value> = words.map(|(_, word)| word.into_owned().into()).collect();
         let container = parameters.get("container").map(ToString::to_string);
-        let streamed = exec::PROTOCOLS.contains(&&*self.content_type);
+        let streamed = EXEC_PROTOCOLS.contains(&&*self.content_type);
         let stdin = match streamed {
             true => self.is_set("stdin").then_some(""),
             false => Some(&*self.body).filter(|body| !body.is_empty()),
@@ -216,7 +218,7 @@ impl Asked {
     fn content(&self) -> Result<Value, Value> {
         let wrong = |why: String| status(400, "BadRequest", &format!("the body of the request cannot be read: {why}"));
         match self.media_type() {
-            "application/yaml" | "application/apply-patch+yaml" => kubectl::yaml_document(&self.body).map_err(wrong),
+            "application/yaml" | "application/apply-patch+yaml" => yaml::value(&self.body).map_err(wrong),
             _ if self.method == "DELETE" && self.body.is_empty() => Ok(Value::Null),
             "" | "application/json" if self.body.trim().is_empty() => Ok(Value::Null),
             "" | "application/json" => serde_json::from_str(&self.body).map_err(|error| wrong(error.to_string())),
@@ -277,7 +279,7 @@ fn unsupported(given: &str, known: &str) -> Value {
 }
 
 /// A `Status` for a failure.
-pub(crate) fn status(code: u16, reason: &str, message: &str) -> Value {
+pub fn status(code: u16, reason: &str, message: &str) -> Value {
     json!({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
         "message": message, "reason": reason, "code": code,

@@ -26,7 +26,7 @@ pub fn documents(text: &str) -> Result<Vec<Value>, String> {
 
 /// The documents before the first invalid one, and its error. Text that begins like JSON but is not is read as YAML,
 /// from the invalid document on.
-pub(crate) fn stream(text: &str) -> (Vec<Value>, Option<String>) {
+pub fn stream(text: &str) -> (Vec<Value>, Option<String>) {
     let (mut documents, mut rest, mut json_error) = (Vec::new(), text, None);
     if text.trim_start().starts_with('{') {
         let mut count = 0;

@@ -8,14 +8,14 @@ mod custom;
 mod deployment;
 mod event;
 mod namespace;
-pub(crate) mod network;
+pub mod network;
 mod node;
 mod other;
 mod pod;
 mod policy;
 mod rbac;
 mod replicaset;
-pub(crate) mod storage;
+pub mod storage;
 mod stored;
 
 use serde_json::Value;
@@ -25,7 +25,7 @@ use super::json::{list, text};
 use super::resources::Resource;
 
 /// The columns of a type, custom ones included.
-pub(crate) fn all_columns(resource: &Resource) -> Vec<Column> {
+pub fn all_columns(resource: &Resource) -> Vec<Column> {
     match resource.custom {
         Some(custom) => custom::columns(custom.columns),
         None => columns(resource).to_vec(),
@@ -33,7 +33,7 @@ pub(crate) fn all_columns(resource: &Resource) -> Vec<Column> {
 }
 
 /// Name, and whether only `-o wide` shows it.
-pub(crate) type Column = (&'static str, bool);
+pub type Column = (&'static str, bool);
 
 fn columns(resource: &Resource) -> &'static [Column] {
     match resource.plural {
@@ -75,7 +75,7 @@ fn columns(resource: &Resource) -> &'static [Column] {
 }
 
 /// The cells of an object for all columns.
-pub(crate) fn row(resource: &Resource, object: &Value, now: i64) -> Vec<String> {
+pub fn row(resource: &Resource, object: &Value, now: i64) -> Vec<String> {
     if let Some(custom) = resource.custom {
         return custom::row(custom.columns, object, now);
     }
@@ -118,7 +118,7 @@ pub(crate) fn row(resource: &Resource, object: &Value, now: i64) -> Vec<String> 
 }
 
 /// Cuts a cell after its first line.
-pub(crate) fn one_line(cell: String) -> String {
+pub fn one_line(cell: String) -> String {
     match cell.find(['\n', '\r', '\u{c}']) {
         Some(end) => cell.get(..end).unwrap_or("").to_string() + "...",
         None => cell,
@@ -130,7 +130,7 @@ fn age(object: &Value, now: i64) -> String {
 }
 
 /// `a=b,c=d`, or `<none>`.
-pub(crate) fn labels(pairs: &[(&str, &str)]) -> String {
+pub fn labels(pairs: &[(&str, &str)]) -> String {
     or_none(pairs.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(","))
 }
 

@@ -7,8 +7,13 @@ use serde_json::Value;
 
 use super::json::{list, pairs, strings, text};
 
+/// spec.selector as a query: `a=b,c in (d,e)`.
+pub fn selector(object: &Value) -> String {
+    object.pointer("/spec/selector").map(query).unwrap_or_default()
+}
+
 /// A LabelSelector as a query: `a=b,c in (d,e)`. Empty if it selects everything or nothing.
-pub(crate) fn query(selector: &Value) -> String {
+pub fn query(selector: &Value) -> String {
     let mut parts: Vec<(String, String)> = pairs(selector, "/matchLabels")
         .into_iter()
         .map(|(key, value)| (key.to_string(), format!("{key}={value}")))
@@ -31,13 +36,13 @@ pub(crate) fn query(selector: &Value) -> String {
 }
 
 /// The LabelSelector at `pointer`, or `<none>`.
-pub(crate) fn format_selector(object: &Value, pointer: &str) -> String {
+pub fn format_selector(object: &Value, pointer: &str) -> String {
     let text = object.pointer(pointer).map(query).unwrap_or_default();
     if text.is_empty() { "<none>".into() } else { text }
 }
 
 /// The map of labels at `pointer` as `a=b,c=d`, or `<none>`.
-pub(crate) fn format_labels(object: &Value, pointer: &str) -> String {
+pub fn format_labels(object: &Value, pointer: &str) -> String {
     let texts: Vec<String> = pairs(object, pointer).iter().map(|(key, value)| format!("{key}={value}")).collect();
     if texts.is_empty() { "<none>".into() } else { texts.join(",") }
 }

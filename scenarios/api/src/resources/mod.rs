@@ -3,14 +3,18 @@
 //! Models: discovery of kubernetes v1.36.2; staging/src/k8s.io/client-go/restmapper/{discovery,shortcut}.go,
 //! staging/src/k8s.io/cli-runtime/pkg/resource/builder.go (`mappingFor`).
 
-use super::errors::Failure;
-use super::resource_table::{OTHER_VERSIONS, TABLE};
-use super::{ApiCall, ApiVerb};
+mod table;
+
+use std::fmt;
+
 use objects::custom::{Defined, PrinterColumn};
+
+use self::table::{OTHER_VERSIONS, TABLE};
+use crate::{ApiCall, ApiVerb};
 
 /// A resource type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Resource {
+pub struct Resource {
     pub plural: &'static str,
     pub short: &'static [&'static str],
     pub group: &'static str,
@@ -23,7 +27,7 @@ pub(crate) struct Resource {
 
 /// What a CustomResourceDefinition adds to a type.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Custom {
+pub struct Custom {
     pub singular: &'static str,
     pub categories: &'static [&'static str],
     pub columns: &'static [PrinterColumn],
@@ -33,16 +37,40 @@ pub(crate) struct Custom {
 
 impl Eq for Custom {}
 
-pub(super) const fn core(
-    plural: &'static str,
-    kind: &'static str,
-    short: &'static [&'static str],
-    namespaced: bool,
-) -> Resource {
+/// A version of a resource type defined by a CustomResourceDefinition.
+#[derive(Clone, Copy, Debug)]
+pub struct Discovered(Resource);
+
+impl Discovered {
+    /// All served versions, the preferred one first.
+    pub fn of(defined: &Defined) -> impl Iterator<Item = Discovered> {
+        Resource::defined(defined).map(Discovered)
+    }
+}
+
+impl From<Discovered> for Resource {
+    fn from(discovered: Discovered) -> Resource {
+        discovered.0
+    }
+}
+
+/// No type has this name, which is given without its group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnknownResource(String);
+
+impl fmt::Display for UnknownResource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the server doesn't have a resource type \"{}\"", self.0)
+    }
+}
+
+impl std::error::Error for UnknownResource {}
+
+const fn core(plural: &'static str, kind: &'static str, short: &'static [&'static str], namespaced: bool) -> Resource {
     grouped("", "v1", plural, kind, short, namespaced)
 }
 
-pub(super) const fn grouped(
+const fn grouped(
     group: &'static str,
     version: &'static str,
     plural: &'static str,
@@ -53,7 +81,7 @@ pub(super) const fn grouped(
     Resource { plural, short, group, version, kind, namespaced, custom: None }
 }
 
-pub(crate) const RBAC: &str = "rbac.authorization.k8s.io";
+pub const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// Types in the category `all`, in the order in which `get all` prints them.
 const ALL: &[&str] = &[
@@ -143,7 +171,7 @@ impl Resource {
     }
 
     /// Its subresource `scale`, as a type to print.
-    pub(crate) fn scale(self) -> Resource {
+    pub fn scale(self) -> Resource {
         Resource { plural: "scales", kind: "Scale", custom: None, ..self }
     }
 
@@ -181,21 +209,21 @@ impl Resource {
     }
 
     /// Finds a type by plural, singular, short name or kind, optionally with group, or with version and group.
-    pub fn find(word: &str) -> Result<Resource, Failure> {
+    pub fn find(word: &str) -> Result<Resource, UnknownResource> {
         Resource::find_among(word, &[])
     }
 
     /// As `find`, including the custom types in `discovered`.
-    pub fn find_among(word: &str, discovered: &[Resource]) -> Result<Resource, Failure> {
+    pub fn find_among(word: &str, discovered: &[Resource]) -> Result<Resource, UnknownResource> {
         let lower = word.to_lowercase();
         let (name, rest) = lower.split_once('.').unwrap_or((&lower, ""));
         let found = TABLE.iter().chain(OTHER_VERSIONS).chain(discovered).find(|r| r.is_called(name) && r.is_in(rest));
         let given = word.split('.').next().unwrap_or(word);
-        found.copied().ok_or_else(|| Failure::message(format!("the server doesn't have a resource type \"{given}\"")))
+        found.copied().ok_or_else(|| UnknownResource(given.into()))
     }
 
     /// The types that an argument stands for: those of a category, or one type.
-    pub fn find_all(word: &str, discovered: &[Resource]) -> Result<Vec<Resource>, Failure> {
+    pub fn find_all(word: &str, discovered: &[Resource]) -> Result<Vec<Resource>, UnknownResource> {
         let in_category =
             |r: &&Resource| r.custom.is_some_and(|custom| custom.preferred && custom.categories.contains(&word));
         let categorized = discovered.iter().filter(in_category).copied();
@@ -258,7 +286,7 @@ mod tests {
     #[test]
     fn an_unknown_type_is_named_without_its_group() {
         let error = Resource::find("deployments.v1beta1.apps").expect_err("unknown");
-        assert_eq!(error, Failure::message("the server doesn't have a resource type \"deployments\""));
+        assert_eq!(error.to_string(), "the server doesn't have a resource type \"deployments\"");
     }
 
     #[test]

@@ -40,7 +40,7 @@ pub(super) fn volume(object: &Value, now: i64) -> Vec<String> {
 }
 
 /// `default/data`; empty for a volume without a claim.
-pub(crate) fn claim(volume: &Value) -> String {
+pub fn claim(volume: &Value) -> String {
     let of = |field: &str| text(volume, &format!("/spec/claimRef/{field}"));
     if present(volume, "/spec/claimRef") { format!("{}/{}", of("namespace"), of("name")) } else { String::new() }
 }
@@ -54,7 +54,7 @@ fn or_unset(text: &str) -> String {
 }
 
 /// The class of a volume or claim; the old annotation takes precedence.
-pub(crate) fn storage_class(object: &Value) -> &str {
+pub fn storage_class(object: &Value) -> &str {
     let old = pairs(object, "/metadata/annotations")
         .into_iter()
         .find(|(key, _)| *key == "volume.beta.kubernetes.io/storage-class");
@@ -62,7 +62,7 @@ pub(crate) fn storage_class(object: &Value) -> &str {
 }
 
 /// `RWO,RWX`
-pub(crate) fn access_modes(object: &Value, pointer: &str) -> String {
+pub fn access_modes(object: &Value, pointer: &str) -> String {
     let modes = strings(object, pointer);
     let short =
         [("ReadWriteOnce", "RWO"), ("ReadOnlyMany", "ROX"), ("ReadWriteMany", "RWX"), ("ReadWriteOncePod", "RWOP")];
@@ -97,7 +97,7 @@ pub(super) fn volume_claim(object: &Value, now: i64) -> Vec<String> {
 }
 
 /// Capacity and access modes of a bound claim; empty for an unbound one.
-pub(crate) fn bound(claim: &Value) -> (String, String) {
+pub fn bound(claim: &Value) -> (String, String) {
     if text(claim, "/spec/volumeName").is_empty() {
         return (String::new(), String::new());
     }
@@ -134,7 +134,7 @@ pub(super) fn class(object: &Value, now: i64) -> Vec<String> {
 }
 
 /// Whether an annotation makes this the default class.
-pub(crate) fn is_default(class: &Value) -> bool {
+pub fn is_default(class: &Value) -> bool {
     const ANNOTATIONS: [&str; 2] =
         ["storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"];
     pairs(class, "/metadata/annotations").iter().any(|(key, value)| ANNOTATIONS.contains(key) && *value == "true")

@@ -1,6 +1,6 @@
 """Writes fields.txt, the descriptions for `kubectl explain`, from the source of the crate k8s-openapi.
 
-It contains the types of resource_table.rs and what they consist of.
+It contains the types of resources/table.rs and what they consist of.
 
 Usage: python3 derive.py ~/.cargo/registry/src/*/k8s-openapi-0.29.0/src/v1_36 API
 
@@ -111,8 +111,8 @@ def enumerations(api):
 
 def served():
     """The kinds that kubectl knows, as `apps.v1.Deployment`."""
-    folder = pathlib.Path(__file__).parent.parent
-    text = (folder / "resources.rs").read_text() + (folder / "resource_table.rs").read_text()
+    folder = pathlib.Path(__file__).parent.parent / "resources"
+    text = (folder / "mod.rs").read_text() + (folder / "table.rs").read_text()
     text = re.sub(r"\bRBAC\b", '"rbac.authorization.k8s.io"', text)
     for kind in re.findall(r'\bcore\(\s*"[^"]*",\s*"(\w+)"', text):
         yield f"core.v1.{kind}"

@@ -4,17 +4,14 @@
 //! github.com/mitchellh/go-wordwrap.
 //! Left out: other formats.
 
-mod schema;
-
-pub use self::schema::descriptions;
+use api::json::{list, text};
+use api::resources::Resource;
+use api::schema::{Field, Schema};
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::json::{list, text};
 use super::replay::{Session, Step};
-use super::resources::Resource;
 use super::{ApiCall, ApiVerb};
-use schema::{Field, Schema};
 
 pub(crate) const FLAGS: &[Flag] =
     &[("recursive", ' ', Takes::Bool), ("api-version", ' ', Takes::Text), ("output", 'o', Takes::Text)];
@@ -38,7 +35,7 @@ pub(crate) fn explain(session: &mut Session, args: &Args) -> Step<()> {
         None => None,
         Some(_) => {
             let name = Some(resource.plural_group());
-            let definitions = Resource::find("customresourcedefinitions")?;
+            let definitions = Resource::find("customresourcedefinitions").map_err(Failure::from)?;
             let found = session.call(ApiCall { name, ..definitions.call(ApiVerb::Get, None) })?;
             let mut versions = list(found, "/spec/versions").iter();
             let known = versions.find(|known| text(known, "/name") == version).ok_or_else(unknown)?;
@@ -167,8 +164,8 @@ fn wrapped(text: &str, limit: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::resources::Resource;
     use crate::testing::fake_server::FakeServer;
+    use api::resources::Resource;
 
     use super::*;
 

@@ -2,7 +2,7 @@
 //!
 //! Models: discovery of kubernetes v1.36.2 (`/api`, `/apis`, aggregated), in the order of the groups' priorities.
 
-use super::resources::{RBAC, Resource, core, grouped};
+use super::{RBAC, Resource, core, grouped};
 
 pub(super) const TABLE: &[Resource] = &[
     core("bindings", "Binding", &[], true),

@@ -11,14 +11,14 @@ use serde_json::Value;
 const WIDTH: usize = 80;
 
 /// The object as YAML, ending with a line end.
-pub(crate) fn yaml(value: &Value) -> String {
+pub fn yaml(value: &Value) -> String {
     let mut out = String::new();
     node(&mut out, value, 0, 0);
     out
 }
 
 /// The object as JSON with sorted keys, indented by four blanks, ending with a line end.
-pub(crate) fn json(value: &Value) -> String {
+pub fn json(value: &Value) -> String {
     let mut out = String::new();
     json_node(&mut out, value, 0);
     out.push('\n');
@@ -26,7 +26,7 @@ pub(crate) fn json(value: &Value) -> String {
 }
 
 /// The object as one line of JSON with sorted keys and Go's HTML escapes.
-pub(crate) fn compact(value: &Value) -> String {
+pub fn compact(value: &Value) -> String {
     let mut out = String::new();
     compact_node(&mut out, value);
     out

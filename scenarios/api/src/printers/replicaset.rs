@@ -5,8 +5,8 @@
 use serde_json::Value;
 
 use super::super::json::{name, number};
-use super::super::rollout::selector;
 use super::{Column, age, containers_and_images, or_none};
+use crate::selectors::selector;
 
 pub(super) const COLUMNS: &[Column] = &[
     ("Name", false),

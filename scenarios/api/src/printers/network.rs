@@ -108,7 +108,7 @@ pub(super) fn endpoints(object: &Value, now: i64) -> Vec<String> {
 }
 
 /// Go's `net.JoinHostPort`: an IPv6 address is put in brackets.
-pub(crate) fn join_host_port(host: &str, port: &str) -> String {
+pub fn join_host_port(host: &str, port: &str) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 

@@ -10,7 +10,7 @@ use super::yaml_out;
 
 /// A parsed template.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Template(Vec<Node>);
+pub struct Template(Vec<Node>);
 
 #[derive(Clone, Debug, PartialEq)]
 enum Node {

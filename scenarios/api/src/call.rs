@@ -1,0 +1,160 @@
+//! Requests to the API server and their answers, as plain data.
+
+use std::sync::Arc;
+
+use serde_json::Value;
+
+/// A request to the API server.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ApiCall {
+    pub verb: ApiVerb,
+    /// Plural name, such as `deployments`.
+    pub resource: String,
+    /// API group, empty for the core group.
+    pub group: String,
+    /// API version, such as `v1`.
+    pub version: String,
+    /// Such as `scale`.
+    pub subresource: Option<String>,
+    /// `None` for cluster-scoped resources and for lists over all namespaces.
+    pub namespace: Option<String>,
+    pub name: Option<String>,
+    /// The object, the patch, or the DeleteOptions.
+    pub body: Option<Value>,
+    /// As written by the user; the server parses it.
+    pub label_selector: Option<String>,
+    /// As written by the user; the server parses it.
+    pub field_selector: Option<String>,
+    /// The start of a watch, or the minimum version of a list.
+    pub resource_version: Option<String>,
+    /// Watch: the server first sends the current objects as ADDED, then a BOOKMARK annotated
+    /// `k8s.io/initial-events-end: "true"`, then changes (the streaming list of client-go's informers).
+    pub send_initial_events: bool,
+    /// Watch: whether the server sends bookmarks (`allowWatchBookmarks`).
+    pub bookmarks: bool,
+    /// Page size of a list.
+    pub limit: Option<u64>,
+    /// Start of the next page: metadata.continue of the previous one.
+    pub continue_token: Option<String>,
+    /// Whether the metadata of the object is enough as the answer. A program keeps all answers until it ends.
+    pub metadata_only: bool,
+    /// dryRun=All
+    pub dry_run: bool,
+    /// Such as `kubectl-create`.
+    pub field_manager: Option<String>,
+    /// `Strict`, `Warn` or `Ignore`.
+    pub field_validation: Option<String>,
+    /// --request-timeout; of a watch, the time after which the client ends it. [ns]
+    pub timeout: Option<u64>,
+    /// The user, if it is not that of the kubeconfig: a name, or a `UserInfo` as JSON. kubectl's own `--as` does not
+    /// need it.
+    pub user: Option<String>,
+    /// A non-resource path of the server, such as `/readyz`; the other fields are then ignored. The body is its text.
+    pub raw: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ApiVerb {
+    /// GET of one object
+    #[default]
+    Get,
+    /// GET of a collection
+    List,
+    /// GET of a collection with watch=true
+    Watch,
+    /// POST
+    Create,
+    /// PUT
+    Update,
+    /// PATCH
+    Patch(PatchType),
+    /// DELETE of one object
+    Delete,
+    /// DELETE of a collection
+    DeleteCollection,
+}
+
+impl ApiVerb {
+    /// The name in RBAC rules, such as `list`.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            ApiVerb::Get => "get",
+            ApiVerb::List => "list",
+            ApiVerb::Watch => "watch",
+            ApiVerb::Create => "create",
+            ApiVerb::Update => "update",
+            ApiVerb::Patch(_) => "patch",
+            ApiVerb::Delete => "delete",
+            ApiVerb::DeleteCollection => "deletecollection",
+        }
+    }
+}
+
+/// Content type of a PATCH request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PatchType {
+    /// application/strategic-merge-patch+json
+    StrategicMerge,
+    /// application/merge-patch+json (RFC 7396)
+    Merge,
+    /// application/json-patch+json (RFC 6902)
+    Json,
+    /// application/apply-patch+yaml: server-side apply
+    Apply {
+        /// Whether to take over fields that other managers own.
+        force: bool,
+    },
+}
+
+/// What a client receives after it has waited. `at` is the time of arrival. [ns since the Unix epoch]
+#[derive(Clone, Debug, PartialEq)]
+pub enum Answer {
+    /// 2xx
+    Ok {
+        at: i64,
+        /// The object, the list or a Status; without meaning for an opened watch.
+        body: Value,
+        /// Warning headers.
+        warnings: Vec<String>,
+    },
+    /// 4xx, 5xx
+    Err {
+        at: i64,
+        /// metav1.Status
+        status: Value,
+    },
+    /// An event of a watch
+    Event {
+        at: i64,
+        /// ADDED, MODIFIED, DELETED, BOOKMARK or ERROR
+        kind: String,
+        /// The object, which several watches may share; a Status for ERROR.
+        object: Arc<Value>,
+    },
+    /// The server has ended the watch.
+    StreamEnded { at: i64 },
+    /// The sleep is over.
+    Slept { at: i64 },
+    /// Connection refused.
+    ConnectionRefused { at: i64 },
+    /// The connection was lost before the response arrived.
+    Broken { at: i64 },
+    /// No response before the deadline.
+    Timeout { at: i64 },
+}
+
+impl Answer {
+    /// The time at which the client receives the answer. [ns since the Unix epoch]
+    pub fn at(&self) -> i64 {
+        match self {
+            Answer::Ok { at, .. }
+            | Answer::Err { at, .. }
+            | Answer::Event { at, .. }
+            | Answer::StreamEnded { at }
+            | Answer::Slept { at }
+            | Answer::ConnectionRefused { at }
+            | Answer::Broken { at }
+            | Answer::Timeout { at } => *at,
+        }
+    }
+}
