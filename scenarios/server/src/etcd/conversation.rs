@@ -20,7 +20,7 @@ use tonic::{Status, Streaming};
 
 use super::messages::watch_request::RequestUnion;
 use super::messages::{ResponseHeader, WatchCancelRequest, WatchRequest, WatchResponse};
-use super::{Answer, Call, RETRY, Request};
+use super::{Answer, Call, RETRY, Request, grpc_status};
 
 pub struct Conversation {
     call: Call,
@@ -60,7 +60,7 @@ impl Conversation {
 
     /// Passes a request on. Some are answered at once.
     fn take(&mut self, message: &[u8]) -> Result<Option<WatchResponse>, Status> {
-        let mut request = Request::decode(&self.call.path, message)?;
+        let mut request = Request::decode(&self.call.path, message).map_err(grpc_status)?;
         let Request::Watch(WatchRequest { request_union }) = &mut request else {
             self.waiting += 1;
             return self.call.ask(&request, self.answer_to.clone()).map(|_| None);
@@ -125,7 +125,7 @@ impl Conversation {
                 response.watch_id = number.filter(|_| !(response.created && response.canceled)).unwrap_or(NO_WATCH);
                 Some(Ok(response.encode_to_vec().into()))
             }
-            Answer::Failed(status) => Some(Err(status)),
+            Answer::Failed(status) => Some(Err(grpc_status(status))),
             Answer::Refused => {
                 // The others have ended with their member.
                 self.watches.clear();

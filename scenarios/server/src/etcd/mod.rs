@@ -3,19 +3,13 @@
 //! It translates: a gRPC message becomes a [`Request`], which recordings show as JSON, and what etcd answers becomes
 //! the response. The port leads to one member at a time, which the simulation chooses for each request.
 //!
-//! * `requests` – the methods and their messages; `text` – how messages look in a recording.
+//! * Requests, answers and [`messages`] come from the crate `etcd_api`. `codec` – their bytes.
 //! * `conversation` – methods whose requests and responses are streams: watches, and leases that are kept alive.
-//! * [`messages`] – generated from `messages.proto`; the test `messages` generates them again. `codec` – their bytes.
 //!
 //! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{grpc,key,lease,member,maintenance}.go.
 
 mod codec;
 mod conversation;
-#[rustfmt::skip]
-#[allow(clippy::enum_variant_names, clippy::derive_partial_eq_without_eq, reason = "generated, with etcd's own names")]
-pub mod messages;
-mod requests;
-pub mod text;
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -34,29 +28,12 @@ use tonic::body::Body;
 use tonic::server::{Grpc, StreamingService, UnaryService};
 use tonic::{Response, Streaming};
 
-pub use prost::Message as Protobuf;
-pub use tonic::{Code, Status};
+pub use etcd_api::{Answer, Code, PATHS, Protobuf, Request, Status, messages, text_forms as text};
 
-pub use self::requests::Request;
 use super::{Asked, Message};
 use codec::Raw;
 use conversation::Conversation;
 use messages::{Member, MemberAddResponse, MemberListResponse, ResponseHeader, WatchResponse};
-
-/// How the paths of all requests begin.
-pub const PATHS: &str = "/etcdserverpb.";
-
-/// What etcd answers.
-#[derive(Clone, Debug)]
-pub enum Answer {
-    /// The response, encoded.
-    Response(Vec<u8>),
-    /// A response of the watch that this request has created. The client's number of the watch is still missing.
-    Watch(u64, Box<WatchResponse>),
-    Failed(Status),
-    /// No member runs that could be reached.
-    Refused,
-}
 
 pub struct Service {
     simulation: Sender<Message>,
@@ -99,7 +76,7 @@ struct Call {
     service: Arc<Service>,
 }
 
-type Answering<T> = Pin<Box<dyn Future<Output = Result<Response<T>, Status>> + Send>>;
+type Answering<T> = Pin<Box<dyn Future<Output = Result<Response<T>, tonic::Status>> + Send>>;
 
 impl UnaryService<Bytes> for Call {
     type Response = Bytes;
@@ -108,13 +85,13 @@ impl UnaryService<Bytes> for Call {
     fn call(&mut self, request: tonic::Request<Bytes>) -> Self::Future {
         let call = self.clone();
         Box::pin(async move {
-            let request = Request::decode(&call.path, request.get_ref())?;
+            let request = Request::decode(&call.path, request.get_ref()).map_err(grpc_status)?;
             loop {
                 let (answers, mut answer) = mpsc::channel(1);
                 call.ask(&request, answers)?;
                 match answer.recv().await {
                     Some(Answer::Response(response)) => return Ok(Response::new(call.with_address(response).into())),
-                    Some(Answer::Failed(status)) => return Err(status),
+                    Some(Answer::Failed(status)) => return Err(grpc_status(status)),
                     Some(Answer::Refused) => sleep(RETRY).await,
                     Some(Answer::Watch(..)) | None => return Err(over()),
                 }
@@ -136,7 +113,7 @@ impl StreamingService<Bytes> for Call {
 
 impl Call {
     /// Sends a request to the simulation; returns its number.
-    fn ask(&self, request: &Request, answers: mpsc::Sender<Answer>) -> Result<u64, Status> {
+    fn ask(&self, request: &Request, answers: mpsc::Sender<Answer>) -> Result<u64, tonic::Status> {
         let id = self.service.asked.fetch_add(1, Ordering::Relaxed) + 1;
         let asked = Asked {
             method: "POST".into(),
@@ -161,7 +138,7 @@ impl Call {
                 member.client_ur_ls = if member.id == reached { vec![self.address.clone()] } else { Vec::new() };
             }
         };
-        match requests::method(&self.path) {
+        match etcd_api::method(&self.path) {
             "Cluster/MemberAdd" => MemberAddResponse::decode(&*response).map(|mut added| {
                 correct(&added.header, &mut added.members);
                 added.encode_to_vec()
@@ -176,7 +153,24 @@ impl Call {
     }
 }
 
+/// The status as it is sent.
+fn grpc_status(status: Status) -> tonic::Status {
+    let code = match status.code() {
+        Code::Unknown => tonic::Code::Unknown,
+        Code::InvalidArgument => tonic::Code::InvalidArgument,
+        Code::DeadlineExceeded => tonic::Code::DeadlineExceeded,
+        Code::NotFound => tonic::Code::NotFound,
+        Code::ResourceExhausted => tonic::Code::ResourceExhausted,
+        Code::FailedPrecondition => tonic::Code::FailedPrecondition,
+        Code::OutOfRange => tonic::Code::OutOfRange,
+        Code::Unimplemented => tonic::Code::Unimplemented,
+        Code::Internal => tonic::Code::Internal,
+        Code::Unavailable => tonic::Code::Unavailable,
+    };
+    tonic::Status::new(code, status.message())
+}
+
 /// The simulation has ended.
-fn over() -> Status {
-    Status::unavailable("wavetank serve has ended")
+fn over() -> tonic::Status {
+    tonic::Status::unavailable("wavetank serve has ended")
 }

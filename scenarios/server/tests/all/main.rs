@@ -1,4 +1,3 @@
 //! The package's integration tests, in one program: each further program would be linked again after every edit.
 
 mod etcd;
-mod messages;

@@ -79,54 +79,54 @@ pub struct ResponseHeader {
 pub struct RangeRequest {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub key: ::prost::alloc::vec::Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub range_end: ::prost::alloc::vec::Vec<u8>,
     #[prost(int64, tag = "3")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub limit: i64,
     #[prost(int64, tag = "4")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub revision: i64,
     #[prost(enumeration = "range_request::SortOrder", tag = "5")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<range_request::SortOrder>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<range_request::SortOrder>"
     )]
     pub sort_order: i32,
     #[prost(enumeration = "range_request::SortTarget", tag = "6")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<range_request::SortTarget>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<range_request::SortTarget>"
     )]
     pub sort_target: i32,
     #[prost(bool, tag = "7")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub serializable: bool,
     #[prost(bool, tag = "8")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub keys_only: bool,
     #[prost(bool, tag = "9")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub count_only: bool,
     #[prost(int64, tag = "10")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub min_mod_revision: i64,
     #[prost(int64, tag = "11")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub max_mod_revision: i64,
     #[prost(int64, tag = "12")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub min_create_revision: i64,
     #[prost(int64, tag = "13")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub max_create_revision: i64,
 }
 /// Nested message and enum types in `RangeRequest`.
@@ -233,27 +233,27 @@ pub struct RangeResponse {
 pub struct PutRequest {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub key: ::prost::alloc::vec::Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub value: ::prost::alloc::vec::Vec<u8>,
     #[prost(int64, tag = "3")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub lease: i64,
     #[prost(bool, tag = "4")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub prev_kv: bool,
     #[prost(bool, tag = "5")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub ignore_value: bool,
     #[prost(bool, tag = "6")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub ignore_lease: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -269,18 +269,18 @@ pub struct PutResponse {
 pub struct DeleteRangeRequest {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub key: ::prost::alloc::vec::Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub range_end: ::prost::alloc::vec::Vec<u8>,
     #[prost(bool, tag = "3")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub prev_kv: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -340,26 +340,26 @@ pub mod response_op {
 pub struct Compare {
     #[prost(enumeration = "compare::CompareResult", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<compare::CompareResult>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<compare::CompareResult>"
     )]
     pub result: i32,
     #[prost(enumeration = "compare::CompareTarget", tag = "2")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<compare::CompareTarget>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<compare::CompareTarget>"
     )]
     pub target: i32,
     #[prost(bytes = "vec", tag = "3")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub key: ::prost::alloc::vec::Vec<u8>,
     #[prost(bytes = "vec", tag = "64")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub range_end: ::prost::alloc::vec::Vec<u8>,
     #[prost(oneof = "compare::TargetUnion", tags = "4, 5, 6, 7, 8")]
@@ -465,7 +465,7 @@ pub mod compare {
         #[prost(int64, tag = "6")]
         ModRevision(i64),
         #[prost(bytes, tag = "7")]
-        #[serde(with = "crate::etcd::text::bytes")]
+        #[serde(with = "crate::text_forms::bytes")]
         Value(::prost::alloc::vec::Vec<u8>),
         #[prost(int64, tag = "8")]
         Lease(i64),
@@ -476,13 +476,13 @@ pub mod compare {
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TxnRequest {
     #[prost(message, repeated, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub compare: ::prost::alloc::vec::Vec<Compare>,
     #[prost(message, repeated, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub success: ::prost::alloc::vec::Vec<RequestOp>,
     #[prost(message, repeated, tag = "3")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub failure: ::prost::alloc::vec::Vec<RequestOp>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -499,10 +499,10 @@ pub struct TxnResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CompactionRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub revision: i64,
     #[prost(bool, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub physical: bool,
 }
 /// Also the response to LeaseRevoke, Defragment and MoveLeader, which have the same field.
@@ -520,7 +520,7 @@ pub struct HashRequest {}
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HashKvRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub revision: i64,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -568,36 +568,36 @@ pub mod watch_request {
 pub struct WatchCreateRequest {
     #[prost(bytes = "vec", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub key: ::prost::alloc::vec::Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::bytes"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::bytes"
     )]
     pub range_end: ::prost::alloc::vec::Vec<u8>,
     #[prost(int64, tag = "3")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub start_revision: i64,
     #[prost(bool, tag = "4")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub progress_notify: bool,
     #[prost(enumeration = "watch_create_request::FilterType", repeated, tag = "5")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<watch_create_request::FilterType>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<watch_create_request::FilterType>"
     )]
     pub filters: ::prost::alloc::vec::Vec<i32>,
     #[prost(bool, tag = "6")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub prev_kv: bool,
     #[prost(int64, tag = "7")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub watch_id: i64,
     #[prost(bool, tag = "8")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub fragment: bool,
 }
 /// Nested message and enum types in `WatchCreateRequest`.
@@ -644,7 +644,7 @@ pub mod watch_create_request {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchCancelRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub watch_id: i64,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -675,10 +675,10 @@ pub struct WatchResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeaseGrantRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "TTL")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "TTL")]
     pub ttl: i64,
     #[prost(int64, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: i64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -697,7 +697,7 @@ pub struct LeaseGrantResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeaseRevokeRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: i64,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -705,7 +705,7 @@ pub struct LeaseRevokeRequest {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeaseKeepAliveRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: i64,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -722,10 +722,10 @@ pub struct LeaseKeepAliveResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeaseTimeToLiveRequest {
     #[prost(int64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: i64,
     #[prost(bool, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub keys: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -775,10 +775,10 @@ pub struct Member {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberAddRequest {
     #[prost(string, repeated, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "peerURLs")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "peerURLs")]
     pub peer_ur_ls: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(bool, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "isLearner")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "isLearner")]
     pub is_learner: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -795,7 +795,7 @@ pub struct MemberAddResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberRemoveRequest {
     #[prost(uint64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: u64,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -803,10 +803,10 @@ pub struct MemberRemoveRequest {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberUpdateRequest {
     #[prost(uint64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: u64,
     #[prost(string, repeated, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "peerURLs")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "peerURLs")]
     pub peer_ur_ls: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -814,7 +814,7 @@ pub struct MemberUpdateRequest {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberListRequest {
     #[prost(bool, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default")]
     pub linearizable: bool,
 }
 /// Also the response to MemberRemove, MemberUpdate and MemberPromote, which have the same fields.
@@ -830,7 +830,7 @@ pub struct MemberListResponse {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberPromoteRequest {
     #[prost(uint64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "ID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "ID")]
     pub id: u64,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -842,7 +842,7 @@ pub struct DefragmentRequest {}
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MoveLeaderRequest {
     #[prost(uint64, tag = "1")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "targetID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "targetID")]
     pub target_id: u64,
 }
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -851,17 +851,17 @@ pub struct MoveLeaderRequest {
 pub struct AlarmRequest {
     #[prost(enumeration = "alarm_request::AlarmAction", tag = "1")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<alarm_request::AlarmAction>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<alarm_request::AlarmAction>"
     )]
     pub action: i32,
     #[prost(uint64, tag = "2")]
-    #[serde(skip_serializing_if = "crate::etcd::text::is_default", rename = "memberID")]
+    #[serde(skip_serializing_if = "crate::text_forms::is_default", rename = "memberID")]
     pub member_id: u64,
     #[prost(enumeration = "AlarmType", tag = "3")]
     #[serde(
-        skip_serializing_if = "crate::etcd::text::is_default",
-        with = "crate::etcd::text::Names::<AlarmType>"
+        skip_serializing_if = "crate::text_forms::is_default",
+        with = "crate::text_forms::Names::<AlarmType>"
     )]
     pub alarm: i32,
 }

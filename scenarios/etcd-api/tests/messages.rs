@@ -9,7 +9,7 @@ use tonic_prost_build::{Builder, configure};
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the sources are what is tested")]
 fn messages_are_generated_from_their_definition() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/etcd");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let definition = protox::compile([folder.join("messages.proto")], [&folder]).unwrap();
     let made = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let plain = configure().build_client(false).build_server(false).out_dir(made);
@@ -42,17 +42,17 @@ fn shown_in_recordings(builder: Builder, message: &DescriptorProto) -> Builder {
         let path = format!("{path}.{}", choice.name());
         builder = builder.enum_attribute(&path, format!("{DERIVE}\n#[serde(rename_all = \"snake_case\")]"));
         for field in choices.iter().filter(|field| field.r#type() == Type::Bytes) {
-            let attribute = "#[serde(with = \"crate::etcd::text::bytes\")]";
+            let attribute = "#[serde(with = \"crate::text_forms::bytes\")]";
             builder = builder.field_attribute(format!("{path}.{}", field.name()), attribute);
         }
     }
     for field in fields {
-        let mut attribute = "skip_serializing_if = \"crate::etcd::text::is_default\"".to_owned();
+        let mut attribute = "skip_serializing_if = \"crate::text_forms::is_default\"".to_owned();
         if field.name().contains(char::is_uppercase) {
             attribute += &format!(", rename = \"{}\"", field.name());
         }
         if let Some(form) = form(field) {
-            attribute += &format!(", with = \"crate::etcd::text::{form}\"");
+            attribute += &format!(", with = \"crate::text_forms::{form}\"");
         }
         builder = builder.field_attribute(format!("{path}.{}", field.name()), format!("#[serde({attribute})]"));
     }

@@ -2,6 +2,7 @@
 //!
 //! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto. Left out: authentication, snapshots, downgrades.
 
+use api::Asked;
 use prost::Message;
 
 use super::messages::{
@@ -10,8 +11,10 @@ use super::messages::{
     MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveRequest, MemberUpdateRequest,
     MoveLeaderRequest, PutRequest, RangeRequest, StatusRequest, TxnRequest, WatchRequest,
 };
-use super::{PATHS, Status};
-use crate::Asked;
+use super::status::Status;
+
+/// How the paths of all requests begin.
+pub const PATHS: &str = "/etcdserverpb.";
 
 macro_rules! requests {
     ($($path:literal $name:ident($message:ty),)*) => {
@@ -23,7 +26,7 @@ macro_rules! requests {
 
         impl Request {
             /// Reads a message that a client has sent.
-            pub(super) fn decode(path: &str, message: &[u8]) -> Result<Self, Status> {
+            pub fn decode(path: &str, message: &[u8]) -> Result<Self, Status> {
                 let decoded = match method(path) {
                     $($path => <$message>::decode(message).map(Request::$name),)*
                     other => return Err(missing(other)),
@@ -42,7 +45,7 @@ macro_rules! requests {
             }
 
             /// The body of the request in a recording.
-            pub(super) fn text(&self) -> String {
+            pub fn text(&self) -> String {
                 let text = match self {
                     $(Request::$name(message) => serde_json::to_string(message),)*
                 };
@@ -78,7 +81,7 @@ requests! {
 }
 
 /// The method of a path, such as `KV/Range`.
-pub(super) fn method(path: &str) -> &str {
+pub fn method(path: &str) -> &str {
     path.strip_prefix(PATHS).unwrap_or(path)
 }
 
@@ -102,8 +105,8 @@ fn missing(method: &str) -> Status {
 
 #[cfg(test)]
 mod tests {
-    use super::super::messages::range_request::SortOrder;
     use super::*;
+    use crate::messages::range_request::SortOrder;
 
     fn asked(path: &str, body: &str) -> Asked {
         Asked { method: "POST".into(), target: format!("{PATHS}{path}"), body: body.into(), ..Asked::default() }

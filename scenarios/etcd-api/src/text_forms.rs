@@ -6,8 +6,6 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 
-use super::messages::{AlarmType, alarm_request, compare, range_request, watch_create_request};
-
 /// Keys and values. Those that are not UTF-8 become `{"base64": "…"}`.
 pub mod bytes {
     use base64::prelude::{BASE64_STANDARD, Engine};
@@ -82,27 +80,3 @@ pub trait Named: TryFrom<i32> + Into<i32> {
     fn name(&self) -> &'static str;
     fn named(name: &str) -> Option<Self>;
 }
-
-macro_rules! named {
-    ($($choices:ty),* $(,)?) => {
-        $(impl Named for $choices {
-            fn name(&self) -> &'static str {
-                self.as_str_name()
-            }
-
-            fn named(name: &str) -> Option<Self> {
-                Self::from_str_name(name)
-            }
-        })*
-    };
-}
-
-named!(
-    AlarmType,
-    alarm_request::AlarmAction,
-    compare::CompareResult,
-    compare::CompareTarget,
-    range_request::SortOrder,
-    range_request::SortTarget,
-    watch_create_request::FilterType,
-);
