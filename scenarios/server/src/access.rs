@@ -15,6 +15,7 @@ use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
 use super::kubeconfig;
+pub use super::kubeconfig::MARK;
 
 /// The keys of one start.
 #[derive(Clone)]
@@ -125,8 +126,6 @@ fn certificate(
     Ok(certificate)
 }
 
-/// First line of a file of ours, by which a later start knows that it may replace it.
-pub const MARK: &str = "# Written by `wavetank serve`.";
 /// Length of a token before it is encoded. [bytes]
 const TOKEN: usize = 32;
 

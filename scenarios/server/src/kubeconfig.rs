@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
-use super::access::MARK;
-
+/// First line of a file of ours, by which a later start knows that it may replace it.
+pub const MARK: &str = "# Written by `wavetank serve`.";
 /// Name of the cluster and its context.
 const CLUSTER: &str = "simulated";
 const USER: &str = "kubernetes-admin";

@@ -7,12 +7,11 @@
 //! * [`asked`] – a request as a value, and the call that it stands for; from the crate `api`.
 //! * [`documents`], [`form`], `pages` – discovery and schemas; tables and metadata; lists in pages.
 //! * `protobuf` – objects in the other encoding that clients send.
-//! * `service` – from a request to its response; `feed`, `events` – responses that go on: watches and
-//!   logs.
-//! * `streams` – requests that connect a client to a pod: `exec` for commands, `forward` for connections to ports, over
-//!   `spdy` or a WebSocket (`wire`); `http_text` – requests to programs in pods.
-//! * `identity`, `permission`, `reviews` – users.
-//! * `respond` – codes, headers, encodings. `swagger` – schemas for older clients.
+//! * `service` – from a request to its response, with permissions and connections to pods; `feed`, `events` – responses
+//!   that go on: watches and logs.
+//! * `exec` – commands in containers, over `spdy` or a WebSocket (`wire`); `http_text` – requests to programs in pods.
+//! * `identity`, `reviews` – users.
+//! * `respond` – codes, headers, encodings; `gone` – no response. `swagger` – schemas for older clients.
 //! * `routes`, `options` – checks of paths, methods and options; `deprecation` – warnings about custom resources.
 //! * [`etcd`] – the members of etcd, on a port of their own. `page` – the run so far, in a browser.
 //! * [`control`] – orders of the operator; [`access`] – certificate, token and kubeconfig; [`listen`] – connections and
@@ -27,7 +26,7 @@ mod events;
 mod exec;
 mod feed;
 pub mod form;
-mod forward;
+mod gone;
 mod http_text;
 mod identity;
 mod kubeconfig;
@@ -35,14 +34,12 @@ pub mod listen;
 mod options;
 mod page;
 mod pages;
-mod permission;
 mod protobuf;
 mod respond;
 mod reviews;
 mod routes;
 mod service;
 mod spdy;
-mod streams;
 mod swagger;
 mod wire;
 

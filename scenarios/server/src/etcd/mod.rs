@@ -33,7 +33,7 @@ pub use etcd_api::{Answer, Code, PATHS, Protobuf, Request, Status, messages, tex
 use super::{Asked, Message};
 use codec::Raw;
 use conversation::Conversation;
-use messages::{Member, MemberAddResponse, MemberListResponse, ResponseHeader, WatchResponse};
+use messages::{Member, MemberAddResponse, MemberListResponse, ResponseHeader};
 
 pub struct Service {
     simulation: Sender<Message>,

@@ -22,7 +22,7 @@ use tokio::sync::oneshot;
 
 use self::keys::{Access, Keys};
 use super::Message;
-use super::service::Gone;
+use super::gone::Gone;
 
 /// Longest order. [bytes]
 const ORDER: usize = 4_096;

@@ -8,8 +8,9 @@ use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
 use serde_json::{Value, json};
 
-use super::identity;
-use super::service::{Gone, Service};
+use super::Service;
+use crate::gone::Gone;
+use crate::identity;
 
 impl Service {
     /// The user of a request as [`Asked::user`] has it; the inner error is a `Status`. `open`: without credentials it is

@@ -1,7 +1,14 @@
 //! From a request to its response.
 //!
+//! * `permission` – whether a client may send its request.
+//! * `streams` – requests that connect a client to a pod; `forward` – connections to its ports.
+//!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/{get,watch,delete}.go,
 //! pkg/server/handler.go.
+
+mod forward;
+mod permission;
+mod streams;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,17 +24,17 @@ use hyper::{Method, Request, Response, StatusCode};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 
-use super::access::Access;
-use super::documents::Documents;
-use super::events::Events;
-use super::feed::{Content, Feed};
-use super::form::Form;
-use super::identity::Signer;
-use super::pages::{Cut, Next, Pages};
-pub(super) use super::respond::failure;
-use super::respond::{Created, Encoding, Wanted, encoded_response, response, text_response};
-use super::swagger::Swagger;
-use super::{Kinds, Message, control, options, page, protobuf, reviews, routes, streams};
+use crate::access::Access;
+use crate::documents::Documents;
+use crate::events::Events;
+use crate::feed::{Content, Feed};
+use crate::form::Form;
+use crate::gone::Gone;
+use crate::identity::Signer;
+use crate::pages::{Cut, Next, Pages};
+use crate::respond::{Created, Encoding, Wanted, encoded_response, failure, response, text_response};
+use crate::swagger::Swagger;
+use crate::{Kinds, Message, control, options, page, protobuf, reviews, routes};
 
 /// Largest body of a request. – constant; Kubernetes: MaxRequestBodyBytes, 3 MB.
 const BODY: usize = 3 * 1024 * 1024;
@@ -39,29 +46,17 @@ const OPEN: [&str; 4] = ["/livez", "/readyz", "/healthz", "/version"];
 const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// The connection ends without a response, as when the API server is down.
-#[derive(Debug)]
-pub struct Gone;
-
-impl std::fmt::Display for Gone {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("the API server is not running")
-    }
-}
-
-impl std::error::Error for Gone {}
-
 type Answered = Result<Response<Content>, Gone>;
 
 pub struct Service {
-    pub(super) access: Access,
-    pub(super) signer: Arc<Signer>,
+    access: Access,
+    signer: Arc<Signer>,
     documents: Arc<Documents>,
     pages: Pages,
     created: Arc<Created>,
     events: Arc<Events>,
     swagger: Swagger,
-    pub(super) simulation: Sender<Message>,
+    simulation: Sender<Message>,
     /// For the order `page`.
     page: Arc<page::Service>,
     asked: AtomicU64,
@@ -253,17 +248,12 @@ impl Service {
         }
     }
 
-    pub(super) fn ask(&self, asked: Asked, call: ApiCall) -> Result<(u64, mpsc::Receiver<Answer>), Gone> {
+    fn ask(&self, asked: Asked, call: ApiCall) -> Result<(u64, mpsc::Receiver<Answer>), Gone> {
         self.ask_within(asked, call, BEHIND)
     }
 
     /// The same for a client that may be `behind` answers behind.
-    pub(super) fn ask_within(
-        &self,
-        asked: Asked,
-        call: ApiCall,
-        behind: usize,
-    ) -> Result<(u64, mpsc::Receiver<Answer>), Gone> {
+    fn ask_within(&self, asked: Asked, call: ApiCall, behind: usize) -> Result<(u64, mpsc::Receiver<Answer>), Gone> {
         let id = self.asked.fetch_add(1, Ordering::Relaxed) + 1;
         let (answers, receiver) = mpsc::channel(behind);
         let message = Message::Call { id, asked: Box::new(asked), call: Box::new(call), answers };

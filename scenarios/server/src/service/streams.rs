@@ -15,12 +15,14 @@ use hyper::header::{CONNECTION, HeaderName, HeaderValue, LOCATION, SEC_WEBSOCKET
 use hyper::{Request, Response, StatusCode};
 use hyper_tungstenite::is_upgrade_request;
 
-use super::exec::Command;
-use super::feed::Content;
+use super::Service;
 use super::forward::{self, Pod};
-use super::http_text;
-use super::service::{Gone, Service, failure};
-use super::wire::Wire;
+use crate::exec::Command;
+use crate::feed::Content;
+use crate::gone::Gone;
+use crate::http_text;
+use crate::respond::failure;
+use crate::wire::Wire;
 
 /// The protocol to which older clients change the connection.
 const SPDY: &str = "SPDY/3.1";

@@ -27,10 +27,10 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::http_text;
-use super::service::Service;
-use super::spdy::{self, Frame};
-use super::wire::{PIECE, Wire};
+use super::Service;
+use crate::http_text;
+use crate::spdy::{self, Frame};
+use crate::wire::{PIECE, Wire};
 
 /// SPDY in a WebSocket, and a WebSocket with the connections themselves.
 pub const PROTOCOLS: [&str; 2] = ["SPDY/3.1+portforward.k8s.io", "v4.channel.k8s.io"];
