@@ -1,8 +1,7 @@
 //! Fences of code blocks, and what stands before the lines between them.
 
+use crate::block::Block;
 use crate::lines::Lines;
-use crate::outline::Block;
-use crate::update::with_prefix;
 
 pub(crate) struct Fence {
     /// What stands before each line of the block: indentation and quote marks.
@@ -109,4 +108,8 @@ fn outer(prefix: &str, block: &Block<'_>) -> String {
         outer.extend(std::iter::repeat_n(' ', if at >= quote { width } else { 0 }));
     }
     outer.strip_suffix("    ").unwrap_or_default().to_owned()
+}
+
+pub(crate) fn with_prefix(prefix: &str, line: &str) -> String {
+    format!("{prefix}{line}").trim_end().to_owned()
 }

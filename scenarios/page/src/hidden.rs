@@ -1,7 +1,7 @@
 //! What stands between the code blocks and isn't prose: comments, and shortcodes of Hugo.
 
+use crate::block::Block;
 use crate::lines::Lines;
-use crate::outline::Block;
 
 #[derive(Default)]
 pub(crate) struct Hidden<'a> {

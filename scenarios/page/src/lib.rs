@@ -16,6 +16,7 @@
 
 #[cfg(test)]
 mod author_tests;
+mod block;
 mod compare;
 #[cfg(test)]
 mod compare_tests;
@@ -24,6 +25,7 @@ mod extent;
 mod fence;
 mod files;
 mod hidden;
+mod likeness;
 mod lines;
 #[cfg(test)]
 mod names_tests;
@@ -40,6 +42,7 @@ mod prompt;
 mod reading;
 mod session;
 mod shown;
+mod step;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -53,8 +56,9 @@ mod vocabulary;
 pub use compare::{Comparison, Reason, compare, renamed};
 pub use directive::{Directive, Mistake};
 pub use objects::Object;
-pub use page::{Command, Page, Place, Shown, Step};
+pub use page::Page;
 pub use placeholder::{Placeholder, fill, placeholders};
+pub use step::{Command, Place, Shown, Step};
 pub use translate::translate;
 pub use update::update;
 pub use variables::{open_variables, variables};

@@ -8,6 +8,7 @@ use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 
+use crate::block::Block;
 use crate::hidden::{self, Hidden};
 use crate::lines::Lines;
 
@@ -23,32 +24,6 @@ pub(crate) struct Heading {
     pub line: usize,
     pub title: String,
     pub level: u8,
-}
-
-/// A code block.
-pub(crate) struct Block<'a> {
-    /// First word behind the fence, in lower case.
-    pub language: String,
-    /// Whether it stands between fences. Else it is indented.
-    pub fenced: bool,
-    /// First and last line, fences included.
-    pub open: usize,
-    pub close: usize,
-    /// Line of the first line of `content`.
-    pub first: usize,
-    /// Its lines without the indentation of lists, quote marks and trailing blanks.
-    pub content: Vec<&'a str>,
-}
-
-impl Block<'_> {
-    /// Whether it has a closing fence.
-    pub fn closed(&self) -> bool {
-        self.fenced && self.close >= self.first + self.content.len() && self.close > self.open
-    }
-
-    pub fn is_blank(&self) -> bool {
-        self.content.iter().all(|line| line.is_empty())
-    }
 }
 
 impl<'a> Outline<'a> {

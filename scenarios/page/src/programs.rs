@@ -1,18 +1,6 @@
-//! Programs that pages type, and whether a line without a prompt is typed or printed.
+//! Programs that pages type, and the forms of lines that call them.
 
 use std::collections::BTreeSet;
-
-use crate::vocabulary::Vocabulary;
-
-/// What a line looks like.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Likeness {
-    /// The call of a known program.
-    Typed,
-    /// A call or a word of an output: the lines around it decide.
-    Either,
-    Printed,
-}
 
 /// Programs that work on a cluster. A block that begins with one of them is typed, whatever its language says.
 const CLUSTER: &[&str] = &["curl", "docker", "etcdctl", "helm", "k", "kubectl", "minikube"];
@@ -44,7 +32,7 @@ const KNOWN: &[&str] = &[
 
 /// Programs whose names are words as well. Sorted.
 #[rustfmt::skip]
-const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "code", "command", "date", "dos2unix", "exec", "false", "file", "find", "free", "go", "groups", "history", "host",
     "hostname", "id", "install", "ip", "kube-apiserver", "kube-scheduler", "kubelet", "less", "make", "more", "node",
     "open", "ps", "read", "select", "service", "set", "sort", "source", "ss", "stat", "stress", "test", "time", "timeout",
@@ -53,56 +41,12 @@ const WORDS: &[&str] = &[
 
 /// Programs that do something without arguments.
 #[rustfmt::skip]
-const ALONE: &[&str] = &[
+pub(crate) const ALONE: &[&str] = &[
     "bash", "clear", "date", "df", "env", "exit", "free", "history", "hostname", "htop", "id", "ifconfig", "ipvsadm",
     "iptables-save", "k9s", "kubectx", "kubens", "logout", "ls", "lsblk", "lscpu", "lsof", "mongosh", "mount", "netstat",
     "printenv", "ps", "pwd", "reboot", "redis-cli", "sh", "ssh-keygen", "tcpdump", "top", "uptime", "vi", "vim", "wait",
     "whoami", "zsh",
 ];
-
-/// Words that begin a command of several parts, with one of the parts that must follow.
-const COMPOUND: &[(&str, &str)] =
-    &[("case", " in"), ("for", " in "), ("if", " "), ("select", " in "), ("until", " "), ("while", " ")];
-
-/// Judges a line without a prompt.
-pub(crate) fn judge(line: &str, vocabulary: &Vocabulary<'_>) -> Likeness {
-    let line = line.trim();
-    if let Some(arguments) = vocabulary.arguments(line) {
-        // Objects may have the name as well.
-        return if arguments.starts_with("  ") { Likeness::Either } else { Likeness::Typed };
-    }
-    if defines_function(line) {
-        return Likeness::Typed;
-    }
-    if !line.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '.' | '/' | '_' | '~')) {
-        return Likeness::Printed;
-    }
-    if let Some((name, value)) = assignment(line) {
-        // `env` prints lines of this form. They are typed if the page uses the variable.
-        return match calls(value) {
-            Some(rest) => judge(rest, vocabulary),
-            None if !vocabulary.variables.contains(name) => Likeness::Printed,
-            None if value.starts_with(['"', '\'', '`']) || value.starts_with("$(") => Likeness::Typed,
-            None => Likeness::Either,
-        };
-    }
-    let (word, rest) = line.split_once([' ', '\t', ';', '|']).unwrap_or((line, ""));
-    if let Some((_, part)) = COMPOUND.iter().find(|(name, _)| *name == word) {
-        let ends = line.contains(';') || line.ends_with(['\\', '"']) || *part != " ";
-        return if ends && line.contains(part) { Likeness::Typed } else { Likeness::Either };
-    }
-    if word.starts_with("./") || word.starts_with("~/") || word.starts_with("/usr/") || word.starts_with("/bin/") {
-        return Likeness::Typed;
-    }
-    let useful = !rest.trim().is_empty() || ALONE.contains(&word);
-    if is_known(word) && useful && !is_sentence(line) {
-        Likeness::Typed
-    } else if WORDS.binary_search(&word).is_ok() && useful && !is_table_row(line) {
-        Likeness::Either
-    } else {
-        Likeness::Printed
-    }
-}
 
 /// Whether a line begins the definition of a function: `name() {`, `function name {`.
 pub(crate) fn defines_function(line: &str) -> bool {
@@ -155,14 +99,6 @@ pub(crate) fn assignment(line: &str) -> Option<(&str, &str)> {
     valid.then_some((name, value))
 }
 
-/// The command behind the value of an assignment: `kubectl version` in `K=v kubectl version`.
-fn calls(value: &str) -> Option<&str> {
-    let plain = !value.starts_with(['"', '\'', '`', '$']);
-    let (_, rest) = value.split_once(' ').filter(|_| plain)?;
-    let rest = rest.trim_start();
-    (!rest.is_empty() && !rest.starts_with(['#', '&', ';'])).then_some(rest)
-}
-
 /// Names of the variables that a text reads: `POD` in `$POD` and `${POD}`.
 pub(crate) fn variables(text: &str) -> BTreeSet<&str> {
     let part = |c: char| c.is_ascii_alphanumeric() || c == '_';
@@ -172,13 +108,13 @@ pub(crate) fn variables(text: &str) -> BTreeSet<&str> {
     name("$").chain(name("${")).filter(|name| !name.is_empty()).collect()
 }
 
-fn is_sentence(line: &str) -> bool {
+pub(crate) fn is_sentence(line: &str) -> bool {
     let words = line.split_whitespace().count();
     let ends = line.ends_with('.') && line.trim_end_matches('.').ends_with(|c: char| c.is_ascii_alphabetic());
     words > 3 && ends && !line.contains(" -") && !line.contains('/')
 }
 
-fn is_table_row(line: &str) -> bool {
+pub(crate) fn is_table_row(line: &str) -> bool {
     line.contains("  ") || line.contains(": ") || line.ends_with(':')
 }
 

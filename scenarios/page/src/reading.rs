@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
+use crate::block::Block;
 use crate::directive::{self, Directive, Mistake};
 use crate::extent::Extents;
-use crate::outline::{Block, Outline};
+use crate::outline::Outline;
 use crate::printed;
 use crate::session::{self, Session};
 use crate::shown;

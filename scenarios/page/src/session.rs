@@ -1,8 +1,9 @@
 //! The commands in a code block, each with the output between it and the next one.
 
+use crate::block::Block;
 use crate::extent::Extents;
-use crate::outline::Block;
-use crate::programs::{self, Likeness};
+use crate::likeness::{self, Likeness};
+use crate::programs;
 use crate::prompt;
 use crate::vocabulary::Vocabulary;
 
@@ -190,7 +191,7 @@ impl Session {
     /// Whether a command would still be read as one if a line were printed above it.
     pub fn is_typed_below_output(&self, command: &Typed, vocabulary: &Vocabulary<'_>) -> bool {
         let first = command.text.lines().next().unwrap_or_default();
-        if self.prompted { !command.prompt.is_empty() } else { programs::judge(first, vocabulary) == Likeness::Typed }
+        if self.prompted { !command.prompt.is_empty() } else { likeness::judge(first, vocabulary) == Likeness::Typed }
     }
 
     /// Whether a line below a command would be read as printed. `first`: it is the first one there.
@@ -200,7 +201,7 @@ impl Session {
         }
         prompt::split(line).is_none()
             && !(first && is_arrow(line))
-            && match programs::judge(line, vocabulary) {
+            && match likeness::judge(line, vocabulary) {
                 Likeness::Typed => false,
                 Likeness::Either => !first,
                 Likeness::Printed => true,
@@ -240,10 +241,10 @@ impl Kind {
             let typed = prompt::split(first).map_or(first, |(_, typed)| typed);
             return programs::is_for_cluster(typed).then_some(if typed == first { Kind::Bare } else { Kind::Prompted });
         }
-        if prompts.any(|(_, typed)| shell || programs::judge(typed, vocabulary) != Likeness::Printed) {
+        if prompts.any(|(_, typed)| shell || likeness::judge(typed, vocabulary) != Likeness::Printed) {
             return Some(Kind::Prompted);
         }
-        match programs::judge(first, vocabulary) {
+        match likeness::judge(first, vocabulary) {
             _ if shell => Some(Kind::Shell),
             _ if lines.next().is_some_and(|second| is_arrow(second)) => None,
             // What a program does is often shown as an indented block.
@@ -268,7 +269,7 @@ impl Kind {
                 // Written below a command without its prompt.
                 None => !printing && programs::is_for_cluster(line),
             },
-            Kind::Shell | Kind::Bare => match programs::judge(line, vocabulary) {
+            Kind::Shell | Kind::Bare => match likeness::judge(line, vocabulary) {
                 Likeness::Typed => true,
                 Likeness::Either => !printing,
                 Likeness::Printed => first && self == Kind::Shell && programs::may_call(line),

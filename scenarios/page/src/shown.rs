@@ -1,6 +1,6 @@
 //! Whether a block shows what the commands in the block before it print.
 
-use crate::outline::Block;
+use crate::block::Block;
 use crate::session::{self, Typed};
 
 /// Languages in which outputs are written.

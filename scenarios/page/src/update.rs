@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use crate::block::Block;
 use crate::extent::Extents;
-use crate::fence::Fence;
-use crate::outline::Block;
+use crate::fence::{Fence, with_prefix};
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::vocabulary::Vocabulary;
@@ -330,8 +330,4 @@ fn differs(comparison: &Comparison) -> bool {
 /// Whether a line is neither blank nor a comment.
 fn is_plain(line: &&str) -> bool {
     !line.is_empty() && !line.trim().starts_with('#')
-}
-
-pub(crate) fn with_prefix(prefix: &str, line: &str) -> String {
-    format!("{prefix}{line}").trim_end().to_owned()
 }

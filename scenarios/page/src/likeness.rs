@@ -1,0 +1,66 @@
+//! Whether a line without a prompt is typed or printed.
+
+use crate::programs::{ALONE, WORDS, assignment, defines_function, is_known, is_sentence, is_table_row};
+use crate::vocabulary::Vocabulary;
+
+/// What a line looks like.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Likeness {
+    /// The call of a known program.
+    Typed,
+    /// A call or a word of an output: the lines around it decide.
+    Either,
+    Printed,
+}
+
+/// Words that begin a command of several parts, with one of the parts that must follow.
+const COMPOUND: &[(&str, &str)] =
+    &[("case", " in"), ("for", " in "), ("if", " "), ("select", " in "), ("until", " "), ("while", " ")];
+
+/// Judges a line without a prompt.
+pub(crate) fn judge(line: &str, vocabulary: &Vocabulary<'_>) -> Likeness {
+    let line = line.trim();
+    if let Some(arguments) = vocabulary.arguments(line) {
+        // Objects may have the name as well.
+        return if arguments.starts_with("  ") { Likeness::Either } else { Likeness::Typed };
+    }
+    if defines_function(line) {
+        return Likeness::Typed;
+    }
+    if !line.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '.' | '/' | '_' | '~')) {
+        return Likeness::Printed;
+    }
+    if let Some((name, value)) = assignment(line) {
+        // `env` prints lines of this form. They are typed if the page uses the variable.
+        return match calls(value) {
+            Some(rest) => judge(rest, vocabulary),
+            None if !vocabulary.variables.contains(name) => Likeness::Printed,
+            None if value.starts_with(['"', '\'', '`']) || value.starts_with("$(") => Likeness::Typed,
+            None => Likeness::Either,
+        };
+    }
+    let (word, rest) = line.split_once([' ', '\t', ';', '|']).unwrap_or((line, ""));
+    if let Some((_, part)) = COMPOUND.iter().find(|(name, _)| *name == word) {
+        let ends = line.contains(';') || line.ends_with(['\\', '"']) || *part != " ";
+        return if ends && line.contains(part) { Likeness::Typed } else { Likeness::Either };
+    }
+    if word.starts_with("./") || word.starts_with("~/") || word.starts_with("/usr/") || word.starts_with("/bin/") {
+        return Likeness::Typed;
+    }
+    let useful = !rest.trim().is_empty() || ALONE.contains(&word);
+    if is_known(word) && useful && !is_sentence(line) {
+        Likeness::Typed
+    } else if WORDS.binary_search(&word).is_ok() && useful && !is_table_row(line) {
+        Likeness::Either
+    } else {
+        Likeness::Printed
+    }
+}
+
+/// The command behind the value of an assignment: `kubectl version` in `K=v kubectl version`.
+fn calls(value: &str) -> Option<&str> {
+    let plain = !value.starts_with(['"', '\'', '`', '$']);
+    let (_, rest) = value.split_once(' ').filter(|_| plain)?;
+    let rest = rest.trim_start();
+    (!rest.is_empty() && !rest.starts_with(['#', '&', ';'])).then_some(rest)
+}
