@@ -3,7 +3,7 @@
 //! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto.
 //! Left out: authentication, downgrades, fragments.
 
-use super::calls::Bytes;
+use super::calls::{Alarm, Bytes};
 
 /// The answer to a [`Call`]. `at` is the time at which the process receives it. [ns since the Unix epoch]
 #[derive(Clone, Debug, PartialEq)]
@@ -167,22 +167,6 @@ pub struct Status {
     /// Such as `etcdserver: no leader`, `memberID:1 alarm:NOSPACE `.
     pub errors: Vec<String>,
     pub is_learner: bool,
-}
-
-/// Why a member raised an alarm.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AlarmType {
-    /// The space quota is exceeded.
-    NoSpace,
-    /// The member's data differs from the others'.
-    Corrupt,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Alarm {
-    /// Member ID.
-    pub member: u64,
-    pub alarm: AlarmType,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,8 +3,6 @@
 //! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto.
 //! Left out: authentication, downgrades, fragments.
 
-use super::answers::Alarm;
-
 /// A key or a value.
 pub type Bytes = Vec<u8>;
 
@@ -306,4 +304,20 @@ pub struct Restore {
     pub bump_revision: u64,
     /// Marks all revisions up to the new one as compacted.
     pub mark_compacted: bool,
+}
+
+/// Why a member raised an alarm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AlarmType {
+    /// The space quota is exceeded.
+    NoSpace,
+    /// The member's data differs from the others'.
+    Corrupt,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Alarm {
+    /// Member ID.
+    pub member: u64,
+    pub alarm: AlarmType,
 }

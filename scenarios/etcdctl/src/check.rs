@@ -3,7 +3,7 @@
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/check.go. Left out: the progress bar, the loads `l` and `xl`, `check
 //! datascale`.
 
-use super::commands::client;
+use super::client::client;
 use super::failure::{BAD_FEATURE, ERROR, Failure, INVALID_INPUT};
 use super::flags::Parsed;
 use super::replay::{Session, Step, out_of_order};

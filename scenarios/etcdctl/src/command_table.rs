@@ -4,10 +4,42 @@
 //! etcdutl/etcdutl/*_command.go. A command without a verb is known but not part of this program.
 
 use super::Tool;
-use super::commands::{Command, Group, Verb, version};
 use super::flags::Takes::{Bool, Duration, Int, List, Text, Uint};
-use super::flags::{Flag, flag};
+use super::flags::{Flag, Parsed, flag};
+use super::replay::{Session, Step};
+use super::version::version;
 use super::{check, endpoint, fixed_responses, kv, lease, lock, maintenance, member, txn, util_commands, watch};
+
+pub(crate) struct Command {
+    /// Such as `lease grant`.
+    pub name: &'static str,
+    /// Its arguments, as the usage text shows them.
+    pub arguments: &'static str,
+    pub short: &'static str,
+    pub flags: &'static [Flag],
+    /// `None`: known, but not simulated.
+    pub run: Option<Verb>,
+}
+
+pub(crate) type Verb = fn(&mut Session, &Parsed) -> Step<()>;
+
+/// A command that has only subcommands.
+pub(crate) struct Group {
+    pub name: &'static str,
+    /// Its arguments, as the usage text shows them.
+    pub arguments: &'static str,
+    pub short: &'static str,
+    /// Flags of all its subcommands.
+    pub flags: &'static [Flag],
+}
+
+/// What the command line names, and what a usage text describes.
+#[derive(Clone, Copy)]
+pub(crate) enum Target {
+    Root,
+    Group(&'static Group),
+    Command(&'static Command),
+}
 
 const fn command(
     name: &'static str,
@@ -456,13 +488,6 @@ const UTIL_COMMANDS: &[Command] = &[
 const UTIL_GLOBALS: &[Flag] = &[WRITE_OUT];
 
 impl Tool {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Tool::Etcdctl => "etcdctl",
-            Tool::Etcdutl => "etcdutl",
-        }
-    }
-
     pub(crate) fn commands(self) -> &'static [Command] {
         match self {
             Tool::Etcdctl => COMMANDS,
@@ -483,4 +508,10 @@ impl Tool {
             Tool::Etcdutl => UTIL_GLOBALS,
         }
     }
+}
+
+/// The group a command belongs to.
+pub(crate) fn group_of(tool: Tool, command: &str) -> Option<&'static Group> {
+    let (first, _) = command.split_once(' ')?;
+    tool.groups().iter().find(|group| group.name == first)
 }

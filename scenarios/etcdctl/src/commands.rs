@@ -4,70 +4,12 @@
 //! command.go (finding, suggestions). Left out: TLS and authentication flags are taken and ignored.
 
 use super::Tool;
-use super::failure::{BAD_CONNECTION, BAD_FEATURE, ERROR, Failure};
+use super::command_table::{Target, group_of};
+use super::failure::{ERROR, Failure};
 use super::flags::{Flag, Parsed, Takes, parse};
 use super::help;
-use super::replay::{Session, Step};
-
-/// Version of both tools and of the servers.
-pub(crate) const VERSION: &str = "3.6.13";
-pub(crate) const API_VERSION: &str = "3.6";
-
-/// Output format, `--write-out`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Format {
-    #[default]
-    Simple,
-    Json,
-    Fields,
-    Table,
-    Protobuf,
-}
-
-/// Values of the global flags.
-#[derive(Debug, Default)]
-pub(crate) struct Settings {
-    pub endpoints: Vec<String>,
-    /// [ns]
-    pub command_timeout: u64,
-    pub command_timeout_set: bool,
-    pub format: Format,
-    format_name: String,
-    pub hex: bool,
-    /// 0: the default. [bytes]
-    pub max_request_bytes: u64,
-}
-
-pub(crate) struct Command {
-    /// Such as `lease grant`.
-    pub name: &'static str,
-    /// Its arguments, as the usage text shows them.
-    pub arguments: &'static str,
-    pub short: &'static str,
-    pub flags: &'static [Flag],
-    /// `None`: known, but not simulated.
-    pub run: Option<Verb>,
-}
-
-pub(crate) type Verb = fn(&mut Session, &Parsed) -> Step<()>;
-
-/// A command that has only subcommands.
-pub(crate) struct Group {
-    pub name: &'static str,
-    /// Its arguments, as the usage text shows them.
-    pub arguments: &'static str,
-    pub short: &'static str,
-    /// Flags of all its subcommands.
-    pub flags: &'static [Flag],
-}
-
-/// What the command line names, and what a usage text describes.
-#[derive(Clone, Copy)]
-pub(crate) enum Target {
-    Root,
-    Group(&'static Group),
-    Command(&'static Command),
-}
+use super::replay::{Session, Step, Stop};
+use super::settings::settings;
 
 /// Runs the command line of the process.
 pub(crate) fn dispatch(s: &mut Session) -> Step<()> {
@@ -119,14 +61,12 @@ pub(crate) fn execute(s: &mut Session, argv: &[String]) -> Step<()> {
         environment(&mut line, &s.process().program.env).map_err(|why| Failure::new(ERROR, why))?;
     }
     s.settings = settings(&line);
-    run(s, &line)
-}
-
-/// An error that cobra reports together with the usage of a command of etcdutl.
-pub(crate) fn wrong_usage(name: &str, why: &str) -> Failure {
-    let command = Tool::Etcdutl.commands().iter().find(|command| command.name == name);
-    let usage = command.map_or_else(String::new, |command| help::usage(Tool::Etcdutl, Target::Command(command)));
-    Failure::new(ERROR, format!("{why}\n{usage}"))
+    run(s, &line).map_err(|stop| match stop {
+        Stop::Failed(Failure { exit_code, text, with_usage: true }) => {
+            Failure { exit_code, text: format!("{text}{}\n", help::usage(tool, target)), with_usage: false }.into()
+        }
+        other => other,
+    })
 }
 
 /// pkg/flags: flags that are not on the command line are taken from the environment.
@@ -138,54 +78,6 @@ fn environment(line: &mut Parsed, env: &[(String, String)]) -> Result<(), String
         }
     }
     Ok(())
-}
-
-fn settings(line: &Parsed) -> Settings {
-    let format_name = line.text("write-out").to_string();
-    Settings {
-        endpoints: line.list("endpoints"),
-        command_timeout: line.duration("command-timeout"),
-        command_timeout_set: line.is_set("command-timeout"),
-        format: match format_name.as_str() {
-            "json" => Format::Json,
-            "fields" => Format::Fields,
-            "table" => Format::Table,
-            "protobuf" => Format::Protobuf,
-            _ => Format::Simple,
-        },
-        format_name,
-        hex: line.on("hex"),
-        max_request_bytes: u64::try_from(line.integer("max-request-bytes")).unwrap_or(0),
-    }
-}
-
-/// The checks etcdctl makes when it creates a client: the output format, then the endpoints.
-pub(crate) fn client(s: &Session) -> Step<Vec<String>> {
-    check_output_format(s)?;
-    if s.settings.endpoints.is_empty() {
-        return Err(Failure::new(BAD_CONNECTION, "etcdclient: no available endpoints").into());
-    }
-    Ok(s.settings.endpoints.clone())
-}
-
-/// Checks the output format.
-pub(crate) fn check_output_format(s: &Session) -> Step<()> {
-    match s.settings.format_name.as_str() {
-        "simple" | "json" | "fields" | "table" | "protobuf" => Ok(()),
-        _ => Err(Failure::new(BAD_FEATURE, "unsupported output format").into()),
-    }
-}
-
-pub(crate) fn version(s: &mut Session, _: &Parsed) -> Step<()> {
-    let name = s.process().program.tool.name();
-    s.print(&format!("{name} version: {VERSION}\nAPI version: {API_VERSION}\n"));
-    Ok(())
-}
-
-/// The group a command belongs to.
-pub(crate) fn group_of(tool: Tool, command: &str) -> Option<&'static Group> {
-    let (first, _) = command.split_once(' ')?;
-    tool.groups().iter().find(|group| group.name == first)
 }
 
 /// Finds the command that `argv` names; returns it with the remaining arguments.

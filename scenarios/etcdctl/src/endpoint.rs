@@ -2,22 +2,13 @@
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/ep_command.go.
 
-use super::commands::{check_output_format, client};
+use super::client::{check_output_format, client};
 use super::failure::{ERROR, Failure};
 use super::flags::Parsed;
 use super::print;
+use super::print::endpoint::Health;
 use super::replay::{Session, Step};
 use super::{AlarmType, EtcdCall, Keys, RangeCall, Reply, Request, SortOrder, SortTarget};
-
-/// The result of `endpoint health` for one endpoint.
-#[derive(Clone, Debug)]
-pub(crate) struct Health {
-    pub endpoint: String,
-    pub healthy: bool,
-    /// [ns]
-    pub took: i64,
-    pub error: String,
-}
 
 /// `endpoint status`
 pub(crate) fn status(s: &mut Session, line: &Parsed) -> Step<()> {

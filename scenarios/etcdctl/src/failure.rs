@@ -10,6 +10,8 @@ pub(crate) struct Failure {
     pub exit_code: i32,
     /// Text for standard error, with its line end.
     pub text: String,
+    /// Whether the usage text of the command is still to be added.
+    pub with_usage: bool,
 }
 
 /// pkg/cobrautl: ExitError
@@ -30,21 +32,26 @@ pub(crate) const DEADLINE: &str = "context deadline exceeded";
 
 impl Failure {
     pub fn new(exit_code: i32, text: impl AsRef<str>) -> Self {
-        Failure { exit_code, text: format!("Error: {}\n", text.as_ref()) }
+        Failure { exit_code, text: format!("Error: {}\n", text.as_ref()), with_usage: false }
     }
 
     pub fn arguments(text: impl AsRef<str>) -> Self {
         Failure::new(BAD_ARGS, text)
     }
 
+    /// An error that cobra reports together with the usage of the command.
+    pub fn wrong_usage(why: &str) -> Self {
+        Failure { with_usage: true, ..Failure::new(ERROR, why) }
+    }
+
     /// Ends the process without a message.
     pub fn silent(exit_code: i32) -> Self {
-        Failure { exit_code, text: String::new() }
+        Failure { exit_code, text: String::new(), with_usage: false }
     }
 
     /// A Go panic of the tool.
     pub fn panic(value: &str) -> Self {
-        Failure { exit_code: 2, text: format!("panic: {value}\n\ngoroutine 1 [running]:\n") }
+        Failure { exit_code: 2, text: format!("panic: {value}\n\ngoroutine 1 [running]:\n"), with_usage: false }
     }
 
     pub fn unsupported(format: &str) -> Self {

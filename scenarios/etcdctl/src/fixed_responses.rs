@@ -5,10 +5,12 @@
 //! Left out: turning these things on, formats but `simple`.
 
 use super::EtcdCall;
-use super::commands::{API_VERSION, Format, client};
+use super::client::client;
 use super::failure::{BAD_FEATURE, ERROR, Failure};
 use super::flags::Parsed;
 use super::replay::{Session, Step};
+use super::settings::Format;
+use super::version::API_VERSION;
 
 /// The only version to which this one can be downgraded: one minor version lower.
 const DOWNGRADE_TARGET: &str = "3.5";

@@ -4,9 +4,10 @@
 //! github.com/spf13/pflag flag.go (FlagUsages).
 
 use super::Tool;
-use super::commands::{API_VERSION, Target, VERSION, group_of};
+use super::command_table::{Target, group_of};
 use super::descriptions::{SNAPSHOT_EXAMPLES, description};
 use super::flags::{Flag, HELP, Takes};
+use super::version::{API_VERSION, VERSION};
 
 /// Width of a tab, [columns] – constant; etcd: tabwriter's tabwidth, 8.
 const TAB: usize = 8;

@@ -2,13 +2,14 @@
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/get_command.go, put_command.go, del_command.go, client/v3/op.go.
 
-use super::commands::{Format, client};
+use super::client::client;
 use super::failure::{BAD_ARGS, BAD_FEATURE, ERROR, Failure};
 use super::flags::Takes::{Bool, Int, Text};
 use super::flags::{Flag, Parsed, flag};
 use super::print;
 use super::replay::{Session, Step};
 use super::request_size::check_size;
+use super::settings::Format;
 use super::{DeleteCall, EtcdCall, Keys, PutCall, RangeCall, Response, SortOrder, SortTarget};
 use go::strconv::{parse_int, quote};
 

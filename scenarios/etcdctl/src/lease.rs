@@ -3,11 +3,12 @@
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/lease_command.go, client/v3/lease.go (keep-alive at a third of the TTL).
 
 use super::Loop;
-use super::commands::{Format, client};
+use super::client::client;
 use super::failure::{BAD_CONNECTION, DEADLINE, ERROR, Failure};
 use super::flags::Parsed;
 use super::print;
 use super::replay::{Session, Step, out_of_order};
+use super::settings::Format;
 use super::{EtcdCall, Reply};
 use go::strconv::parse_int;
 

@@ -13,6 +13,7 @@
 mod answers;
 mod calls;
 mod check;
+mod client;
 mod command_table;
 mod commands;
 mod descriptions;
@@ -29,8 +30,10 @@ mod member;
 mod print;
 mod replay;
 mod request_size;
+mod settings;
 mod txn;
 mod util_commands;
+mod version;
 mod watch;
 
 #[cfg(test)]
@@ -53,6 +56,15 @@ pub enum Tool {
     Etcdctl,
     /// The tool for files of a member.
     Etcdutl,
+}
+
+impl Tool {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Tool::Etcdctl => "etcdctl",
+            Tool::Etcdutl => "etcdutl",
+        }
+    }
 }
 
 /// What a process depends on besides its arguments, input and answers.
@@ -105,7 +117,7 @@ pub fn run(process: &Process) -> Run {
 /// The tool itself, for [`program::run`] and [`program::converse`]. Exit codes: 0 success, 1 general error, 2
 /// connection or panic, 3 input, 4 unsupported value, 5 interrupted, 128 arguments.
 pub fn execute(replay: program::Replay<'_, Etcdctl>) -> Run {
-    let mut session = Session::new(replay);
+    let mut session = Session::new(replay, commands::execute);
     let progress = match commands::dispatch(&mut session) {
         Ok(()) => Progress::Done { exit_code: 0 },
         Err(replay::Stop::Waiting(call)) => Progress::Waiting(*call),

@@ -4,7 +4,7 @@
 //! client/v3/concurrency/{session,mutex,election,key}.go.
 //! Left out: signals. The key of a process that is stopped remains until its lease expires, as after SIGKILL.
 
-use super::commands::{self, client};
+use super::client::client;
 use super::failure::{DEADLINE, ERROR, Failure};
 use super::flags::Parsed;
 use super::print;
@@ -281,7 +281,7 @@ impl Changes {
 /// Runs the command while the lock is held: etcdctl itself, or what [`shell`] knows.
 fn run(s: &mut Session, lease: &mut Lease, command: &[String], key: &str, revision: i64) -> Step<()> {
     if command[0].rsplit('/').next() == Some("etcdctl") {
-        return commands::execute(s, &command[1..]);
+        return s.execute(&command[1..]);
     }
     let mut shell = Shell::default();
     shell.variables.insert("ETCD_LOCK_KEY".into(), key.into());

@@ -3,7 +3,7 @@
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/compaction_command.go, defrag_command.go, alarm_command.go,
 //! move_leader_command.go, snapshot_command.go, client/v3/maintenance.go.
 
-use super::commands::client;
+use super::client::client;
 use super::endpoint::endpoints;
 use super::failure::{ERROR, Failure, INTERRUPTED};
 use super::flags::Parsed;

@@ -2,12 +2,13 @@
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/member_command.go.
 
-use super::commands::{Format, client};
+use super::client::client;
 use super::failure::{ERROR, Failure};
 use super::flags::Parsed;
 use super::kv::unknown_consistency;
 use super::print;
 use super::replay::{Session, Step, out_of_order};
+use super::settings::Format;
 use super::{EtcdCall, Reply, Response};
 use go::strconv::{parse_uint, quote};
 

@@ -3,8 +3,8 @@
 //! Models: etcd v3.6.13 client/v3/retry_interceptor.go, client/v3/options.go, gRPC's connection backoff.
 //! Left out: jitter, keepalive pings.
 
-use super::commands::Settings;
 use super::failure::{DEADLINE, Failure, is_repeatable, status_text};
+use super::settings::Settings;
 use super::{
     Answer, Call, Code, EtcdCall, FileCall, FileError, FileReply, Outcome, Request, Response, RpcError, WatchResponse,
 };
@@ -24,15 +24,24 @@ pub(crate) type Step<T> = Result<T, Stop>;
 
 pub(crate) type Stop = program::Stop<Call, Failure>;
 
+/// Runs a command line of the process's tool.
+pub(crate) type Execute = fn(&mut Session, &[String]) -> Step<()>;
+
 /// One run over the answers.
 pub(crate) struct Session<'a> {
     replay: program::Replay<'a, Etcdctl>,
+    execute: Execute,
     pub settings: Settings,
 }
 
 impl<'a> Session<'a> {
-    pub fn new(replay: program::Replay<'a, Etcdctl>) -> Self {
-        Session { replay, settings: Settings::default() }
+    pub fn new(replay: program::Replay<'a, Etcdctl>, execute: Execute) -> Self {
+        Session { replay, execute, settings: Settings::default() }
+    }
+
+    /// Runs a further command line in this process, as `lock` does while it holds its key.
+    pub fn execute(&mut self, argv: &[String]) -> Step<()> {
+        (self.execute)(self, argv)
     }
 
     pub fn finish(self, progress: Progress) -> Run {

@@ -4,7 +4,7 @@
 //! panics, as it does in this version.
 //! Left out: the stack trace of a panic, the usage text after an error in an operation's flags.
 
-use super::commands::client;
+use super::client::client;
 use super::failure::{ERROR, Failure, INVALID_INPUT};
 use super::flags::{Flag, Takes, parse};
 use super::kv::{DEL_FLAGS, GET_FLAGS, PUT_FLAGS, delete_call, put_call, range_call};

@@ -3,7 +3,7 @@
 //! Models: etcd v3.6.13 etcdutl/etcdutl/snapshot_command.go, defrag_command.go, hashkv_command.go,
 //! etcdutl/snapshot/v3_snapshot.go, server/config/config.go (VerifyBootstrap). Left out: checks of URLs, `--wal-dir`.
 
-use super::commands::{check_output_format, wrong_usage};
+use super::client::check_output_format;
 use super::failure::{ERROR, Failure};
 use super::flags::Takes::{Bool, Text, Uint};
 use super::flags::{Flag, Parsed, flag};
@@ -140,7 +140,7 @@ fn verify_bootstrap(restore: &Restore) -> Result<(), String> {
 /// `etcdutl hashkv FILE`
 pub(crate) fn hashkv(s: &mut Session, line: &Parsed) -> Step<()> {
     let [path] = line.args.as_slice() else {
-        return Err(wrong_usage("hashkv", &format!("accepts 1 arg(s), received {}", line.args.len())).into());
+        return Err(Failure::wrong_usage(&format!("accepts 1 arg(s), received {}", line.args.len())).into());
     };
     check_output_format(s)?;
     match s.file(FileCall::HashKv { path: path.clone(), revision: line.integer("rev") })? {
@@ -154,7 +154,7 @@ pub(crate) fn hashkv(s: &mut Session, line: &Parsed) -> Step<()> {
 pub(crate) fn defrag(s: &mut Session, line: &Parsed) -> Step<()> {
     let data_dir = line.text("data-dir");
     if data_dir.is_empty() {
-        return Err(wrong_usage("defrag", "required flag(s) \"data-dir\" not set").into());
+        return Err(Failure::wrong_usage("required flag(s) \"data-dir\" not set").into());
     }
     let database = format!("{}/member/snap/db", data_dir.trim_end_matches('/'));
     let mut waiting = false;

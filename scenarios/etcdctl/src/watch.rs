@@ -4,11 +4,12 @@
 //! Left out: interactive mode. `watch -- COMMAND` runs what [`shell`] knows: `sh -c`, `echo` and the text tools.
 
 use super::Loop;
-use super::commands::{Format, client};
+use super::client::client;
 use super::failure::{ERROR, Failure, INTERRUPTED};
 use super::flags::{Flag, Parsed, Takes, flag};
 use super::print;
 use super::replay::{Session, Step};
+use super::settings::Format;
 use super::{EtcdCall, Keys, WatchCall, WatchResponse};
 use go::strconv::quote;
 use shell::{NoMachine, Shell};

@@ -5,9 +5,9 @@
 use super::header_fields;
 use super::json::{self, Object};
 use super::table::table;
-use crate::commands::Format;
 use crate::failure::Failure;
 use crate::replay::{Session, Step, out_of_order};
+use crate::settings::Format;
 use crate::{Alarm, AlarmType, Header, Member, Reply, Response};
 use go::strconv::quote;
 

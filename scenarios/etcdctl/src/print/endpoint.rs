@@ -7,13 +7,22 @@ use super::bytes::size;
 use super::header_fields;
 use super::json::{self, Object, array, string};
 use super::table::table;
-use crate::commands::Format;
-use crate::endpoint::Health;
 use crate::failure::Failure;
 use crate::replay::{Session, Step, out_of_order};
+use crate::settings::Format;
 use crate::{HashKv, Reply, Response, Status};
 use go::strconv::quote;
 use go::time::format_duration;
+
+/// The result of `endpoint health` for one endpoint.
+#[derive(Clone, Debug)]
+pub(crate) struct Health {
+    pub endpoint: String,
+    pub healthy: bool,
+    /// [ns]
+    pub took: i64,
+    pub error: String,
+}
 
 const STATUS_HEAD: [&str; 16] = [
     "endpoint",

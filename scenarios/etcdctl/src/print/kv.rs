@@ -5,9 +5,9 @@
 use super::bytes::hex;
 use super::header_fields;
 use super::json::{self, Object, array};
-use crate::commands::Format;
 use crate::failure::Failure;
 use crate::replay::{Session, Step, out_of_order};
+use crate::settings::Format;
 use crate::{DeleteReply, Header, KeyValue, OpReply, RangeReply, Reply, Response, WatchEvent, WatchResponse};
 use go::strconv::quote_bytes;
 

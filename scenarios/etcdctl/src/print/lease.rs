@@ -6,9 +6,9 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 
 use super::header_fields;
 use super::json::{self, Object, array};
-use crate::commands::Format;
 use crate::failure::Failure;
 use crate::replay::{Session, Step, out_of_order};
+use crate::settings::Format;
 use crate::{Reply, Response};
 use go::strconv::quote_bytes;
 

@@ -5,9 +5,9 @@
 use super::bytes::size;
 use super::json::{Object, string};
 use super::table::table;
-use crate::commands::Format;
 use crate::failure::Failure;
 use crate::replay::{Session, Step};
+use crate::settings::Format;
 use crate::{HashKv, SnapshotStatus};
 
 /// `etcdutl snapshot status`
