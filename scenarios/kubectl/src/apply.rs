@@ -9,12 +9,14 @@ use api::json::{is_deleting, text};
 use api::yaml_out;
 use serde_json::{Value, json};
 
-use super::builder::Info;
+use super::applied::{LAST_APPLIED, with_last_applied};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::get::output::Format;
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, manifest, patch, prune, record, replace};
+use super::writing::{unversioned, validation};
+use super::{ApiCall, ApiVerb, PatchType, manifest, patch, prune, record, replace, writing};
 use objects::patch::PatchType as EnginePatch;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -36,7 +38,6 @@ pub(crate) const FLAGS: &[Flag] = &[
     ("subresource", ' ', Takes::Text),
 ];
 
-pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// Tries of a patch that conflicts – constant; Kubernetes: maxPatchRetry, 5.
 const MAX_PATCH_TRIES: usize = 5;
 /// Wait between those tries from the second on – constant; Kubernetes: backOffPeriod, 1 s.
@@ -68,7 +69,7 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
             Ok((object, outcome)) => {
                 // Objects in a format given with --output follow at the end, as one list.
                 if matches!(format, None | Some(Format::Name)) || !args.has("output") {
-                    create::print_result(session, args, &info.resource, &object, outcome, dry_run)?;
+                    writing::print_result(session, args, &info.resource, &object, outcome, dry_run)?;
                 }
                 applied.push(object);
             }
@@ -219,29 +220,12 @@ fn create_object(
     }
 }
 
-/// resource.Helper.Create: the client drops resourceVersion, which a new object must not have.
-pub(crate) fn unversioned(mut object: Value) -> Value {
-    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
-        metadata.remove("resourceVersion");
-    }
-    object
-}
-
 fn write_call(args: &Args, call: ApiCall, dry_run: DryRun) -> ApiCall {
     ApiCall {
         dry_run: dry_run == DryRun::Server,
         field_manager: Some(args.text_or("field-manager", "kubectl-client-side-apply").into()),
         field_validation: Some(validation(args).into()),
         ..call
-    }
-}
-
-/// Maps --validate to fieldValidation.
-pub(crate) fn validation(args: &Args) -> &'static str {
-    match args.text_or("validate", "strict") {
-        "ignore" | "false" => "Ignore",
-        "warn" => "Warn",
-        _ => "Strict",
     }
 }
 
@@ -292,26 +276,6 @@ pub(crate) fn patch_live(
 /// Custom resources do not support strategic merge patches.
 fn patch_type(resource: &api::resources::Resource) -> PatchType {
     if resource.custom.is_some() { PatchType::Merge } else { PatchType::StrategicMerge }
-}
-
-/// The object with its own manifest in the last-applied annotation.
-pub(crate) fn with_last_applied(object: &Value) -> Value {
-    let bare = without_last_applied(object);
-    let mut annotated = bare.clone();
-    annotated["metadata"]["annotations"][LAST_APPLIED] = Value::String(yaml_out::compact(&bare) + "\n");
-    annotated
-}
-
-/// The object without the last-applied annotation; `metadata.annotations` is always present.
-pub(crate) fn without_last_applied(object: &Value) -> Value {
-    let mut bare = object.clone();
-    if !bare["metadata"].is_object() {
-        bare["metadata"] = json!({});
-    }
-    let annotations = bare["metadata"].get("annotations").and_then(Value::as_object).cloned().unwrap_or_default();
-    let kept: serde_json::Map<String, Value> = annotations.into_iter().filter(|(key, _)| key != LAST_APPLIED).collect();
-    bare["metadata"]["annotations"] = Value::Object(kept);
-    bare
 }
 
 /// Prints an object, or several as a List.

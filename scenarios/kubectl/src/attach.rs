@@ -9,10 +9,10 @@ use api::json::{list, name, number, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::Info;
 use super::errors::Failure;
 use super::exec::execute;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::logs::{self, pods_of};
 use super::replay::{Session, Step, attempt};
 use super::wait_deleted::watch_until;

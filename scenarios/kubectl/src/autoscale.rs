@@ -6,11 +6,12 @@ use api::resources::Resource;
 use objects::quantity::Quantity;
 use serde_json::{Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, create};
+use super::{ApiCall, ApiVerb, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("min", ' ', Takes::Int(32)),
@@ -116,9 +117,9 @@ fn autoscale_one(session: &mut Session, args: &Args, info: &Info, metrics: &[Val
     let autoscalers = Resource::HORIZONTALPODAUTOSCALERS;
     if dry_run.is_local() {
         object["status"] = json!({"currentMetrics": null, "desiredReplicas": 0});
-        return create::print_result(session, args, &autoscalers, &object, "created", dry_run);
+        return writing::print_result(session, args, &autoscalers, &object, "created", dry_run);
     }
-    let body = if args.bool("save-config") { super::apply::with_last_applied(&object) } else { object };
+    let body = if args.bool("save-config") { super::applied::with_last_applied(&object) } else { object };
     let call = ApiCall {
         body: Some(body),
         dry_run: dry_run == DryRun::Server,
@@ -126,7 +127,7 @@ fn autoscale_one(session: &mut Session, args: &Args, info: &Info, metrics: &[Val
         ..autoscalers.call(ApiVerb::Create, Some(&namespace))
     };
     let created = attempt(session.call(call))?.map_err(|failure| refused(args, failure))?.clone();
-    create::print_result(session, args, &autoscalers, &created, "autoscaled", dry_run)
+    writing::print_result(session, args, &autoscalers, &created, "autoscaled", dry_run)
 }
 
 /// kubectl then tries autoscaling/v1 if it can express the same, which fails for the same reason.

@@ -3,7 +3,6 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/{builder,visitor}.go.
 //! Left out: field-selected subsets of several types at once, URLs.
 
-use api::json::{name, namespace};
 use api::resources::Resource;
 use api::yaml_out;
 use serde_json::Value;
@@ -12,6 +11,7 @@ use super::ApiCall;
 use super::ApiVerb;
 use super::errors::Failure;
 use super::flags::Args;
+use super::info::Info;
 use super::manifest;
 use super::replay::{Listed, Session, Step, attempt};
 
@@ -24,35 +24,6 @@ pub(crate) struct Target {
     pub resource: Resource,
     /// `None`: all objects of the type.
     pub name: Option<String>,
-}
-
-/// An object that a command works on.
-#[derive(Clone, Debug)]
-pub(crate) struct Info {
-    pub resource: Resource,
-    pub namespace: Option<String>,
-    pub name: String,
-    /// From the server or from the manifest.
-    pub object: Value,
-    /// Name of the manifest file; empty without one.
-    pub source: String,
-}
-
-impl Info {
-    pub fn of(resource: Resource, object: Value, source: &str) -> Info {
-        let namespace = Some(namespace(&object).to_string()).filter(|n| resource.namespaced && !n.is_empty());
-        Info { resource, namespace, name: name(&object).into(), source: source.into(), object }
-    }
-
-    /// `deployment.apps/web`
-    pub fn full_name(&self) -> String {
-        format!("{}/{}", self.resource.kind_group(), self.name)
-    }
-
-    /// A request for this object.
-    pub fn call(&self, verb: ApiVerb) -> ApiCall {
-        ApiCall { name: Some(self.name.clone()), ..self.resource.call(verb, self.namespace.as_deref()) }
-    }
 }
 
 /// Parses `TYPE[,TYPE] [NAME…]` or `TYPE/NAME…`.

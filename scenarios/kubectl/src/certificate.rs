@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, create, manifest};
+use super::{ApiCall, ApiVerb, manifest, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[("force", ' ', Takes::Bool)];
 
@@ -51,7 +51,7 @@ fn decide(session: &mut Session, args: &Args, decision: &Decision) -> Step<()> {
         match attempt(decide_one(session, args, decision, &name))? {
             Ok(request) => {
                 let resource = Resource::CERTIFICATESIGNINGREQUESTS;
-                create::print_result(session, args, &resource, &request, decision.outcome, DryRun::No)?;
+                writing::print_result(session, args, &resource, &request, decision.outcome, DryRun::No)?;
             }
             Err(failure) => failures.push(failure),
         }

@@ -4,11 +4,11 @@
 //! pkg/cmd/util/helpers.go (`DefaultSubCommandRun`).
 //! Left out: kuberc, plugins.
 
-use super::auth::Acting;
 use super::command_table::{ALIASES, COMMANDS};
 use super::errors::Failure;
 use super::flags::{Flag, first_word, parse};
-use super::replay::{Session, Step};
+use super::replay::acting::Acting;
+use super::replay::{Session, Step, attempt};
 use super::{config, help};
 
 /// Commands that are not simulated: the reason and an alternative.
@@ -84,7 +84,10 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
     if !matches!(names.as_slice(), ["auth", "can-i" | "whoami"]) {
         session.acting = Acting::of(session, &args);
     }
-    (command.verb)(session, &args)
+    match attempt((command.verb)(session, &args))? {
+        Err(Failure::Help) => help::of_command(session, &args.command),
+        outcome => Ok(outcome?),
+    }
 }
 
 /// A command that only has subcommands, is not simulated, or does not exist.

@@ -6,9 +6,10 @@
 use api::resources::Resource;
 use serde_json::json;
 
-use super::builder::{Info, Selection, list_objects};
+use super::builder::{Selection, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, PatchType, builder};
 

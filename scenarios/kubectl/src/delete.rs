@@ -7,9 +7,10 @@
 use api::json::{self, namespace, text};
 use serde_json::Value;
 
-use super::builder::{Info, Selection, Target, checked_targets, list_objects};
+use super::builder::{Selection, Target, checked_targets, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::wait_deleted::{DeletedObject, wait_deleted};
 use super::{ApiCall, ApiVerb, manifest, raw};

@@ -8,11 +8,13 @@ use api::{duration, yaml_out};
 use serde_json::{Map, Value};
 use similar::TextDiff;
 
-use super::apply::{patch_live, unversioned, without_last_applied};
-use super::builder::Info;
+use super::applied::without_last_applied;
+use super::apply::patch_live;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
+use super::writing::unversioned;
 use super::{ApiCall, ApiVerb, manifest};
 
 pub(crate) const FLAGS: &[Flag] = &[

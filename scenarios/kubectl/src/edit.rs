@@ -10,11 +10,12 @@ use api::{yaml, yaml_out};
 use regex::{NoExpand, Regex};
 use serde_json::{Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, patch, record};
+use super::{ApiCall, ApiVerb, PatchType, patch, record, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("output-patch", ' ', Takes::Bool),
@@ -58,8 +59,8 @@ pub(crate) fn before_creation(session: &mut Session, args: &Args, infos: Vec<Inf
     for info in infos {
         let Some(object) = edited(session, &info.object)? else { continue };
         let namespace = info.namespace.as_deref();
-        let created = create::post(session, args, &info.resource, namespace, object, DryRun::No)?;
-        create::print_result(session, args, &info.resource, &created, "created", DryRun::No)?;
+        let created = writing::post(session, args, &info.resource, namespace, object, DryRun::No)?;
+        writing::print_result(session, args, &info.resource, &created, "created", DryRun::No)?;
     }
     Ok(())
 }
@@ -110,7 +111,7 @@ fn save(session: &mut Session, args: &Args, info: &Info, mut object: Value) -> S
         None => patch::two_way(info.resource.kind, &original, &object),
     };
     if patch.as_object().is_none_or(|patch| patch.is_empty()) {
-        return create::print_result(session, args, &info.resource, &original, "skipped", DryRun::No);
+        return writing::print_result(session, args, &info.resource, &original, "skipped", DryRun::No);
     }
     if args.bool("output-patch") {
         session.print_line(&format!("Patch: {}", yaml_out::compact(&patch)));
@@ -125,7 +126,7 @@ fn save(session: &mut Session, args: &Args, info: &Info, mut object: Value) -> S
     match attempt(session.call(call))? {
         Ok(patched) => {
             let patched = patched.clone();
-            create::print_result(session, args, &info.resource, &patched, "edited", DryRun::No)
+            writing::print_result(session, args, &info.resource, &patched, "edited", DryRun::No)
         }
         Err(failure) => {
             let of = format!("{} \"{}\"", info.resource.plural_group(), info.name);

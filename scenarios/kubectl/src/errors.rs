@@ -33,6 +33,8 @@ pub(crate) enum Failure {
     Exit(i32),
     /// The container of `kubectl run` has ended with this exit code, as has been printed.
     Ended(i32),
+    /// The command only prints its help, and succeeds.
+    Help,
     /// The messages have already been printed.
     Silent,
 }
@@ -88,7 +90,7 @@ impl Failure {
             }
             Failure::Exit(code) => format!("command terminated with exit code {code}"),
             Failure::Ended(_) => String::new(),
-            Failure::Silent => String::new(),
+            Failure::Help | Failure::Silent => String::new(),
         }
     }
 
@@ -130,7 +132,7 @@ pub(crate) fn message(failure: &Failure) -> String {
             [one] => message(one),
             many => many.iter().map(one_of_many).collect::<Vec<_>>().join("\n"),
         },
-        Failure::Silent => String::new(),
+        Failure::Help | Failure::Silent => String::new(),
         Failure::Exit(_) | Failure::Plain(_) => failure.text(),
         other => standard(other).unwrap_or_else(|| {
             let text = other.text();

@@ -7,11 +7,12 @@ use api::json::{list, number, pairs, text};
 use api::resources::Resource;
 use serde_json::{Map, Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step};
-use super::{ApiCall, ApiVerb, create, patch};
+use super::{ApiCall, ApiVerb, patch, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("protocol", ' ', Takes::Text),
@@ -65,7 +66,7 @@ pub(crate) fn post(
     }
     let mut created = service;
     if !dry_run.is_local() {
-        let body = if args.bool("save-config") { super::apply::with_last_applied(&created) } else { created };
+        let body = if args.bool("save-config") { super::applied::with_last_applied(&created) } else { created };
         let call = ApiCall {
             body: Some(body),
             dry_run: dry_run == DryRun::Server,
@@ -74,7 +75,7 @@ pub(crate) fn post(
         };
         created = session.call(call)?.clone();
     }
-    create::print_result(session, args, &Resource::SERVICES, &created, outcome, dry_run)
+    writing::print_result(session, args, &Resource::SERVICES, &created, outcome, dry_run)
 }
 
 fn service(args: &Args, info: &Info) -> Result<Value, Failure> {

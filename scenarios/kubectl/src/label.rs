@@ -7,12 +7,13 @@ use api::json::pairs;
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::record::CHANGE_CAUSE;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, manifest, patch};
+use super::{ApiCall, ApiVerb, PatchType, manifest, patch, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("overwrite", ' ', Takes::Bool),
@@ -154,7 +155,7 @@ fn change_one(
         };
         result = session.call(call)?.clone();
     }
-    create::print_result(session, args, &info.resource, &result, outcome, dry_run)
+    writing::print_result(session, args, &info.resource, &result, outcome, dry_run)
 }
 
 fn check_overwrites<'a>(

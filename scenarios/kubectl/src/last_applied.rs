@@ -7,7 +7,7 @@ use api::json::pairs;
 use api::yaml_out;
 use serde_json::Value;
 
-use super::apply::LAST_APPLIED;
+use super::applied::LAST_APPLIED;
 use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};

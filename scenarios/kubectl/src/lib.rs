@@ -6,10 +6,21 @@
 //! each answer as it arrives. Calls go to the API server over the simulated network. From the engine's objects kubectl
 //! uses only the table of merge keys, which the real one gets from the server, and random names.
 //!
+//! The modules, from the bottom up:
+//!
+//! * `flags`, `errors`, `kubeconfig`, `files` – what a command is given, and how it fails.
+//! * `replay` – the session through which verbs make calls and print.
+//! * `info`, `manifest`, `builder` – the objects that a command works on; `writing`, `applied` – how they are written.
+//! * The verbs, each a file or a folder.
+//! * `command_table`, `help`, `commands` – all commands, their help, and how one is found and run.
+//!
+//! Calls, resource types, table printers and YAML are in the crate `api`.
+//!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd, staging/src/k8s.io/cli-runtime.
 //! Left out: discovery and OpenAPI requests (answered from kubectl's own cache), klog lines, plugins.
 
 mod api_resources;
+mod applied;
 mod apply;
 mod attach;
 mod auth;
@@ -24,6 +35,7 @@ mod cp;
 mod create;
 mod debug;
 mod delete;
+mod deployments;
 mod describe;
 mod diff_verb;
 mod drain;
@@ -42,7 +54,9 @@ mod go_sort;
 mod go_template;
 mod help;
 mod image_name;
+mod info;
 mod information;
+mod kubeconfig;
 mod kustomize;
 mod label;
 mod last_applied;
@@ -67,6 +81,7 @@ mod taint;
 mod top;
 mod wait;
 mod wait_deleted;
+mod writing;
 
 #[cfg(test)]
 mod recorded_tests;
@@ -80,12 +95,12 @@ use std::sync::Arc;
 pub use api::schema::descriptions;
 pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_document, yaml_documents, yaml_text};
 
-pub use config::Kubeconfigs;
 pub use cp::paths::clean as clean_path;
 pub use drain::Drain;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;
 pub use go_template::Template as GoTemplate;
+pub use kubeconfig::Kubeconfigs;
 use replay::{Session, Stop};
 pub use rollout::status::StatusWatch;
 

@@ -8,9 +8,10 @@ use api::json::{boolean, integer, list, name, number, pairs, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::{Info, Selection, list_objects, targets};
+use super::builder::{Selection, list_objects, targets};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::podcmd;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, LogStream};

@@ -9,9 +9,9 @@ use api::resources::Resource;
 use api::yaml;
 use serde_json::Value;
 
-use super::builder::Info;
 use super::errors::Failure;
 use super::flags::Args;
+use super::info::Info;
 use super::replay::{Session, Step};
 use super::{kustomize, paths};
 

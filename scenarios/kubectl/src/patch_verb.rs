@@ -5,12 +5,12 @@
 use api::yaml;
 use serde_json::Value;
 
-use super::builder::Info;
 use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, record};
+use super::{ApiCall, ApiVerb, PatchType, record, writing};
 use objects::patch::PatchType as EnginePatch;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -81,5 +81,5 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
 
 fn print(session: &mut Session, args: &Args, info: &Info, patched: &Value, dry_run: DryRun) -> Step<()> {
     let outcome = if *patched == info.object { "patched (no change)" } else { "patched" };
-    create::print_result(session, args, &info.resource, patched, outcome, dry_run)
+    writing::print_result(session, args, &info.resource, patched, outcome, dry_run)
 }

@@ -7,7 +7,7 @@ use api::json::{name, namespace, pairs, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::apply::LAST_APPLIED;
+use super::applied::LAST_APPLIED;
 use super::errors::Failure;
 use super::flags::{Args, DryRun};
 use super::replay::{Session, Step};

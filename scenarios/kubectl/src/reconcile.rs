@@ -8,11 +8,11 @@ use api::json::{list, strings, text};
 use api::resources::{RBAC, Resource};
 use serde_json::{Value, json};
 
-use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, create, manifest};
+use super::{ApiCall, ApiVerb, manifest, writing};
 
 pub(crate) const FLAGS: &[Flag] =
     &[("remove-extra-permissions", ' ', Takes::Bool), ("remove-extra-subjects", ' ', Takes::Bool)];
@@ -29,7 +29,7 @@ pub(crate) fn reconcile(session: &mut Session, args: &Args) -> Step<()> {
     for info in found.infos.iter().filter(|info| info.resource.group == RBAC) {
         match attempt(reconcile_one(session, args, info, dry_run))? {
             Ok((object, notes)) => {
-                create::print_result(session, args, &info.resource, &object, "reconciled", dry_run)?;
+                writing::print_result(session, args, &info.resource, &object, "reconciled", dry_run)?;
                 session.error(&notes);
             }
             Err(failure) => found.failures.push(failure),

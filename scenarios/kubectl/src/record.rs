@@ -4,8 +4,8 @@
 
 use serde_json::{Value, json};
 
-use super::builder::Info;
 use super::flags::{Args, DryRun};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, PatchType};
 

@@ -110,7 +110,7 @@ fn answer(case: &Value, request: &Value, call: &ApiCall, files: &TestFiles, last
             documents
                 .into_iter()
                 .find(|d| text(d, "/metadata/name") == wanted)
-                .map(|d| super::apply::with_last_applied(&d))
+                .map(|d| super::applied::with_last_applied(&d))
                 .unwrap_or_default()
         }
         body => body.clone(),

@@ -6,12 +6,13 @@
 use api::json::text;
 use serde_json::Value;
 
-use super::apply::{unversioned, validation, with_last_applied};
-use super::builder::Info;
+use super::applied::with_last_applied;
 use super::errors::Failure;
 use super::flags::{Args, DryRun};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, create, delete, manifest, raw, record};
+use super::writing::{unversioned, validation};
+use super::{ApiCall, ApiVerb, delete, manifest, raw, record, writing};
 
 /// Interval at which kubectl looks whether a deleted object is gone – constant; Kubernetes: forceReplace, 1 s. [ns]
 const INTERVAL: u64 = 1_000_000_000;
@@ -56,7 +57,7 @@ pub(crate) fn replace(session: &mut Session, args: &Args) -> Step<()> {
             false => attempt(replace_one(session, args, info, dry_run))?,
         };
         match replaced {
-            Ok(object) => create::print_result(session, args, &info.resource, &object, "replaced", dry_run)?,
+            Ok(object) => writing::print_result(session, args, &info.resource, &object, "replaced", dry_run)?,
             Err(failure) => found.failures.push(failure),
         }
     }

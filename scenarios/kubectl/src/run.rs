@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::replay::{Session, Step};
-use super::{attach, create, expose, image_name, patch};
+use super::{attach, expose, image_name, patch, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("image", ' ', Takes::Text),
@@ -91,14 +91,14 @@ pub(crate) fn run_pod(session: &mut Session, args: &Args) -> Step<()> {
     if attach {
         return attach::to_new_pod(session, args, &created);
     }
-    create::print_result(session, args, &Resource::PODS, &created, "created", dry_run)
+    writing::print_result(session, args, &Resource::PODS, &created, "created", dry_run)
 }
 
 fn post(session: &mut Session, args: &Args, namespace: &str, pod: Value, dry_run: DryRun) -> Step<Value> {
     if dry_run.is_local() {
         return Ok(pod);
     }
-    let pod = if args.bool("save-config") { super::apply::with_last_applied(&pod) } else { pod };
+    let pod = if args.bool("save-config") { super::applied::with_last_applied(&pod) } else { pod };
     let created = session.call(super::ApiCall {
         body: Some(pod),
         dry_run: dry_run == DryRun::Server,

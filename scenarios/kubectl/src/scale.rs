@@ -6,11 +6,12 @@
 use api::json::{number, text};
 use serde_json::{Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, record};
+use super::{ApiCall, ApiVerb, PatchType, record, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("replicas", ' ', Takes::Int(64)),
@@ -51,7 +52,7 @@ pub(crate) fn scale(session: &mut Session, args: &Args) -> Step<()> {
                 if matches!(info.resource.group, "apps" | "") {
                     scaled["spec"]["replicas"] = replicas.into();
                 }
-                create::print_result(session, args, &info.resource, &scaled, "scaled", dry_run)?;
+                writing::print_result(session, args, &info.resource, &scaled, "scaled", dry_run)?;
             }
             Err(failure) => failures.push(failure.with_source("scaling", &info.source)),
         }

@@ -7,11 +7,12 @@ use api::json::{list, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::{Info, infos};
+use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, patch};
+use super::{ApiCall, ApiVerb, PatchType, patch, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("overwrite", ' ', Takes::Bool),
@@ -117,7 +118,7 @@ fn change_one(session: &mut Session, args: &Args, node: &Info, changes: &[Change
         };
         result = session.call(call)?.clone();
     }
-    create::print_result(session, args, &node.resource, &result, outcome, dry_run)
+    writing::print_result(session, args, &node.resource, &result, outcome, dry_run)
 }
 
 /// The new taints, and `tainted`, `untainted` or `modified`.

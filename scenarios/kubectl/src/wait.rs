@@ -6,9 +6,10 @@ use api::json::{list, text};
 use api::jsonpath::Template;
 use serde_json::Value;
 
-use super::builder::{self, Info, infos};
+use super::builder::{self, infos};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::wait_deleted::{DeletedObject, wait_deleted, watch_until};
 

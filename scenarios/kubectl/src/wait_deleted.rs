@@ -6,8 +6,8 @@
 use api::json::{name, text};
 use serde_json::Value;
 
-use super::builder::Info;
 use super::errors::Failure;
+use super::info::Info;
 use super::replay::{Session, Step, WatchStep, attempt};
 use super::{ApiCall, ApiVerb};
 

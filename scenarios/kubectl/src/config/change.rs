@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::{Config, load, path, store};
+use super::{load, path, store};
+use crate::kubeconfig::Config;
 
 pub(crate) const SET_CONTEXT_FLAGS: &[Flag] = &[
     ("current", ' ', Takes::Bool),
@@ -184,7 +185,7 @@ fn delete(
     entries: fn(&mut Config) -> &mut BTreeMap<String, Value>,
 ) -> Step<()> {
     let [name] = args.words.as_slice() else {
-        return super::super::help::of_command(session, &args.command);
+        return Err(Failure::Help.into());
     };
     let mut config = load(session, args)?.unwrap_or_default();
     if entries(&mut config).remove(name).is_none() {

@@ -8,10 +8,10 @@ use api::json::text;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine};
 use serde_json::Value;
 
-use super::super::auth::User;
 use super::super::flags::Args;
 use super::super::replay::Session;
-use super::{ADMIN, Config, is_local};
+use crate::kubeconfig::{ADMIN, Config, is_local};
+use crate::replay::acting::User;
 
 /// The user of an entry; `None`: the administrator.
 pub(super) fn of(session: &Session, args: &Args, name: &str, entry: Option<&Value>) -> Option<User> {

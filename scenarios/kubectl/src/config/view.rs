@@ -14,7 +14,8 @@ use super::super::flags::{Args, Flag, Takes};
 use super::super::get::output::Format;
 use super::super::replay::{Session, Step};
 use super::super::tabwriter::Columns;
-use super::{Config, load, path};
+use super::{load, path};
+use crate::kubeconfig::Config;
 
 pub(crate) const VIEW_FLAGS: &[Flag] = &[
     ("minify", ' ', Takes::Bool),

@@ -15,12 +15,12 @@ pub(crate) mod workload;
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
-use super::get::output::Format;
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, apply, edit, manifest, raw, record};
+use super::writing::{post, print_result};
+use super::{ApiVerb, edit, manifest, raw};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("save-config", ' ', Takes::Bool),
@@ -65,51 +65,6 @@ fn create_info(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun)
         attempt(post(session, args, &info.resource, info.namespace.as_deref(), info.object.clone(), dry_run))?;
     let object = created.map_err(|failure| failure.with_source("creating", &info.source))?;
     print_result(session, args, &info.resource, &object, "created", dry_run)
-}
-
-/// Sends a POST request, except in a client-side dry run. Returns the created object.
-pub(crate) fn post(
-    session: &mut Session,
-    args: &Args,
-    resource: &Resource,
-    namespace: Option<&str>,
-    object: Value,
-    dry_run: DryRun,
-) -> Step<Value> {
-    let mut object = if args.bool("save-config") { apply::with_last_applied(&object) } else { object };
-    record::note(args, &mut object);
-    if dry_run.is_local() {
-        return Ok(object);
-    }
-    let created = session.call(ApiCall {
-        body: Some(super::apply::unversioned(object)),
-        dry_run: dry_run == DryRun::Server,
-        field_manager: Some(args.text_or("field-manager", "kubectl-create").into()),
-        field_validation: Some(apply::validation(args).into()),
-        ..resource.call(ApiVerb::Create, namespace)
-    })?;
-    Ok(created.clone())
-}
-
-/// Prints the success line, or the object in the requested format.
-pub(crate) fn print_result(
-    session: &mut Session,
-    args: &Args,
-    resource: &Resource,
-    object: &Value,
-    outcome: &str,
-    dry_run: DryRun,
-) -> Step<()> {
-    let full_name = format!("{}/{}", resource.kind_group(), api::json::name(object));
-    match Format::requested(session, args)? {
-        None => session.print_line(&format!("{full_name} {outcome}{}", dry_run.suffix())),
-        Some(Format::Name) => session.print_line(&full_name),
-        Some(format) => {
-            let text = format.print(object, args.bool("show-managed-fields"))?;
-            session.print(&text);
-        }
-    }
-    Ok(())
 }
 
 fn name_argument(args: &Args) -> Result<&str, Failure> {

@@ -11,9 +11,10 @@ use api::json::{list, name, namespace, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::builder::{self, Info};
+use super::builder;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, WatchStep};
 use super::{ApiCall, ApiVerb, PatchType, attach, patch};
 use options::Options;

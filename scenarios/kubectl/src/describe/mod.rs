@@ -28,9 +28,10 @@ use api::duration::rfc1123z;
 use api::json::{list, name, pairs, text};
 use serde_json::Value;
 
-use super::builder::{self, Info, Selection, list_objects, targets};
+use super::builder::{self, Selection, list_objects, targets};
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::{get, manifest, tabwriter};
 

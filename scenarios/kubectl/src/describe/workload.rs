@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::super::replay::{Session, Step};
 use super::{annotations, conditions, controlled_by, controllers, labels, template};
-use crate::rollout::{replica_sets, template_without_hash};
+use crate::deployments::{replica_sets, template_without_hash};
 
 pub(super) fn deployment(session: &mut Session, object: &Value) -> Step<String> {
     let mut out = template::heading(object);

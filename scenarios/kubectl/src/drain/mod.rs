@@ -9,10 +9,11 @@ mod tests;
 
 use std::sync::Arc;
 
-use super::builder::{CHUNK, Info};
+use super::builder::CHUNK;
 use super::cordon::{cordon_nodes, nodes};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, Loop};
 use api::resources::Resource;

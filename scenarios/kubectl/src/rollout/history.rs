@@ -7,13 +7,14 @@
 use api::json::{number, text};
 use serde_json::Value;
 
-use super::super::builder::Info;
 use super::super::describe::template;
 use super::super::errors::Failure;
 use super::super::flags::Args;
 use super::super::replay::{Session, Step, attempt};
 use super::super::tabwriter;
-use super::{replica_sets, revision, revision_flag, revisions};
+use super::{revision, revision_flag, revisions};
+use crate::deployments::replica_sets;
+use crate::info::Info;
 
 const CHANGE_CAUSE: &str = "/metadata/annotations/kubernetes.io~1change-cause";
 

@@ -8,15 +8,14 @@ mod revisions;
 pub mod status;
 pub(crate) mod undo;
 
-use api::json::{integer, list, text};
+use api::json::{integer, text};
 use api::resources::Resource;
-use api::selectors::selector;
 use serde_json::Value;
 
-use super::ApiCall;
-use super::builder::{self, Info};
+use super::builder;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::info::Info;
 use super::manifest;
 use super::replay::{Session, Step};
 
@@ -45,28 +44,6 @@ fn revision(object: &Value) -> Option<i64> {
 
 fn is_deployment(info: &Info) -> bool {
     info.resource == Resource::DEPLOYMENTS
-}
-
-/// The ReplicaSets that a Deployment controls.
-pub(crate) fn replica_sets(session: &mut Session, deployment: &Value) -> Step<Vec<Value>> {
-    let uid = text(deployment, "/metadata/uid");
-    let call = Resource::REPLICASETS.call(super::ApiVerb::List, Some(api::json::namespace(deployment)));
-    let found = session.list(ApiCall { label_selector: Some(selector(deployment)), ..call })?;
-    let owned = builder::items(&Resource::REPLICASETS, &found).filter(|set| {
-        list(set, "/metadata/ownerReferences")
-            .iter()
-            .any(|owner| text(owner, "/uid") == uid && owner.get("controller") == Some(&Value::Bool(true)))
-    });
-    Ok(owned.collect())
-}
-
-/// The pod template without the label that distinguishes the ReplicaSets.
-pub(crate) fn template_without_hash(object: &Value) -> Value {
-    let mut template = object.pointer("/spec/template").cloned().unwrap_or_default();
-    if let Some(labels) = template.pointer_mut("/metadata/labels").and_then(Value::as_object_mut) {
-        labels.remove("pod-template-hash");
-    }
-    template
 }
 
 /// The value of a revision flag; negative ones are refused.

@@ -7,11 +7,11 @@ use api::duration;
 use api::resources::Resource;
 use serde_json::{Value, json};
 
-use super::super::builder::Info;
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun};
 use super::super::replay::{Session, Step, attempt};
-use crate::{ApiCall, ApiVerb, PatchType, create};
+use crate::info::Info;
+use crate::{ApiCall, ApiVerb, PatchType, writing};
 
 pub(crate) fn pause(session: &mut Session, args: &Args) -> Step<()> {
     for_each_object(session, args, "paused", |info, _| {
@@ -102,5 +102,5 @@ fn change(
         let patched = attempt(session.call(call))?;
         result = patched.map_err(|failure| failure.wrap("failed to patch"))?.clone();
     }
-    create::print_result(session, args, &info.resource, &result, outcome, dry_run)
+    writing::print_result(session, args, &info.resource, &result, outcome, dry_run)
 }

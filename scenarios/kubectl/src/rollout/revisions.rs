@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::super::ApiCall;
 use super::super::ApiVerb;
-use super::super::builder::Info;
 use super::super::replay::{Session, Step, attempt};
+use crate::info::Info;
 
 /// Whether the kind keeps its history in ControllerRevisions.
 pub(super) fn has_revisions(info: &Info) -> bool {

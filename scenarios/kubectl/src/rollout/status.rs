@@ -6,11 +6,11 @@
 use api::json::{list, name, number, text};
 use serde_json::Value;
 
-use super::super::builder::Info;
 use super::super::errors::Failure;
 use super::super::flags::Args;
 use super::super::replay::{Session, Step, WatchStep};
 use super::super::{ApiCall, ApiVerb, Loop, manifest};
+use crate::info::Info;
 
 /// State of `rollout status` during its watch.
 #[derive(Clone, Debug)]

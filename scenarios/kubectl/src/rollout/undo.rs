@@ -6,13 +6,14 @@
 use api::json::name;
 use serde_json::{Map, Value, json};
 
-use super::super::builder::Info;
 use super::super::describe::template;
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun};
 use super::super::replay::{Session, Step, attempt};
 use super::super::{ApiCall, ApiVerb, PatchType};
-use super::{replica_sets, revision, revisions, template_without_hash};
+use super::{revision, revisions};
+use crate::deployments::{replica_sets, template_without_hash};
+use crate::info::Info;
 
 /// Annotations of the Deployment that an undo keeps.
 const KEPT: &[&str] = &[

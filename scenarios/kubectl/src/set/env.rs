@@ -6,12 +6,13 @@
 use api::json::{list, name, pairs, present, text};
 use serde_json::{Value, json};
 
-use super::super::builder::{Info, infos, targets};
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun, Flag, Takes};
 use super::super::manifest;
 use super::super::replay::{Session, Step, attempt};
 use super::{Change, containers, pod_spec_of, send};
+use crate::builder::{infos, targets};
+use crate::info::Info;
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("containers", 'c', Takes::Text),

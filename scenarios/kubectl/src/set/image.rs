@@ -4,12 +4,13 @@
 
 use serde_json::Value;
 
-use super::super::builder::{Info, infos};
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun};
 use super::super::manifest;
 use super::super::replay::{Session, Step, attempt};
 use super::{Change, pod_spec_of, send};
+use crate::builder::infos;
+use crate::info::Info;
 
 pub(crate) fn set_image(session: &mut Session, args: &Args) -> Step<()> {
     let (resources, images) = split(args)?;

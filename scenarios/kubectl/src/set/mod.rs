@@ -12,11 +12,11 @@ pub(crate) mod subject;
 
 use serde_json::Value;
 
-use super::builder::Info;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
+use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{ApiCall, ApiVerb, PatchType, create, patch, record};
+use super::{ApiCall, ApiVerb, PatchType, patch, record, writing};
 
 pub(crate) const FLAGS: &[Flag] =
     &[("selector", 'l', Takes::Text), ("all", ' ', Takes::Bool), ("local", ' ', Takes::Bool)];
@@ -104,7 +104,7 @@ fn send(
         };
         result = attempt(session.call(call))?.map_err(|failure| failure.prefixed(change.refused))?.clone();
     }
-    create::print_result(session, args, &info.resource, &result, change.outcome, dry_run)
+    writing::print_result(session, args, &info.resource, &result, change.outcome, dry_run)
 }
 
 #[cfg(test)]

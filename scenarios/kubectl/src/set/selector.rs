@@ -8,7 +8,8 @@ use super::super::builder::infos;
 use super::super::errors::Failure;
 use super::super::flags::{Args, DryRun, Flag, Takes};
 use super::super::replay::{Session, Step, attempt};
-use super::super::{ApiCall, ApiVerb, PatchType, create, patch, record};
+use crate::writing;
+use crate::{ApiCall, ApiVerb, PatchType, patch, record};
 
 pub(crate) const FLAGS: &[Flag] = &[("resource-version", ' ', Takes::Text)];
 
@@ -46,7 +47,7 @@ pub(crate) fn set_selector(session: &mut Session, args: &Args) -> Step<()> {
                 }
             }
         }
-        create::print_result(session, args, &info.resource, &changed, "selector updated", dry_run)?;
+        writing::print_result(session, args, &info.resource, &changed, "selector updated", dry_run)?;
     }
     Ok(Failure::collect(failures)?)
 }

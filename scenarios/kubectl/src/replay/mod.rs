@@ -6,6 +6,8 @@
 //! Retry-After), staging/src/k8s.io/cli-runtime/pkg/resource/visitor.go (`Info.Get`).
 //! Left out: client-side rate limit (kubectl: 50 requests/s, burst 300).
 
+pub(crate) mod acting;
+
 use std::sync::Arc;
 
 use api::json::{integer, list, text};
@@ -13,10 +15,10 @@ use api::resources::Resource;
 use kernel::Seed;
 use serde_json::Value;
 
-use super::auth::{Acting, User};
-use super::config::Kubeconfigs;
+use self::acting::{Acting, User};
 use super::errors::Failure;
 use super::flags::Globals;
+use super::kubeconfig::Kubeconfigs;
 use super::{Answer, ApiCall, ApiVerb, Call, Files, Kubectl, LogStream, Loop, Process, Progress, Run, SavedFile};
 
 /// Retries of a request that the server asked to retry – constant; Kubernetes: client-go's default maxRetries, 10.
