@@ -2,6 +2,8 @@
 //!
 //! Models: the tree of commands in kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cmd.go.
 
+use std::collections::BTreeMap;
+
 use super::config::{change, view};
 use super::flags::{Args, FILES, Flag, PRINT, RECORD};
 use super::replay::{Session, Step};
@@ -228,6 +230,20 @@ pub(crate) const COMMANDS: &[Command] = &[
     Command { words: &["top", "pod"], flags: &[information::TOP_FLAGS], verb: top::pods },
 ];
 
+/// Rows of the table that only say that they are not simulated.
+const REFUSED: &[&[&str]] = &[&["apply", "edit-last-applied"], &["apply", "set-last-applied"]];
+
+/// The implemented verbs, each with its subcommands such as `secret tls`; both sorted.
+pub fn verbs() -> BTreeMap<&'static str, Vec<String>> {
+    let mut verbs: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for command in COMMANDS.iter().filter(|command| !REFUSED.contains(&command.words)) {
+        let Some((verb, rest)) = command.words.split_first() else { continue };
+        verbs.entry(verb).or_default().extend((!rest.is_empty()).then(|| rest.join(" ")));
+    }
+    verbs.values_mut().for_each(|subcommands| subcommands.sort());
+    verbs
+}
+
 /// Aliases of subcommands: parent command, alias, name.
 pub(crate) const ALIASES: &[(&str, &str, &str)] = &[
     ("config", "use", "use-context"),
@@ -247,3 +263,17 @@ pub(crate) const ALIASES: &[(&str, &str, &str)] = &[
     ("top", "po", "pod"),
     ("top", "pods", "pod"),
 ];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn verbs_are_listed_with_their_implemented_subcommands() {
+        let verbs = verbs();
+        assert!(verbs["get"].is_empty() && !verbs.contains_key("plugin"));
+        assert_eq!(verbs["auth"], ["can-i", "reconcile", "whoami"]);
+        assert_eq!(verbs["apply"], ["view-last-applied"]);
+        assert!(verbs["create"].contains(&"secret tls".to_owned()));
+    }
+}
