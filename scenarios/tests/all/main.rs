@@ -3,6 +3,7 @@
 mod access;
 mod clusters;
 mod command_line;
+mod documents;
 mod etcd;
 mod load;
 mod serve;
