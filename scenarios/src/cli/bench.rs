@@ -2,16 +2,19 @@
 //!
 //! Each workload runs in a process of its own, so that its peak memory is its own.
 
-use super::run::clock;
-use super::{FINE, MISTAKE, complain, print};
-use crate::script::limits::readable;
-use crate::script::{Options, Script, Unwatched, duration, run};
-use clap::Args;
-use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Command;
+
+use clap::Args;
+use script::{Options, Script, Unwatched, run};
+use serde_json::{Value, json};
+use simulation::duration;
+use simulation::number::with_commas;
 use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};
+
+use super::run::clock;
+use super::{FINE, MISTAKE, complain, print};
 
 /// Measure how fast this machine simulates clusters
 #[derive(Debug, Args)]
@@ -201,7 +204,7 @@ fn table(measured: &[Value]) -> String {
         table.row([
             figures["what"].as_str().unwrap_or_default().to_owned(),
             duration::text((number("virtual_ns") / 1e9).round() as u64 * 1_000_000_000),
-            readable(events as u64),
+            with_commas(events as u64),
             format!("{seconds:.2}"),
             format!("{:.2}", seconds * 1e6 / events.max(1.0)),
             figures["peak_kib"].as_u64().map_or("–".to_owned(), |kib| format!("{} MB", kib * 1_024 / 1_000_000)),

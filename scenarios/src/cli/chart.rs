@@ -1,14 +1,16 @@
 //! `wavetank chart`: draws a picture of a finished run, for a slide or a page.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::charts::Drawings;
-use crate::charts::request::{self, Grouping, Picture, Request};
-use crate::stored::Stored;
-use clap::Args;
 use std::path::PathBuf;
+
+use artifacts::charts::Drawings;
+use artifacts::stored::Stored;
+use clap::Args;
+use simulation::chart_request::{self, Grouping, Picture, Request};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, write_whole};
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Draw a chart of a run for a slide or a page
 #[derive(Debug, Args)]
@@ -36,7 +38,7 @@ pub(super) struct ChartArgs {
     #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
     /// What to draw [default: timeline, or cascade with --of]
-    #[arg(long, short, value_name = "KIND", value_parser = request::kind)]
+    #[arg(long, short, value_name = "KIND", value_parser = chart_request::kind)]
     kind: Option<Kind>,
     /// Title of the chart; an empty one leaves it out [default: name of the run]
     #[arg(long, value_name = "TEXT")]
@@ -60,13 +62,13 @@ pub(super) struct ChartArgs {
     #[arg(long, value_name = "GROUP")]
     by: Option<Grouping>,
     /// How much to show: low, normal (what fits) or high (everything, as high as necessary)
-    #[arg(long, value_name = "LEVEL", default_value = "normal", value_parser = request::detail)]
+    #[arg(long, value_name = "LEVEL", default_value = "normal", value_parser = chart_request::detail)]
     detail: Detail,
     /// Light text on a dark background
     #[arg(long)]
     dark: bool,
     /// Where the chart will stand: slide, half-slide, page or column
-    #[arg(long, value_name = "PLACE", default_value = "slide", value_parser = request::size)]
+    #[arg(long, value_name = "PLACE", default_value = "slide", value_parser = chart_request::size)]
     size: Size,
     /// File to write: .svg, .png or .pdf; may be repeated [default: KIND.svg in the folder of the run]
     #[arg(long, short, value_name = "FILE")]

@@ -1,17 +1,19 @@
 //! `wavetank compare`: runs one script under several configurations and shows figures about its pods side by side.
 
-use super::run::CommonArgs;
-use super::{MISTAKE, assignment, complain, print, terminal};
-use crate::artifacts::{Output, Place, Source, Written};
-use crate::charts::Drawings;
-use crate::measures;
-use crate::scheduler_file::from_file;
-use crate::script::{Options, Script, Unwatched};
-use clap::Args;
 use std::path::PathBuf;
+
+use artifacts::charts::Drawings;
+use artifacts::{Output, Place, Source, Written};
+use clap::Args;
+use script::{Options, Script, Unwatched};
+use simulation::measures;
 use wavetank_reports::Theme;
 use wavetank_reports::comparison::{Comparison, Variant};
 use wavetank_reports::font::MissingGlyphs;
+
+use super::run::CommonArgs;
+use super::{MISTAKE, assignment, complain, print, terminal};
+use crate::scheduler_file::from_file;
 
 /// Compare a script under several configurations
 #[derive(Debug, Args)]
@@ -103,7 +105,7 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
         for seed in seeds {
             let mut options = options.clone();
             options.overrides.seed = seed.or(options.overrides.seed);
-            let run = crate::script::run(&script, &options, Box::new(Unwatched));
+            let run = script::run(&script, &options, Box::new(Unwatched));
             if !run.reports.is_empty() {
                 let reports: String = run.reports.iter().map(|report| report.render(false)).collect();
                 return Err(format!("with {} the script stops:\n{reports}", variant.name));

@@ -1,8 +1,9 @@
 //! `wavetank completions`: what a shell needs to complete commands, options and values.
 
-use super::{Cli, FINE, print};
 use clap::{Args, CommandFactory};
 use clap_complete::Shell;
+
+use super::{Cli, FINE, print};
 
 /// Print a completion script for a shell
 #[derive(Debug, Args)]

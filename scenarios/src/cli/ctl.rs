@@ -1,11 +1,13 @@
 //! `wavetank ctl`: orders to a cluster that `wavetank serve` runs.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::serve::ORDERS;
-use clap::Args;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serve::ORDERS;
 use tempfile::NamedTempFile;
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Break, pause or speed up the cluster of `wavetank serve`
 #[derive(Debug, Args)]
@@ -22,7 +24,7 @@ pub(super) struct CtlArgs {
 /// Runs the command; returns the exit code.
 pub(super) fn ctl(args: &CtlArgs) -> u8 {
     let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
-    let kubeconfig = crate::files::read(&path).map_err(|problem| {
+    let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
         format!(
             "{}: {problem}\nhelp: start a cluster with `wavetank serve`, and call this in the same folder",
             path.display()
@@ -56,7 +58,8 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
 /// The first kubeconfig of a served cluster: of those in KUBECONFIG, or the one in this folder.
 fn kubeconfig() -> PathBuf {
     let listed = std::env::var_os("KUBECONFIG").unwrap_or_default();
-    let is_served = |path: &PathBuf| crate::files::read(path).is_ok_and(|text| server::control::takes_orders(&text));
+    let is_served =
+        |path: &PathBuf| artifacts::files::read(path).is_ok_and(|text| server::control::takes_orders(&text));
     std::env::split_paths(&listed).find(is_served).unwrap_or_else(|| "wavetank.kubeconfig".into())
 }
 

@@ -1,14 +1,16 @@
 //! `wavetank diff RUN1 RUN2`: where two runs part and why, their outcomes in a table, and both in one chart.
 
-use super::why::{is_bitmap, log_of};
-use super::{FINE, MISTAKE, complain, print};
-use crate::stored::Stored;
-use clap::Args;
 use std::path::PathBuf;
+
+use artifacts::stored::Stored;
+use clap::Args;
 use wavetank_engine::kernel::Instant;
 use wavetank_reports::story::Differences;
 use wavetank_reports::timeline::{self, Lane, LaneGroup, PodGroups};
 use wavetank_reports::{Theme, Timeline, from_trace, write_whole};
+
+use super::why::{is_bitmap, log_of};
+use super::{FINE, MISTAKE, complain, print};
 
 /// Compare two runs: where they part first, and why
 #[derive(Debug, Args)]

@@ -1,14 +1,16 @@
 //! `wavetank explain pod/NAME`: shows the decisions of the scheduler about a pod, from the trace of a run.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::explaining::{Decisions, pod_name};
-use crate::stored::Stored;
-use clap::Args;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
+
+use artifacts::stored::Stored;
+use clap::Args;
+use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 use wavetank_reports::{Theme, write_whole};
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Explain why a pod is on its node
 #[derive(Debug, Args)]

@@ -3,21 +3,21 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use artifacts::{Output, Place, Source, files};
 use clap::{Args, ValueEnum};
+use explore::report::{self, Finding};
+use explore::{self, Search, search, shrink};
 use indicatif::ProgressBar;
+use script::limits::Limits;
+use script::{DEFAULT_HORIZON, Options, Script};
+use simulation::duration;
+use simulation::session::Nanos;
+use sweep::named_files::named_files;
 
 use super::run::{clock, horizon, seed};
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
 use super::{CRASHED, FAILED, FINE, MISTAKE, assignment, complain, print, signals};
-use crate::artifacts::{Output, Place, Source};
-use crate::explore::report::{self, Finding};
-use crate::explore::{self, Search, search, shrink};
-use crate::files;
-use crate::named_files::named_files;
-use crate::script::limits::Limits;
-use crate::script::{DEFAULT_HORIZON, Options, Script, duration};
-use crate::session::Nanos;
 
 /// Find out when an expectation of a script breaks, and the smallest script in which it does
 #[derive(Debug, Args)]

@@ -1,18 +1,21 @@
 //! `wavetank export RUN --as FORMAT`: a finished run in the format of another tool.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::stored::Stored;
-use clap::{Args, ValueEnum};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+
+use artifacts::stored::Stored;
+use clap::{Args, ValueEnum};
 use wavetank_engine::objects::json;
 use wavetank_engine::trace::Record;
-use wavetank_reports::canvas;
+use wavetank_reports::export::audit::AuditLog;
 use wavetank_reports::export::markdown::{Picture, markdown};
+use wavetank_reports::export::perfetto::Perfetto;
 use wavetank_reports::export::transcript::{Kind, Piece, pieces};
-use wavetank_reports::export::{asciinema, audit::AuditLog, counts, perfetto::Perfetto};
-use wavetank_reports::{fill_whole, write_whole};
+use wavetank_reports::export::{asciinema, counts};
+use wavetank_reports::{canvas, fill_whole, write_whole};
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Write a run in the format of another tool
 #[derive(Debug, Args)]

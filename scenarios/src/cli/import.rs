@@ -1,14 +1,17 @@
 //! `wavetank import`: what a saved cluster contains, and a script that starts from it.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::{question, saved_cluster};
-use clap::Args;
-use import::Saved;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
+
+use clap::Args;
+use import::Saved;
 use wavetank_engine::objects::calendar;
 use wavetank_reports::write_whole;
+use what_if as question;
+
+use super::{FINE, MISTAKE, complain, print};
+use crate::saved_cluster;
 
 /// Show what a saved cluster contains, or write a script that starts from it
 #[derive(Debug, Args)]

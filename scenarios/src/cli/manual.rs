@@ -1,10 +1,12 @@
 //! `wavetank manual`: one manual page with every command, written from the same definitions as `--help`.
 
-use super::{Cli, FINE, MISTAKE, complain, print};
+use std::io::{Result, Write};
+
 use clap::{Command, CommandFactory};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
-use std::io::{Result, Write};
+
+use super::{Cli, FINE, MISTAKE, complain, print};
 
 /// Runs the command; returns the exit code.
 pub(super) fn manual() -> u8 {

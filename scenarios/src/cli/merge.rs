@@ -1,14 +1,16 @@
 //! `wavetank merge`: makes one report of the parts of a sweep.
 
+use std::path::{Path, PathBuf};
+
+use artifacts::{Place, check_folder};
+use clap::Args;
+use script::Script;
+use sweep::header::Header;
+use sweep::report::Report;
+use sweep::results::{FOLDER, Results};
+
 use super::sweep::{ChartOptions, finish};
 use super::{MISTAKE, complain};
-use crate::artifacts::{Place, check_folder};
-use crate::script::Script;
-use crate::sweep::header::Header;
-use crate::sweep::report::Report;
-use crate::sweep::results::{FOLDER, Results};
-use clap::Args;
-use std::path::{Path, PathBuf};
 
 /// Put the parts of a sweep together, and name the runs that are missing
 #[derive(Debug, Args)]

@@ -15,7 +15,6 @@ mod explain;
 mod explore;
 mod export;
 mod import;
-mod jobs;
 mod manual;
 mod merge;
 mod new;
@@ -33,8 +32,9 @@ mod threads;
 mod what_if;
 mod why;
 
-use clap::{Parser, Subcommand};
 use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
 use terminal::{complain, print};
 
 /// Deterministic simulator of a Kubernetes cluster, driven by scripts
@@ -132,8 +132,6 @@ const FAILED: u8 = 1;
 const MISTAKE: u8 = 2;
 /// The simulator has crashed in one of many runs.
 const CRASHED: u8 = 3;
-/// Runs of a sweep are missing. A crash of the simulator has 3.
-pub(crate) const INCOMPLETE: u8 = 4;
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
@@ -191,8 +189,9 @@ fn assignment(text: &str) -> Result<(String, String), String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use clap::CommandFactory;
+
+    use super::*;
 
     #[test]
     fn the_arguments_are_consistent() {

@@ -1,14 +1,16 @@
 //! `wavetank new`: a script to start from, a short one or one of those that come with the program.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::script::hints::closest;
-use clap::builder::{PossibleValue, TypedValueParser};
-use clap::{Arg, Args, Command};
 use std::ffi::OsStr;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
+
+use clap::builder::{PossibleValue, TypedValueParser};
+use clap::{Arg, Args, Command};
+use simulation::hints::closest;
 use wavetank_scripts::{ALL, PAGES, Script};
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Write a script to start from
 #[derive(Debug, Args)]
@@ -160,8 +162,9 @@ fn shell_word(path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
+    use script::{self, Options, Unwatched, run};
+
     use super::*;
-    use crate::script::{self, Options, Unwatched, run};
 
     #[test]
     fn the_starter_runs_and_its_expectation_holds() {

@@ -1,9 +1,10 @@
 //! What `wavetank run` writes for a Markdown page: the outputs into the page, and a report.
 
-use crate::artifacts::Written;
-use crate::script::PageRun;
-use page::{Directive, Page, Step};
 use std::path::Path;
+
+use artifacts::Written;
+use page::{Directive, Page, Step};
+use script::PageRun;
 use wavetank_reports::write_whole;
 
 /// Whether a page has neither commands nor statements of a script.

@@ -4,6 +4,6 @@ use super::{FINE, print};
 
 /// Runs the command; returns the exit code.
 pub(super) fn reference() -> u8 {
-    print(&crate::script::reference::markdown());
+    print(&script::reference::markdown());
     FINE
 }

@@ -1,17 +1,20 @@
 //! `wavetank run`: runs one script, prints its transcript while it runs and a summary at the end, and writes the files.
 
-use super::summary::summary;
-use super::terminal::{self, Terminal, coloured, complain, print};
-use super::{FINE, MISTAKE, assignment, page, signals};
-use crate::artifacts::{self, Format, Place, Written};
-use crate::charts::Drawings;
-use crate::script::limits::Limits;
-use crate::script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, duration};
-use crate::session::{Nanos, Overrides};
-use clap::Args;
 use std::mem::ManuallyDrop;
 use std::path::PathBuf;
 use std::time::Duration;
+
+use artifacts::charts::Drawings;
+use artifacts::{self, Format, Place, Written};
+use clap::Args;
+use script::limits::Limits;
+use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script};
+use simulation::duration;
+use simulation::session::{Nanos, Overrides};
+
+use super::summary::summary;
+use super::terminal::{self, Terminal, coloured, complain, print};
+use super::{FINE, MISTAKE, assignment, page, signals};
 
 /// Run a script, or the commands of a Markdown page
 #[derive(Debug, Args)]
@@ -141,7 +144,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     options.settings.clone_from(&args.set);
     options.overrides.for_page = args.format.contains(&Format::Html);
     options.overrides.profile.clone_from(&args.profile);
-    if let Some(recorded) = crate::serve::options(&script.text) {
+    if let Some(recorded) = script::recorded::options(&script.text) {
         adopt(recorded, &mut options, args.common.until.is_none());
     }
     options.overrides.scheduler = args.scheduler.as_deref().map(crate::scheduler_file::from_file).transpose()?;
@@ -152,7 +155,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
 }
 
 /// Takes over the options of a recorded session; those of the command line come first.
-fn adopt(recorded: crate::serve::Setting, options: &mut Options, endless: bool) {
+fn adopt(recorded: serve::Setting, options: &mut Options, endless: bool) {
     let overrides = &mut options.overrides;
     overrides.date = recorded.date;
     overrides.seed = overrides.seed.or(recorded.seed);
@@ -174,7 +177,7 @@ pub(super) fn run(args: &RunArgs) -> u8 {
     };
     let terminal = Terminal::new(args.quiet);
     let elapsed = clock();
-    let run = crate::script::run(&prepared.script, &prepared.options, Box::new(terminal.clone()));
+    let run = script::run(&prepared.script, &prepared.options, Box::new(terminal.clone()));
     // The program ends after this: the system frees a large cluster's memory faster than it can be dropped.
     let run = ManuallyDrop::new(run);
     let took = elapsed();

@@ -3,22 +3,24 @@
 mod command;
 mod credentials;
 
-use self::credentials::Credentials;
-use super::run::clock;
-use super::terminal::{Terminal, coloured};
-use super::{FINE, MISTAKE, assignment, complain, print, signals};
-use crate::script::{Options, PAGE_HORIZON, Run, Script};
-use crate::serve::{Live, Recording, Setting, Speed};
-use clap::Args;
-use server::Server;
-use server::access::Access;
 use std::ffi::OsString;
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
+
+use clap::Args;
+use script::{Options, PAGE_HORIZON, Run, Script};
+use serve::{Live, Recording, Setting, Speed};
+use server::Server;
+use server::access::Access;
 use wavetank_engine::objects::calendar;
+
+use self::credentials::Credentials;
+use super::run::clock;
+use super::terminal::{Terminal, coloured};
+use super::{FINE, MISTAKE, assignment, complain, print, signals};
 
 /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries, etcdctl
 #[derive(Debug, Args)]
@@ -97,7 +99,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         None => Script { name: "serve.rhai".into(), folder: ".".into(), text: CLUSTER.into() },
     };
     if let Some(record) = &args.record
-        && crate::script::is_page(&record.to_string_lossy()) != script.is_page()
+        && script::is_page(&record.to_string_lossy()) != script.is_page()
     {
         let (kind, ending) = if script.is_page() { ("page", "md") } else { ("script", "rhai") };
         let name = record.with_extension(ending);
@@ -165,7 +167,7 @@ fn started(script: &Script, options: &Options) -> Result<Option<(Run, String)>, 
         options.overrides.date = Some(date.clone());
         let watch = clock();
         let terminal = Terminal::new(true);
-        let run = crate::script::run(script, &options, Box::new(terminal));
+        let run = script::run(script, &options, Box::new(terminal));
         run.reports.iter().for_each(|report| complain(&report.render(coloured(&std::io::stderr()))));
         if !run.reports.is_empty() {
             return Ok(None);
@@ -206,7 +208,7 @@ struct Part {
 
 impl Part {
     fn new(path: &Path) -> Result<Self, String> {
-        if crate::files::read(path).is_ok_and(|old| crate::serve::options(&old).is_none()) {
+        if artifacts::files::read(path).is_ok_and(|old| script::recorded::options(&old).is_none()) {
             return Err(format!("{} exists, and is no recording; choose another file", path.display()));
         }
         let mut part = path.as_os_str().to_owned();

@@ -4,10 +4,9 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use script::Interrupt;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
-
-use crate::script::Interrupt;
 
 /// Offset of the exit code of a program that was ended by a signal, as in shells.
 const SIGNALLED: u8 = 128;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::script::limits::readable;
-use crate::script::{PageRun, Run, duration};
+use script::{PageRun, Run};
+use simulation::duration;
+use simulation::number::with_commas;
 
 /// Failed expectations that are listed; the transcript has them all.
 const LISTED: usize = 10;
@@ -21,8 +22,8 @@ pub(super) fn summary(run: &Run, took: Duration, files: &[PathBuf]) -> String {
         let seconds = took.as_secs_f64();
         let rate = if seconds > 0.0 { (statistics.events as f64 / seconds) as u64 } else { 0 };
         lines.push(("virtual time", duration::text(statistics.virtual_end)));
-        lines.push(("events", readable(statistics.events)));
-        lines.push(("wall time", format!("{seconds:.3} s, {} events per second", readable(rate))));
+        lines.push(("events", with_commas(statistics.events)));
+        lines.push(("wall time", format!("{seconds:.3} s, {} events per second", with_commas(rate))));
         lines.push(("fingerprint", format!("{:016x}", statistics.fingerprint)));
     }
     lines.extend(listed("written", files.iter().map(|path| path.display().to_string())));

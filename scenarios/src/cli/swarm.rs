@@ -1,17 +1,19 @@
 //! `wavetank swarm`: runs many random clusters and checks invariants in each.
 
-use super::terminal::{self, progress};
-use super::threads::{jobs, pool};
-use super::{FAILED, FINE, MISTAKE, complain, print};
-use crate::artifacts::{Output, Place, Source, TRACE, check_folder};
-use crate::script::duration;
-use crate::session::Nanos;
-use crate::swarm::report::{failure, replay};
-use crate::swarm::{Choice, Options, Outcome, Plan, Summary, run, run_kept, shrink};
+use std::path::{Path, PathBuf};
+
+use artifacts::{Output, Place, Source, TRACE, check_folder};
 use clap::{Args, ValueEnum};
 use indicatif::ProgressBar;
 use rayon::prelude::*;
-use std::path::{Path, PathBuf};
+use simulation::duration;
+use simulation::session::Nanos;
+use swarm::report::{failure, replay};
+use swarm::{Choice, Options, Outcome, Plan, Summary, run, run_kept, shrink};
+
+use super::terminal::{self, progress};
+use super::threads::{jobs, pool};
+use super::{FAILED, FINE, MISTAKE, complain, print};
 
 /// Run random clusters with random workloads and faults, and check invariants
 #[derive(Debug, Args)]
@@ -102,8 +104,8 @@ pub(super) fn swarm(args: &SwarmArgs) -> u8 {
     let choice = Choice { only: args.only.clone(), without: args.without.clone() };
     let options = Options { length: args.length, choice, renewals: args.compare_renewals };
     if let Some(name) = options.choice.unknown() {
-        let known: Vec<&str> = crate::swarm::plan::kinds().map(|kind| kind.name).collect();
-        let hint = crate::script::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();
+        let known: Vec<&str> = swarm::plan::kinds().map(|kind| kind.name).collect();
+        let hint = simulation::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();
         complain(&format!("error: there is no kind `{name}`; there are {}\n{hint}", known.join(", ")));
         return MISTAKE;
     }
@@ -226,6 +228,6 @@ mod tests {
     fn a_range_has_a_seed() {
         assert_eq!((seeds("3..7"), seeds("3..=3")), (Ok((3, 7)), Ok((3, 3))));
         assert!(seeds("7..3").is_err() && seeds("7").is_err() && seeds("a..b").is_err());
-        assert_eq!(length("3m"), Ok(crate::swarm::LENGTH));
+        assert_eq!(length("3m"), Ok(swarm::LENGTH));
     }
 }

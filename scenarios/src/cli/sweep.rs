@@ -1,34 +1,36 @@
 //! `wavetank sweep`: runs a script with many seeds and settings, and reports what they have in common.
 
-use super::jobs::{ClusterArgs, Handed, Sweep};
-use super::run::{CommonArgs, clock};
-use super::terminal::{self, coloured, progress};
-use super::threads::{jobs, pool};
-use super::{FINE, MISTAKE, complain, print, signals};
-use crate::artifacts::{Output, Place};
-use crate::charts::Drawings;
-use crate::files;
-use crate::named_files::named_files;
-use crate::scheduler_file::from_file;
-use crate::script::{Options, Parsed, Script, duration};
-use crate::sweep::grid::{Grid, PROFILE, SCHEDULER, Setting};
-use crate::sweep::header::{FORMAT, Header, SchedulerFile};
-use crate::sweep::inputs;
-use crate::sweep::plan::{Shard, tasks};
-use crate::sweep::record::{Ending, Record};
-use crate::sweep::report::{Report, SWEEP, text};
-use crate::sweep::results::{self, FOLDER, Results};
-use crate::sweep::run::{Task, collect_panics};
-use crate::sweep::seeds::Seeds;
-use crate::sweep::work::{Stopped, Work};
-use clap::Args;
-use indicatif::ProgressBar;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+
+use artifacts::charts::Drawings;
+use artifacts::{Output, Place, files};
+use clap::Args;
+use indicatif::ProgressBar;
+use script::{Options, Parsed, Script};
+use simulation::duration;
+use sweep::grid::{Grid, PROFILE, SCHEDULER, Setting};
+use sweep::header::{FORMAT, Header, SchedulerFile};
+use sweep::inputs;
+use sweep::jobs::{ClusterArgs, Handed, Sweep};
+use sweep::named_files::named_files;
+use sweep::plan::{Shard, tasks};
+use sweep::record::{Ending, Record};
+use sweep::report::{Report, SWEEP, text};
+use sweep::results::{self, FOLDER, Results};
+use sweep::run::{Task, collect_panics};
+use sweep::seeds::Seeds;
+use sweep::work::{Stopped, Work};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_reports::Theme;
+
+use super::run::{CommonArgs, clock};
+use super::terminal::{self, coloured, progress};
+use super::threads::{jobs, pool};
+use super::{FINE, MISTAKE, complain, print, signals};
+use crate::scheduler_file::from_file;
 
 /// Run a script with many seeds and settings, and say what the results are worth
 #[derive(Debug, Args)]
@@ -221,7 +223,7 @@ fn check_values(header: &Header, script: Option<&Parsed>) -> Result<(), String> 
     for Setting { name, values } in &header.grid.0 {
         values.iter().try_for_each(|value| match name.as_str() {
             SCHEDULER if !header.schedulers.is_empty() => Ok(()),
-            PROFILE if header.profile_is_latency => crate::spec::profile_named(value).map(drop),
+            PROFILE if header.profile_is_latency => simulation::spec::profile_named(value).map(drop),
             _ => script.map_or(Ok(()), |script| script.check_setting(name, value)),
         })?;
     }
@@ -317,10 +319,12 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
         ));
         return Ok(signals::exit_code(signal));
     }
-    if !handed.is_empty()
-        && let Handed::Over(code) = hand_over(args, &prepared, handed.len())?
-    {
-        return Ok(code);
+    if !handed.is_empty() {
+        match hand_over(args, &prepared, handed.len())? {
+            Handed::Over => return Ok(FINE),
+            Handed::Interrupted => return Ok(prepared.options.interrupt.signal().map_or(MISTAKE, signals::exit_code)),
+            Handed::Back => {}
+        }
     }
     let results = Results::read(&folders)?;
     results.warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
@@ -345,6 +349,8 @@ fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: usize) -> Result<Hande
         jobs: args.jobs,
         options: SweepArgs::augment_args(clap::Command::new("sweep")),
         interrupt: &prepared.options.interrupt,
+        print,
+        print_progress: complain,
     })
 }
 

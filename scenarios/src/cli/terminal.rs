@@ -4,14 +4,15 @@ use std::ffi::OsString;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::sync::OnceLock;
 
+use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
+use script::Watcher;
+use simulation::duration;
+use simulation::number::with_commas;
+use simulation::session::Nanos;
+use simulation::transcript::Line;
 
 use super::{FINE, MISTAKE};
-use crate::artifacts::Written;
-use crate::script::limits::readable;
-use crate::script::{Watcher, duration};
-use crate::session::Nanos;
-use crate::transcript::Line;
 
 /// The first error while writing to standard output.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
@@ -101,7 +102,7 @@ impl Watcher for Terminal {
         if self.bar.is_hidden() {
             return;
         }
-        self.bar.set_message(format!("{} of virtual time, {} events", duration::text(now), readable(events)));
+        self.bar.set_message(format!("{} of virtual time, {} events", duration::text(now), with_commas(events)));
         self.bar.tick();
     }
 }

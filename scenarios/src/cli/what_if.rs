@@ -1,24 +1,26 @@
 //! `wavetank what-if`: answers a question about a saved cluster.
 
-use super::why::is_bitmap;
-use super::{FINE, MISTAKE, complain, print};
-use crate::outcome::Outcome;
-use crate::outcome::range::Ranges;
-use crate::outcome::text;
-use crate::question::{self, Question};
-use crate::saved_cluster;
-use crate::scheduler_file::from_file;
-use crate::script::{Options, PAGE_HORIZON, Script, Typed, Unwatched, run};
-use crate::session::{Overrides, Session, Start};
-use clap::Args;
-use import::Saved;
-use rayon::prelude::*;
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+
+use clap::Args;
+use import::Saved;
+use rayon::prelude::*;
+use script::{Options, PAGE_HORIZON, Script, Typed, Unwatched, run};
+use serde_json::{Value, json};
+use simulation::outcome::range::Ranges;
+use simulation::outcome::{Outcome, text};
+use simulation::session::{Overrides, Session, Start};
 use wavetank_reports::series::{self, Chart};
 use wavetank_reports::{Theme, write_whole};
+use what_if as question;
+use what_if::Question;
+
+use super::why::is_bitmap;
+use super::{FINE, MISTAKE, complain, print};
+use crate::saved_cluster;
+use crate::scheduler_file::from_file;
 
 /// Answer a question about a saved cluster: what if this changed?
 #[derive(Debug, Args)]

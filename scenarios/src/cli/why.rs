@@ -1,11 +1,13 @@
 //! `wavetank why KIND/NAME [STATE]`: when and why an object reached a state, from the trace of a run.
 
-use super::{FINE, MISTAKE, complain, print};
-use crate::stored::Stored;
-use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
+
+use artifacts::stored::Stored;
+use clap::{Args, ValueEnum};
 use wavetank_reports::story::{self, Log, Question, Story};
 use wavetank_reports::{Theme, write_whole};
+
+use super::{FINE, MISTAKE, complain, print};
 
 /// Show when and why an object reached a state
 #[derive(Debug, Args)]
@@ -144,19 +146,20 @@ pub(super) fn is_bitmap(path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::script::{Options, Script, Unwatched};
+    use script::{Options, Script, Unwatched};
     use wavetank_engine::trace::packed::Wanted;
+
+    use super::*;
 
     /// Runs a bundled script and passes its log to `check`, once from the live run and once from its files.
     fn with_logs(name: &str, check: impl Fn(&Log<'_>, &Log<'_>)) {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts").join(name);
-        let run = crate::script::run(&Script::read(&path).unwrap(), &Options::default(), Box::new(Unwatched));
+        let run = script::run(&Script::read(&path).unwrap(), &Options::default(), Box::new(Unwatched));
         let session = run.session.unwrap();
         let mut live = Log::new(session.world().setup(), session.zero());
         session.each_record(Wanted::All, |record| live.take(record)).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let mut trace = std::fs::File::create(folder.path().join(crate::artifacts::TRACE)).unwrap();
+        let mut trace = std::fs::File::create(folder.path().join(artifacts::TRACE)).unwrap();
         session.trace_jsonl(&mut trace).unwrap();
         let stored = Stored::open(Some(folder.path())).unwrap();
         check(&live, &log_of(&stored).unwrap());

@@ -3,9 +3,10 @@
 use std::ffi::{OsStr, OsString};
 use std::process::{Child, Command};
 
+use script::Interrupt;
+
 use super::credentials::Credentials;
 use crate::cli::{FINE, MISTAKE, signals};
-use crate::script::Interrupt;
 
 pub(super) struct Running {
     child: Child,

@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::files;
-use crate::script::page::is_page;
-use crate::snapshot;
+use artifacts::{files, snapshot};
+use script::page::is_page;
 
 /// Files found below the paths.
 #[derive(Debug, Default)]

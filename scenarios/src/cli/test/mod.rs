@@ -4,17 +4,19 @@ mod find;
 mod junit;
 mod page;
 
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use artifacts::snapshot::{Difference, Snapshot, difference, file};
+use clap::{Args, ValueEnum};
+use find::find;
+use script::page::is_page;
+use script::{Options, Run, Script, Unwatched};
+use wavetank_reports::write_whole;
+
 use super::run::{CommonArgs, clock};
 use super::terminal::coloured;
 use super::{FAILED, FINE, MISTAKE, assignment, complain, print};
-use crate::script::page::is_page;
-use crate::script::{Options, Run, Script, Unwatched};
-use crate::snapshot::{Difference, Snapshot, difference, file};
-use clap::{Args, ValueEnum};
-use find::find;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-use wavetank_reports::write_whole;
 
 /// Compare scripts with their snapshots, and Markdown pages with the outputs they show
 #[derive(Debug, Args)]
@@ -213,7 +215,7 @@ fn check(path: &Path, options: &Options, update: bool, coloured: bool) -> Result
     if script.is_page() {
         return page::check(&script, path, options, update, coloured);
     }
-    let mut run = crate::script::run(&script, options, Box::new(Unwatched));
+    let mut run = script::run(&script, options, Box::new(Unwatched));
     healthy(&run, coloured)?;
     let now = Snapshot::of(&mut run, options);
     let stored = match Snapshot::read(path, &run) {
@@ -235,7 +237,7 @@ fn check(path: &Path, options: &Options, update: bool, coloured: bool) -> Result
     };
     match difference(&stored.snapshot, &now) {
         Some(difference) => Err(Failure::Differs(Box::new(difference))),
-        None if stored.version < crate::snapshot::VERSION => Ok(Verdict::PassedOld),
+        None if stored.version < artifacts::snapshot::VERSION => Ok(Verdict::PassedOld),
         None => Ok(Verdict::Passed),
     }
 }
@@ -261,8 +263,9 @@ fn indented(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::fs;
+
+    use super::*;
 
     /// Temporary folder, removed when dropped.
     pub(super) struct Folder(pub PathBuf);

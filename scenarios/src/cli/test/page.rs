@@ -1,11 +1,13 @@
 //! Compares what a Markdown page shows with what its commands print.
 
+use std::path::Path;
+
+use page::{Comparison, compare};
+use script::page::Outcome;
+use script::{Options, PageRun, Script, Unwatched};
+
 use super::super::page::write_outputs;
 use super::{Failure, Verdict, healthy};
-use crate::script::page::Outcome;
-use crate::script::{Options, PageRun, Script, Unwatched};
-use page::{Comparison, compare};
-use std::path::Path;
 
 /// Runs a page and compares the outputs, or writes them into it.
 pub(super) fn check(
@@ -17,7 +19,7 @@ pub(super) fn check(
 ) -> Result<Verdict, Failure> {
     let mut options = options.clone();
     options.overrides.record_states = false;
-    let run = crate::script::run(script, &options, Box::new(Unwatched));
+    let run = script::run(script, &options, Box::new(Unwatched));
     healthy(&run, coloured)?;
     let Some(run) = run.page else { return Ok(Verdict::Passed) };
     if update {
@@ -91,7 +93,7 @@ mod tests {
         assert_eq!(check(true), Ok(Verdict::Updated));
         assert_eq!(check(true), Ok(Verdict::Passed));
         assert_eq!(check(false), Ok(Verdict::Passed));
-        assert!(crate::files::read(&page).unwrap().contains("$ kubectl create ns shop\nnamespace/shop created\n"));
+        assert!(artifacts::files::read(&page).unwrap().contains("$ kubectl create ns shop\nnamespace/shop created\n"));
     }
 
     #[test]

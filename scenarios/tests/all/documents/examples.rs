@@ -75,7 +75,7 @@ impl Reader {
             (Mark::NotRun, _) => Ok(()),
             (Mark::File(name), _) => self.save(name, &block.text, later),
             (Mark::Append(name), _) if !self.shell.path(name).is_file() => Err(format!("there is no file {name}")),
-            (Mark::Append(name), _) => self.save(name, &(read(&self.shell.path(name)) + &block.text), later),
+            (Mark::Append(name), _) => self.save(name, &(read(&self.shell.path(name)) + block.text.as_str()), later),
             (Mark::Exit(code), "rhai") => self.run_script(&block.text, code, excerpt),
             (Mark::Exit(code), "sh") => self.check(&block.text, code, "", output::compare),
             (Mark::Exit(code), "console") => self.run_console(&block.text, code),

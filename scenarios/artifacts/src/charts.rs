@@ -1,0 +1,222 @@
+//! Draws the charts of a run from its trace and its samples.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use script::Run;
+use wavetank_engine::trace::packed::Wanted;
+use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::font::MissingGlyphs;
+use wavetank_reports::{Fonts, ReportError, Theme, Timeline, from_trace, series, timeline};
+
+use crate::format::Format;
+
+/// Pixels of the bitmap per unit of the drawing.
+const SCALE: f64 = 2.0;
+
+/// Draws the charts of a run. `None` means that there is nothing to draw.
+pub trait Charts {
+    /// The timeline as SVG; `title` is the script's name.
+    fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
+    fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
+    /// The time series as SVG, PNG or CSV.
+    fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String>;
+    /// The resilience chart as SVG or PNG.
+    fn resilience(&self, _run: &Run, _title: &str, _format: Format) -> Result<Option<Vec<u8>>, String> {
+        Ok(None)
+    }
+    /// Both futures that `differences` compared, as SVG or PNG.
+    fn futures(&self, _run: &Run, _format: Format) -> Result<Option<Vec<u8>>, String> {
+        Ok(None)
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NoCharts;
+
+impl Charts for NoCharts {
+    fn svg(&self, _run: &Run, _title: &str) -> Result<Option<Vec<u8>>, String> {
+        Ok(None)
+    }
+
+    fn png(&self, _run: &Run, _title: &str) -> Result<Option<Vec<u8>>, String> {
+        Ok(None)
+    }
+
+    fn series(&self, _run: &Run, _title: &str, _format: Format) -> Result<Option<Vec<u8>>, String> {
+        Ok(None)
+    }
+}
+
+/// Draws charts with a theme and a set of fonts.
+#[derive(Clone, Debug, Default)]
+pub struct Drawings {
+    pub theme: Theme,
+    /// Letters for which the bitmaps drawn so far have no glyph.
+    missing_glyphs: Arc<Mutex<MissingGlyphs>>,
+}
+
+impl Drawings {
+    /// Adds font files for letters that the embedded font lacks. The error is a sentence.
+    pub fn with_fonts(paths: &[PathBuf]) -> Result<Drawings, String> {
+        let mut fonts = Fonts::default();
+        for path in paths {
+            let place = path.display();
+            let bytes = std::fs::read(path).map_err(|error| format!("cannot read the font {place}: {error}"))?;
+            fonts = fonts.with_file(bytes).ok_or_else(|| format!("{place} is not a TrueType or OpenType font"))?;
+        }
+        Ok(Drawings { theme: Theme::default().with_fonts(fonts), ..Drawings::default() })
+    }
+
+    /// Warnings about letters that the bitmaps drawn so far cannot show, as sentences for the user.
+    pub fn warnings(&self) -> Vec<String> {
+        self.missing_glyphs().sentences()
+    }
+
+    fn missing_glyphs(&self) -> MutexGuard<'_, MissingGlyphs> {
+        self.missing_glyphs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn bitmap(&self, scene: &Scene) -> Result<Vec<u8>, ReportError> {
+        scene.find_missing_glyphs(&mut self.missing_glyphs());
+        canvas::png(scene, SCALE)
+    }
+
+    /// The timeline of a run; `None` if there is no trace, or no time has passed.
+    ///
+    /// # Errors
+    /// If the trace could not be stored; a sentence for the user.
+    pub fn timeline(run: &Run, title: &str) -> Result<Option<Timeline>, String> {
+        let Some(session) = &run.session else { return Ok(None) };
+        let (zero, end) = (session.zero(), session.world().now());
+        if session.world().trace().records().is_empty() || end <= zero {
+            return Ok(None);
+        }
+        let mut builder = from_trace::Builder::new(session.world().setup(), zero, end);
+        let read = session.each_record(Wanted::All, |record| builder.take(record));
+        match session.trace_gap() {
+            Some(gap) => Err(gap),
+            None => read.map(|()| Some(builder.finish(title))).map_err(|error| error.to_string()),
+        }
+    }
+}
+
+impl Charts for Drawings {
+    fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
+        let Some(model) = Drawings::timeline(run, title)? else { return Ok(None) };
+        let svg = timeline::svg(&model, &self.theme).map_err(|error| error.to_string())?;
+        Ok(Some(svg.into_bytes()))
+    }
+
+    fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
+        let Some(model) = Drawings::timeline(run, title)? else { return Ok(None) };
+        let drawn = timeline::scene(&model, &self.theme).and_then(|scene| self.bitmap(&scene));
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+
+    fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
+        let Some(chart) = run.session.as_ref().and_then(|session| simulation::series::chart(session, title)) else {
+            return Ok(None);
+        };
+        let drawn = match format {
+            Format::Svg => series::svg(&chart, &self.theme).map(String::into_bytes),
+            Format::Png => series::scene(&chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
+            Format::Csv => Ok(series::csv(&chart).into_bytes()),
+            Format::Trace | Format::Transcript | Format::Html => return Ok(None),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+
+    fn resilience(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
+        let Some(chart) = run.session.as_ref().and_then(|session| simulation::resilience::chart(session, title)) else {
+            return Ok(None);
+        };
+        let drawn = match format {
+            Format::Svg => series::svg(&chart, &self.theme).map(String::into_bytes),
+            Format::Png => series::scene(&chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
+            Format::Csv | Format::Trace | Format::Transcript | Format::Html => return Ok(None),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+
+    fn futures(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, String> {
+        let Some(chart) = &run.futures else { return Ok(None) };
+        let drawn = match format {
+            Format::Png => series::scene(chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
+            _ => series::svg(chart, &self.theme).map(String::into_bytes),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use script::{Options, Script, Unwatched};
+
+    use super::*;
+
+    fn run(text: &str) -> Run {
+        let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
+        let run = script::run(&script, &Options::default(), Box::new(Unwatched));
+        let reports: String = run.reports.iter().map(|report| report.render(false)).collect();
+        assert_eq!(reports, "");
+        run
+    }
+
+    /// Which files exist: timeline, series and resilience, each as SVG and PNG, and the table.
+    fn drawn(run: &Run) -> [bool; 7] {
+        let drawings = Drawings::default();
+        let series = |format| drawings.series(run, "x", format);
+        let resilience = |format| drawings.resilience(run, "x", format);
+        let (svg, png) = (Format::Svg, Format::Png);
+        let all = [
+            drawings.svg(run, "x"),
+            drawings.png(run, "x"),
+            series(svg),
+            series(png),
+            resilience(svg),
+            resilience(png),
+            series(Format::Csv),
+        ];
+        all.map(|file| file.unwrap().is_some())
+    }
+
+    #[test]
+    fn runs_of_any_shape_have_their_pictures() {
+        let none = [false; 7];
+        let calm = [true, true, true, true, false, false, true];
+        let nothing_happened = [false, false, true, true, false, false, true];
+        let last = "kubectl(\"create deployment web --image=nginx --replicas=3\"); run_for(\"20s\"); crash(\"worker-1\"); crash(\"etcd-0\"); run_for(\"1ms\");";
+        for (text, files) in [
+            ("", none),
+            ("run_for(\"1us\");", nothing_happened),
+            ("mark(\"a\"); mark(\"\"); run_for(\"1s\"); mark(\"b\");", calm),
+            ("for i in 0..1000 { mark(`mark ${i}`); run_for(\"10ms\"); }", calm),
+            ("let s = \"x\"; s.pad(30000, \"y\"); mark(s); run_for(\"1s\");", calm),
+            (last, [true; 7]),
+        ] {
+            assert_eq!(drawn(&run(&format!("cluster(); {text}"))), files, "{text}");
+        }
+    }
+
+    #[test]
+    fn letters_that_no_font_has_are_named() {
+        let run = run("cluster(); mark(\"扩容 Масштаб Κλιμάκωση\"); mark(\"تحجيم\"); run_for(\"1s\");");
+        let drawings = Drawings::default();
+        drawings.svg(&run, "x").unwrap();
+        assert_eq!(drawings.warnings(), Vec::<String>::new());
+        drawings.png(&run, "x").unwrap();
+        let warnings = drawings.warnings();
+        assert_eq!(warnings.len(), 2);
+        assert!(warnings[0].contains(": 容 扩;") && warnings[0].contains("--font FILE"), "{warnings:?}");
+        assert!(warnings[1].contains(": ت"), "{warnings:?}");
+    }
+
+    #[test]
+    fn what_is_no_font_is_named() {
+        let problem = |path: PathBuf| Drawings::with_fonts(&[path]).unwrap_err();
+        let manifest = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml");
+        assert!(problem(manifest).ends_with("is not a TrueType or OpenType font"));
+        assert!(problem("none.ttf".into()).starts_with("cannot read the font none.ttf"));
+    }
+}

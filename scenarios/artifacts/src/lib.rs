@@ -1,0 +1,168 @@
+//! The files of a run: transcript, trace, charts.
+//!
+//! A run replaces all files of the previous run and no others. A run that was stopped by an error or a signal writes
+//! what it has produced so far.
+//!
+//! * `format` – the files; [`charts`] draws them, [`run_page`] builds `run.html`.
+//! * `place` – selects the folder.
+//! * `folder` – replaces the previous files; `manifest` – the list that distinguishes them from the user's.
+//! * `unlisted` – recognises files of versions without a manifest.
+//! * [`stored`] – opens the folder of a finished run; [`files`] – reads other files of the user.
+//! * [`snapshot`] – compares a run with stored results.
+
+pub mod charts;
+pub mod files;
+mod folder;
+mod format;
+mod manifest;
+mod place;
+pub mod run_page;
+pub mod snapshot;
+pub mod stored;
+mod unlisted;
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+
+pub use folder::{Output, Source, Written};
+pub use place::{Place, relative};
+use script::{Run, SAVED};
+
+pub use self::charts::{Charts, NoCharts};
+use self::format::{
+    FUTURES_PNG, FUTURES_SVG, PAGE, RESILIENCE_JSON, RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT, TIMELINE_PNG,
+    TIMELINE_SVG,
+};
+pub use self::format::{Format, TRACE};
+
+const RUN: Source = Source {
+    manifest: "wavetank-run.json",
+    files: &[
+        "transcript.txt",
+        TRACE,
+        TIMELINE_SVG,
+        TIMELINE_PNG,
+        "series.svg",
+        "series.png",
+        "series.csv",
+        RESILIENCE_SVG,
+        RESILIENCE_PNG,
+        RESILIENCE_JSON,
+        RESILIENCE_TXT,
+        FUTURES_SVG,
+        FUTURES_PNG,
+        PAGE,
+    ],
+};
+
+/// Whether files can be written into a folder that may not exist yet: a file may be in its place or above it, or the
+/// folder above may be read-only. The error is a sentence.
+pub fn check_folder(folder: &Path) -> Result<(), String> {
+    let above = folder.ancestors().map(|place| if place.as_os_str().is_empty() { Path::new(".") } else { place });
+    let Some(place) = above.into_iter().find(|place| place.symlink_metadata().is_ok()) else { return Ok(()) };
+    let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.display()));
+    if !place.exists() {
+        return cannot(&format!("{} is a link to nothing", place.display()));
+    }
+    if !place.is_dir() {
+        return cannot(&format!("{} is a file, not a folder", place.display()));
+    }
+    let trial = place.join(format!(".wavetank.{}", std::process::id()));
+    // In containers that share a folder, processes often have the same number and try at the same time.
+    let unless = |expected: ErrorKind, tried: io::Result<()>| match tried {
+        Err(error) if error.kind() == expected => Ok(()),
+        other => other,
+    };
+    unless(ErrorKind::AlreadyExists, fs::create_dir(&trial))
+        .and_then(|()| unless(ErrorKind::NotFound, fs::remove_dir(&trial)))
+        .or_else(|error| cannot(&error))
+}
+
+/// Writes a run's files into their folder, which is created if necessary. If one file fails, the others are still
+/// written. The error, a sentence, means that none were.
+pub fn write(
+    place: &Place,
+    formats: &[Format],
+    run: &Run,
+    title: &str,
+    charts: &dyn Charts,
+) -> Result<Written, String> {
+    let mut output = Output::open(place, RUN)?;
+    for format in Format::ALL.into_iter().filter(|format| formats.contains(format)) {
+        for name in format.file_names() {
+            if format == Format::Trace {
+                if let Some(session) = &run.session {
+                    output.add(name, |out| session.trace_jsonl(out));
+                }
+                continue;
+            }
+            // Drawing is the most complex step; a panic in it must not prevent the other files.
+            let made = catch_unwind(AssertUnwindSafe(|| content(format, name, run, title, charts)));
+            match made.unwrap_or_else(|_| Err("a fault in wavetank stopped the drawing".to_owned())) {
+                Ok(Some(bytes)) => output.add(name, |out| out.write_all(&bytes)),
+                Ok(None) => {}
+                Err(problem) => output.lacks(name, &problem),
+            }
+        }
+    }
+    let saved = run.session.as_ref().map(|session| session.saved()).unwrap_or_default();
+    // `/a` and `a` have the same place there. The relative one is written.
+    let files: BTreeMap<&str, &[u8]> = saved.files().collect();
+    for (path, content) in files {
+        output.add(&format!("{SAVED}/{path}"), |out| out.write_all(content));
+    }
+    Ok(output.finish())
+}
+
+/// The content of a file; `None` if the run has none for it.
+fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Charts) -> Result<Option<Vec<u8>>, String> {
+    let resilience = || run.session.as_ref().and_then(simulation::resilience::report);
+    match name {
+        RESILIENCE_TXT => Ok(resilience().map(|report| simulation::resilience::text(&report).into_bytes())),
+        RESILIENCE_JSON => {
+            let json = resilience().map(|report| serde_json::to_vec_pretty(&report));
+            json.transpose().map_err(|error| error.to_string())
+        }
+        RESILIENCE_SVG | RESILIENCE_PNG => charts.resilience(run, title, format),
+        FUTURES_SVG | FUTURES_PNG => charts.futures(run, format),
+        TIMELINE_SVG => charts.svg(run, title),
+        TIMELINE_PNG => charts.png(run, title),
+        PAGE => Ok(crate::run_page::html(run, title)?.map(String::into_bytes)),
+        _ if format == Format::Transcript => Ok(Some(run.transcript.text().as_bytes().to_vec())),
+        _ => charts.series(run, title, format),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use script::{Options, Script, Unwatched};
+
+    use super::*;
+
+    #[test]
+    fn saved_files_with_the_same_place_are_written_once() {
+        let text = "cluster(#{ nodes: 1 }); kubectl(\"run web --image=nginx:1.25\");\n\
+            kubectl(\"wait pod/web --for=condition=Ready\");\n\
+            for file in [\"/a\", \"a\"] { kubectl(`cp web:/usr/share/nginx/html/index.html ${file}`); }";
+        let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
+        let run = script::run(&script, &Options::default(), Box::new(Unwatched));
+        let folder = std::env::temp_dir().join(format!("wavetank-saved-{}", std::process::id()));
+        let written = write(&Place::folder(folder.clone()), &[], &run, "x", &NoCharts).unwrap();
+        assert_eq!((written.files, written.problems.len()), (vec![folder.join("files/a")], 0));
+        fs::remove_dir_all(&folder).unwrap();
+    }
+
+    #[test]
+    fn a_file_in_the_way_is_named_before_anything_runs() {
+        let folder = std::env::temp_dir().join(format!("wavetank-artifacts-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("file"), "x").unwrap();
+        assert_eq!(check_folder(&folder.join("new/deep")), Ok(()));
+        assert!(check_folder(&folder.join("file")).unwrap_err().ends_with("is a file, not a folder"));
+        assert!(check_folder(&folder.join("file/below")).unwrap_err().contains("file is a file"));
+        fs::remove_dir_all(&folder).unwrap();
+    }
+}

@@ -1,0 +1,139 @@
+//! Selects the folder for the files of a script: the one that the user names, or one in `out/` that no other script
+//! uses.
+
+use std::iter::once;
+use std::path::{Path, PathBuf};
+
+use script::Script;
+
+use super::folder::Source;
+use super::manifest::Manifest;
+use super::unlisted;
+
+/// Parent of the folders that are chosen automatically.
+const OUT: &str = "out";
+
+#[derive(Clone, Debug)]
+pub struct Place {
+    /// The script that the files come from, if any.
+    script: Option<PathBuf>,
+    folders: Folders,
+}
+
+#[derive(Clone, Debug)]
+enum Folders {
+    /// Named by the user; may be shared by several scripts.
+    Named(PathBuf),
+    /// The first of these names in `out/` that no other script uses.
+    Free(Vec<String>),
+}
+
+impl Place {
+    /// A folder for files that come from no script.
+    pub fn folder(folder: PathBuf) -> Place {
+        Place { script: None, folders: Folders::Named(folder) }
+    }
+
+    /// The folder named by the user. Without one it is `out/NAME`; if another script of that name uses it,
+    /// `out/PARENT-NAME` with the name of the script's folder, then with the one above, and so on. `ending` is appended
+    /// to the name.
+    pub fn of_script(script: &Script, named: Option<&Path>, ending: &str) -> Place {
+        let path = script.folder.join(&script.name);
+        let path = path.canonicalize().or_else(|_| std::path::absolute(&path)).unwrap_or(path);
+        let folders = match named {
+            Some(folder) => Folders::Named(folder.to_path_buf()),
+            None => Folders::Free(names(&path, &format!("{}{ending}", script.stem()))),
+        };
+        Place { script: Some(path), folders }
+    }
+
+    /// Whether files can be written there; the error is a sentence.
+    pub fn check(&self) -> Result<(), String> {
+        match &self.folders {
+            Folders::Named(folder) => super::check_folder(folder),
+            Folders::Free(names) => super::check_folder(&Path::new(OUT).join(&names[0])),
+        }
+    }
+
+    /// Selects the folder for files of this source, depending on which are in use.
+    pub fn choose(&self, source: &Source) -> PathBuf {
+        let names = match &self.folders {
+            Folders::Named(folder) => return folder.clone(),
+            Folders::Free(names) => names,
+        };
+        let folder = |name: &str| Path::new(OUT).join(name);
+        let mut numbered = (2_u64..).map(|number| folder(&format!("{}-{number}", names[0])));
+        let used = numbered.clone().take_while(|folder| folder.exists());
+        let mine =
+            |folder: &PathBuf| Manifest::read(folder, source.manifest).is_some_and(|list| self.owns(folder, &list));
+        if let Some(mine) = names.iter().map(|name| folder(name)).chain(used).find(mine) {
+            return mine;
+        }
+        let unlisted = |folder: &Path| source.files.iter().any(|name| unlisted::is_ours(folder, name));
+        let free = |folder: &PathBuf| Manifest::read(folder, source.manifest).is_none();
+        let first = once(folder(&names[0])).find(free);
+        let later = names[1..].iter().map(|name| folder(name)).find(|folder| free(folder) && !unlisted(folder));
+        // The numbers are unlimited, so a free folder is always found.
+        first.or(later).or_else(|| numbered.find(|folder| free(folder) && !unlisted(folder))).unwrap_or_default()
+    }
+
+    /// A note about another script's files: in the folder with the plain name, which explains why another was chosen,
+    /// or in the folder named by the user, where they are replaced.
+    pub(super) fn note(&self, folder: &Path, source: &Source) -> Option<String> {
+        let (usual, what) = match &self.folders {
+            Folders::Named(folder) => (folder.clone(), "which are replaced".to_owned()),
+            Folders::Free(names) => (Path::new(OUT).join(&names[0]), format!("so these are in {}", folder.display())),
+        };
+        let list = Manifest::read(&usual, source.manifest).filter(|list| !self.owns(&usual, list))?;
+        let owner = usual.join(list.script?);
+        let owner = owner.canonicalize().unwrap_or(owner);
+        Some(format!("{} has files of another script, {}, {what}", usual.display(), owner.display()))
+    }
+
+    /// The script as a manifest in the folder refers to it.
+    pub(super) fn script_from(&self, folder: &Path) -> Option<String> {
+        let script = self.script.as_ref()?;
+        Some(relative(&folder.canonicalize().ok()?, script))
+    }
+
+    fn owns(&self, folder: &Path, list: &Manifest) -> bool {
+        self.script_from(folder) == list.script
+    }
+}
+
+/// `NAME`, `PARENT-NAME`, `GRANDPARENT-PARENT-NAME` …
+fn names(script: &Path, name: &str) -> Vec<String> {
+    let parents = script.ancestors().skip(1).filter_map(Path::file_name);
+    let longer = parents.scan(name.to_owned(), |name, parent| {
+        *name = format!("{}-{name}", parent.to_string_lossy());
+        Some(name.clone())
+    });
+    once(name.to_owned()).chain(longer).collect()
+}
+
+/// The relative path from a folder to a file, with `/` between the parts. Both are absolute.
+pub fn relative(from: &Path, to: &Path) -> String {
+    let common = from.components().zip(to.components()).take_while(|(a, b)| a == b).count();
+    if common == 0 {
+        return to.display().to_string();
+    }
+    let up = from.components().skip(common).map(|_| "..".to_owned());
+    let down = to.components().skip(common).map(|part| part.as_os_str().to_string_lossy().into_owned());
+    up.chain(down).collect::<Vec<_>>().join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_is_named_after_the_script_and_if_need_be_the_folders_above() {
+        assert_eq!(names(Path::new("/home/labs/a.rhai"), "a"), ["a", "labs-a", "home-labs-a"]);
+    }
+
+    #[test]
+    fn the_way_to_the_script_is_the_same_wherever_both_lie() {
+        assert_eq!(relative(Path::new("/p/out/a"), Path::new("/p/labs/a.rhai")), "../../labs/a.rhai");
+        assert_eq!(relative(Path::new("/p"), Path::new("/p/a.rhai")), "a.rhai");
+    }
+}

@@ -1,0 +1,113 @@
+//! Builds the page of a run from its transcript, its charts, and what the session has collected; also that of a cluster
+//! that is still running.
+
+use script::Run;
+use simulation::session::Session;
+use simulation::transcript::{Kind, Transcript};
+use wavetank_engine::objects::json;
+use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::player::{self, Chart, Entry, EntryKind, Page};
+use wavetank_reports::{ReportError, Theme, from_trace, series, timeline};
+
+use crate::charts::Drawings;
+
+/// The page as HTML; `None` if there is no cluster, or nothing was collected for the page.
+///
+/// # Errors
+/// If a chart cannot be drawn; a sentence for the user.
+pub fn html(run: &Run, title: &str) -> Result<Option<String>, String> {
+    let Some(session) = &run.session else { return Ok(None) };
+    let Some(history) = session.history() else { return Ok(None) };
+    let page = Page {
+        title: title.to_owned(),
+        subtitle: from_trace::subtitle(session.world().setup()),
+        zero: zero(session),
+        end: session.now().div_ceil(1_000),
+        entries: entries(run),
+        charts: charts(run, title)?,
+        history: &history,
+    };
+    Ok(Some(player::html(&page)))
+}
+
+/// The page of a running cluster, with the transcript of the script that has made it.
+pub fn live(prepared: &Run, session: &Session) -> String {
+    player::live::html("Running cluster", &from_trace::subtitle(session.world().setup()), &entries(prepared))
+}
+
+/// The charts of a cluster until now, as markup.
+pub fn drawn(session: Session) -> Result<String, String> {
+    let run = Run {
+        session: Some(session),
+        transcript: Transcript::new(),
+        checks: Default::default(),
+        commands: Vec::new(),
+        reports: Vec::new(),
+        warnings: Vec::new(),
+        notices: Default::default(),
+        page: None,
+        charts: Vec::new(),
+        outcome: None,
+        futures: None,
+        measured: Vec::new(),
+    };
+    Ok(player::charts(&charts(&run, "The run so far")?))
+}
+
+/// Unix time of the script's time zero. [s]
+pub fn zero(session: &Session) -> i64 {
+    json::unix(session.world().setup().wall(session.zero())).div_euclid(1_000_000_000)
+}
+
+/// The transcript; what is printed at one instant is one entry.
+fn entries(run: &Run) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = Vec::new();
+    for entry in run.transcript.entries() {
+        let kind = match entry.kind {
+            Kind::Command => EntryKind::Command,
+            Kind::Output => EntryKind::Output,
+            Kind::Note => EntryKind::Note,
+            Kind::Mark => EntryKind::Mark,
+            Kind::Fault => EntryKind::Fault,
+            Kind::Wait | Kind::Simulator => EntryKind::Remark,
+            Kind::Passed => EntryKind::Passed,
+            Kind::Failed => EntryKind::Failed,
+        };
+        let at = entry.at / 1_000;
+        match entries.last_mut().filter(|last| kind == EntryKind::Output && (last.kind, last.at) == (kind, at)) {
+            Some(last) => {
+                last.text.push('\n');
+                last.text.push_str(&entry.text);
+            }
+            None => entries.push(Entry { at, kind, text: entry.text }),
+        }
+    }
+    entries
+}
+
+/// The charts that a run has as files, in light and dark.
+fn charts(run: &Run, title: &str) -> Result<Vec<Chart>, String> {
+    let mut charts = Vec::new();
+    if let Some(model) = Drawings::timeline(run, title)? {
+        charts.push(chart("Timeline", |theme| timeline::scene(&model, theme))?);
+    }
+    let session = run.session.as_ref();
+    if let Some(model) = session.and_then(|session| simulation::series::chart(session, title)) {
+        charts.push(chart("Time series", |theme| series::scene(&model, theme))?);
+    }
+    if let Some(model) = session.and_then(|session| simulation::resilience::chart(session, title)) {
+        charts.push(chart("Resilience", |theme| series::scene(&model, theme))?);
+    }
+    Ok(charts)
+}
+
+fn chart(name: &str, scene: impl Fn(&Theme) -> Result<Scene, ReportError>) -> Result<Chart, String> {
+    let draw = |theme: Theme| -> Result<(String, Scene), ReportError> {
+        let scene = scene(&theme)?;
+        Ok((canvas::svg(&scene)?, scene))
+    };
+    let both = draw(Theme::light()).and_then(|light| Ok((light, draw(Theme::dark())?.0)));
+    let ((light, scene), dark) = both.map_err(|error| error.to_string())?;
+    let axis = scene.instants.iter().map(|(at, x)| (at / 1_000, *x)).collect();
+    Ok(Chart { name: name.to_owned(), light, dark, axis })
+}

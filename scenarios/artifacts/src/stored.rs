@@ -1,0 +1,335 @@
+//! Reads a stored run: the folder that `wavetank run` has written, or its `trace.jsonl` alone.
+//!
+//! All commands about finished runs open them here. Records are read one by one, so that a long trace needs no memory.
+
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use simulation::chart_request::Source;
+use wavetank_engine::Setup;
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::trace::Record;
+use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
+use wavetank_reports::series::{Panel, read_csv};
+
+use crate::format::TRACE;
+
+/// Folder with the runs of `wavetank run`.
+const OUT: &str = "out";
+
+/// A stored run.
+#[derive(Clone, Debug)]
+pub struct Stored {
+    trace: PathBuf,
+    header: Header,
+    setup: Setup,
+}
+
+impl Source for Stored {
+    fn setup(&self) -> &Setup {
+        Stored::setup(self)
+    }
+
+    fn zero(&self) -> Instant {
+        Stored::zero(self)
+    }
+
+    fn end(&self) -> Option<u64> {
+        self.header().end
+    }
+
+    fn present(&self) -> &[PresentPod] {
+        &self.header().pods
+    }
+
+    fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String> {
+        self.each_record(take)
+    }
+
+    fn panels(&self) -> Vec<Panel> {
+        self.file("series.csv").map(|text| read_csv(&text)).unwrap_or_default()
+    }
+}
+
+impl Stored {
+    /// Opens a run: its folder, its trace, its name in `out/`, or, with `None`, the only run in `out/`.
+    ///
+    /// # Errors
+    /// A sentence for the user, with the path.
+    pub fn open(run: Option<&Path>) -> Result<Self, String> {
+        Self::read(trace_of(run, "")?)
+    }
+
+    /// The same for commands that take the run as `--out`.
+    ///
+    /// # Errors
+    /// A sentence for the user, with the path.
+    pub fn open_out(out: Option<&Path>) -> Result<Self, String> {
+        Self::read(trace_of(out, " with --out")?)
+    }
+
+    fn read(trace: PathBuf) -> Result<Self, String> {
+        let mut lines = Lines::open(&trace)?;
+        let first = lines.next()?.unwrap_or_default();
+        let mut header = Header::parse(first).map_err(|error| lines.problem(error))?;
+        if !header.has_names() {
+            let mut found = Found::default();
+            while let Some(line) = lines.next()? {
+                header.learn(line, &mut found);
+            }
+            header.complete(found);
+        }
+        let setup = header.setup();
+        Ok(Stored { trace, header, setup })
+    }
+
+    pub fn header(&self) -> &Header {
+        &self.header
+    }
+
+    /// The part of the run's setup that names nodes and processes.
+    pub fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    /// The start of the script.
+    pub fn zero(&self) -> Instant {
+        self.header.zero()
+    }
+
+    /// The folder of the run.
+    pub fn folder(&self) -> &Path {
+        self.trace.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    }
+
+    /// The path of the trace.
+    pub fn trace(&self) -> &Path {
+        &self.trace
+    }
+
+    /// The name of the folder, which is usually that of the script.
+    pub fn name(&self) -> String {
+        let folder = self.folder().canonicalize().unwrap_or_else(|_| self.folder().to_owned());
+        folder.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
+    }
+
+    /// Another file of the run, such as `series.csv`; `None` if it has none of that name.
+    pub fn file(&self, name: &str) -> Option<String> {
+        crate::files::read(&self.folder().join(name)).ok()
+    }
+
+    /// Passes all records to `take`, in order.
+    ///
+    /// # Errors
+    /// A sentence for the user that names the damaged line.
+    pub fn each_record(&self, mut take: impl FnMut(&Record)) -> Result<(), String> {
+        let mut reader = Reader::new(&self.setup, self.zero());
+        let mut lines = Lines::open(&self.trace)?;
+        lines.next()?;
+        let mut last = None;
+        while let Some(line) = lines.next()? {
+            match reader.record(line) {
+                Ok(Some(record)) => {
+                    // Charts and exports keep a place for each id.
+                    if last >= Some(record.id.0) || self.header.last.is_some_and(|last| record.id.0 > last) {
+                        let why = format!("its id {} is out of order", record.id.0);
+                        return Err(lines.problem(TraceError::Line { line: lines.number, why }));
+                    }
+                    last = Some(record.id.0);
+                    take(&record);
+                }
+                Ok(None) => {}
+                Err(why) => {
+                    let line = lines.number;
+                    return Err(lines.problem(TraceError::Line { line, why }));
+                }
+            }
+        }
+        match (self.header.last, last) {
+            (Some(last), found) if found.unwrap_or_default() < last => {
+                Err(lines.problem(TraceError::Short { found: found.unwrap_or_default(), last }))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The lines of a trace.
+struct Lines {
+    path: PathBuf,
+    file: BufReader<File>,
+    line: Vec<u8>,
+    /// Number of the current line, from 1.
+    number: u64,
+}
+
+impl Lines {
+    fn open(path: &Path) -> Result<Self, String> {
+        let file = File::open(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+        Ok(Lines { path: path.to_owned(), file: BufReader::with_capacity(1 << 18, file), line: Vec::new(), number: 0 })
+    }
+
+    fn problem(&self, error: impl std::fmt::Display) -> String {
+        format!("{}: {error}", self.path.display())
+    }
+
+    /// The next line without its line feed; `None` at the end.
+    fn next(&mut self) -> Result<Option<&str>, String> {
+        self.line.clear();
+        let read = self.file.read_until(b'\n', &mut self.line);
+        let read = read.map_err(|error| self.problem(format!("it cannot be read to its end: {error}")))?;
+        if read == 0 {
+            return Ok(None);
+        }
+        self.number += 1;
+        if self.line.pop() != Some(b'\n') {
+            let error = if self.number == 1 { TraceError::NoTrace } else { TraceError::Cut(self.number) };
+            return Err(self.problem(error));
+        }
+        if self.line.last() == Some(&b'\r') {
+            self.line.pop();
+        }
+        match std::str::from_utf8(&self.line) {
+            Ok(line) => Ok(Some(line)),
+            Err(_) if self.number == 1 => Err(self.problem(TraceError::NoTrace)),
+            Err(_) => Err(self.problem(TraceError::Line { line: self.number, why: "it is not UTF-8".to_owned() })),
+        }
+    }
+}
+
+/// Path of a run's trace.
+fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, String> {
+    let Some(given) = run else { return only_run(Path::new(OUT), how) };
+    let named = Path::new(OUT).join(given);
+    let run = if !given.exists() && named.is_dir() { &named } else { given };
+    let trace = if run.is_file() { run.to_path_buf() } else { run.join(TRACE) };
+    match trace.is_file() {
+        true => Ok(trace),
+        false if run.is_dir() => Err(format!(
+            "{} is not the folder of a run, or of one without its trace: there is no {TRACE} in it\n\
+             help: `wavetank run SCRIPT` writes one, unless --format leaves it out",
+            run.display()
+        )),
+        false => Err(format!("there is no folder {}", run.display())),
+    }
+}
+
+/// `how` ends the advice to choose one of several.
+fn only_run(out: &Path, how: &str) -> Result<PathBuf, String> {
+    let entries = std::fs::read_dir(out).into_iter().flatten().filter_map(Result::ok);
+    let mut runs: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(|path| path.join(TRACE).is_file()).collect();
+    runs.sort();
+    match &runs[..] {
+        [only] => Ok(only.join(TRACE)),
+        [] => Err("there is no run in out/\nhelp: `wavetank run SCRIPT` writes one; name another folder".into()),
+        several => {
+            let names: Vec<String> = several.iter().map(|path| path.display().to_string()).collect();
+            Err(format!("there are several runs, {}; choose one{how}", names.join(", ")))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use script::{Options, Script, Unwatched};
+    use wavetank_engine::trace::jsonl;
+    use wavetank_reports::from_trace;
+
+    use super::*;
+
+    fn trace_of_script(name: &str) -> Vec<u8> {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts").join(name);
+        let script = Script::read(&path).unwrap();
+        let run = script::run(&script, &Options::default(), Box::new(Unwatched));
+        let session = run.session.unwrap();
+        let mut bytes = Vec::new();
+        session.trace_jsonl(&mut bytes).unwrap();
+        bytes
+    }
+
+    /// A folder with a trace, removed at the end of the test.
+    struct Folder(PathBuf);
+
+    impl Folder {
+        fn with(name: &str, trace: &[u8]) -> Folder {
+            let folder = std::env::temp_dir().join(format!("wavetank-stored-{name}-{}", std::process::id()));
+            fs::create_dir_all(&folder).unwrap();
+            fs::write(folder.join(TRACE), trace).unwrap();
+            Folder(folder)
+        }
+    }
+
+    impl Drop for Folder {
+        fn drop(&mut self) {
+            let _ = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    /// The records of a trace, written again.
+    fn again(stored: &Stored) -> String {
+        let mut lines = jsonl::Lines::new(stored.setup(), stored.zero());
+        stored.each_record(|record| lines.add(record)).unwrap_or_else(|problem| panic!("{problem}"));
+        format!("{}\n{}", jsonl::header(stored.header()), lines.text())
+    }
+
+    #[test]
+    fn a_stored_trace_is_the_one_that_was_written() {
+        let scripts = [
+            "lab/04-scheduler.rhai",
+            "lab/05-break-1-etcd-of-three.rhai",
+            "controllers/operator.rhai",
+            "what-if/rolling-update-traffic.rhai",
+            "what-if/hpa-flapping.rhai",
+            "what-if/two-schedulers.rhai",
+        ];
+        for (place, script) in scripts.into_iter().enumerate() {
+            let bytes = trace_of_script(script);
+            let folder = Folder::with(&format!("same-{place}"), &bytes);
+            let stored = Stored::open(Some(&folder.0)).unwrap();
+            let (written, text) = (String::from_utf8(bytes).unwrap(), again(&stored));
+            if let Some((a, b)) = written.lines().zip(text.lines()).find(|(a, b)| a != b) {
+                panic!("{script}:\n{a}\n{b}");
+            }
+            assert_eq!(written.len(), text.len());
+        }
+    }
+
+    #[test]
+    fn a_trace_of_the_first_version_can_be_drawn() {
+        let text =
+            fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/snapshots/version-1/04-scheduler.trace"));
+        let text = String::from_utf8(text.unwrap()).unwrap();
+        let first = text.find("{\"wavetank_trace\"").unwrap();
+        let folder = Folder::with("first", &text.as_bytes()[first..]);
+        let stored = Stored::open(Some(&folder.0)).unwrap();
+        assert_eq!(stored.header().node_names, ["worker-1", "worker-2", "worker-3"]);
+        let end = Instant::from_nanos(stored.zero().as_nanos() + stored.header().end.unwrap());
+        let mut builder = from_trace::Builder::new(stored.setup(), stored.zero(), end);
+        stored.each_record(|record| builder.take(record)).unwrap();
+        let timeline = builder.finish("x");
+        assert!(timeline.pods.len() > 3 && timeline.lanes.len() > 6);
+    }
+
+    #[test]
+    fn what_is_wrong_with_a_file_is_named() {
+        let whole = trace_of_script("lab/04-scheduler.rhai");
+        let read = |name: &str, bytes: &[u8]| {
+            let folder = Folder::with(name, bytes);
+            let problem = Stored::open(Some(&folder.0)).and_then(|stored| stored.each_record(|_| {})).unwrap_err();
+            problem.split_once("trace.jsonl: ").map(|(_, problem)| problem.to_owned()).unwrap_or(problem)
+        };
+        assert!(read("half", &whole[..whole.len() - 5]).contains("ends in the middle of line "));
+        let lines: Vec<&[u8]> = whole.split_inclusive(|byte| *byte == b'\n').collect();
+        assert!(read("short", &lines[..40].concat()).contains("its header announces"));
+        let broken = [lines[0], lines[1], b"{\"id\":\n", lines[2]].concat();
+        assert!(read("broken", &broken).starts_with("line 3 is damaged"));
+        assert!(read("newer", b"{\"wavetank_trace\":3}\n").contains("a newer version of wavetank"));
+        assert!(read("none", b"hello\n").contains("not a trace"));
+        assert!(read("binary", &[0xff, 0xfe, b'\n']).contains("not a trace"));
+        assert!(read("empty", b"").contains("not a trace"));
+        assert!(Stored::open(Some(Path::new("nowhere"))).unwrap_err().contains("there is no folder nowhere"));
+    }
+}

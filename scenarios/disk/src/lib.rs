@@ -1,0 +1,57 @@
+//! The interface through which a simulation and its script reach files.
+//!
+//! The program supplies a [`Disk`]: the command line gives [`RealDisk`], a program without a file system gives files
+//! that it holds in memory. Which paths a script may name is decided above this interface.
+
+mod real;
+
+use std::ffi::OsString;
+use std::io::{self, Read, Seek, Write};
+use std::path::{Path, PathBuf};
+
+pub use real::RealDisk;
+
+/// Files to read, and room for a trace that is too long for memory.
+pub trait Disk: Send + Sync {
+    /// The content of a file, cut off after `maximum` bytes.
+    fn read(&self, path: &Path, maximum: u64) -> io::Result<Vec<u8>>;
+
+    /// The names in a folder, in any order.
+    fn list(&self, folder: &Path) -> io::Result<Vec<OsString>>;
+
+    /// What is at a path; `None` if there is nothing.
+    fn entry(&self, path: &Path, links: Links) -> Option<Entry>;
+
+    /// The absolute path, without links, of a file or folder that exists.
+    fn resolve(&self, path: &Path) -> io::Result<PathBuf>;
+
+    /// An empty file that disappears when it is dropped.
+    fn temporary_file(&self) -> io::Result<Box<dyn TemporaryFile>>;
+
+    /// Where temporary files are, for error messages.
+    fn temporary_folder(&self) -> PathBuf;
+}
+
+/// Whether a symbolic link stands for its target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Links {
+    Follow,
+    Keep,
+}
+
+/// What is at a path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Entry {
+    File {
+        bytes: u64,
+        executable: bool,
+    },
+    Folder,
+    /// A link that is not followed, a device or a pipe.
+    Other,
+}
+
+/// A file that is written and read again within one run.
+pub trait TemporaryFile: Read + Write + Seek + Send {}
+
+impl<T: Read + Write + Seek + Send> TemporaryFile for T {}

@@ -1,0 +1,62 @@
+//! The file system of the machine.
+
+use std::ffi::OsString;
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use crate::{Disk, Entry, Links, TemporaryFile};
+
+/// The file system of the machine.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RealDisk;
+
+impl Disk for RealDisk {
+    fn read(&self, path: &Path, maximum: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        File::open(path)?.take(maximum).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    }
+
+    fn list(&self, folder: &Path) -> io::Result<Vec<OsString>> {
+        Ok(fs::read_dir(folder)?.filter_map(Result::ok).map(|entry| entry.file_name()).collect())
+    }
+
+    fn entry(&self, path: &Path, links: Links) -> Option<Entry> {
+        let about = match links {
+            Links::Follow => path.metadata().ok()?,
+            Links::Keep => path.symlink_metadata().ok()?,
+        };
+        Some(if about.is_file() {
+            Entry::File { bytes: about.len(), executable: is_executable(&about) }
+        } else if about.is_dir() {
+            Entry::Folder
+        } else {
+            Entry::Other
+        })
+    }
+
+    fn resolve(&self, path: &Path) -> io::Result<PathBuf> {
+        path.canonicalize()
+    }
+
+    /// The file has no name, so the system removes it with its last handle, even after a crash.
+    fn temporary_file(&self) -> io::Result<Box<dyn TemporaryFile>> {
+        Ok(Box::new(tempfile::tempfile()?))
+    }
+
+    fn temporary_folder(&self) -> PathBuf {
+        std::env::temp_dir()
+    }
+}
+
+#[cfg(unix)]
+fn is_executable(about: &Metadata) -> bool {
+    use std::os::unix::fs::PermissionsExt;
+    about.permissions().mode() & 0o100 != 0
+}
+
+#[cfg(not(unix))]
+fn is_executable(_about: &Metadata) -> bool {
+    false
+}

@@ -1,0 +1,100 @@
+//! Runs a script and notes which of its expectations fail.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use script::{FailedCheck, Options, Place, Script, Unwatched, run};
+use simulation::session::{Nanos, Session};
+use wavetank_engine::apiserver::request::Verb;
+use wavetank_engine::objects::Kind;
+use wavetank_engine::trace::packed::Wanted;
+use wavetank_engine::trace::{What, jsonl};
+
+/// Writes after the first ones are not looked at.
+const MOST_WRITES: usize = 10_000;
+
+/// What an attempt has shown.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Attempt {
+    /// Expectations that failed, each once, in the order of their failures.
+    pub failed: Vec<FailedCheck>,
+    /// How many results of expectations there were.
+    pub results: u64,
+    /// The mistake that ended the script early, and where.
+    pub mistake: Option<(String, Place)>,
+    /// Whether the mistake is a panic of the simulator.
+    pub crashed: bool,
+    /// All mistakes, as they are shown to the script's author.
+    pub reports: String,
+    /// End of virtual time. [ns]
+    pub end: u64,
+    /// When which client has changed an object.
+    pub writes: Vec<Write>,
+}
+
+/// A request that changes an object arrives at the API server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Write {
+    /// Virtual time. [ns]
+    pub at: Nanos,
+    /// The client's name, as faults take it.
+    pub client: String,
+}
+
+/// The writes of a run, without renewals of leases and events; at most `MOST_WRITES` of them.
+fn writes(session: &Session) -> Vec<Write> {
+    let mut found = Vec::new();
+    let setup = session.world().setup();
+    let read = session.each_record(Wanted::All, |record| {
+        let What::Request { from, verb, .. } = &record.note.what else { return };
+        let minor = matches!(record.note.object, Some((Kind::Lease | Kind::Event, _)));
+        if !matches!(verb, Verb::Get | Verb::List | Verb::Watch) && !minor && found.len() < MOST_WRITES {
+            let at = record.at.since(session.zero()).as_nanos();
+            found.push(Write { at, client: jsonl::agent_name(setup, *from) });
+        }
+    });
+    // Without them the search has less to go by.
+    read.map_or(Vec::new(), |()| found)
+}
+
+impl Attempt {
+    /// Runs a text in place of the script's own.
+    pub fn run(script: &Script, text: &str, options: &Options) -> Attempt {
+        Attempt::observed(script, text, options, |_| Vec::new())
+    }
+
+    /// The same, with the writes of the run.
+    pub fn run_with_writes(script: &Script, options: &Options) -> Attempt {
+        Attempt::observed(script, &script.text, options, writes)
+    }
+
+    fn observed(script: &Script, text: &str, options: &Options, writes: fn(&Session) -> Vec<Write>) -> Attempt {
+        let script = Script { text: text.to_owned(), ..script.clone() };
+        let run = match catch_unwind(AssertUnwindSafe(|| run(&script, options, Box::new(Unwatched)))) {
+            Ok(run) => run,
+            Err(panic) => {
+                let text = panic.downcast_ref::<String>().map(String::as_str);
+                let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("unknown");
+                let mistake = format!("a fault in wavetank: {text}");
+                let place = Place { file: script.name, line: 0, column: 0 };
+                let reports = format!("error: {mistake}\n");
+                return Attempt { reports, mistake: Some((mistake, place)), crashed: true, ..Attempt::default() };
+            }
+        };
+        let results = run.checks.passed + run.checks.failed.len() as u64;
+        let mut failed: Vec<FailedCheck> = Vec::new();
+        for check in run.checks.failed {
+            if !failed.iter().any(|known| known.place == check.place) {
+                failed.push(check);
+            }
+        }
+        Attempt {
+            failed,
+            results,
+            crashed: false,
+            mistake: run.reports.first().map(|report| (report.message.clone(), report.place.clone())),
+            reports: run.reports.iter().map(|report| report.render(false)).collect(),
+            end: run.session.as_ref().map_or(0, |session| session.now()),
+            writes: run.session.as_ref().map(writes).unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! Finds the faults in a script, and what determines when they happen.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use simulation::duration;
+use simulation::session::Nanos;
+
+use super::reductions::replaced;
+use super::tokens::{Token, blocks, items, partner, statements};
+
+/// Functions that break something, with the one that repairs it.
+const FAULTS: [(&str, &str); 27] = [
+    ("crash", "restart"),
+    ("terminate", "restart"),
+    ("shutdown", "restart"),
+    ("hang", "resume"),
+    ("partition", "heal"),
+    ("cut", "heal"),
+    ("packet_loss", "heal"),
+    ("slow_link", "heal"),
+    ("slow_cpu", "heal"),
+    ("full_disk", "heal"),
+    ("disk", "heal"),
+    ("clock_skew", "heal"),
+    ("watch_delay", "heal"),
+    ("watch_drop", "heal"),
+    ("node_pressure", "node_relief"),
+    ("health", "health"),
+    ("registry_down", "registry_up"),
+    ("registry_slow", "registry_up"),
+    ("registry_limited", "registry_up"),
+    ("registry_lacks", "registry_up"),
+    ("remove_static_pod", "restore_static_pod"),
+    ("webhook_down", "webhook_up"),
+    ("webhook_slow", "webhook_up"),
+    ("kill_container", ""),
+    ("chaos", ""),
+    ("during", ""),
+    ("add_node", ""),
+];
+/// Verbs of kubectl that disturb what runs.
+const VERBS: [&str; 7] = ["cordon", "delete", "drain", "rollout", "scale", "taint", "uncordon"];
+/// Functions with commands.
+const COMMANDS: [&str; 4] = ["kubectl", "kubectl_for", "shell", "start"];
+/// Most statements before which a fault is moved.
+const EARLIER: usize = 4;
+
+/// A duration in the text, as a string: its place in the text, and its length.
+pub(super) type Literal = (Range<usize>, Nanos);
+
+/// A statement with a fault or a repair.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Fault {
+    /// Its tokens.
+    pub tokens: Range<usize>,
+    /// The times in `at` or `during`.
+    pub times: Vec<Literal>,
+    /// The duration of the `run_for` before it.
+    pub pause: Option<Literal>,
+    /// The statements before which it can be scheduled, nearest first: their first tokens. Empty for repairs, commands
+    /// and what has times.
+    pub earlier: Vec<usize>,
+}
+
+/// Whether the call of a function begins here: its name, followed by an opening bracket.
+pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
+    tokens[at].is_word()
+        && tokens.get(at + 1).is_some_and(|next| next.is("("))
+        && !at.checked_sub(1).is_some_and(|before| tokens[before].is("fn"))
+}
+
+fn is_fault(name: &Token) -> bool {
+    FAULTS.iter().any(|(fault, _)| name.is(fault))
+}
+
+fn is_repair(name: &Token) -> bool {
+    FAULTS.iter().any(|(_, repair)| name.is(repair))
+}
+
+/// Whether a command that disturbs something begins here.
+fn is_disturbance(tokens: &[Token], at: usize) -> bool {
+    let word = tokens.get(at + 2).and_then(|token| token.text.trim_matches(['"', '`']).split_whitespace().next());
+    COMMANDS.iter().any(|command| tokens[at].is(command)) && word.is_some_and(|word| VERBS.contains(&word))
+}
+
+/// Whether a range contains a fault, a repair or a command that disturbs something.
+pub(super) fn disturbs(tokens: &[Token], range: Range<usize>) -> bool {
+    range.into_iter().any(|at| {
+        is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(&tokens[at]) || is_disturbance(tokens, at))
+    })
+}
+
+/// The literal durations among the arguments of a call.
+fn literals(tokens: &[Token], name: usize) -> Vec<Literal> {
+    let literal = |item: Range<usize>| {
+        let token = tokens.get(item.start).filter(|_| item.len() == 1)?;
+        Some((token.at..token.end(), duration::parse(token.plain_text()?).ok()?))
+    };
+    items(tokens, name + 1).into_iter().map_while(literal).collect()
+}
+
+/// The function that a statement calls and nothing else: `crash("x");`, `c.crash("x");`.
+fn only_call(tokens: &[Token], statement: &Range<usize>) -> Option<usize> {
+    let first = statement.start;
+    let name = if tokens.get(first + 1)?.is(".") { first + 2 } else { first };
+    let end = if tokens[statement.end - 1].is(";") { statement.end - 1 } else { statement.end };
+    (name < end && is_call(tokens, name) && partner(tokens, name + 1) + 1 == end).then_some(name)
+}
+
+/// All faults of a script, in the order of the text.
+pub(super) fn faults(tokens: &[Token]) -> Vec<Fault> {
+    let mut found: Vec<Fault> = Vec::new();
+    for block in blocks(tokens) {
+        let statements = statements(tokens, block);
+        for (number, statement) in statements.iter().enumerate() {
+            let call = only_call(tokens, statement);
+            let scheduled = call.filter(|name| tokens[*name].is("at") || tokens[*name].is("during"));
+            // What stands in a block inside is found there.
+            let outside = statement.clone().take_while(|at| !tokens[*at].is("{")).last().map_or(0, |last| last + 1);
+            let searched = if scheduled.is_some() { statement.clone() } else { statement.start..outside };
+            if !disturbs(tokens, searched) {
+                continue;
+            }
+            let before = number.checked_sub(1).map(|before| &statements[before]);
+            let pause = before.and_then(|before| only_call(tokens, before)).filter(|name| tokens[*name].is("run_for"));
+            let can_move = call.is_some_and(|name| is_fault(&tokens[name]) && !tokens[name].is("during"));
+            let makes_cluster =
+                |range: &Range<usize>| range.clone().any(|at| tokens[at].is("cluster") && is_call(tokens, at));
+            let earlier = statements[..number].iter().rev().take_while(|range| !makes_cluster(range)).take(EARLIER);
+            found.push(Fault {
+                tokens: statement.clone(),
+                times: scheduled.map(|name| literals(tokens, name)).unwrap_or_default(),
+                pause: pause.and_then(|name| literals(tokens, name).pop()),
+                earlier: if can_move { earlier.map(|range| range.start).collect() } else { Vec::new() },
+            });
+        }
+    }
+    found.sort_by_key(|fault| fault.tokens.start);
+    found
+}
+
+/// The tokens without the statements that break or repair something; commands stay.
+pub(super) fn without_faults(tokens: &[Token]) -> Vec<Token> {
+    let harms = |range: &Range<usize>| {
+        range.clone().any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(&tokens[at])))
+    };
+    let found = faults(tokens).into_iter().map(|fault| fault.tokens).filter(harms);
+    replaced(tokens, &found.map(|range| (range, Vec::new())).collect::<Vec<_>>())
+}
+
+/// The faults that no later call repairs, as texts.
+pub(super) fn unrepaired(tokens: &[Token]) -> BTreeSet<String> {
+    let text = |range: Range<usize>| tokens[range].iter().map(|token| &*token.text).collect::<Vec<_>>().join(" ");
+    let first = |name: usize| items(tokens, name + 1).first().cloned().map(text);
+    let calls: Vec<usize> = (0..tokens.len()).filter(|at| is_call(tokens, *at)).collect();
+    let mut found = BTreeSet::new();
+    for (number, name) in calls.iter().copied().enumerate() {
+        let fault = FAULTS.iter().find(|(fault, repair)| tokens[name].is(fault) && !repair.is_empty());
+        let Some((fault, repair)) = fault else { continue };
+        let repairs =
+            |later: &usize| tokens[*later].is(repair) && (first(*later).is_none() || first(*later) == first(name));
+        if !calls[number + 1..].iter().any(repairs) {
+            found.insert(format!("{fault} {}", first(name).unwrap_or_default()));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tokens::tokens;
+    use super::*;
+
+    const SECOND: Nanos = 1_000_000_000;
+
+    #[test]
+    fn a_fault_knows_what_determines_its_time() {
+        let text = "let c = cluster(); kubectl(\"run a --image=b\"); run_for(\"5s\"); c.crash(\"x\"); \
+            at(\"9s\", || restart(\"x\")); during(\"1s\", \"2s\", || hang(\"y\")); kubectl(\"drain worker-1\"); f();";
+        let all = tokens(text);
+        let found = faults(&all);
+        let times: Vec<Vec<Nanos>> =
+            found.iter().map(|fault| fault.times.iter().map(|(_, time)| time / SECOND).collect()).collect();
+        assert_eq!(times, [vec![], vec![9], vec![1, 2], vec![]]);
+        assert_eq!(found[0].pause.clone().map(|(at, time)| (&text[at], time)), Some(("\"5s\"", 5 * SECOND)));
+        let earlier: Vec<&str> = found[0].earlier.iter().map(|at| &*all[*at].text).collect();
+        assert_eq!(earlier, ["run_for", "kubectl"]);
+        assert!(found[1..].iter().all(|fault| fault.pause.is_none() && fault.earlier.is_empty()));
+    }
+
+    #[test]
+    fn faults_in_blocks_are_found_once() {
+        let all = tokens("fn f(n) { crash(n); } for n in [1] { if n > 0 { f(n); heal(); } } pods(); restart(\"a\");");
+        let found: Vec<String> = faults(&all).iter().map(|fault| all[fault.tokens.start].text.to_string()).collect();
+        assert_eq!(found, ["crash", "heal", "restart"]);
+    }
+
+    #[test]
+    fn a_fault_is_repaired_by_a_later_call_for_the_same_thing() {
+        let count = |text: &str| unrepaired(&tokens(text)).len();
+        assert_eq!(count("crash(\"a\"); restart(\"a\"); cut(\"a\", \"b\"); heal(); kill_container(\"x\");"), 0);
+        assert_eq!(count("restart(\"a\"); crash(\"a\"); restart(\"b\"); hang(\"c\");"), 2);
+    }
+}

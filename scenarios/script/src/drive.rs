@@ -1,0 +1,265 @@
+//! Advances virtual time while a script waits: runs the world, shows output, runs scheduled closures.
+//!
+//! All events of an instant are handled before a condition is tested or a scheduled closure runs, so a script does not
+//! depend on their order.
+
+use rhai::{Dynamic, FnPtr};
+use simulation::session::{Exit, Nanos, ProcessId};
+use simulation::transcript::Kind;
+use wavetank_engine::FaultId;
+
+use super::chaos::ChaosFault;
+use super::errors::{Fallible, Problem};
+use super::functions::Call;
+use super::host::{Host, Plan, borrow, no_cluster};
+use super::reading::{Watch, text, work};
+use super::standing;
+
+/// When the condition of a wait is tested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Test {
+    /// After every instant: cheap tests.
+    Always,
+    /// When an object changed, something was printed or a closure ran, and once a virtual second.
+    OnChange,
+    /// When an object changed that the condition has read, or one was created or deleted in a list that it has read, or
+    /// a closure ran: for conditions that depend on nothing else.
+    OnRead,
+}
+
+/// A second of virtual time. [ns]
+const SECOND: Nanos = 1_000_000_000;
+/// Most scheduled closures that may wait, one nested in the other.
+const MAX_NESTED: usize = 24;
+
+/// Lets virtual time pass until `target`.
+pub(super) fn pass_to(call: &Call<'_>, target: Nanos) -> Fallible<()> {
+    loop {
+        let stop = {
+            let mut host = borrow(call.host);
+            let until = host.options.until;
+            let next = host.schedule.first_key_value().map_or(Nanos::MAX, |((at, _), _)| *at);
+            let next = next.min(host.standing.next());
+            let now = host.session()?.now();
+            let stop = target.min(until).min(next).min(now.saturating_add(SECOND)).max(now);
+            match host.standing.is_empty() {
+                true => host.session()?.run_until(stop),
+                false => host.session()?.run_until_change(stop),
+            }
+            host.collect()?;
+            host.now()
+        };
+        act_and_check(call)?;
+        let host = borrow(call.host);
+        if host.now() >= target {
+            return Ok(());
+        }
+        if stop >= host.options.until {
+            return Err(host.at_horizon().fatal());
+        }
+    }
+}
+
+/// Lets virtual time pass until the condition holds, at most until `deadline`; returns whether it held.
+pub(super) fn pass_until(
+    call: &Call<'_>,
+    deadline: Nanos,
+    test: Test,
+    condition: &mut dyn FnMut() -> Fallible<bool>,
+) -> Fallible<bool> {
+    let mut ask = || -> Fallible<(bool, Option<Watch>)> {
+        work::count(|work| work.conditions += 1);
+        borrow(call.host).reading.start_reading();
+        let holds = condition()?;
+        let watched = if test == Test::OnRead { Some(watch(call)?) } else { None };
+        Ok((holds, watched))
+    };
+    let (mut holds, mut watched) = ask()?;
+    let mut tested = borrow(call.host).session()?.object_version();
+    let mut next_second = borrow(call.host).now().saturating_add(SECOND);
+    while !holds {
+        let (printed, now) = one_instant(call, deadline.min(next_second))?;
+        let ran = act_and_check(call)?;
+        let version = borrow(call.host).session()?.object_version();
+        let due = match test {
+            Test::Always => true,
+            Test::OnChange => printed || ran || version != tested || now >= next_second || now >= deadline,
+            Test::OnRead => has_changed(call, watched.as_mut())? || ran,
+        };
+        if due {
+            (holds, watched) = ask()?;
+            if holds {
+                break;
+            }
+        }
+        // The condition may itself have let time pass.
+        let host = borrow(call.host);
+        let now = host.now();
+        if now >= deadline {
+            return Ok(false);
+        }
+        if now >= host.options.until {
+            return Err(host.at_horizon().fatal());
+        }
+        tested = version;
+        if now >= next_second {
+            next_second = now.saturating_add(SECOND);
+        }
+    }
+    Ok(true)
+}
+
+/// What a condition that was just tested has read.
+fn watch(call: &Call<'_>) -> Fallible<Watch> {
+    let Host { session, reading, .. } = &mut *borrow(call.host);
+    Ok(reading.watch(session.as_ref().ok_or_else(no_cluster)?))
+}
+
+fn has_changed(call: &Call<'_>, watched: Option<&mut Watch>) -> Fallible<bool> {
+    let mut host = borrow(call.host);
+    let session = host.session()?;
+    Ok(watched.is_none_or(|watched| watched.changed(session)))
+}
+
+/// Handles the events of the next instant, at most up to `limit`; returns whether something was printed, and the time.
+fn one_instant(call: &Call<'_>, limit: Nanos) -> Fallible<(bool, Nanos)> {
+    let mut host = borrow(call.host);
+    let next = host.schedule.first_key_value().map_or(Nanos::MAX, |((at, _), _)| *at);
+    let limit = limit.min(next).min(host.options.until).min(host.standing.next());
+    let session = host.session()?;
+    match session.next_at() {
+        Some(at) if at <= limit => while session.next_at() == Some(at) && session.step() {},
+        _ => session.run_until(limit.max(session.now())),
+    }
+    let printed = host.collect()?;
+    Ok((printed, host.now()))
+}
+
+/// Carries out the plans that are due, and tests the expectations before and after; returns whether there were plans.
+fn act_and_check(call: &Call<'_>) -> Fallible<bool> {
+    standing::check(call, false)?;
+    let ran = run_due(call)?;
+    if ran {
+        standing::check(call, true)?;
+    }
+    Ok(ran)
+}
+
+/// Carries out the plans that are due; returns whether there were any.
+fn run_due(call: &Call<'_>) -> Fallible<bool> {
+    let mut ran = false;
+    loop {
+        let due = {
+            let mut host = borrow(call.host);
+            let now = host.now();
+            let Some(entry) = host.schedule.first_entry().filter(|entry| entry.key().0 <= now) else { return Ok(ran) };
+            entry.remove()
+        };
+        match due {
+            Plan::At { closure, .. } => drop(scoped(call, &closure, false)?),
+            Plan::During { closure, until, .. } => begin_for(call, &closure, until)?,
+            Plan::End(faults) => end(call, &faults)?,
+            Plan::Chaos(fault) => strike(call, &fault)?,
+        }
+        ran = true;
+    }
+}
+
+/// Runs a closure now, and ends its faults at `until`.
+pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos) -> Fallible<()> {
+    let faults = scoped(call, closure, true)?;
+    if faults.is_empty() {
+        return Err(Problem::new("the closure given to `during` starts no fault")
+            .hint("start one in it: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other actions use at(…)")
+            .into());
+    }
+    borrow(call.host).plan(until, Plan::End(faults));
+    Ok(())
+}
+
+/// Runs a closure; with `owns`, returns the faults that it has started.
+fn scoped(call: &Call<'_>, closure: &FnPtr, owns: bool) -> Fallible<Vec<FaultId>> {
+    {
+        let mut host = borrow(call.host);
+        if host.nested >= MAX_NESTED {
+            let text = format!("{MAX_NESTED} nested closures of at(…) or during(…) are waiting");
+            return Err(Problem::new(text).hint("do not wait in these closures").fatal());
+        }
+        host.session()?.open_scope(owns);
+        host.nested += 1;
+    }
+    let result = closure.call_within_context::<Dynamic>(call.context, ());
+    let mut host = borrow(call.host);
+    host.nested -= 1;
+    let faults = host.session()?.close_scope();
+    let _ = result?;
+    Ok(faults)
+}
+
+/// Ends faults.
+fn end(call: &Call<'_>, faults: &[FaultId]) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    for name in host.session()?.end_faults(faults) {
+        let text = host.session()?.end_text(&name);
+        host.say(Kind::Fault, &format!("↯ {text}"))?;
+    }
+    Ok(())
+}
+
+/// Starts a random fault and schedules its end.
+fn strike(call: &Call<'_>, fault: &ChaosFault) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    let session = host.session()?;
+    session.open_scope(true);
+    let begun = fault.begin(session);
+    let faults = session.close_scope();
+    let text = begun.map_err(|text| Problem::with_lines(&text))?;
+    host.plan(fault.until, Plan::End(faults));
+    host.say(Kind::Fault, &format!("↯ {text}"))
+}
+
+/// Lets virtual time pass until a process ends, at most until `deadline`; `None` if it is still running.
+pub(super) fn pass_until_exit(call: &Call<'_>, process: ProcessId, deadline: Nanos) -> Fallible<Option<Exit>> {
+    pass_until(call, deadline, Test::Always, &mut || Ok(poll(call, process)?.is_some()))?;
+    let exit = poll(call, process)?;
+    if exit.is_some() {
+        borrow(call.host).flush(process)?;
+    }
+    Ok(exit)
+}
+
+/// How a process ended, if it has.
+pub(super) fn poll(call: &Call<'_>, process: ProcessId) -> Fallible<Option<Exit>> {
+    let mut host = borrow(call.host);
+    let known = host.processes.get(&process).and_then(|known| known.exit.clone());
+    if known.is_some() {
+        return Ok(known);
+    }
+    let exit = host.session()?.poll(process);
+    if let Some(exit) = &exit {
+        host.processes.entry(process).or_default().exit = Some(exit.clone());
+    }
+    Ok(exit)
+}
+
+/// When a closure's condition is to be tested.
+pub(super) fn test_of(call: &Call<'_>, closure: &FnPtr) -> Test {
+    if text::only_reads(call.context, call.host, closure) { Test::OnRead } else { Test::OnChange }
+}
+
+/// Evaluates a condition.
+pub(super) fn ask(call: &Call<'_>, closure: &FnPtr) -> Fallible<bool> {
+    Ok(answer(call, closure)?.as_bool().unwrap_or_default())
+}
+
+/// Evaluates a condition, and keeps the tag of its value.
+pub(super) fn answer(call: &Call<'_>, closure: &FnPtr) -> Fallible<Dynamic> {
+    let answer = closure.call_within_context::<Dynamic>(call.context, ())?;
+    let kind = super::errors::readable_type(answer.type_name());
+    if answer.is_bool() {
+        return Ok(answer);
+    }
+    let function = borrow(call.host).standing.testing().unwrap_or(call.function.name);
+    let problem = format!("the condition of `{function}` must return true or false, not {kind}");
+    Err(Problem::new(problem).hint("write it as a closure that ends in a comparison: || pods().len() == 5").into())
+}

@@ -1,0 +1,117 @@
+//! Expectations. A failed one is recorded, and the script continues.
+
+use rhai::{Dynamic, FnPtr};
+use simulation::duration;
+
+use super::super::drive::{Test, answer, pass_until, test_of};
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::reading::text;
+use super::super::reading::vacuous::{ListName, argument};
+use super::super::standing::empty_list;
+use super::super::words::one_line;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "expect",
+        group: Group::Checks,
+        signatures: &["expect(condition, message)"],
+        summary: "States a condition that must hold now; the message describes it. If it does not hold, the \
+            script continues, and the run ends with exit code 1. Returns whether it held.",
+        example: "expect(pods().filter(|p| p.ready).len() == 5, \"all five replicas are ready\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: expect,
+    },
+    Function {
+        name: "expect_within",
+        group: Group::Checks,
+        signatures: &["expect_within(timeout, condition, message)"],
+        summary: "States a condition that must hold within a time, and lets virtual time pass until it does. The \
+            condition is a closure; it is tested whenever an object changes. A condition that holds only because \
+            a list is empty (`pods().all(…)` without pods) has checked nothing and does not count, here and in \
+            `expect`; to expect an empty list, write `pods().len() == 0`. Returns whether it held.",
+        example: "expect_within(\"30s\", || pods().filter(|p| p.ready).len() == 3, \"all three pods are ready\");",
+        receiver: Receiver::Cluster,
+        arity: 3..=3,
+        run: expect_within,
+    },
+];
+
+fn expect(call: &Call<'_>) -> Fallible<Dynamic> {
+    let message = call.text(1, "message")?;
+    let condition = call.arg(0)?;
+    let Ok(held) = condition.as_bool() else {
+        let problem = call.wrong("condition", "true or false", condition);
+        return Err(match condition.is_fnptr() {
+            true => problem.hint("to wait for a condition: expect_within(\"30s\", || …, \"message\")"),
+            false => problem,
+        }
+        .into());
+    };
+    let message = one_line(&message);
+    let empty = vacuous_list(call, condition);
+    borrow(call.host).reading.vacuous.forget();
+    match empty {
+        Some(list) => record(call, false, &message, &format!(" ({})", list.reason(&message))),
+        None => record(call, held, &message, ""),
+    }
+}
+
+/// The empty list on which the value of a condition depends, if there is one.
+fn vacuous_list(call: &Call<'_>, value: &Dynamic) -> Option<ListName> {
+    if !value.as_bool().unwrap_or(false) {
+        return None;
+    }
+    let suspicious = borrow(call.host).reading.vacuous.any().is_some();
+    let text = if suspicious { text::of(call.context, call.host) } else { None };
+    let condition = text.as_ref().and_then(|text| argument(text, call.context.call_position()));
+    borrow(call.host).reading.vacuous.below(value, text.as_deref(), condition.as_ref())
+}
+
+fn expect_within(call: &Call<'_>) -> Fallible<Dynamic> {
+    let timeout = call.duration(0)?;
+    let message = one_line(&call.text(2, "message")?);
+    let condition = match call.arg(1)? {
+        given if given.is_bool() => {
+            let problem = Problem::new(
+                "the condition given to `expect_within` is evaluated before the call, so waiting cannot change it",
+            );
+            return Err(problem.hint("make it a closure, with two bars before it: || pods().len() == 5").into());
+        }
+        _ => call.closure(1)?,
+    };
+    let began = borrow(call.host).session()?.now();
+    let test = test_of(call, &condition);
+    let mut empty = None;
+    let held = pass_until(call, began.saturating_add(timeout), test, &mut || {
+        let holds;
+        (holds, empty) = holds_over_something(call, &condition, test)?;
+        Ok(holds)
+    })?;
+    let took = borrow(call.host).now().saturating_sub(began);
+    let remark = match (held, empty) {
+        (true, _) => format!(" (after {})", duration::text(took / 1_000_000 * 1_000_000)),
+        (false, None) => format!(" (not within {})", duration::text(timeout)),
+        (false, Some(list)) => format!(" (not within {}: {})", duration::text(timeout), list.reason(&message)),
+    };
+    record(call, held, &message, &remark)
+}
+
+/// Whether a condition holds. If it holds only because a list is empty, the answer is false, with that list.
+fn holds_over_something(call: &Call<'_>, condition: &FnPtr, test: Test) -> Fallible<(bool, Option<ListName>)> {
+    borrow(call.host).reading.vacuous.forget();
+    let value = answer(call, condition)?;
+    if !value.as_bool().unwrap_or_default() {
+        return Ok((false, None));
+    }
+    let text = text::of(call.context, call.host);
+    let empty = empty_list(call, condition, test, text.as_deref(), &value);
+    Ok((empty.is_none(), empty))
+}
+
+fn record(call: &Call<'_>, held: bool, message: &str, remark: &str) -> Fallible<Dynamic> {
+    borrow(call.host).checked(held, message, remark, call.place(), None)?;
+    Ok(held.into())
+}

@@ -1,0 +1,70 @@
+//! The cluster, and the script's settings.
+
+use rhai::Dynamic;
+use simulation::session::Session;
+
+use super::super::convert::to_json;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::settings;
+use super::{Call, Cluster, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "cluster",
+        group: Group::Cluster,
+        signatures: &["cluster(#{ … })", "cluster()"],
+        summary: "Starts a cluster, waits until it is idle, and returns it; that moment is the script's time \
+            zero. The map describes the cluster: the number of `nodes` and of `etcd` members, the latency \
+            `profile`, the `seed` and more, see below. A script has one cluster. `--seed` and `--profile` on the \
+            command line override the map.",
+        example: "let c = cluster(#{ nodes: 3, etcd: 3, profile: \"laptop\" });",
+        receiver: Receiver::None,
+        arity: 0..=1,
+        run: cluster,
+    },
+    Function {
+        name: "setting",
+        group: Group::Cluster,
+        signatures: &["setting(name, default)"],
+        summary: "A value that can be set with `--set name=value`, or else the default. It must have the type of \
+            the default.",
+        example: "let replicas = setting(\"replicas\", 5);",
+        receiver: Receiver::None,
+        arity: 2..=2,
+        run: setting,
+    },
+];
+
+fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
+    let spec = match call.args.first() {
+        None => serde_json::Value::Object(serde_json::Map::new()),
+        Some(map) if map.is_map() => to_json(map)
+            .map_err(|problem| Problem::new(format!("the map given to `cluster` is not plain data: {problem}")))?,
+        Some(other) => return Err(call.wrong("description", "a map", other).into()),
+    };
+    let mut host = borrow(call.host);
+    if let Some(place) = &host.made_at {
+        let text = format!("this script already has a cluster, created at {place}");
+        return Err(Problem::new(text)
+            .hint("a script has one cluster; to compare two, use two scripts or --set")
+            .into());
+    }
+    let session =
+        Session::create_with(&host.files, &spec, &host.options.overrides).map_err(|text| Problem::with_lines(&text))?;
+    host.session = Some(session);
+    host.made_at = Some(call.place());
+    Ok(Dynamic::from(Cluster))
+}
+
+fn setting(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = call.text(0, "name")?;
+    let default = call.arg(1)?;
+    let mut host = borrow(call.host);
+    host.asked.insert(name.to_string());
+    let Some((_, given)) = host.options.settings.iter().rev().find(|(key, _)| key.as_str() == name.as_str()) else {
+        return Ok(default.clone());
+    };
+    let value = settings::value(&name, given, default)?;
+    Ok(value.ok_or_else(|| call.wrong("default", "a number, text or a boolean", default))?)
+}

@@ -1,0 +1,109 @@
+//! Forks of the cluster: the same past, other futures.
+
+use rhai::Dynamic;
+use simulation::outcome::{self, Outcome};
+use simulation::transcript::Kind;
+
+use super::super::convert::to_script;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::{Aside, borrow};
+use super::{Call, Function, Group, Receiver};
+
+/// A fork as a value of a script: its place in the host's list.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Future(usize);
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "fork",
+        group: Group::Cluster,
+        signatures: &["fork()"],
+        summary: "Copies the cluster as it is now, with everything that is under way, and returns the copy. Without \
+            further actions both have the same future. `other.run(…)` acts in the copy, and `differences(other)` \
+            compares the two.",
+        example: "let other = fork();\nother.run(|| crash(\"node/worker-1\"));\nrun_for(\"5m\");\nother.run(|| run_for(\"5m\"));\n\
+            print(differences(other).text);",
+        receiver: Receiver::Cluster,
+        arity: 0..=0,
+        run: fork,
+    },
+    Function {
+        name: "run",
+        group: Group::Cluster,
+        signatures: &["other.run(closure)"],
+        summary: "Calls a closure in which all functions concern the copy that `fork` returned, and returns the closure's \
+            result. Time passes only in the copy.",
+        example: "let other = fork();\nother.run(|| { kubectl(\"scale deployment/web --replicas=9\"); run_for(\"1m\"); });",
+        receiver: Receiver::Value,
+        arity: 2..=2,
+        run,
+    },
+    Function {
+        name: "differences",
+        group: Group::Cluster,
+        signatures: &["differences(other)"],
+        summary: "Compares the cluster with a copy that `fork` returned: a map with `workloads` (each with `workload`, \
+            `below_desired` and `without_any` in seconds since the fork, `moved`, `from`, `to`), `pending` (pods without \
+            a node since the fork, and why), `blocked` (pods that a drain could not evict, with their budget), \
+            `settled_after` (seconds until all pods ran again; `()` if they do not), `nodes`, and `text`, the same as \
+            tables. A copy in which no time has passed stands for the cluster before the change.",
+        example: "let before = fork();\nkubectl(\"drain worker-1 --ignore-daemonsets\");\nrun_for(\"5m\");\n\
+            print(differences(before).text);",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: differences,
+    },
+];
+
+fn fork(call: &Call<'_>) -> Fallible<Dynamic> {
+    let mut host = borrow(call.host);
+    let session = host.session()?;
+    session.follow();
+    let copy = session.clone();
+    host.asides.push(Aside::of(copy));
+    Ok(Dynamic::from(Future(host.asides.len() - 1)))
+}
+
+fn future(call: &Call<'_>, index: usize) -> Fallible<Future> {
+    let arg = call.arg(index)?;
+    let found = arg.read_lock::<Future>().map(|future| *future);
+    let found = found.ok_or_else(|| call.wrong("copy", "what `fork` has returned", arg))?;
+    match borrow(call.host).asides.get(found.0) {
+        Some(aside) if !aside.is_active => Ok(found),
+        _ => Err(Problem::new("the functions concern this copy already")
+            .hint("in a closure given to `other.run`, leave out `other`")
+            .into()),
+    }
+}
+
+fn run(call: &Call<'_>) -> Fallible<Dynamic> {
+    let Future(number) = future(call, 0)?;
+    let closure = call.closure(1)?;
+    {
+        let mut host = borrow(call.host);
+        host.say(Kind::Note, "In the copy:")?;
+        host.exchange(number);
+    }
+    let result = closure.call_within_context::<Dynamic>(call.context, ());
+    let mut host = borrow(call.host);
+    host.exchange(number);
+    host.say(Kind::Note, "Back in the cluster:")?;
+    result
+}
+
+fn differences(call: &Call<'_>) -> Fallible<Dynamic> {
+    let Future(number) = future(call, 0)?;
+    let mut host = borrow(call.host);
+    let host = &mut *host;
+    let other = host.asides.get(number).and_then(|aside| aside.session.as_ref());
+    let (Some(other), Some(session)) = (other, &host.session) else {
+        return Err(Problem::new("there is no cluster to compare").into());
+    };
+    let outcome = Outcome::of(other, session);
+    let chart = outcome::chart::of(&outcome, other, session, "with and without the change");
+    host.futures = chart;
+    let mut value = serde_json::to_value(&outcome).unwrap_or_default();
+    value["text"] = outcome::text::of(&outcome).trim_end().into();
+    host.outcome = Some(outcome);
+    Ok(to_script(&value))
+}

@@ -1,0 +1,263 @@
+//! Faults of registries and whole machines: failing pulls, resource pressure, graceful shutdown; also static pods.
+
+use rhai::{Dynamic, ImmutableString};
+use simulation::spec;
+use wavetank_engine::registry::Trouble;
+
+use super::super::convert::to_json;
+use super::super::errors::{Fallible, Problem};
+use super::faults::{act, names};
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "registry_down",
+        group: Group::Faults,
+        signatures: &["registry_down()", "registry_down(what)", "registry_down(what, how)"],
+        summary: "Makes registries unreachable until `registry_up`: all of them, that of a host \
+            (`\"docker.io\"`), or for one image (`\"nginx:1.25\"`). `how` is `\"timeout\"` (default: a pull \
+            fails after 30 s with `i/o timeout`) or `\"refused\"` (at once, with `connection refused`). Images \
+            that are already on a node still start, unless their `imagePullPolicy` is `Always`.",
+        example: "registry_down();\nrun_for(\"2m\");\nregistry_up();\nregistry_down(\"docker.io\", \"refused\");",
+        receiver: Receiver::Cluster,
+        arity: 0..=2,
+        run: down,
+    },
+    Function {
+        name: "registry_slow",
+        group: Group::Faults,
+        signatures: &["registry_slow(speed)", "registry_slow(what, speed)"],
+        summary: "Limits the speed at which registries send each image. `what` is as for `registry_down`. Without \
+            this, the duration of a pull follows from `bandwidth` and `pull` of the cluster's `kubelet`, and \
+            from the cluster's `image_sizes`.",
+        example: "registry_slow(\"500 kB/s\");\nregistry_slow(\"ghcr.io\", \"5 MB/s\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=2,
+        run: slow,
+    },
+    Function {
+        name: "registry_limited",
+        group: Group::Faults,
+        signatures: &["registry_limited(pulls)", "registry_limited(what, pulls)"],
+        summary: "Limits registries to this many pulls a minute, for all nodes together; further pulls get `429 \
+            Too Many Requests`. `what` is as for `registry_down`.",
+        example: "registry_limited(\"docker.io\", 10);",
+        receiver: Receiver::Cluster,
+        arity: 1..=2,
+        run: limited,
+    },
+    Function {
+        name: "registry_lacks",
+        group: Group::Faults,
+        signatures: &["registry_lacks(image)"],
+        summary: "Makes the registry answer `not found` for an image.",
+        example: "registry_lacks(\"nginx:9.9\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: lacks,
+    },
+    Function {
+        name: "registry_up",
+        group: Group::Faults,
+        signatures: &["registry_up()", "registry_up(what)"],
+        summary: "Ends `registry_down`, `registry_slow`, `registry_limited` and `registry_lacks`, for all \
+            registries or for the same `what`. `heal` does so as well.",
+        example: "registry_up(\"docker.io\");",
+        receiver: Receiver::Cluster,
+        arity: 0..=1,
+        run: up,
+    },
+    Function {
+        name: "node_pressure",
+        group: Group::Faults,
+        signatures: &["node_pressure(node, #{ … })"],
+        summary: "Limits what a node, or each of a list, has left: `memory_available`, `nodefs_available`, \
+            `imagefs_available` as sizes or percentages, `pids` as a number or percentage. From then on the \
+            usage of its pods (and, on a disk, of images) is counted: a container uses the memory given in its \
+            pod's annotation `wavetank.dev/memory`, or else what it requests. Pods with this annotation can put \
+            a node under pressure without this function. The kubelet checks every 10 s; below a threshold it \
+            reports pressure, deletes unused images if the disk is short, and evicts pods, one at a time. The \
+            thresholds are the kubelet's defaults (100Mi; 10 % of nodefs, 15 % of imagefs; none for pids) or \
+            `eviction_hard` and `eviction_soft` of the cluster's `kubelet`.",
+        example: "node_pressure(\"worker-1\", #{ memory_available: \"50Mi\" });\nnode_pressure(\"worker-2\", #{ nodefs_available: \"5%\" });",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: pressure,
+    },
+    Function {
+        name: "node_relief",
+        group: Group::Faults,
+        signatures: &["node_relief(node)"],
+        summary: "Ends `node_pressure` on a node, or on each of a list. The node still reports pressure for five \
+            minutes (`eviction_pressure_transition_period`).",
+        example: "node_relief(\"worker-1\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: relief,
+    },
+    Function {
+        name: "shutdown",
+        group: Group::Faults,
+        signatures: &["shutdown(node)"],
+        summary: "Shuts down a node (`worker-1` or `node/worker-1`), or each of a list; \
+            `restart(\"node/worker-1\")` boots it, as soon as it is off. If the cluster's `kubelet` has a \
+            `shutdown_grace_period`, the kubelet reports the node as not ready and stops its pods, critical ones \
+            last; otherwise the machine is off at once, as after `crash`.",
+        example: "shutdown(\"worker-1\");\nrun_for(\"1m\");\nrestart(\"node/worker-1\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: shutdown,
+    },
+    Function {
+        name: "static_pod",
+        group: Group::Faults,
+        signatures: &["static_pod(node, manifest)"],
+        summary: "Puts a pod's manifest (YAML text or a map) into `/etc/kubernetes/manifests` of a node, under \
+            the pod's name. The kubelet runs the pod even without the API server, and shows it there as a mirror \
+            pod NAME-NODE, which is created again if it is deleted. A manifest of the same name replaces it.",
+        example: "static_pod(\"worker-1\", `\n    apiVersion: v1\n    kind: Pod\n    metadata: { name: agent, namespace: kube-system }\n    \
+            spec: { containers: [{ name: agent, image: \"agent:1.0\" }] }\n`);",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: static_pod,
+    },
+    Function {
+        name: "remove_static_pod",
+        group: Group::Faults,
+        signatures: &["remove_static_pod(node, name)"],
+        summary: "Moves a manifest out of `/etc/kubernetes/manifests`: one that `static_pod` has added or, in a cluster \
+            with `like`, one of the control plane (`etcd`, `kube-apiserver`, `kube-controller-manager`, \
+            `kube-scheduler`). The kubelet stops the pod, and with it the component.",
+        example: "remove_static_pod(\"worker-1\", \"agent\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: remove_static_pod,
+    },
+    Function {
+        name: "restore_static_pod",
+        group: Group::Faults,
+        signatures: &["restore_static_pod(node, name)"],
+        summary: "Moves a manifest back that `remove_static_pod` has moved away; the kubelet starts a new pod.",
+        example: "restore_static_pod(\"worker-1\", \"agent\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: restore_static_pod,
+    },
+];
+
+fn down(call: &Call<'_>) -> Fallible<Dynamic> {
+    let trouble = match call.args.len() {
+        2 => match &*call.text(1, "way")? {
+            "timeout" => Trouble::Silent,
+            "refused" => Trouble::Refuses,
+            other => {
+                let problem =
+                    Problem::new(format!("`registry_down` takes \"timeout\" or \"refused\", not \"{other}\""));
+                return Err(problem.into());
+            }
+        },
+        _ => Trouble::Silent,
+    };
+    let target = target(call, 1)?;
+    act(call, |session| Ok(session.registry_fault(target.as_deref(), trouble)))
+}
+
+/// The registry or image: the first argument, if there are at least `from` arguments.
+fn target(call: &Call<'_>, from: usize) -> Fallible<Option<ImmutableString>> {
+    if call.args.len() < from {
+        return Ok(None);
+    }
+    let name = call.text(0, "registry or image")?;
+    match name.is_empty() || name.contains(char::is_whitespace) {
+        true => Err(Problem::new(format!("\"{name}\" is neither a registry's host nor an image"))
+            .hint("write \"docker.io\" or \"nginx:1.25\"")
+            .into()),
+        false => Ok(Some(name)),
+    }
+}
+
+fn slow(call: &Call<'_>) -> Fallible<Dynamic> {
+    let target = target(call, 2)?;
+    let text = call.text(call.args.len() - 1, "speed")?;
+    let Some(bytes) = spec::kubelet::speed(&text) else {
+        return Err(Problem::new(format!("a speed is text such as \"500 kB/s\" or \"5 MB/s\", not \"{text}\"")).into());
+    };
+    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Slow(bytes))))
+}
+
+fn limited(call: &Call<'_>) -> Fallible<Dynamic> {
+    let target = target(call, 2)?;
+    let arg = call.arg(call.args.len() - 1)?;
+    let Some(pulls) = arg.as_int().ok().and_then(|pulls| u32::try_from(pulls).ok()) else {
+        return Err(call.wrong("number of pulls", "a whole number of at least 0", arg).into());
+    };
+    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Limited(pulls))))
+}
+
+fn lacks(call: &Call<'_>) -> Fallible<Dynamic> {
+    let target = target(call, 1)?;
+    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Lacks)))
+}
+
+fn up(call: &Call<'_>) -> Fallible<Dynamic> {
+    let target = target(call, 1)?;
+    act(call, |session| Ok(session.registry_up(target.as_deref())))
+}
+
+fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
+    let nodes = names(call, 0)?;
+    let left = call.arg(1)?;
+    if !left.is_map() {
+        return Err(call.wrong("rest", "a map like #{ memory_available: \"50Mi\" }", left).into());
+    }
+    let value = to_json(left).map_err(Problem::new)?;
+    let left = spec::kubelet::pressure(&value).map_err(|text| Problem::with_lines(&text))?;
+    act(call, |session| {
+        let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.node_pressure(node, &left)).collect();
+        Ok(texts?.join("\n"))
+    })
+}
+
+fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (nodes, nothing) = (names(call, 0)?, Default::default());
+    act(call, |session| {
+        let texts: Result<Vec<String>, String> =
+            nodes.iter().map(|node| session.node_pressure(node, &nothing)).collect();
+        Ok(texts?.join("\n"))
+    })
+}
+
+fn shutdown(call: &Call<'_>) -> Fallible<Dynamic> {
+    let nodes = names(call, 0)?;
+    act(call, |session| {
+        let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.shut_down(node)).collect();
+        Ok(texts?.join("\n"))
+    })
+}
+
+fn static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
+    let node = call.text(0, "node")?;
+    let manifest = call.arg(1)?;
+    let value = if manifest.is_map() {
+        to_json(manifest).map_err(Problem::new)?
+    } else {
+        let text = super::super::words::dedent(&call.text(1, "manifest")?);
+        let mut documents =
+            kubectl::yaml_documents(&text).map_err(|why| Problem::new(format!("the manifest is not YAML: {why}")))?;
+        match (documents.pop(), documents.is_empty()) {
+            (Some(one), true) => one,
+            _ => return Err(Problem::new("the manifest of a static pod must be one YAML document").into()),
+        }
+    };
+    act(call, |session| session.static_pod(&node, &value))
+}
+
+fn restore_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (node, name) = (call.text(0, "node")?, call.text(1, "pod")?);
+    act(call, |session| session.restore_static_pod(&node, &name))
+}
+
+fn remove_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (node, name) = (call.text(0, "node")?, call.text(1, "pod")?);
+    act(call, |session| session.remove_static_pod(&node, &name))
+}

@@ -1,0 +1,124 @@
+//! Figures about the placement of pods, as in `wavetank compare`, and the script's own, for `wavetank sweep`.
+
+use rhai::{Dynamic, Map};
+use simulation::transcript::Kind;
+use simulation::{duration, measures};
+
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::words::one_line;
+use super::super::{Figure, Measured};
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[Function {
+    name: "measure",
+    group: Group::Objects,
+    signatures: &["measure()", "measure(name, value)", "measure(name, value, unit)"],
+    summary: "With a name and a value, states a figure of this run: a number, a duration such as `now()` (counted in \
+        seconds), `true` or `false`. `wavetank sweep` collects it over many seeds and settings. The unit is a text \
+        such as `\"%\"`, or a map: \
+        `#{ unit: \"%\", better: \"higher\" }` says that high values are good; without it low numbers and `true` are. \
+        Stated several times, the figure is a line over time, and its last value counts for the run.\n\n\
+        Without arguments, measures how the pods are distributed over the nodes now, and how long they waited for a \
+        node, as a map: `pods` and `pending` (with and without a node), `nodes`, `used_nodes`, `node_deviation`, \
+        `node_skew`, `zone_skew` (pods per node and zone; `()` with fewer than two zones), `cpu_used`, \
+        `memory_used` (mean over the used nodes, in percent), `cpu_stranded`, `memory_stranded` (the percentage \
+        of the free capacity that no pod with the largest requests could use), `wait_p50`, `wait_p95`, \
+        `wait_p99` (from creation to binding, in seconds; `()` if no pod was bound). `wavetank compare` shows \
+        the same figures side by side.",
+    example: "let m = measure();\nexpect(m.pending == 0 && m.used_nodes <= 3, \"the pods are packed\");\n\
+        measure(\"time to pack\", now());",
+    receiver: Receiver::Cluster,
+    arity: 0..=3,
+    run: measure,
+}];
+
+fn measure(call: &Call<'_>) -> Fallible<Dynamic> {
+    if !call.args.is_empty() {
+        return state(call);
+    }
+    let measures = measures::of(borrow(call.host).session()?);
+    let count = |number: u64| Dynamic::from(number as i64);
+    let wait = |percent| measures.wait(percent).map_or(Dynamic::UNIT, |wait| (wait as f64 / 1e9).into());
+    let fields: [(&str, Dynamic); 14] = [
+        ("pods", count(measures.pods)),
+        ("pending", count(measures.pending)),
+        ("nodes", count(measures.nodes)),
+        ("used_nodes", count(measures.used_nodes)),
+        ("node_deviation", measures.node_deviation.into()),
+        ("node_skew", count(measures.node_skew)),
+        ("zone_skew", measures.zone_skew.map_or(Dynamic::UNIT, count)),
+        ("cpu_used", measures.cpu_used.into()),
+        ("memory_used", measures.memory_used.into()),
+        ("cpu_stranded", measures.cpu_stranded.into()),
+        ("memory_stranded", measures.memory_stranded.into()),
+        ("wait_p50", wait(50)),
+        ("wait_p95", wait(95)),
+        ("wait_p99", wait(99)),
+    ];
+    Ok(fields.into_iter().map(|(name, value)| (name.into(), value)).collect::<Map>().into())
+}
+
+/// Records a figure that the script states.
+fn state(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = one_line(&call.text(0, "name")?);
+    if name.trim().is_empty() {
+        return Err(Problem::new("a measured figure needs a name")
+            .hint("write measure(\"downtime\", 3.5, \"s\")")
+            .into());
+    }
+    let given = call.arg(1)?;
+    let (mut unit, better) = notes(call)?;
+    if let Ok(text) = given.clone().into_immutable_string() {
+        let length = duration::parse(&text).map_err(|problem| {
+            Problem::new(problem).hint("a measured figure is a number, a duration such as now(), true or false")
+        })?;
+        unit = if unit.is_empty() { "s".to_owned() } else { unit };
+        return record(call, name, Figure::Number(length as f64 / 1e9), unit, better);
+    }
+    let value = match (given.as_bool(), given.as_int(), given.as_float()) {
+        (Ok(flag), ..) => Figure::Flag(flag),
+        (_, Ok(number), _) => Figure::Number(number as f64),
+        // Adding zero turns -0 into 0, which is the same number with another text.
+        (.., Ok(number)) if number.is_finite() => Figure::Number(number + 0.0),
+        (.., Ok(number)) => {
+            let problem = Problem::new(format!("`{name}` is {number}, which cannot be compared with other runs"));
+            return Err(problem.hint("check for a division by zero, or leave the figure out of this run").into());
+        }
+        _ => return Err(call.wrong("value", "a number, a duration, true or false", given).into()),
+    };
+    record(call, name, value, unit, better)
+}
+
+fn record(call: &Call<'_>, name: String, value: Figure, unit: String, better: Option<bool>) -> Fallible<Dynamic> {
+    let higher_is_better = better.unwrap_or(matches!(value, Figure::Flag(_)));
+    let mut host = borrow(call.host);
+    let at = host.now();
+    host.say(Kind::Output, format!("measured {name}: {value} {unit}").trim_end())?;
+    host.measured.push(Measured { name, at, value, unit, higher_is_better });
+    Ok(Dynamic::UNIT)
+}
+
+/// The unit, and whether high values are the better ones, if the script says so.
+fn notes(call: &Call<'_>) -> Fallible<(String, Option<bool>)> {
+    let Some(notes) = call.args.get(2) else { return Ok((String::new(), None)) };
+    let wrong = || {
+        let problem = call.wrong("third argument", "a unit such as \"s\", or a map with `unit` and `better`", notes);
+        problem.hint("write measure(\"answered\", 99.2, #{ unit: \"%\", better: \"higher\" })")
+    };
+    if let Ok(unit) = notes.clone().into_immutable_string() {
+        return Ok((one_line(&unit), None));
+    }
+    let (mut unit, mut better) = (String::new(), None);
+    let map = notes.read_lock::<Map>().ok_or_else(wrong)?;
+    for (key, value) in map.iter() {
+        let text = value.clone().into_immutable_string().map_err(|_| wrong())?;
+        match (key.as_str(), text.as_str()) {
+            ("unit", text) => unit = one_line(text),
+            ("better", "higher") => better = Some(true),
+            ("better", "lower") => better = Some(false),
+            _ => return Err(wrong().into()),
+        }
+    }
+    Ok((unit, better))
+}

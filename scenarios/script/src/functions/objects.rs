@@ -1,0 +1,130 @@
+//! Reading the objects stored in etcd, without a request and without virtual time passing.
+
+use rhai::{Dynamic, Engine, ImmutableString};
+use simulation::session::Session;
+use wavetank_engine::objects::Kind;
+
+use super::super::convert::to_json;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::{Host, borrow};
+use super::super::object::Object;
+use super::super::reading::Reading;
+use super::super::reading::listing::{Listing, hand_out};
+use super::super::reading::vacuous::ListName;
+use super::super::reading::view::SharedView;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "pods",
+        group: Group::Objects,
+        signatures: &["pods()", "pods(namespace)"],
+        summary: "The pods of the namespace `default`, or of the given one; `\"*\"` means all namespaces.",
+        example: "let ready = pods().filter(|p| p.ready);\nlet system = pods(\"kube-system\");",
+        receiver: Receiver::Cluster,
+        arity: 0..=1,
+        run: pods,
+    },
+    Function {
+        name: "nodes",
+        group: Group::Objects,
+        signatures: &["nodes()"],
+        summary: "All nodes.",
+        example: "expect(nodes().filter(|n| n.ready).len() == 3, \"all three nodes are ready\");",
+        receiver: Receiver::Cluster,
+        arity: 0..=0,
+        run: nodes,
+    },
+    Function {
+        name: "list",
+        group: Group::Objects,
+        signatures: &["list(kind)", "list(kind, namespace)"],
+        summary: "The objects of a kind, by any name that kubectl accepts: `\"deployments\"`, `\"rs\"`, \
+            `\"events\"`. The namespace is `default` if it is not given; `\"*\"` means all.",
+        example: "for event in list(\"events\") { print(event.reason); }",
+        receiver: Receiver::Cluster,
+        arity: 1..=2,
+        run: list,
+    },
+    Function {
+        name: "get",
+        group: Group::Objects,
+        signatures: &["get(kind, name)", "get(kind, name, namespace)"],
+        summary: "One object, or `()` if it does not exist.",
+        example: "let web = get(\"deployment\", \"web\");\nexpect(web != (), \"the deployment exists\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=3,
+        run: get,
+    },
+];
+
+/// `pod.ready`, `pod["ready"]`, `pod.spec`, `pod.to_map()`.
+pub(super) fn register_fields(engine: &mut Engine) {
+    engine.register_indexer_get(|object: &mut Object, name: ImmutableString| -> Fallible<Dynamic> {
+        object.field(&name).map_err(Into::into)
+    });
+    engine.register_indexer_set(|object: &mut Object, name: ImmutableString, value: Dynamic| -> Fallible<()> {
+        let value = to_json(&value).map_err(|problem| Problem::new(format!("`{name}`: {problem}")))?;
+        *object = object.with(&name, value)?;
+        Ok(())
+    });
+    engine.register_fn("to_map", |object: &mut Object| object.to_map());
+    engine.register_fn("to_json", |object: &mut Object| object.json().to_string());
+    engine.register_fn("to_string", |object: &mut Object| object.json().to_string());
+    engine.register_fn("to_debug", |object: &mut Object| object.json().to_string());
+    engine.register_fn("==", |a: Object, b: Object| a.is_same(&b) || a.json() == b.json());
+    engine.register_fn("!=", |a: Object, b: Object| !a.is_same(&b) && a.json() != b.json());
+}
+
+fn pods(call: &Call<'_>) -> Fallible<Dynamic> {
+    let namespace = if call.args.is_empty() { "default".into() } else { call.text(0, "namespace")? };
+    listed(call, "pods", &namespace)
+}
+
+fn nodes(call: &Call<'_>) -> Fallible<Dynamic> {
+    listed(call, "nodes", "*")
+}
+
+fn list(call: &Call<'_>) -> Fallible<Dynamic> {
+    let kind = call.text(0, "kind")?;
+    let namespace = if call.args.len() > 1 { call.text(1, "namespace")? } else { "default".into() };
+    listed(call, &kind, &namespace)
+}
+
+fn get(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (kind, name) = (call.text(0, "kind")?, call.text(1, "name")?);
+    let namespace = if call.args.len() > 2 { call.text(2, "namespace")? } else { "default".into() };
+    let found = look(call, &kind, |reading, session, kind| reading.object(session, kind, &namespace, &name))?;
+    Ok(found.map_or(Dynamic::UNIT, Dynamic::from))
+}
+
+fn listed(call: &Call<'_>, kind: &str, namespace: &str) -> Fallible<Dynamic> {
+    let (kind, view) = look(call, kind, |reading, session, kind| (kind, reading.list(session, kind, namespace)))?;
+    let place = match namespace {
+        _ if !kind.namespaced() => String::new(),
+        "*" => " in any namespace".to_string(),
+        _ => format!(" in namespace {namespace}"),
+    };
+    let args: Vec<String> = call.args.iter().map(|arg| format!("\"{arg}\"")).collect();
+    let name =
+        ListName::new(format!("{}{place}", kind.plural()), format!("{}({})", call.function.name, args.join(", ")));
+    Ok(hand_out(call.context, call.host, Listing { view, name }))
+}
+
+/// The objects of a kind in a namespace, as a view that is brought up to date at each read.
+pub(super) fn in_namespace(call: &Call<'_>, kind: &str, namespace: &str) -> Fallible<SharedView> {
+    look(call, kind, |reading, session, kind| reading.list(session, kind, namespace))
+}
+
+/// Reads the stored objects of a kind, which may be given by any of its names.
+pub(super) fn look<T>(
+    call: &Call<'_>,
+    kind: &str,
+    look: impl FnOnce(&mut Reading, &Session, Kind) -> T,
+) -> Fallible<T> {
+    let mut host = borrow(call.host);
+    let Host { session, reading, .. } = &mut *host;
+    let session = session.as_ref().ok_or_else(super::super::host::no_cluster)?;
+    let kind = session.kind(&kind.to_lowercase()).map_err(|text| Problem::with_lines(&text))?;
+    Ok(look(reading, session, kind))
+}

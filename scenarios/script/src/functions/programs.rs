@@ -1,0 +1,125 @@
+//! The programs in the containers: answers to probes, output, results of commands.
+
+use rhai::{Array, Dynamic};
+use simulation::session::Pods;
+use wavetank_engine::objects::Uid;
+
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::object::Object;
+use super::faults::act;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "health",
+        group: Group::Faults,
+        signatures: &["health(pods, probe, outcome)"],
+        summary: "Sets how the programs of some pods answer their probes from now on, without writing anything to \
+            the API. Select pods by name, by workload (`\"deployment/web\"`) or by labels (`\"app=web\"`), each \
+            with an optional ` -n NAMESPACE`, or pass a pod or a list that `pods()` has returned; a selection by \
+            workload or labels includes pods created later. The probe is `\"liveness\"`, `\"readiness\"`, \
+            `\"startup\"` or `\"all\"`. The outcome is `ok`, an HTTP status such as `500`, `refused`, `timeout`, \
+            `slow 3s` (the answer takes that long), `fail` or `fail TEXT` (a command with that output), or a \
+            schedule with times from now: `\"500, 30s: ok\"`. With `until restart` at the end, a restarted \
+            container follows its annotations again, as after a deadlock; `\"\"` removes the setting. The \
+            annotations `wavetank.dev/health`, and `wavetank.dev/liveness`, `/readiness`, `/startup` for one \
+            kind of probe, each also with `.CONTAINER`, do the same for a pod; their times count from the \
+            container's start.",
+        example: "health(\"deployment/web\", \"readiness\", \"500\");\nrun_for(\"1m\");\nhealth(pods()[0], \"liveness\", \"timeout until restart\");",
+        receiver: Receiver::Cluster,
+        arity: 3..=3,
+        run: health,
+    },
+    Function {
+        name: "prints",
+        group: Group::Faults,
+        signatures: &["prints(pods, text)", "prints(pods, container, text)"],
+        summary: "Makes the programs of some pods, or of one container in each, print a text now, which `kubectl \
+            logs` shows. Pods are selected as for `health`. Their regular output is set by the annotation \
+            `wavetank.dev/log` (or `wavetank.dev/log.CONTAINER`), with one entry per line: `starting`, `5s: \
+            listening`, `every 10s: GET /`; without it, by the `echo` commands of the container's own script.",
+        example: "prints(\"deployment/web\", \"panic: out of file descriptors\");\nkubectl(\"logs deployment/web --tail=1\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=3,
+        run: prints,
+    },
+    Function {
+        name: "kill_container",
+        group: Group::Faults,
+        signatures: &["kill_container(pods)", "kill_container(pods, container)"],
+        summary: "Kills the containers of some pods, or one container in each, with SIGKILL; the kubelet restarts them \
+            as their restart policies say. Pods are selected as for `health`. In a cluster with `like`, a container \
+            of the control plane takes its component with it: the scheduler schedules nothing until the kubelet has \
+            started its container again.",
+        example: "kill_container(\"deployment/web\");\nkill_container(\"app=web -n shop\", \"proxy\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=2,
+        run: kill_container,
+    },
+    Function {
+        name: "on_exec",
+        group: Group::Faults,
+        signatures: &["on_exec(pods, command, output)", "on_exec(pods, command, output, exit_code)"],
+        summary: "Sets the output and the exit code (default 0) of a command that `kubectl exec` runs in some \
+            pods, from now on. Pods are selected as for `health`, including those created later. The annotation \
+            `wavetank.dev/exec.COMMAND`, with the first word of the command, does the same for a pod; `echo`, \
+            `date`, `hostname`, `sleep` and similar commands work without it. Containers run no other commands.",
+        example: "on_exec(\"deployment/web\", \"nginx -v\", \"nginx version: nginx/1.25.5\");\nkubectl(\"exec deployment/web -- nginx -v\");",
+        receiver: Receiver::Cluster,
+        arity: 3..=4,
+        run: on_exec,
+    },
+];
+
+fn health(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (pods, probe, outcome) = (pods(call)?, call.text(1, "probe")?, call.text(2, "outcome")?);
+    act(call, |session| session.health(&pods, &probe, &outcome))
+}
+
+fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
+    let pods = pods(call)?;
+    let container = if call.args.len() > 2 { Some(call.text(1, "container")?) } else { None };
+    let text = call.text(call.args.len() - 1, "text")?;
+    let mut host = borrow(call.host);
+    let printed = host.session()?.prints(&pods, container.as_deref(), &text);
+    printed.map_err(|text| Problem::with_lines(&text))?;
+    Ok(Dynamic::UNIT)
+}
+
+fn kill_container(call: &Call<'_>) -> Fallible<Dynamic> {
+    let pods = pods(call)?;
+    let container = if call.args.len() > 1 { Some(call.text(1, "container")?) } else { None };
+    act(call, |session| session.kill_container(&pods, container.as_deref()))
+}
+
+fn on_exec(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (pods, command, output) = (pods(call)?, call.text(1, "command")?, call.text(2, "output")?);
+    let code = if call.args.len() > 3 { call.arg(3)?.as_int().ok() } else { Some(0) };
+    let Some(code) = code.filter(|code| (0..=255).contains(code)) else {
+        return Err(call.wrong("exit code", "a number from 0 to 255", call.arg(3)?).into());
+    };
+    borrow(call.host).session()?.on_exec(pods, &command, &output, code as i32);
+    Ok(Dynamic::UNIT)
+}
+
+/// The pods that the first argument selects.
+fn pods(call: &Call<'_>) -> Fallible<Vec<Pods>> {
+    let arg = call.arg(0)?;
+    let one = |value: &Dynamic| -> Fallible<Pods> {
+        if let Some(object) = value.clone().try_cast::<Object>() {
+            let uid = object.json()["metadata"]["uid"].as_str().and_then(Uid::parse);
+            return uid.map(Pods::One).ok_or_else(|| call.wrong("pod", "a pod", value).into());
+        }
+        let text = value.clone().into_immutable_string();
+        let text = text.map_err(|_| call.wrong("pod", "a name, a workload, labels, or what pods() returns", value))?;
+        Pods::parse(&text).map_err(|text| Problem::with_lines(&text).into())
+    };
+    match arg.read_lock::<Array>() {
+        Some(items) if items.is_empty() => {
+            Err(Problem::new(format!("`{}` is given an empty list of pods", call.function.name)).into())
+        }
+        Some(items) => items.iter().map(one).collect(),
+        None => Ok(vec![one(arg)?]),
+    }
+}

@@ -1,0 +1,74 @@
+//! The author's text in the transcript and on the timeline.
+
+use rhai::{Dynamic, ImmutableString};
+use simulation::transcript::Kind;
+
+use super::super::errors::Fallible;
+use super::super::host::borrow;
+use super::super::words::{dedent, one_line};
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "mark",
+        group: Group::Prose,
+        signatures: &["mark(text)"],
+        summary: "Adds a heading to the transcript and a line across the timeline.",
+        example: "mark(\"scale up\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: mark,
+    },
+    Function {
+        name: "note",
+        group: Group::Prose,
+        signatures: &["note(text)"],
+        summary: "Adds text for the reader to the transcript, one line or many. Common indentation is removed.",
+        example: "note(`\n    The Deployment is stored, but has no pods yet:\n    the controller has not seen \
+            it.\n`);",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: note,
+    },
+    Function {
+        name: "print",
+        group: Group::Prose,
+        signatures: &["print(value)"],
+        summary: "Prints a value to the transcript.",
+        example: "print(pods().len());",
+        receiver: Receiver::None,
+        arity: 1..=1,
+        run: print,
+    },
+];
+
+fn mark(call: &Call<'_>) -> Fallible<Dynamic> {
+    let text = call.text(0, "text")?;
+    let mut host = borrow(call.host);
+    host.session()?.mark(&text);
+    host.say(Kind::Mark, &format!("── {} ──", one_line(&text)))?;
+    Ok(Dynamic::UNIT)
+}
+
+fn note(call: &Call<'_>) -> Fallible<Dynamic> {
+    let text = dedent(&call.text(0, "text")?);
+    let text = text.trim_end_matches('\n');
+    let mut host = borrow(call.host);
+    if let Some(session) = host.session.as_mut() {
+        session.note(text);
+    }
+    host.say(Kind::Note, text)?;
+    Ok(Dynamic::UNIT)
+}
+
+fn print(call: &Call<'_>) -> Fallible<Dynamic> {
+    let value = call.arg(0)?;
+    // Objects of the cluster have a text only inside the engine.
+    let text = match call.context.call_native_fn::<ImmutableString>("to_string", (value.clone(),)) {
+        Ok(text) => text,
+        Err(_) => value.to_string().into(),
+    };
+    borrow(call.host).say(Kind::Output, text.trim_end_matches('\n'))?;
+    // Rhai passes the result of `print` to its own printer, which is disabled, and requires it to be text.
+    Ok("".into())
+}

@@ -1,0 +1,107 @@
+//! Requests of programs outside the simulator, as `wavetank serve` records them.
+
+use api::Asked;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use rhai::Dynamic;
+
+use super::super::convert::to_json;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "request",
+        group: Group::Commands,
+        signatures: &["request(#{ … })"],
+        summary: "Sends an HTTP request to the API server, as a program outside the cluster does; it does not wait, \
+            and prints nothing. `wavetank serve` records the requests of real clients in this form. The map has \
+            `id` (a number, for `hang_up`), `method`, `target` (path and query), and perhaps `type` (of the body), \
+            `program`, `user` (its name; the administrator by default) and `body`.",
+        example: "request(#{ id: 1, method: \"DELETE\", target: \"/api/v1/namespaces/default/pods/web-0\" });",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: request,
+    },
+    Function {
+        name: "input",
+        group: Group::Commands,
+        signatures: &["input(id, text)", "input(id, text, #{ base64: true })", "input(id)"],
+        summary: "Sends input for the command of a request that goes on: `exec` or `attach` with a protocol such as \
+            `v5.channel.k8s.io` as its `type`. At a terminal it is what is typed, with `\\r` for Enter. Binary data is \
+            in Base64. Without text, the input ends.",
+        example: "let target = \"/api/v1/namespaces/default/pods/web-0/exec?command=cat&stdin=true&stdout=true\";\n\
+            request(#{ id: 3, method: \"GET\", target: target, type: \"v5.channel.k8s.io\" });\n\
+            input(3, \"hello\\n\");\ninput(3);",
+        receiver: Receiver::Cluster,
+        arity: 1..=3,
+        run: input,
+    },
+    Function {
+        name: "hang_up",
+        group: Group::Commands,
+        signatures: &["hang_up(id)"],
+        summary: "Ends a request that goes on, such as a watch: its client has closed the connection.",
+        example: "request(#{ id: 2, method: \"GET\", target: \"/api/v1/pods?watch=true\" });\nrun_for(\"10s\");\nhang_up(2);",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: hang_up,
+    },
+];
+
+fn request(call: &Call<'_>) -> Fallible<Dynamic> {
+    let given = to_json(call.arg(0)?)?;
+    let text = |name: &str| given[name].as_str().unwrap_or_default().to_owned();
+    let asked = Asked {
+        method: text("method"),
+        target: text("target"),
+        content_type: text("type"),
+        program: text("program"),
+        user: text("user"),
+        body: text("body"),
+    };
+    let (Some(id), false, false) = (given["id"].as_u64(), asked.method.is_empty(), asked.target.is_empty()) else {
+        let example = "request(#{ id: 1, method: \"GET\", target: \"/api/v1/nodes\" })";
+        return Err(Problem::new("`request` needs a map with `id`, `method` and `target`").hint(example).into());
+    };
+    if asked.target.starts_with(etcd_api::PATHS) {
+        borrow(call.host).session()?.call_etcd(id, &asked).map_err(Problem::new)?;
+        return Ok(Dynamic::UNIT);
+    }
+    let refused = |status: serde_json::Value| Problem::new(status["message"].as_str().unwrap_or_default().to_owned());
+    let wanted = asked.call().map_err(refused)?;
+    let wanted = wanted.ok_or_else(|| Problem::new(format!("there are no objects at {}", asked.target)))?;
+    borrow(call.host).session()?.call(id, wanted, &asked.program);
+    Ok(Dynamic::UNIT)
+}
+
+fn input(call: &Call<'_>) -> Fallible<Dynamic> {
+    let number = number(call)?;
+    let data = match call.args.len() {
+        1 => None,
+        _ => Some(call.text(1, "text")?),
+    };
+    let packed = call.args.len() > 2 && to_json(call.arg(2)?)?["base64"] == true;
+    let data = match data {
+        Some(text) if packed => {
+            let wrong = |error| Problem::new(format!("the text of `input` is no Base64: {error}"));
+            Some(BASE64_STANDARD.decode(text.as_str()).map_err(wrong)?)
+        }
+        text => text.map(|text| text.as_bytes().to_vec()),
+    };
+    borrow(call.host).session()?.input(number, data);
+    Ok(Dynamic::UNIT)
+}
+
+fn hang_up(call: &Call<'_>) -> Fallible<Dynamic> {
+    let number = number(call)?;
+    borrow(call.host).session()?.hang_up(number);
+    Ok(Dynamic::UNIT)
+}
+
+/// The number of a request, as the first argument.
+fn number(call: &Call<'_>) -> Fallible<u64> {
+    let id = call.arg(0)?;
+    let number = id.as_int().ok().and_then(|id| u64::try_from(id).ok());
+    Ok(number.ok_or_else(|| call.wrong("id", "the number given to `request`", id))?)
+}

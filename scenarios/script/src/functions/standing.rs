@@ -1,0 +1,83 @@
+//! Expectations about the time that follows. They let no time pass; see `script/standing.rs`.
+
+use rhai::Dynamic;
+
+use super::super::drive::test_of;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::reading::text;
+use super::super::standing::{self, Sort, Standing};
+use super::super::words::one_line;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "always",
+        group: Group::Checks,
+        signatures: &["always(condition, message)"],
+        summary: "States a condition that must hold from now on until the script ends. The condition is a closure that \
+            reads objects; it is tested whenever one of them changes, while the script lets time pass. The first time it \
+            does not hold, the failure is reported with the change that broke it, and the script continues.",
+        example: "always(|| pods().len() <= 5, \"never more than five pods\");\nkubectl(\"rollout restart deployment web\");\n\
+            run_for(\"1m\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: |call| state(call, Sort::Always),
+    },
+    Function {
+        name: "never",
+        group: Group::Checks,
+        signatures: &["never(condition, message)"],
+        summary: "The opposite of `always`: a condition that must not hold at any time from now on until the script ends.",
+        example: "never(|| pods().some(|p| p.restarts > 0), \"no container restarts\");\nrun_for(\"10m\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: |call| state(call, Sort::Never),
+    },
+    Function {
+        name: "eventually",
+        group: Group::Checks,
+        signatures: &["eventually(condition, message)"],
+        summary: "States a condition that must hold at some time before the script ends. Unlike `expect_within` it does \
+            not wait; it is tested like the condition of `always`.",
+        example: "eventually(|| get(\"job\", \"backup\").status.succeeded == 1, \"the backup is done\");\ncrash(\"node/worker-1\");\n\
+            run_for(\"10m\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: |call| state(call, Sort::Eventually),
+    },
+    Function {
+        name: "within",
+        group: Group::Checks,
+        signatures: &["within(time, condition, message)"],
+        summary: "States a condition that must hold at some time in the next `time`. Unlike `expect_within` it does not \
+            wait, so the script can break something meanwhile.",
+        example: "within(\"30s\", || pods().filter(|p| p.ready).len() == 3, \"all pods are back\");\ncrash(\"node/worker-1\");\n\
+            run_for(\"1m\");",
+        receiver: Receiver::Cluster,
+        arity: 3..=3,
+        run: |call| {
+            let length = call.duration(0)?;
+            state(call, Sort::Within(length))
+        },
+    },
+];
+
+fn state(call: &Call<'_>, sort: Sort) -> Fallible<Dynamic> {
+    let first = usize::from(matches!(sort, Sort::Within(_)));
+    let since = borrow(call.host).session()?.now();
+    let message = one_line(&call.text(first + 1, "message")?);
+    if call.arg(first)?.is_bool() {
+        let name = call.function.name;
+        let problem =
+            format!("the condition given to `{name}` is evaluated before the call, so it cannot change later");
+        let hint = "make it a closure, with two bars before it: || pods().len() == 5";
+        return Err(Problem::new(problem).hint(hint).into());
+    }
+    let condition = call.closure(first)?;
+    let test = test_of(call, &condition);
+    let mut stated = Standing::new(sort, condition, message, call.place(), test, since);
+    stated.text = text::of(call.context, call.host);
+    standing::state(call, stated)?;
+    Ok(Dynamic::UNIT)
+}

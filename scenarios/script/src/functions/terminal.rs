@@ -1,0 +1,151 @@
+//! `shell`: the learner's terminal beside the cluster, on which kubectl and etcdctl are programs like others.
+
+use std::path::Path;
+
+use rhai::Dynamic;
+use simulation::files::UserFiles;
+use simulation::session::workstation::project::Project;
+use simulation::session::workstation::{Awaited, Desk, TerminalId};
+use simulation::session::{Nanos, ProcessId, Session};
+use simulation::transcript::Kind;
+
+use super::super::drive::{Test, pass_until, poll};
+use super::super::errors::Fallible;
+use super::super::host::borrow;
+use super::super::page;
+use super::super::words::{self, Program, undent};
+use super::commands::result;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[Function {
+    name: "shell",
+    group: Group::Commands,
+    signatures: &["shell(command)", "shell(command, time)"],
+    summary: "Types a command at the learner's terminal, a bash on a machine beside the cluster, and waits until it is \
+        done, at most for `time`; then Ctrl-C ends it. Pipes, variables, loops and files work, and stay for later \
+        commands. `kubectl`, `etcdctl`, `curl`, `jq` and the usual text tools are there. The files of the script's \
+        folder are in the directory in which the terminal starts; what commands write stays in the simulation. After \
+        `kubectl exec -it web -- sh` commands go to the container until `exit`. Returns the exit `code`, `stdout` and \
+        `stderr`.",
+    example: "shell(\"NODE=$(kubectl get nodes -o name | head -1)\");\nshell(\"kubectl cordon $NODE\");",
+    receiver: Receiver::Cluster,
+    arity: 1..=2,
+    run: shell,
+}];
+
+/// The functions of a page's script.
+pub(super) const STEPS: &[(&str, &Function)] =
+    &[("__step", &step_function("step", 1..=1, page::step)), ("__end", &step_function("end", 0..=0, page::end_page))];
+
+const fn step_function(
+    name: &'static str,
+    arity: std::ops::RangeInclusive<usize>,
+    run: fn(&Call<'_>) -> Fallible<Dynamic>,
+) -> Function {
+    Function {
+        name,
+        group: Group::Commands,
+        signatures: &[],
+        summary: "",
+        example: "",
+        receiver: Receiver::None,
+        arity,
+        run,
+    }
+}
+
+/// The terminal that scripts use.
+const TERMINAL: TerminalId = TerminalId(0);
+
+fn shell(call: &Call<'_>) -> Fallible<Dynamic> {
+    let text = call.text(0, "command")?;
+    let limit = if call.args.len() > 1 { Some(call.duration(1)?) } else { None };
+    run(call, &complete(&text), limit)
+}
+
+/// The command with the indentation that its further lines share taken away, so that here-documents end.
+fn complete(text: &str) -> String {
+    match text.trim_end().split_once('\n') {
+        Some((first, rest)) => format!("{}\n{}", first.trim(), undent(rest).trim_end_matches('\n')),
+        None => text.trim().to_owned(),
+    }
+}
+
+/// The command line of a program that only a shell can run, because of a pipe, a redirection or a substitution.
+pub(super) fn needs_shell(call: &Call<'_>, program: Program) -> Fallible<Option<String>> {
+    let text = call.text(0, "command")?;
+    if call.args.len() > 1 || !words::has_shell_syntax(&text) {
+        return Ok(None);
+    }
+    let line = complete(&text);
+    let named = words::starts_with_program(&line);
+    Ok(Some(if named { line } else { format!("{} {line}", program.name()) }))
+}
+
+/// Types a command and waits until it is done.
+pub(super) fn run(call: &Call<'_>, text: &str, limit: Option<Nanos>) -> Fallible<Dynamic> {
+    open(call)?;
+    let process = type_in(call, TERMINAL, text)?;
+    let deadline = limit.map_or(Nanos::MAX, |limit| borrow(call.host).now().saturating_add(limit));
+    wait_for_prompt(call, TERMINAL, process, deadline)?;
+    if poll(call, process)?.is_none() {
+        borrow(call.host).session()?.kill(process);
+        borrow(call.host).collect()?;
+        borrow(call.host).say(Kind::Output, "^C")?;
+    }
+    let exit = poll(call, process)?.unwrap_or_default();
+    borrow(call.host).flush(process)?;
+    borrow(call.host).process_ended(process, &exit)?;
+    Ok(result(&exit))
+}
+
+/// Sets up the machine with the files of the script's folder.
+fn open(call: &Call<'_>) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    let folder = host.options.overrides.folder.clone();
+    let files = host.files.clone();
+    let desk = || Desk { project: Project::read_with(&files, &folder), web: saved_pages(&files, &folder) };
+    host.session()?.open_workstation(desk);
+    Ok(())
+}
+
+/// Folders called `_urls` in this folder and those above it.
+pub(crate) fn saved_pages(files: &UserFiles, folder: &Path) -> Vec<std::path::PathBuf> {
+    let folder = files.resolved(folder);
+    folder.ancestors().map(|folder| folder.join("_urls")).filter(|folder| files.has_folder(folder)).collect()
+}
+
+/// Shows a command and types it.
+pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<ProcessId> {
+    let mut host = borrow(call.host);
+    let prompt = host.session()?.prompt(at).map(|prompt| prompt.text).filter(|text| !text.is_empty());
+    let prompt = prompt.map_or_else(|| "$ ".to_owned(), |text| text.trim_start().to_owned());
+    let shown = format!("{prompt}{text}");
+    host.say(Kind::Command, &shown)?;
+    let process = host.session()?.type_command(at, text);
+    host.typed.begin(&shown, Some(process));
+    host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));
+    Ok(process)
+}
+
+/// Lets time pass until a shell asks for the next command, at most until `deadline`. Programs that read what is typed
+/// find the end of their input.
+pub(crate) fn wait_for_prompt(call: &Call<'_>, at: TerminalId, process: ProcessId, deadline: Nanos) -> Fallible<()> {
+    loop {
+        let awaited = |session: &Session| session.awaited(at);
+        pass_until(call, deadline, Test::Always, &mut || {
+            Ok(poll(call, process)?.is_some() || awaited(borrow(call.host).session()?).is_some())
+        })?;
+        borrow(call.host).collect()?;
+        if poll(call, process)?.is_some() {
+            return Ok(());
+        }
+        let mut host = borrow(call.host);
+        match awaited(host.session()?) {
+            Some(Awaited::RestOfCommand) => host.session()?.give_up_command(process),
+            Some(Awaited::Input) => host.session()?.end_input(at),
+            None => return Ok(()),
+        }
+        host.collect()?;
+    }
+}

@@ -1,0 +1,117 @@
+//! Admission webhooks: functions of the script that the API server calls for requests.
+
+use rhai::Dynamic;
+use simulation::spec::webhooks as spec;
+use simulation::transcript::Kind;
+
+use super::super::closures::Role;
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::super::words::{CommandLine, one_line};
+use super::commands::{result, run_to_end};
+use super::controllers::{described, register};
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "webhook",
+        group: Group::Controllers,
+        signatures: &["webhook(name, #{ … })"],
+        summary: "Installs an admission webhook: applies a MutatingWebhookConfiguration or \
+            ValidatingWebhookConfiguration of that name, and runs the server behind it, which is `admit`. It is \
+            called with the `request` of the AdmissionReview: `request.operation`, `request.kind.kind`, \
+            `request.name`, `request.namespace`, `request.object`, `request.oldObject`, \
+            `request.userInfo.username`. The webhook's own name is `NAME.wavetank.dev`, unless the name contains \
+            dots. `kubectl delete` of the configuration removes the webhook. The duration of the calls counts as \
+            admission in the trace.",
+        example: "webhook(\"no-latest\", #{\n    rules: [#{ resources: [\"pods\"], operations: [\"CREATE\"] }],\n    admit: \
+            |request| {\n        for container in request.object.spec.containers {\n            if container.image.ends_with(\":latest\") { \
+            return deny(\"the image \" + container.image + \" has no fixed tag\"); }\n        }\n        allow()\n    }\n});",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: webhook,
+    },
+    Function {
+        name: "webhook_down",
+        group: Group::Faults,
+        signatures: &["webhook_down(name)"],
+        summary: "Stops the server behind a webhook but keeps its configuration: connections are refused until \
+            `webhook_up`. With `failurePolicy: Fail`, all requests that it has to admit are rejected.",
+        example: "webhook_down(\"sidecar\");\nrun_for(\"1m\");\nwebhook_up(\"sidecar\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: webhook_down,
+    },
+    Function {
+        name: "webhook_slow",
+        group: Group::Faults,
+        signatures: &["webhook_slow(name, latency)"],
+        summary: "Makes the server behind a webhook take this long for each answer, until `webhook_up`. A call \
+            fails when it takes longer than the timeout in the configuration.",
+        example: "webhook_slow(\"sidecar\", \"8s\");",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: webhook_slow,
+    },
+    Function {
+        name: "webhook_up",
+        group: Group::Faults,
+        signatures: &["webhook_up(name)"],
+        summary: "Ends `webhook_down` and `webhook_slow`.",
+        example: "webhook_up(\"sidecar\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: webhook_up,
+    },
+];
+
+fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = call.text(0, "name")?;
+    let (map, mut functions) = described(call, &["admit"])?;
+    let described = spec::webhook(&name, &map).map_err(|text| Problem::with_lines(&text))?;
+    let Some(admit) = functions.remove(0) else {
+        return Err(Problem::new(format!("the webhook `{name}` has no `admit`"))
+            .hint("give it a closure: admit: |request| { allow() }")
+            .into());
+    };
+    {
+        let mut host = borrow(call.host);
+        let full = described.server.name.clone();
+        register(&mut host, call, vec![(Role::Webhook, admit)], &full)?;
+        host.session()?.world_mut().add_webhook_server(described.server);
+    }
+    let manifest = kubectl::yaml_text(&described.configuration);
+    let words = ["apply", "-f", "-"].map(String::from).to_vec();
+    let line = CommandLine { program: None, words, shown: "apply -f -".into(), stdin: Some(manifest) };
+    let (_, exit) = run_to_end(call, line)?;
+    if exit.code != 0 {
+        let why = one_line(exit.stderr.trim());
+        return Err(Problem::new(format!("the webhook `{name}` is not installed: {why}")).into());
+    }
+    Ok(result(&exit))
+}
+
+fn webhook_down(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = call.text(0, "name")?;
+    act(call, |session| session.webhook_down(&name))
+}
+
+fn webhook_slow(call: &Call<'_>) -> Fallible<Dynamic> {
+    let (name, latency) = (call.text(0, "name")?, call.duration(1)?);
+    act(call, |session| session.webhook_slow(&name, latency))
+}
+
+fn webhook_up(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = call.text(0, "name")?;
+    act(call, |session| session.webhook_up(&name))
+}
+
+fn act(
+    call: &Call<'_>,
+    what: impl FnOnce(&mut simulation::session::Session) -> Result<String, String>,
+) -> Fallible<Dynamic> {
+    let mut host = borrow(call.host);
+    let text = what(host.session()?).map_err(|text| Problem::with_lines(&text))?;
+    host.say(Kind::Fault, &text)?;
+    Ok(Dynamic::UNIT)
+}

@@ -1,0 +1,114 @@
+//! `why`: when and why an object reached a state, from the trace.
+
+use rhai::{Array, Dynamic, Map};
+use simulation::transcript::Kind;
+use wavetank_engine::trace::TraceLevel;
+use wavetank_engine::trace::packed::Wanted;
+use wavetank_reports::story::{self, Log, Question, Step, Story};
+
+use super::super::errors::{Fallible, Problem};
+use super::super::host::borrow;
+use super::{Call, Function, Group, Receiver};
+
+pub(super) const FUNCTIONS: &[Function] = &[Function {
+    name: "why",
+    group: Group::Objects,
+    signatures: &["why(\"KIND/NAME\")", "why(\"KIND/NAME\", state)", "why(\"KIND/NAME\", state, namespace)"],
+    summary: "Shows when and why an object reached a state, such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`: prints \
+        the steps that led to it, from the command on, with the time that each took. Without a state it is the latest \
+        one; of a Deployment, StatefulSet or DaemonSet the latest rollout. Returns a map: `object`, `namespace`, \
+        `state`, `at` and `took` in seconds, and `steps`, a list with `at`, `took`, `component`, `text` and `share` (of \
+        the whole time, in percent). `wavetank why` does the same for a finished run.",
+    example: "let story = why(\"deployment/web\");\nexpect(story.took < 10.0, \"the rollout was quick\");",
+    receiver: Receiver::Cluster,
+    arity: 1..=3,
+    run: why,
+}];
+
+fn why(call: &Call<'_>) -> Fallible<Dynamic> {
+    let object = call.text(0, "object")?;
+    let state = if call.args.len() > 1 { Some(call.text(1, "state")?) } else { None };
+    let namespace = if call.args.len() > 2 { Some(call.text(2, "namespace")?) } else { None };
+    let mut host = borrow(call.host);
+    let session = host.session()?;
+    if session.world().setup().trace == TraceLevel::FingerprintOnly {
+        let problem = Problem::new("`why` needs the trace, which this cluster does not keep");
+        return Err(problem.hint("leave `trace: \"fingerprint\"` out of the map given to `cluster`").into());
+    }
+    let mut log = Log::new(session.world().setup(), session.zero());
+    let read = session.each_record(Wanted::All, |record| log.take(record));
+    read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
+    let question =
+        Question { object: &object, namespace: namespace.as_deref(), state: state.as_deref(), ..Question::default() };
+    let story = Story::of(&log, &question).map_err(|problem| match problem.split_once("\nhelp: ") {
+        Some((problem, hint)) => Problem::new(problem).hint(hint),
+        None => Problem::new(problem),
+    })?;
+    drop(log);
+    let map = to_map(&story);
+    host.say(Kind::Output, story::text(&story).trim_end_matches('\n'))?;
+    Ok(map.into())
+}
+
+fn to_map(story: &Story) -> Map {
+    let steps = story.steps.iter().map(|step| Dynamic::from(step_map(step)));
+    let fields: [(&str, Dynamic); 6] = [
+        ("object", story.object.clone().into()),
+        ("namespace", story.namespace.clone().into()),
+        ("state", story.state.clone().into()),
+        ("at", (story.at as f64 / 1e9).into()),
+        ("took", (story.took as f64 / 1e9).into()),
+        ("steps", steps.collect::<Array>().into()),
+    ];
+    fields.into_iter().map(|(name, value)| (name.into(), value)).collect()
+}
+
+fn step_map(step: &Step) -> Map {
+    let fields: [(&str, Dynamic); 5] = [
+        ("at", (step.at as f64 / 1e9).into()),
+        ("took", (step.took as f64 / 1e9).into()),
+        ("component", step.component.clone().into()),
+        ("text", step.text.clone().into()),
+        ("share", step.share.into()),
+    ];
+    fields.into_iter().map(|(name, value)| (name.into(), value)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Options, Script, Unwatched, run};
+
+    #[test]
+    fn a_script_gets_the_steps_that_are_printed() {
+        let text = "cluster(); kubectl(\"create deployment web --image=nginx:1.25 --replicas=3\"); run_for(\"10s\");
+            let story = why(\"deployment/web\", \"Available\");
+            expect(story.state == \"RolledOut\" && story.at >= story.took && story.steps.len() > 5, \"steps\");
+            expect(story.steps[0].component == \"kubectl\", \"begins with the command\");
+            why(\"pod/web\");";
+        let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
+        let run = run(&script, &Options::default(), Box::new(Unwatched));
+        assert_eq!((run.checks.passed, run.checks.failed.len()), (2, 0));
+        assert!(run.transcript.text().contains("Deployment web was rolled out at "), "{}", run.transcript.text());
+        let report = run.reports[0].render(false);
+        assert!(report.contains("this run has no pod/web") && report.contains("did you mean pod/web-"), "{report}");
+    }
+
+    #[test]
+    fn a_story_begins_with_its_command_also_with_several_servers() {
+        let text = "let c = cluster(#{ api_servers: 3, etcd: 3 });
+            kubectl(\"create deployment web --image=nginx:1.25\"); kubectl(\"create deployment other --image=redis:7\");
+            run_for(\"20s\");
+            let before = c.pods().map(|pod| pod.name);
+            kubectl(\"annotate deployment other a=b\"); kubectl(\"scale deployment web --replicas=4\");
+            kubectl(\"label deployment other a=b\");
+            run_for(\"20s\");
+            for pod in c.pods() {
+                if before.contains(pod.name) { continue; }
+                let first = why(`pod/${pod.name}`, \"Ready\").steps[0];
+                expect(first.text.contains(\"kubectl scale\"), `${pod.name}: ${first.text}`);
+            }";
+        let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
+        let run = run(&script, &Options::default(), Box::new(Unwatched));
+        assert_eq!((run.checks.passed, run.checks.failed.len()), (3, 0), "{}", run.transcript.text());
+    }
+}

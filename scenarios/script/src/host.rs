@@ -1,0 +1,394 @@
+//! The state of a running script: the session, the transcript, expectations, scheduled closures, processes.
+//!
+//! Functions of the script access it through a mutex because Rhai's closures must be `Send` and `Sync`. There is one
+//! thread, and the lock is never held while script code runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use rhai::FnPtr;
+use shell::tools;
+use simulation::duration;
+use simulation::files::UserFiles;
+use simulation::number::with_commas;
+use simulation::outcome::Outcome;
+use simulation::session::{Exit, Nanos, ProcessId, Session};
+use simulation::transcript::{Kind, Transcript};
+use wavetank_engine::FaultId;
+use wavetank_engine::custom::{MessageKind, ScriptMessage};
+use wavetank_engine::kernel::Instant;
+use wavetank_reports::series;
+
+use super::chaos::ChaosFault;
+use super::closures::{Closures, Program};
+use super::errors::{Fallible, Place, Problem, Report};
+use super::imports::lock;
+use super::notices::Noticing;
+use super::page::Following;
+use super::reading::Reading;
+use super::standing::Expectations;
+use super::typed::CommandLog;
+use super::{Chart, Measured, Options, Watcher};
+
+/// The state of a script's run.
+pub(super) struct Host {
+    /// The cluster, once the script has created it.
+    pub session: Option<Session>,
+    pub made_at: Option<Place>,
+    pub transcript: Transcript,
+    pub watcher: Box<dyn Watcher>,
+    pub options: Options,
+    pub files: UserFiles,
+    pub checks: Checks,
+    pub standing: Expectations,
+    /// Plans by time; those of the same instant in the order in which they were made.
+    pub schedule: BTreeMap<(Nanos, u64), Plan>,
+    pub scheduled: u64,
+    /// Scheduled closures that are running now, one nested in the other.
+    pub nested: usize,
+    pub processes: BTreeMap<ProcessId, Process>,
+    pub background: u32,
+    pub typed: CommandLog,
+    /// Settings the script has read.
+    pub asked: BTreeSet<String>,
+    /// The compiled script, for `closures`: its functions that the cluster runs.
+    pub program: Option<Program>,
+    pub closures: Option<Closures>,
+    /// A mistake in one of them, which ends the script.
+    pub mistake: Option<Report>,
+    pub warnings: Vec<String>,
+    pub charts: Vec<Chart>,
+    pub noticing: Noticing,
+    /// Processes in the background that have not ended yet.
+    pub jobs: Vec<ProcessId>,
+    pub reading: Reading,
+    /// The page, if the script is one.
+    pub page: Option<Following>,
+    /// Virtual time shown by the last progress report. [ns]
+    progress: Nanos,
+    /// The copies that `fork` returned.
+    pub asides: Vec<Aside>,
+    /// The result of the last `differences`.
+    pub outcome: Option<Outcome>,
+    /// Its chart.
+    pub futures: Option<series::Chart>,
+    pub measured: Vec<Measured>,
+}
+
+/// What belongs to a copy of the cluster while functions concern the other one.
+#[derive(Default)]
+pub(super) struct Aside {
+    pub session: Option<Session>,
+    /// Whether functions concern this copy now, so that it has what belongs to the other one.
+    pub is_active: bool,
+    schedule: BTreeMap<(Nanos, u64), Plan>,
+    processes: BTreeMap<ProcessId, Process>,
+    jobs: Vec<ProcessId>,
+    standing: Expectations,
+}
+
+/// Something scheduled for an instant.
+#[derive(Clone)]
+pub(super) enum Plan {
+    /// A closure given to `at`.
+    At { closure: FnPtr, given_at: Place },
+    /// A closure given to `during`, whose faults end at `until`.
+    During { closure: FnPtr, until: Nanos, given_at: Place },
+    /// The end of these faults.
+    End(Vec<FaultId>),
+    /// A fault of `chaos`.
+    Chaos(Box<ChaosFault>),
+}
+
+/// How the expectations went.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Checks {
+    /// How many held.
+    pub passed: u64,
+    /// Those that did not, in order.
+    pub failed: Vec<FailedCheck>,
+}
+
+/// An expectation that failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FailedCheck {
+    /// Virtual time. [ns]
+    pub at: Nanos,
+    /// What was expected, and a remark on how it failed.
+    pub message: String,
+    /// What was expected.
+    pub expected: String,
+    /// Where the expectation stands in the script.
+    pub place: Place,
+    /// For `always`, `never`, `eventually` and `within`: when the script stated it. [ns]
+    pub since: Option<Nanos>,
+}
+
+/// A process the script has started.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Process {
+    /// Its number, as a shell numbers jobs; none for a command in the foreground.
+    pub number: Option<u32>,
+    /// The command as it is typed, and where the script runs it; `None` once its exit has been handled.
+    pub command: Option<(String, Place)>,
+    /// What it has printed so far, both streams in order.
+    pub output: String,
+    pub stdout: String,
+    pub stderr: String,
+    /// A line that is not complete yet.
+    partial: String,
+    pub exit: Option<Exit>,
+    pub stopped: bool,
+    /// Its output is piped to tools and not shown.
+    pub piped: bool,
+    /// Text tools through which each line goes before it is shown.
+    pub filter: Vec<Vec<String>>,
+}
+
+/// The host as the functions share it.
+pub(super) type Shared = Arc<Mutex<Host>>;
+
+/// The host, for a moment.
+pub(super) fn borrow(host: &Shared) -> MutexGuard<'_, Host> {
+    lock(host)
+}
+
+impl Aside {
+    pub fn of(session: Session) -> Self {
+        Aside { session: Some(session), ..Aside::default() }
+    }
+}
+
+impl Host {
+    pub fn new(files: UserFiles, options: Options, watcher: Box<dyn Watcher>) -> Self {
+        Host {
+            session: None,
+            made_at: None,
+            transcript: Transcript::new(),
+            watcher,
+            options,
+            files,
+            checks: Checks::default(),
+            standing: Expectations::default(),
+            schedule: BTreeMap::new(),
+            scheduled: 0,
+            nested: 0,
+            processes: BTreeMap::new(),
+            background: 0,
+            typed: CommandLog::default(),
+            asked: BTreeSet::new(),
+            program: None,
+            closures: None,
+            mistake: None,
+            warnings: Vec::new(),
+            charts: Vec::new(),
+            noticing: Noticing::default(),
+            jobs: Vec::new(),
+            reading: Reading::default(),
+            page: None,
+            progress: 0,
+            asides: Vec::new(),
+            outcome: None,
+            futures: None,
+            measured: Vec::new(),
+        }
+    }
+
+    /// Exchanges the cluster and everything under way in it with those of a copy.
+    pub fn exchange(&mut self, number: usize) {
+        let Some(aside) = self.asides.get_mut(number) else { return };
+        aside.is_active = !aside.is_active;
+        std::mem::swap(&mut self.session, &mut aside.session);
+        std::mem::swap(&mut self.schedule, &mut aside.schedule);
+        std::mem::swap(&mut self.processes, &mut aside.processes);
+        std::mem::swap(&mut self.jobs, &mut aside.jobs);
+        std::mem::swap(&mut self.standing, &mut aside.standing);
+    }
+
+    /// Schedules a plan; those for the same instant are carried out in the order of the calls. Consecutive ends of
+    /// faults at the same instant are joined.
+    pub fn plan(&mut self, at: Nanos, plan: Plan) {
+        let before = self.schedule.range_mut((at, 0)..=(at, u64::MAX)).next_back();
+        if let (Plan::End(faults), Some((_, Plan::End(others)))) = (&plan, before) {
+            return others.extend(faults);
+        }
+        self.scheduled += 1;
+        self.schedule.insert((at, self.scheduled), plan);
+    }
+
+    /// The cluster; a problem if there is none yet.
+    pub fn session(&mut self) -> Result<&mut Session, Problem> {
+        self.session.as_mut().ok_or_else(no_cluster)
+    }
+
+    /// Virtual time, 0 before there is a cluster. [ns]
+    pub fn now(&self) -> Nanos {
+        self.session.as_ref().map_or(0, Session::now)
+    }
+
+    /// Adds to the transcript, now.
+    pub fn say(&mut self, kind: Kind, text: &str) -> Fallible<()> {
+        self.say_at(self.now(), kind, text)
+    }
+
+    fn say_at(&mut self, at: Nanos, kind: Kind, text: &str) -> Fallible<()> {
+        if self.transcript.text().len().saturating_add(text.len()) > self.options.limits.output {
+            return Err(self.too_much_output().fatal());
+        }
+        // Binary output, such as etcd's values, must not make the transcript binary.
+        let text = &text.replace("\r\n", "\n");
+        let control = |c: char| c.is_control() && c != '\n' && c != '\t';
+        let plain = text.contains(control).then(|| text.replace(control, "."));
+        for line in self.transcript.push(at, kind, plain.as_deref().unwrap_or(text)) {
+            self.watcher.line(&line);
+        }
+        Ok(())
+    }
+
+    /// Prints a summary of all traffic, at the end of a run.
+    pub fn report_traffic(&mut self) {
+        let flows = self.session.as_ref().map(Session::flows).unwrap_or_default();
+        for flow in &flows {
+            // A transcript that is full stays as it is.
+            let _ = self.say(Kind::Output, &simulation::session::traffic::summary(flow));
+        }
+    }
+
+    fn too_much_output(&self) -> Problem {
+        let limit = self.options.limits.output as u64;
+        Problem::new(format!("the transcript has grown beyond {} bytes", with_commas(limit)))
+            .hint(format!("print less, or raise the bound with --limit output={}", limit.saturating_mul(2)))
+    }
+
+    /// Collects the output of processes and reports progress to the watcher; returns whether anything was printed.
+    /// Fails if the run is interrupted.
+    pub fn collect(&mut self) -> Fallible<bool> {
+        let Some(session) = self.session.as_mut() else { return Ok(false) };
+        let now = session.now();
+        let output = session.take_output();
+        if now >= self.progress.saturating_add(1_000_000_000) {
+            self.progress = now;
+            self.watcher.progress(now, session.statistics().events);
+        }
+        let messages = session.take_script_messages();
+        let printed = !output.is_empty() || !messages.is_empty();
+        for message in messages {
+            self.show_message(message)?;
+        }
+        for chunk in output {
+            let process = self.processes.entry(chunk.process).or_default();
+            process.output.push_str(&chunk.text);
+            match chunk.stream {
+                simulation::session::Stream::Stdout => process.stdout.push_str(&chunk.text),
+                simulation::session::Stream::Stderr => process.stderr.push_str(&chunk.text),
+            }
+            process.partial.push_str(&chunk.text);
+            if process.output.len() > self.options.limits.output {
+                return Err(self.too_much_output().fatal());
+            }
+            if process.piped {
+                process.partial.clear();
+                continue;
+            }
+            let Some(end) = process.partial.rfind('\n') else { continue };
+            let lines: String = process.partial.drain(..=end).collect();
+            let prefix = process.prefix();
+            let lines = process.filtered(lines);
+            self.typed.printed(chunk.process, &lines);
+            for line in lines.lines() {
+                self.say_at(chunk.at, Kind::Output, &format!("{prefix}{line}"))?;
+            }
+        }
+        self.end_jobs()?;
+        self.options.interrupt.check().map_err(Problem::fatal)?;
+        Ok(printed)
+    }
+
+    /// Handles the exits of processes in the background.
+    fn end_jobs(&mut self) -> Fallible<()> {
+        let Some(session) = self.session.as_mut().filter(|_| !self.jobs.is_empty()) else { return Ok(()) };
+        let mut ended = Vec::new();
+        self.jobs.retain(|process| match session.poll(*process) {
+            Some(exit) => {
+                ended.push((*process, exit));
+                false
+            }
+            None => true,
+        });
+        for (process, exit) in ended {
+            self.flush(process)?;
+            self.process_ended(process, &exit)?;
+        }
+        Ok(())
+    }
+
+    /// Shows output and errors of a function that the cluster runs. A mistake in it ends the script.
+    fn show_message(&mut self, message: ScriptMessage) -> Fallible<()> {
+        let zero = self.session.as_ref().map_or(Instant::START, Session::zero);
+        let (at, by) = (message.at.since(zero).as_nanos(), message.by);
+        let (about, mistake) = match message.what {
+            MessageKind::Line(line) => return self.say_at(at, Kind::Output, &format!("[{by}] {line}")),
+            MessageKind::Failed(about, mistake) => (about, mistake),
+        };
+        let doing = if about.is_empty() { String::new() } else { format!(" at {about}") };
+        let place = Place {
+            file: mistake.place.file.to_string(),
+            line: mistake.place.line as usize,
+            column: mistake.place.column as usize,
+        };
+        let text = format!("{by}{doing}: {} ({}:{})", mistake.message, place.file, place.line);
+        if !mistake.bug {
+            self.warnings.push(format!("{text}; it is retried with back-off, and reported only once"));
+            return self.say_at(at, Kind::Output, &format!("{text}; it will be retried"));
+        }
+        let problem = Problem {
+            message: mistake.message.to_string(),
+            hint: Some(mistake.hint.to_string()).filter(|hint| !hint.is_empty()),
+        };
+        let sources = self.program.as_ref().map(|program| lock(&program.texts).clone()).unwrap_or_default();
+        let mut report = Report::at(problem.clone(), place, &sources);
+        report.trail.push(format!("in {by}{doing}, run by the cluster at {}", duration::text(at)));
+        self.mistake = Some(report);
+        Err(problem.fatal())
+    }
+
+    /// Shows the last, unfinished line of a process that has ended.
+    pub fn flush(&mut self, id: ProcessId) -> Fallible<()> {
+        let Some(process) = self.processes.get_mut(&id) else { return Ok(()) };
+        let rest = std::mem::take(&mut process.partial);
+        let prefix = process.prefix();
+        self.typed.printed(id, &rest);
+        match rest.is_empty() {
+            true => Ok(()),
+            false => self.say(Kind::Output, &format!("{prefix}{rest}")),
+        }
+    }
+
+    /// The problem of virtual time that has reached its limit.
+    pub fn at_horizon(&self) -> Problem {
+        let until = self.options.until;
+        Problem::new(format!("virtual time has reached its limit, {}", duration::text(until)))
+            .hint(format!("raise it with --until {}", duration::text(until.saturating_mul(2))))
+    }
+}
+
+impl Process {
+    /// Whole lines after the text tools.
+    fn filtered(&self, lines: String) -> String {
+        self.filter.iter().fold(lines, |text, words| tools::filter(words, &text).map_or(text, |output| output.stdout))
+    }
+
+    /// Standard output so far, after the text tools.
+    pub fn shown_stdout(&self) -> String {
+        self.filtered(self.stdout.clone())
+    }
+
+    pub fn prefix(&self) -> String {
+        self.number.map_or(String::new(), |number| format!("[{number}] "))
+    }
+}
+
+/// The problem of a function that is called before `cluster`.
+pub(super) fn no_cluster() -> Problem {
+    Problem::new("there is no cluster yet").hint("create one first: let c = cluster(#{ nodes: 3 });")
+}

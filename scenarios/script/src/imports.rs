@@ -1,0 +1,122 @@
+//! `import "lib/steps" as steps;`: modules from the script's own folder and below, nothing else.
+//!
+//! A path that is absolute, contains `..` or leaves the folder through a link is refused, so that a script from an
+//! unknown source cannot read other files. A module is read once per run.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use rhai::{Engine, EvalAltResult, Module, ModuleResolver, Position, Scope, Shared as SharedModule};
+use simulation::files::{self, Folder, UserFiles};
+
+use super::errors::Problem;
+
+/// Largest file a script may consist of or import. [bytes]
+pub(super) const MAX_FILE: u64 = 4 << 20;
+/// Largest recording of `wavetank serve`, which has all input of commands. [bytes]
+const MAX_RECORDING: u64 = 256 << 20;
+
+/// Texts of the modules read so far, by file name.
+pub(super) type Texts = Arc<Mutex<BTreeMap<String, String>>>;
+
+/// Finds modules below one folder.
+pub(super) struct Imports {
+    folder: Folder,
+    texts: Texts,
+    loaded: Mutex<BTreeMap<String, SharedModule<Module>>>,
+    /// Modules that are being read, outermost first.
+    open: Mutex<Vec<String>>,
+}
+
+impl Imports {
+    /// Modules below `folder`; their texts are put into `texts` for error reports.
+    pub(super) fn new(folder: Folder, texts: Texts) -> Self {
+        Imports { folder, texts, loaded: Mutex::default(), open: Mutex::default() }
+    }
+
+    fn read(&self, path: &str) -> Result<String, Problem> {
+        let relative = PathBuf::from(file_name(path));
+        let climbs = relative.components().any(|part| !matches!(part, Component::Normal(_) | Component::CurDir));
+        if climbs || path.contains('\\') {
+            return Err(outside(path));
+        }
+        let file = self.folder.path.join(&relative);
+        let missing = |_| {
+            Problem::new(format!("there is no module `{path}`"))
+                .hint(format!("the file would be {} in the script's folder", relative.display()))
+        };
+        let files = &self.folder.files;
+        let real = files.disk().resolve(&file).map_err(missing)?;
+        let folder = files.disk().resolve(&self.folder.path).map_err(missing)?;
+        if !real.starts_with(&folder) {
+            return Err(outside(path));
+        }
+        read_text(files, &real).map_err(|problem| Problem::new(format!("cannot read the module `{path}`: {problem}")))
+    }
+}
+
+/// Reads a script file, if it is text of a reasonable size.
+pub(super) fn read_text(files: &UserFiles, file: &Path) -> Result<String, String> {
+    let text = files.read_up_to(file, MAX_RECORDING).map_err(|why| match why == files::MISSING {
+        true => "there is no such file".to_owned(),
+        false => why,
+    })?;
+    match text.len() as u64 > MAX_FILE && crate::recorded::options(&text).is_none() {
+        true => Err(format!("it has more than {MAX_FILE} bytes")),
+        false => Ok(text),
+    }
+}
+
+/// The file a module's name means, relative to the script's folder.
+pub(super) fn file_name(path: &str) -> String {
+    let path = path.trim_start_matches("./");
+    if path.ends_with(".rhai") { path.to_string() } else { format!("{path}.rhai") }
+}
+
+fn outside(path: &str) -> Problem {
+    Problem::new(format!("the import \"{path}\" leaves the script's folder"))
+        .hint("a script imports only from its own folder and the folders below it")
+}
+
+impl ModuleResolver for Imports {
+    fn resolve(
+        &self,
+        engine: &Engine,
+        _source: Option<&str>,
+        path: &str,
+        position: Position,
+    ) -> Result<SharedModule<Module>, Box<EvalAltResult>> {
+        let name = file_name(path);
+        if let Some(module) = lock(&self.loaded).get(&name) {
+            return Ok(module.clone());
+        }
+        let raise = |problem: Problem| {
+            let mut error: Box<EvalAltResult> = problem.into();
+            error.set_position(position);
+            error
+        };
+        if lock(&self.open).contains(&name) {
+            return Err(raise(Problem::new(format!(
+                "the module `{path}` imports itself, directly or through another"
+            ))));
+        }
+        let text = self.read(path).map_err(raise)?;
+        lock(&self.texts).insert(name.clone(), text.clone());
+        let in_module = |error: Box<EvalAltResult>| EvalAltResult::ErrorInModule(path.to_string(), error, position);
+        let mut ast = engine.compile(&text).map_err(|error| in_module(error.into()))?;
+        ast.set_source(&name);
+        lock(&self.open).push(name.clone());
+        let module = Module::eval_ast_as_new(Scope::new(), &ast, engine);
+        lock(&self.open).pop();
+        let mut module = module.map_err(in_module)?;
+        module.set_id(&name);
+        let module = SharedModule::new(module);
+        lock(&self.loaded).insert(name, module.clone());
+        Ok(module)
+    }
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

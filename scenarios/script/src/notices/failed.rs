@@ -1,0 +1,111 @@
+//! Commands that failed unexpectedly.
+//!
+//! A failure is expected if the script checks the result (see `checked_results`), or if the script has broken something
+//! and the error is one of an unhealthy server. An unknown flag or a wrong name is a mistake even then.
+
+use simulation::session::{Exit, Nanos};
+
+use crate::errors::Place;
+
+/// The exit code of a program that was stopped with Ctrl-C.
+pub(crate) const INTERRUPTED: i32 = 130;
+
+/// A command whose failure the script does not handle.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct FailedCommand {
+    /// The command as it is typed, without its standard input: `kubectl get pods -n typo`.
+    pub command: String,
+    /// Its exit code.
+    pub code: i32,
+    /// The first line of its error message; empty if it has printed none.
+    pub message: String,
+    /// Where the script runs it.
+    pub place: Place,
+    /// Virtual time at its end. [ns]
+    pub at: Nanos,
+    /// How often it has failed like this.
+    pub times: u64,
+}
+
+/// Whether the command failed. The exit codes of some, such as `diff`, are results.
+pub(super) fn failed(command: &str, exit: &Exit) -> bool {
+    let mut words = command.split_whitespace().skip(1).filter(|word| !word.starts_with('-'));
+    let answers = match (words.next(), words.next()) {
+        (Some("diff"), _) | (Some("auth"), Some("can-i")) => exit.stderr.is_empty() && exit.code == 1,
+        _ => false,
+    };
+    exit.code != 0 && exit.code != INTERRUPTED && !answers
+}
+
+/// The most useful line of an error message.
+pub(super) fn message(stderr: &str) -> String {
+    let lines = || stderr.lines().map(str::trim).filter(|line| !line.is_empty());
+    // Help for a wrong flag comes before the error.
+    let error = lines().find(|line| line.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("error")));
+    let first = error.or_else(|| lines().next()).unwrap_or_default();
+    // After "error when retrieving …:" the reason comes last.
+    match (first.ends_with(':'), lines().next_back()) {
+        (true, Some(last)) if last != first => format!("{first} … {last}"),
+        _ => first.to_owned(),
+    }
+}
+
+/// The namespace in which kubectl has found nothing, according to its message.
+pub(super) fn empty_namespace(stderr: &str) -> Option<&str> {
+    stderr.lines().find_map(|line| line.strip_prefix("No resources found in ")?.strip_suffix(" namespace."))
+}
+
+/// Whether an error comes from a server that is down, slow or without storage, not from a mistake in the command.
+pub(super) fn is_of_an_outage(stderr: &str) -> bool {
+    const SIGNS: [&str; 12] = [
+        "The connection to the server",
+        "Unable to connect to the server",
+        "connection refused",
+        "Failed to connect to",
+        "context deadline exceeded",
+        "timed out",
+        "etcdserver: ",
+        "(Timeout)",
+        "(ServerTimeout)",
+        "(ServiceUnavailable)",
+        "(InternalError)",
+        "unhealthy cluster",
+    ];
+    SIGNS.iter().any(|sign| stderr.contains(sign))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn exit(code: i32, stderr: &str) -> Exit {
+        Exit { code, stdout: String::new(), stderr: stderr.to_owned() }
+    }
+
+    #[test]
+    fn an_exit_code_that_answers_is_no_failure() {
+        assert!(!failed("kubectl diff -f -", &exit(1, "")));
+        assert!(!failed("kubectl auth can-i create pods", &exit(1, "")));
+        assert!(!failed("kubectl get pods -w", &exit(INTERRUPTED, "")));
+        assert!(failed("kubectl diff -f -", &exit(1, "error: unknown flag")));
+        assert!(failed("kubectl get pod x", &exit(1, "Error from server (NotFound)")));
+    }
+
+    #[test]
+    fn the_line_with_the_error_is_the_message() {
+        assert_eq!(
+            message("error: unknown flag: --x\nSee 'kubectl get --help' for usage.\n"),
+            "error: unknown flag: --x"
+        );
+        assert_eq!(message("NAME:\n\tget - Gets the key\n\nError: unknown flag: --x\n"), "Error: unknown flag: --x");
+        assert_eq!(
+            message("The Pod \"a\" is invalid: spec: Required value\n"),
+            "The Pod \"a\" is invalid: spec: Required value"
+        );
+        assert_eq!(
+            message("Error from server: when retrieving:\nName: \"a\"\nfrom \"STDIN\": no\n"),
+            "Error from server: when retrieving: … from \"STDIN\": no"
+        );
+        assert_eq!(message(""), "");
+    }
+}

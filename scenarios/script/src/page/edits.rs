@@ -1,0 +1,139 @@
+//! Files that a page has the reader change in an editor: below `vi pod.yaml` it shows the file, or the part that
+//! changes. A manifest that `--dry-run` has written may be completed without naming an editor.
+
+use page::Step;
+use serde_json::Value;
+use simulation::session::Session;
+use simulation::session::workstation::TerminalId;
+
+use super::Following;
+
+const EDITORS: [&str; 8] = ["code", "emacs", "gedit", "nano", "nvim", "subl", "vi", "vim"];
+
+/// The file that a command opens in an editor.
+pub(super) fn opened(text: &str) -> Option<&str> {
+    let mut words = text.lines().next()?.split(" #").next()?.split_whitespace().filter(|word| *word != "sudo");
+    let editor = words.next()?;
+    let file = words.find(|word| !word.starts_with(['-', '+']))?;
+    EDITORS.contains(&editor).then_some(file)
+}
+
+/// A file that a command has written.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct Written {
+    /// The line of the command.
+    line: usize,
+    /// Whether it is a manifest that `--dry-run` printed.
+    generated: bool,
+}
+
+/// The file that a command writes.
+pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
+    let (before, file) = text.lines().next()?.rsplit_once('>')?;
+    let file = file.trim().trim_start_matches("./");
+    let plain = !before.ends_with('>') && !file.is_empty() && !file.contains([' ', '$', '<', '"', '\'', '/', '&', '|']);
+    plain.then(|| (file.to_owned(), Written { line, generated: before.contains("--dry-run") }))
+}
+
+impl Following {
+    /// Replaces a file that a command has written by what the page shows for it since: a text with its name, or the
+    /// complete form of a generated manifest.
+    pub(super) fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+        let name = path.trim_start_matches("./");
+        let Some(written) = self.written.get(name).copied() else { return false };
+        let old = session.read_file(at, path).filter(|_| written.generated);
+        let object = old.and_then(|text| subject(&text));
+        let shown = self.run.page.steps.iter().rev().find_map(|step| match step {
+            Step::File { line: at, names, example: None, text, .. } if (written.line..line).contains(at) => {
+                let named = names.iter().any(|it| it.trim_start_matches("./") == name);
+                let whole = || object.is_some() && subject(text) == object;
+                (named || whole()).then(|| (*at, text.clone()))
+            }
+            _ => None,
+        });
+        let Some((shown_at, text)) = shown else { return false };
+        session.save_file(at, path, text.into_bytes());
+        self.written.remove(name);
+        self.saved.insert(path.to_owned(), shown_at);
+        true
+    }
+
+    /// Writes what the page shows for a file since it was opened in an editor. False if it shows nothing.
+    pub(super) fn save_edited(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+        let Some(opened) = self.edited.remove(path) else { return false };
+        let name = path.rsplit('/').next().unwrap_or(path);
+        let shown = self.run.page.steps.iter().find_map(|step| match step {
+            Step::File { line: at, names, example: None, text, .. } if (opened..line).contains(at) => {
+                let own = names.is_empty() || names.iter().any(|it| it.rsplit('/').next() == Some(name));
+                own.then(|| (*at, text.clone()))
+            }
+            _ => None,
+        });
+        let Some((shown_at, text)) = shown else { return false };
+        let whole = text.contains("apiVersion:") && text.contains("kind:");
+        let content = match whole {
+            true => Some(text),
+            false => session.read_file(at, path).and_then(|old| changed(&old, &text)),
+        };
+        let Some(content) = content else { return false };
+        session.save_file(at, path, content.into_bytes());
+        self.saved.insert(path.to_owned(), shown_at);
+        true
+    }
+}
+
+/// Kind and name of the object in a manifest.
+fn subject(text: &str) -> Option<(String, String)> {
+    let object = kubectl::yaml_documents(text).ok()?.into_iter().next()?;
+    object["apiVersion"].as_str()?;
+    Some((object["kind"].as_str()?.to_owned(), object["metadata"]["name"].as_str()?.to_owned()))
+}
+
+/// A manifest with the fields of `part` where it has them; `None` if either is no YAML, or the fields have no place.
+fn changed(old: &str, part: &str) -> Option<String> {
+    let read = |text: &str| kubectl::yaml_documents(text).ok()?.into_iter().next();
+    let (mut whole, part) = (read(old)?, read(part)?);
+    let fields = part.as_object().filter(|fields| !fields.is_empty())?;
+    let place = place(&mut whole, fields.keys().next()?)?;
+    fields.iter().for_each(|(name, value)| place[name] = value.clone());
+    Some(kubectl::yaml_text(&whole))
+}
+
+/// The first map that has a field, from the outside.
+fn place<'a>(value: &'a mut Value, field: &str) -> Option<&'a mut Value> {
+    if value.get(field).is_some() {
+        return Some(value);
+    }
+    match value {
+        Value::Object(fields) => fields.values_mut().find_map(|value| place(value, field)),
+        Value::Array(items) => items.iter_mut().find_map(|value| place(value, field)),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn editors_name_their_file() {
+        assert_eq!(opened("sudo vi -n pod.yaml # and save"), Some("pod.yaml"));
+        assert_eq!((opened("vi"), opened("cat pod.yaml")), (None, None));
+    }
+
+    #[test]
+    fn commands_write_files() {
+        let of = |text| written(text, 1).map(|(file, written)| (file, written.generated));
+        assert_eq!(of("kubectl run a --dry-run=client -o yaml > pod.yaml"), Some(("pod.yaml".to_owned(), true)));
+        assert_eq!(of("cat <<EOF >./a.yaml\nkind: Pod\nEOF"), Some(("a.yaml".to_owned(), false)));
+        assert_eq!((of("echo a >> a.txt"), of("echo a 2>&1"), of("ls <name>")), (None, None, None));
+    }
+
+    #[test]
+    fn a_part_of_a_manifest_takes_its_place() {
+        let old = "kind: Pod\nspec:\n  containers:\n  - name: a\n  restartPolicy: Never\n";
+        let new = changed(old, "containers:\n- name: a\n- name: b\n").unwrap();
+        assert_eq!(new, "kind: Pod\nspec:\n  containers:\n  - name: a\n  - name: b\n  restartPolicy: Never\n");
+        assert_eq!((changed(old, "volumes: []"), changed(old, "- a")), (None, None));
+    }
+}

@@ -1,0 +1,170 @@
+//! Markdown pages as scripts: each command of a page is typed at the learner's terminal, in the order of the page.
+//!
+//! A page becomes a Rhai script with as many lines as the page has, each statement on the line of its command or
+//! comment. So all that works on scripts works on pages, and errors name the line of the page.
+//!
+//! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
+//! * `step` – types a command and waits; `settle` – lets time pass until nothing changes.
+//! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
+//! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
+
+mod cluster;
+mod edits;
+mod files;
+mod lookup;
+mod names;
+mod settle;
+mod source;
+mod step;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod tool_tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use page::Page;
+use serde::Serialize;
+use simulation::session::ProcessId;
+use simulation::session::workstation::TerminalId;
+pub(super) use step::{end_page, step};
+
+use super::errors::{Place, Report, Sources};
+use super::{Problem, Script};
+
+/// What became of a command of a page.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Outcome {
+    /// First line of the command in the page.
+    pub line: usize,
+    /// The command as the page has it.
+    pub command: String,
+    /// `None` if it was stopped, as a watch is, or did not run.
+    pub exit: Option<i32>,
+    pub stdout: String,
+    pub stderr: String,
+    /// Both, in the order in which they were printed.
+    #[serde(skip)]
+    pub output: String,
+    /// Names in the command for which those of the run were typed.
+    #[serde(skip)]
+    pub names: Vec<(String, String)>,
+    /// Why it did not run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub skipped: Option<String>,
+}
+
+/// The commands of a page with their results.
+#[derive(Clone, Debug)]
+pub struct PageRun {
+    pub page: Arc<Page>,
+    /// One for each command that the run has reached, by its number on the page.
+    pub outcomes: BTreeMap<usize, Outcome>,
+}
+
+/// A page while it runs.
+pub(super) struct Following {
+    run: PageRun,
+    /// The terminal for commands that name none.
+    terminal: TerminalId,
+    named: BTreeMap<String, TerminalId>,
+    /// Commands that go on in terminals of their own.
+    open: Vec<Open>,
+    /// Level of the latest heading.
+    level: u8,
+    /// What the commands have printed, the latest last.
+    printed: Vec<String>,
+    /// Names that the page's outputs have, each with the one of this run.
+    names: Vec<(String, String)>,
+    /// Variables that the page leaves to the reader to set.
+    variables: BTreeSet<String>,
+    /// Files that the page shows and that were saved, with the lines that show them.
+    saved: BTreeMap<String, usize>,
+    /// Files that were opened in an editor, with the lines of the commands.
+    edited: BTreeMap<String, usize>,
+    /// Files that commands have written.
+    written: BTreeMap<String, edits::Written>,
+    /// Name of the folder in which the terminal starts, and the paths of the files in it.
+    folder: String,
+    project: Vec<String>,
+}
+
+/// A command that goes on.
+struct Open {
+    process: ProcessId,
+    /// Its number on the page.
+    command: usize,
+    /// Level of the heading below which it was typed.
+    level: u8,
+}
+
+/// A page ready to run: its steps, and its script.
+pub(super) struct Compiled {
+    pub page: Arc<Page>,
+    pub source: String,
+}
+
+impl Script {
+    /// Whether it is a Markdown page.
+    pub fn is_page(&self) -> bool {
+        is_page(&self.name)
+    }
+}
+
+/// Whether a file name is that of a Markdown page.
+pub fn is_page(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    name.ends_with(".md") || name.ends_with(".markdown")
+}
+
+/// Reads a page; its mistakes are reported like those of scripts.
+pub(super) fn compile(script: &Script, sources: &Sources) -> Result<Compiled, Vec<Report>> {
+    let page = Page::parse(&script.text).map_err(|mistakes| {
+        let report = |mistake: page::Mistake| {
+            let hint = Some(mistake.hint).filter(|hint| !hint.is_empty());
+            let place = Place { file: script.name.clone(), line: mistake.line, column: 0 };
+            Report::at(Problem { message: mistake.text, hint }, place, sources)
+        };
+        mistakes.into_iter().map(report).collect::<Vec<_>>()
+    })?;
+    let source = source::of(&page);
+    Ok(Compiled { page: Arc::new(page), source })
+}
+
+impl Following {
+    pub fn new(page: Arc<Page>) -> Self {
+        Following {
+            variables: page::open_variables(&page),
+            run: PageRun { page, outcomes: BTreeMap::new() },
+            terminal: TerminalId(0),
+            named: BTreeMap::new(),
+            open: Vec::new(),
+            level: 0,
+            printed: Vec::new(),
+            names: Vec::new(),
+            saved: BTreeMap::new(),
+            edited: BTreeMap::new(),
+            written: BTreeMap::new(),
+            folder: String::new(),
+            project: Vec::new(),
+        }
+    }
+
+    pub fn finish(self) -> PageRun {
+        self.run
+    }
+}
+
+impl PageRun {
+    /// The commands that did not run, with the reasons.
+    pub fn skipped(&self) -> impl Iterator<Item = (&Outcome, &str)> {
+        self.outcomes.values().filter_map(|outcome| Some((outcome, outcome.skipped.as_deref()?)))
+    }
+
+    /// The results as a JSON list, in the order of the page.
+    pub fn report(&self) -> String {
+        let all: Vec<&Outcome> = self.outcomes.values().collect();
+        serde_json::to_string_pretty(&all).unwrap_or_default() + "\n"
+    }
+}

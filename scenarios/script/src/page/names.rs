@@ -1,0 +1,94 @@
+//! The command as a reader types it: with the names of this run instead of the author's, and with blanks filled in.
+
+use std::net::Ipv4Addr;
+use std::sync::LazyLock;
+
+use page::{Command, Place};
+use regex::Regex;
+use simulation::session::Session;
+use simulation::session::workstation::is_program;
+use wavetank_engine::distribution::STATIC_PODS;
+use wavetank_engine::objects::{Kind, json};
+
+use super::Following;
+use super::lookup::look_up;
+
+/// The port at which etcd serves clients.
+const ETCD: u64 = 2_379;
+
+/// The command without backticks around words that are no programs: slides mark a word so, and readers do not type
+/// them.
+fn without_highlights(text: &str) -> String {
+    static MARKED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"`([\w][\w.:/@-]*)`").ok());
+    let Some(marked) = &*MARKED else { return text.to_owned() };
+    let word = |found: &regex::Captures<'_>| match is_program(&found[1]) {
+        true => found[0].to_owned(),
+        false => found[1].to_owned(),
+    };
+    marked.replace_all(text, word).into_owned()
+}
+
+impl Following {
+    /// The error says what is missing.
+    pub(super) fn filled(&self, command: &Command, session: &Session) -> Result<String, String> {
+        let text = without_highlights(&page::translate(&command.text, &self.names));
+        let mut filled = text.clone();
+        for placeholder in page::placeholders(&text).into_iter().rev() {
+            let found = page::fill(&placeholder, &self.printed);
+            let alone = placeholder.before.is_empty() && placeholder.behind.is_empty();
+            let found = found.or_else(|| look_up(session, placeholder.object.filter(|_| alone)?));
+            match found {
+                Some(value) => filled.replace_range(placeholder.range.clone(), &value),
+                None => return Err(format!("nothing printed so far fits `{}`", &text[placeholder.range])),
+            }
+        }
+        if command.place == Place::Machine {
+            for variable in page::variables(&filled.clone(), &self.variables).into_iter().rev() {
+                let found = page::fill(&variable, &self.printed);
+                if let Some(value) = found.or_else(|| look_up(session, variable.object?)) {
+                    filled.replace_range(variable.range, &value);
+                }
+            }
+        }
+        Ok(with_known_addresses(&filled, session))
+    }
+
+    /// Keeps what the run calls the things that an output names.
+    pub(super) fn compare_names(&mut self, shown: &str, printed: &str, session: &Session) {
+        let planes = session.world().setup().control_planes() as usize;
+        let control_plane =
+            |name: &str| session.world().setup().nodes.iter().take(planes).any(|node| *node.name == *name);
+        for (shown, own) in page::renamed(shown, printed) {
+            if control_plane(&own) {
+                // The pods of the control plane have its node's name.
+                let pods = STATIC_PODS.iter().map(|pod| (format!("{pod}-{shown}"), format!("{pod}-{own}")));
+                self.names.extend(pods);
+            }
+            self.names.push((shown, own));
+        }
+    }
+}
+
+/// The text with a node's address instead of one that the cluster does not have, where the port is open on nodes.
+fn with_known_addresses(text: &str, session: &Session) -> String {
+    static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\b(\d+\.\d+\.\d+\.\d+):(\d+)\b").ok());
+    let Some(place) = PLACE.as_ref().filter(|place| place.is_match(text)) else { return text.to_owned() };
+    let services: Vec<_> = session.world().objects(Kind::Service).iter().map(|it| json::to_json(it)).collect();
+    let is_node_port = |port: u64| {
+        services.iter().any(|it| it["spec"]["ports"].as_array().into_iter().flatten().any(|it| it["nodePort"] == port))
+    };
+    let setup = session.world().setup();
+    let node = |found: &regex::Captures<'_>| {
+        let (address, port) = (found[1].parse::<Ipv4Addr>().ok(), found[2].parse::<u64>().unwrap_or(0));
+        let known = |address: Ipv4Addr| {
+            address.is_loopback()
+                || address.is_unspecified()
+                || (0..setup.nodes.len() as u32).any(|node| setup.node_ip(node) == address)
+        };
+        match address.is_some_and(|address| !known(address)) && (port == ETCD || is_node_port(port)) {
+            true => format!("{}:{port}", setup.node_ip(0)),
+            false => found[0].to_owned(),
+        }
+    };
+    place.replace_all(text, node).into_owned()
+}

@@ -1,0 +1,437 @@
+//! The steps of a page: types a command where it belongs, and lets time pass.
+
+use std::path::Path;
+
+use page::{Command, Directive, Place, Step};
+use regex::Regex;
+use rhai::Dynamic;
+use simulation::session::workstation::project::{Project, start_folder};
+use simulation::session::workstation::{Awaited, Desk, TerminalId};
+use simulation::session::{Nanos, ProcessId};
+use simulation::transcript::Kind;
+
+use super::super::drive::{Test, pass_to, pass_until, poll};
+use super::super::errors::{Fallible, Problem};
+use super::super::functions::Call;
+use super::super::functions::terminal::{saved_pages, type_in, wait_for_prompt};
+use super::super::host::borrow;
+use super::settle::{is_left_alone, settle};
+use super::{Following, Open, Outcome};
+
+/// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
+const PATIENCE: Nanos = 900_000_000_000;
+/// How long a command that goes on has the reader's attention. [ns]
+const LOOK: Nanos = 10_000_000_000;
+/// Time for what a command prints in the background. [ns]
+const SECOND: Nanos = 1_000_000_000;
+/// The same if the page shows more than has been printed. [ns]
+const LONG_LOOK: Nanos = 90_000_000_000;
+/// How often and after what time `kubectl top` is typed again. [ns]
+const METRICS_TRIES: usize = 6;
+const METRICS_WAIT: Nanos = 15_000_000_000;
+/// How long a program has to end after Ctrl-D or Ctrl-C. [ns]
+const SOON: Nanos = 5_000_000_000;
+
+/// Carries out a step of the page, whose number is the argument.
+pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
+    let number = call.arg(0)?.as_int().ok().and_then(|number| usize::try_from(number).ok()).unwrap_or(usize::MAX);
+    let page = with(call, |following| following.run.page.clone())?;
+    match page.steps.get(number) {
+        Some(Step::Section { level, .. }) => {
+            end_section(call, *level)?;
+            with(call, |following| following.level = *level)?;
+        }
+        Some(Step::Command(command)) => {
+            let place = page.steps[..number].iter().filter(|step| matches!(step, Step::Command(_))).count();
+            open(call)?;
+            carry_out(call, command, place)?;
+        }
+        Some(Step::Directive { directive: Directive::Capture { name, pattern }, line }) => {
+            capture(call, name, pattern, *line)?;
+        }
+        _ => {}
+    }
+    Ok(Dynamic::UNIT)
+}
+
+fn with<T>(call: &Call<'_>, change: impl FnOnce(&mut Following) -> T) -> Fallible<T> {
+    let mut host = borrow(call.host);
+    host.page.as_mut().map(change).ok_or_else(|| Problem::new("only a page has steps").into())
+}
+
+/// Sets up the learner's machine with the files of the page.
+fn open(call: &Call<'_>) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    let host = &mut *host;
+    let folder = host.options.overrides.folder.clone();
+    let Some(following) = &mut host.page else { return Ok(()) };
+    let session = host.session.as_mut().ok_or_else(super::super::host::no_cluster)?;
+    session.open_workstation(|| {
+        let files = &host.files;
+        let own = files.resolved(&folder);
+        let here = files.disk().resolve(Path::new(".")).unwrap_or_default();
+        let top = if own.starts_with(&here) { here } else { own.clone() };
+        let words = following.run.page.commands().flat_map(|command| command.text.split_whitespace());
+        let named: Vec<String> = words.filter(|word| word.contains(['/', '.'])).map(str::to_owned).collect();
+        let project = Project::read_with(files, &start_folder(files, &own, &top, &named));
+        following.folder.clone_from(&project.name);
+        following.project = project.files.iter().map(|(path, ..)| path.clone()).collect();
+        let mut web = saved_pages(files, &folder);
+        web.splice(0..0, host.options.offline.iter().cloned());
+        Desk { project, web }
+    });
+    Ok(())
+}
+
+/// Types a command, waits until it is done, and keeps its result.
+fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> {
+    let mut outcome = Outcome { line: command.line, command: command.text.clone(), ..Outcome::default() };
+    let said = |reason: &String| if reason.is_empty() { "the page says so".to_owned() } else { reason.clone() };
+    let skip = command.skip.as_ref().map(said);
+    let (text, skip) = match skip {
+        Some(reason) => (command.text.clone(), Some(reason)),
+        None => match filled(call, command)? {
+            Ok(text) => (text, None),
+            Err(reason) => (command.text.clone(), Some(reason)),
+        },
+    };
+    if let Some(reason) = skip {
+        return left_out(call, outcome, number, reason);
+    }
+    let at = terminal_for(call, command)?;
+    let Some(at) = at else {
+        return left_out(call, outcome, number, "no shell in a container is open".to_owned());
+    };
+    let before = {
+        let mut host = borrow(call.host);
+        let host = &mut *host;
+        let (Some(session), Some(following)) = (&mut host.session, &mut host.page) else { return Ok(()) };
+        following.save_files(session, at, &text, command.line);
+        following.link_folder(session, at, &text);
+        session.world().revision()
+    };
+    let text = with_closed_documents(&text);
+    let process = type_in(call, at, &text)?;
+    if let Some(input) = &command.input {
+        borrow(call.host).session()?.type_input(at, input);
+    }
+    outcome.names = with(call, |following| {
+        let renamed = page::translate(&command.text, &following.names) != command.text;
+        if renamed { following.names.clone() } else { Vec::new() }
+    })?;
+    let goes_on = wait(call, at, process, &text, command)?;
+    if text.trim_end().ends_with('&') {
+        let soon = borrow(call.host).now().saturating_add(SECOND);
+        pass_to(call, soon)?;
+    }
+    let mut process = process;
+    // The metrics server needs some time to know a new pod, and a reader tries again.
+    for _ in 0..METRICS_TRIES {
+        if !lacks_metrics(call, process, &text)? {
+            break;
+        }
+        let later = borrow(call.host).now().saturating_add(METRICS_WAIT);
+        pass_to(call, later)?;
+        process = type_in(call, at, &text)?;
+        wait(call, at, process, &text, command)?;
+    }
+    let exit = poll(call, process)?;
+    if let Some(exit) = &exit {
+        borrow(call.host).flush(process)?;
+        outcome.exit = Some(exit.code);
+        let known = borrow(call.host).processes.get(&process).cloned().unwrap_or_default();
+        (outcome.stdout, outcome.stderr, outcome.output) = (known.stdout, known.stderr, known.output);
+    } else if goes_on {
+        let mut host = borrow(call.host);
+        host.background += 1;
+        let job = host.background;
+        host.processes.entry(process).or_default().number = Some(job);
+    }
+    if goes_on {
+        outcome.output =
+            borrow(call.host).processes.get(&process).map(|known| known.output.clone()).unwrap_or_default();
+    }
+    let missing = borrow(call.host).session()?.take_missing(process);
+    if let Some(program) = missing.first().filter(|_| outcome.exit.is_some_and(|code| code != 0)) {
+        outcome.skipped = Some(format!("`{program}` is not simulated"));
+    }
+    check_failure(call, command, &outcome)?;
+    if let Some(exit) = exit.filter(|_| !command.fails && outcome.skipped.is_none()) {
+        borrow(call.host).process_ended(process, &exit)?;
+    }
+    if let Some(shown) = &command.shown {
+        let mut host = borrow(call.host);
+        let host = &mut *host;
+        if let (Some(session), Some(following)) = (&host.session, &mut host.page) {
+            following.compare_names(&shown.text, &outcome.output, session);
+        }
+    }
+    with(call, |following| {
+        following.printed.push(format!("{}{}", outcome.stdout, outcome.stderr));
+        if outcome.exit.is_none() {
+            following.open.push(Open { process, command: number, level: following.level });
+        }
+        following.run.outcomes.insert(number, outcome);
+    })?;
+    if command.place == Place::Container { Ok(()) } else { settle(call, before) }
+}
+
+/// Whether `kubectl top` has failed only because the metrics server has no figures yet.
+fn lacks_metrics(call: &Call<'_>, process: ProcessId, text: &str) -> Fallible<bool> {
+    if !text.contains("kubectl top") || poll(call, process)?.is_none_or(|exit| exit.code == 0) {
+        return Ok(false);
+    }
+    let mut host = borrow(call.host);
+    let installed = host.session()?.has_metrics_server();
+    let printed = host.processes.get(&process).map(|known| known.stderr.clone()).unwrap_or_default();
+    let new = ["not available", "podmetrics.metrics.k8s.io"].iter().any(|part| printed.contains(part));
+    Ok(installed && new)
+}
+
+/// Notes a command that does not run.
+fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: String) -> Fallible<()> {
+    let first = outcome.command.lines().next().unwrap_or_default();
+    borrow(call.host).say(Kind::Simulator, &format!("· left out: {first}   ({reason})"))?;
+    outcome.skipped = Some(reason);
+    with(call, |following| following.run.outcomes.insert(number, outcome))?;
+    Ok(())
+}
+
+/// A command that the page expects to fail has to.
+fn check_failure(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Fallible<()> {
+    if command.fails && outcome.exit == Some(0) {
+        let mut host = borrow(call.host);
+        let place = call.place();
+        let message = format!("the page expects this to fail: {}", command.text.lines().next().unwrap_or_default());
+        host.checked(false, &message, "", place, None)?;
+    }
+    Ok(())
+}
+
+/// The terminal in which a command is typed, with a shell that asks for one; `None` if it belongs into a container and
+/// no shell is open there.
+fn terminal_for(call: &Call<'_>, command: &Command) -> Fallible<Option<TerminalId>> {
+    let main = with(call, |following| following.terminal)?;
+    let at = match &command.terminal {
+        None => main,
+        Some(name) => match with(call, |following| following.named.get(name).copied())? {
+            Some(at) => at,
+            None => {
+                let new = borrow(call.host).session()?.open_terminal(Some(main)).unwrap_or(main);
+                with(call, |following| following.named.insert(name.clone(), new))?;
+                new
+            }
+        },
+    };
+    let inside = borrow(call.host).session()?.is_remote(at);
+    if command.place == Place::Container {
+        let opened = inside || reopen_shell(call, command, at)?;
+        return Ok(opened.then_some(at));
+    }
+    if inside || command.place == Place::Machine && borrow(call.host).session()?.is_on_node(at) {
+        leave_shell(call, at)?;
+    }
+    if borrow(call.host).session()?.prompt(at).is_some() {
+        return Ok(Some(at));
+    }
+    // Something goes on there: a reader opens another terminal.
+    let new = borrow(call.host).session()?.open_terminal(Some(at)).unwrap_or(at);
+    with(call, |following| match &command.terminal {
+        None => following.terminal = new,
+        Some(name) => drop(following.named.insert(name.clone(), new)),
+    })?;
+    Ok(Some(new))
+}
+
+/// Types the command again that has opened the shell in a container, if that shell has ended; false if it does not open
+/// one.
+fn reopen_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<bool> {
+    let page = with(call, |following| following.run.page.clone())?;
+    let Some(opener) = command.opened_by.and_then(|number| page.commands().nth(number)) else { return Ok(false) };
+    let Ok(text) = filled(call, opener)? else { return Ok(false) };
+    if borrow(call.host).session()?.prompt(at).is_none() {
+        return Ok(false);
+    }
+    let process = type_in(call, at, &text)?;
+    wait(call, at, process, &text, opener)?;
+    Ok(borrow(call.host).session()?.is_remote(at))
+}
+
+/// The command as a reader types it here, or what is missing for it.
+fn filled(call: &Call<'_>, command: &Command) -> Fallible<Result<String, String>> {
+    let mut host = borrow(call.host);
+    let host = &mut *host;
+    let (Some(session), Some(following)) = (&host.session, &host.page) else { return Ok(Ok(command.text.clone())) };
+    Ok(following.filled(command, session))
+}
+
+/// Ends the shell in a container or on a node, as a reader does before typing kubectl again.
+fn leave_shell(call: &Call<'_>, at: TerminalId) -> Fallible<()> {
+    for interrupt in [false, true, false] {
+        let mut host = borrow(call.host);
+        let session = host.session()?;
+        if !session.is_remote(at) && !session.is_on_node(at) {
+            return Ok(());
+        }
+        if interrupt {
+            session.interrupt_terminal(at)
+        } else {
+            session.end_input(at)
+        }
+        let deadline = host.now().saturating_add(SOON);
+        drop(host);
+        pass_until(call, deadline, Test::Always, &mut || {
+            let mut host = borrow(call.host);
+            let session = host.session()?;
+            Ok(!session.is_remote(at) && !session.is_on_node(at))
+        })?;
+    }
+    Ok(())
+}
+
+/// Waits until a command is done; true if it goes on, as a watch does.
+fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command: &Command) -> Fallible<bool> {
+    let began = borrow(call.host).now();
+    let deadline = |length| began.saturating_add(length);
+    pass_until(call, deadline(LOOK), Test::Always, &mut || {
+        let done = poll(call, process)?.is_some();
+        Ok(done || borrow(call.host).session()?.awaited(at).is_some())
+    })?;
+    borrow(call.host).collect()?;
+    if poll(call, process)?.is_some() {
+        return Ok(false);
+    }
+    let awaited = borrow(call.host).session()?.awaited(at);
+    // A program in a container, such as mysql, is typed into by the next commands of the page.
+    if awaited == Some(Awaited::Input)
+        && (command.place == Place::Container || borrow(call.host).session()?.is_remote(at))
+    {
+        borrow(call.host).session()?.accept_program(process);
+        borrow(call.host).collect()?;
+        return Ok(false);
+    }
+    // In a container only the text says whether the command goes on: the machine runs the kubectl that leads there.
+    let running = match command.place {
+        Place::Container => Vec::new(),
+        _ => borrow(call.host).session()?.running_at(at),
+    };
+    if awaited.is_none() && (is_endless_loop(text) || running.iter().any(|words| goes_on(words))) {
+        // A reader looks on until what the page shows is there, or a container that was started has ended.
+        let lines = command.shown.as_ref().map_or(0, |shown| shown.text.lines().count());
+        let lines = if running.iter().any(|words| runs_container(words)) { usize::MAX } else { lines };
+        let alone = with(call, |following| is_left_alone(&following.run.page, command))?;
+        pass_until(call, deadline(if alone { LOOK } else { LONG_LOOK }), Test::Always, &mut || {
+            let printed = |id| borrow(call.host).processes.get(&id).map_or(0, |known| known.output.lines().count());
+            Ok(poll(call, process)?.is_some() || printed(process) >= lines)
+        })?;
+        borrow(call.host).collect()?;
+        return Ok(poll(call, process)?.is_none());
+    }
+    wait_for_prompt(call, at, process, deadline(PATIENCE))?;
+    Ok(poll(call, process)?.is_none())
+}
+
+/// Whether a program is `kubectl run`, which ends with its container.
+fn runs_container(words: &[String]) -> bool {
+    words.first().is_some_and(|name| matches!(name.as_str(), "kubectl" | "k")) && words.iter().any(|word| word == "run")
+}
+
+/// Whether a program goes on until it is stopped.
+fn goes_on(words: &[String]) -> bool {
+    let name = words.first().map_or("", |name| name.rsplit('/').next().unwrap_or(name));
+    let has = |flags: &[&str]| words.iter().any(|word| flags.contains(&word.as_str()));
+    let plain: Vec<&str> = words.iter().skip(1).map(String::as_str).filter(|word| !word.starts_with('-')).collect();
+    match name {
+        "watch" | "top" | "htop" => true,
+        "kubectl" | "k" => {
+            has(&["-w", "--watch", "--watch=true", "--watch-only", "-f", "--follow", "--follow=true"])
+                && plain.iter().any(|verb| matches!(*verb, "get" | "events" | "logs"))
+                || plain.iter().take(3).any(|verb| matches!(*verb, "port-forward" | "proxy" | "attach" | "run"))
+        }
+        "tail" | "journalctl" => has(&["-f", "-F", "--follow"]),
+        "etcdctl" => plain.iter().any(|verb| matches!(*verb, "watch" | "keep-alive" | "lock" | "elect")),
+        _ => false,
+    }
+}
+
+/// The command with its here-documents ended: pages indent the end mark with the block, and a shell would not find it.
+fn with_closed_documents(text: &str) -> String {
+    let lines: Vec<&str> = text.lines().collect();
+    let Some(mark) = lines.first().and_then(|line| line.split("<<").nth(1)) else { return text.to_owned() };
+    let mark = mark.trim_start_matches('-').trim_start();
+    let mark = mark.split(|c: char| c.is_whitespace() || ";|>&".contains(c)).next().unwrap_or_default();
+    let mark = mark.trim_matches(['\'', '"', '\\']);
+    let end = lines.iter().skip(1).position(|line| line.trim() == mark).map(|at| at + 1);
+    let Some(end) = end.filter(|end| !mark.is_empty() && lines[*end] != mark) else { return text.to_owned() };
+    let indent = lines[end].len() - lines[end].trim_start().len();
+    let shifted = |line: &str| {
+        let blanks = line.len() - line.trim_start().len();
+        line[blanks.min(indent)..].to_owned()
+    };
+    let all =
+        lines.iter().enumerate().map(|(n, line)| if n == 0 || n > end { (*line).to_owned() } else { shifted(line) });
+    all.collect::<Vec<_>>().join("\n")
+}
+
+/// Whether a command is a loop without an end.
+fn is_endless_loop(text: &str) -> bool {
+    let words: Vec<&str> =
+        text.split(|c: char| c.is_whitespace() || c == ';').filter(|word| !word.is_empty()).collect();
+    words.windows(2).any(|pair| matches!(pair, ["while", "true" | ":" | "sleep"] | ["until", "false"]))
+        || text.contains("for ((;;))")
+}
+
+/// Ends what goes on in terminals that were opened in an earlier section.
+fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
+    let ended = with(call, |following| {
+        let (ended, open): (Vec<Open>, Vec<Open>) =
+            std::mem::take(&mut following.open).into_iter().partition(|open| open.level >= level);
+        following.open = open;
+        ended
+    })?;
+    for Open { process, command, .. } in ended {
+        stop(call, process, command)?;
+    }
+    Ok(())
+}
+
+/// Ends all that still goes on, at the end of the page.
+pub(crate) fn end_page(call: &Call<'_>) -> Fallible<Dynamic> {
+    end_section(call, 0)?;
+    Ok(Dynamic::UNIT)
+}
+
+fn stop(call: &Call<'_>, process: ProcessId, command: usize) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    host.collect()?;
+    host.session()?.kill(process);
+    host.collect()?;
+    host.flush(process)?;
+    let known = host.processes.get(&process).cloned().unwrap_or_default();
+    drop(host);
+    with(call, |following| {
+        if let Some(outcome) = following.run.outcomes.get_mut(&command) {
+            (outcome.stdout, outcome.stderr, outcome.output) = (known.stdout, known.stderr, known.output);
+        }
+    })
+}
+
+/// Sets a shell variable to a part of what was printed.
+fn capture(call: &Call<'_>, name: &str, pattern: &str, line: usize) -> Fallible<()> {
+    let pattern = Regex::new(pattern).map_err(|error| Problem::new(error.to_string()))?;
+    let found = with(call, |following| {
+        let last = following.printed.iter().rev();
+        last.filter_map(|text| Some(pattern.captures(text)?.get(1)?.as_str().to_owned())).next()
+    })?;
+    let Some(value) = found else {
+        let problem = Problem::new(format!("nothing that the page has printed before line {line} fits `{pattern}`"));
+        return Err(problem.hint("the pattern is a regular expression over the output of the commands above").into());
+    };
+    open(call)?;
+    let at = with(call, |following| following.terminal)?;
+    let quoted = value.replace('\'', "'\\''");
+    let mut host = borrow(call.host);
+    let process = host.session()?.type_command(at, &format!("{name}='{quoted}'"));
+    drop(host);
+    wait_for_prompt(call, at, process, Nanos::MAX)
+}

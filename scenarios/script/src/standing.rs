@@ -1,0 +1,350 @@
+//! Expectations about the time that follows: `always`, `never`, `eventually`, `within`.
+//!
+//! They are tested while the script lets time pass, after each instant in which an object that they read has changed.
+//! A condition may only read, so it cannot change the run. `always` and `never` are decided when they break, or at the
+//! end of the script; the other two when they hold, at their deadline, or at the end of the script.
+
+use std::sync::Arc;
+
+use rhai::{Dynamic, FnPtr};
+use simulation::duration;
+use simulation::session::{Nanos, Session};
+use simulation::transcript::Kind;
+use wavetank_engine::etcd::EtcdNote;
+use wavetank_engine::trace::{What, jsonl};
+
+use super::drive::{Test, answer};
+use super::errors::{Fallible, Place, Problem};
+use super::functions::{Call, Function};
+use super::host::{FailedCheck, Host, Shared, borrow};
+use super::reading::text::Text;
+use super::reading::vacuous::{ListName, result};
+use super::reading::{Watch, standstill, work};
+
+/// Conditions that depend on more than stored objects are also tested at this interval. [ns]
+const SECOND: Nanos = 1_000_000_000;
+/// Most causes that are followed from a change to the request that made it.
+const MOST_CAUSES: usize = 12;
+
+/// What an expectation says about its condition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Sort {
+    /// It holds until the script ends.
+    Always,
+    /// It does not hold until the script ends.
+    Never,
+    /// It holds at some time before the script ends.
+    Eventually,
+    /// It holds at some time before the deadline.
+    Within(Nanos),
+}
+
+/// An expectation that is not decided yet.
+pub(super) struct Standing {
+    pub sort: Sort,
+    pub condition: FnPtr,
+    pub message: String,
+    pub place: Place,
+    pub test: Test,
+    /// The file with the condition.
+    pub text: Option<Arc<Text>>,
+    /// When it was stated. [ns]
+    since: Nanos,
+    /// What the condition has read; `None` before the first test, and if it depends on more than stored objects.
+    watch: Option<Watch>,
+    /// Whether the condition has had a value that does not come from an empty list.
+    checked: bool,
+    /// The list that was empty at the last test.
+    empty: Option<ListName>,
+}
+
+/// The undecided expectations about a cluster.
+#[derive(Default)]
+pub(super) struct Expectations {
+    undecided: Vec<Standing>,
+    /// Version of the objects at the last test.
+    version: u64,
+    /// When conditions that depend on more than stored objects are tested again. [ns]
+    next_second: Nanos,
+    /// The function whose condition is being tested.
+    testing: Option<&'static str>,
+}
+
+impl Standing {
+    pub fn new(sort: Sort, condition: FnPtr, message: String, place: Place, test: Test, since: Nanos) -> Self {
+        Standing { sort, condition, message, place, test, text: None, since, watch: None, checked: false, empty: None }
+    }
+
+    fn deadline(&self) -> Nanos {
+        match self.sort {
+            Sort::Within(length) => self.since.saturating_add(length),
+            _ => Nanos::MAX,
+        }
+    }
+}
+
+impl Expectations {
+    /// The function whose condition is being tested.
+    pub fn testing(&self) -> Option<&'static str> {
+        self.testing
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.undecided.is_empty()
+    }
+
+    /// The next instant at which something is tested even if no object has changed. [ns]
+    pub fn next(&self) -> Nanos {
+        let deadlines = self.undecided.iter().map(Standing::deadline);
+        let timed = self.undecided.iter().any(|one| one.test != Test::OnRead);
+        deadlines.chain(timed.then_some(self.next_second)).min().unwrap_or(Nanos::MAX)
+    }
+}
+
+/// Adds an expectation and tests it for the first time.
+pub(super) fn state(call: &Call<'_>, mut standing: Standing) -> Fallible<()> {
+    if !test(call, &mut standing)? {
+        borrow(call.host).standing.undecided.push(standing);
+    }
+    Ok(())
+}
+
+/// Tests the expectations whose conditions may have changed. `acted`: whether a scheduled closure has run.
+pub(super) fn check(call: &Call<'_>, acted: bool) -> Fallible<()> {
+    let mut undecided = {
+        let mut host = borrow(call.host);
+        if host.standing.is_empty() || host.standing.testing.is_some() {
+            return Ok(());
+        }
+        let (now, version) = (host.now(), host.session()?.object_version());
+        let next = host.standing.next();
+        let standing = &mut host.standing;
+        if version == standing.version && now < next && !acted {
+            return Ok(());
+        }
+        standing.version = version;
+        std::mem::take(&mut standing.undecided)
+    };
+    let mut failure = None;
+    undecided.retain_mut(|standing| {
+        // After an error the script ends, and the others stay undecided.
+        let decided = failure.is_none() && is_due(call, standing, acted);
+        let decided = if decided { test(call, standing) } else { Ok(false) };
+        !decided.unwrap_or_else(|error| {
+            failure = Some(error);
+            false
+        })
+    });
+    let mut host = borrow(call.host);
+    let now = host.now();
+    let standing = &mut host.standing;
+    if now >= standing.next_second {
+        standing.next_second = now.saturating_add(SECOND);
+    }
+    undecided.append(&mut standing.undecided);
+    standing.undecided = undecided;
+    failure.map_or(Ok(()), Err)
+}
+
+fn is_due(call: &Call<'_>, standing: &mut Standing, acted: bool) -> bool {
+    let mut host = borrow(call.host);
+    let now = host.now();
+    let Ok(session) = host.session() else { return false };
+    let changed = standing.watch.as_mut().is_none_or(|watch| watch.changed(session));
+    changed || acted || now >= standing.deadline()
+}
+
+/// Tests a condition; returns whether this has decided the expectation.
+fn test(call: &Call<'_>, standing: &mut Standing) -> Fallible<bool> {
+    work::count(|work| work.conditions += 1);
+    let (holds, empty) = value(call, standing)?;
+    if empty.is_none() {
+        standing.checked = true;
+    }
+    standing.empty = empty;
+    let mut host = borrow(call.host);
+    let now = host.now();
+    let checked = standing.empty.is_none();
+    let broken = match standing.sort {
+        Sort::Always => !holds,
+        Sort::Never => holds && checked,
+        Sort::Eventually | Sort::Within(_) if holds && checked => {
+            let took = duration::text((now - standing.since) / 1_000_000 * 1_000_000);
+            host.decide(standing, true, &format!(" (after {took})"))?;
+            return Ok(true);
+        }
+        Sort::Eventually => false,
+        Sort::Within(length) => {
+            if now >= standing.deadline() {
+                let reason = standing.reason();
+                host.decide(standing, false, &format!(" (not within {}{reason})", duration::text(length)))?;
+                return Ok(true);
+            }
+            false
+        }
+    };
+    if broken {
+        let cause =
+            host.session.as_ref().zip(standing.watch.as_ref()).and_then(|(session, watch)| cause(session, watch));
+        let remark = match (cause, now == standing.since) {
+            (_, true) => " (not from the beginning)".to_owned(),
+            (Some(cause), _) => format!(" (broken when {cause})"),
+            (None, _) => " (broken)".to_owned(),
+        };
+        host.decide(standing, false, &remark)?;
+    }
+    let Host { session, reading, .. } = &mut *host;
+    standing.watch = match (standing.test, session) {
+        (Test::OnRead, Some(session)) => Some(reading.watch(session)),
+        _ => None,
+    };
+    Ok(broken)
+}
+
+/// The value of a condition, and the empty list that it depends on, if there is one.
+fn value(call: &Call<'_>, standing: &Standing) -> Fallible<(bool, Option<ListName>)> {
+    let answers = {
+        let mut host = borrow(call.host);
+        host.standing.testing = Some(standing.sort.function());
+        host.reading.start_reading();
+        host.reading.vacuous.set_aside()
+    };
+    let found = (|| {
+        let value = answer(call, &standing.condition)?;
+        let empty = empty_list(call, &standing.condition, standing.test, standing.text.as_deref(), &value);
+        Ok((value.as_bool().unwrap_or_default(), empty))
+    })();
+    let mut host = borrow(call.host);
+    host.standing.testing = None;
+    host.reading.vacuous.take_up(answers);
+    found
+}
+
+/// The empty list on which the value of a condition that was just evaluated depends, if there is one.
+pub(super) fn empty_list(
+    call: &Call<'_>,
+    condition: &FnPtr,
+    test: Test,
+    text: Option<&Text>,
+    value: &Dynamic,
+) -> Option<ListName> {
+    let first = borrow(call.host).reading.vacuous.any().cloned()?;
+    if test != Test::OnRead {
+        let last = text.and_then(|text| result(text, condition.fn_name()));
+        return borrow(call.host).reading.vacuous.below(value, text, last.as_ref());
+    }
+    borrow(call.host).reading.vacuous.reversed = true;
+    let other = answer(call, condition);
+    borrow(call.host).reading.vacuous.reversed = false;
+    // An error counts as a different answer.
+    other.map_or(true, |other| other.as_bool().ok() != value.as_bool().ok()).then_some(first)
+}
+
+/// What changed last of what a condition has read: `pod/web-2 was created by kube-scheduler`.
+fn cause(session: &Session, watch: &Watch) -> Option<String> {
+    let event = watch.latest(session)?;
+    let (value, change) = match (&event.kv, &event.prev_kv) {
+        (Some(kv), _) if kv.version == 1 => (&kv.value, "created"),
+        (Some(kv), _) => (&kv.value, "changed"),
+        (None, before) => (&before.as_ref()?.value, "deleted"),
+    };
+    let object = value.object()?;
+    let text = format!("{}/{} was {change}", object.kind().name().to_lowercase(), object.meta().name);
+    let is_it =
+        |what: &What| matches!(what, What::Etcd(EtcdNote::Applied { revision, .. }) if *revision == event.revision);
+    let applied = session.world().trace().records().iter().rev().find(|record| is_it(&record.note.what));
+    let causes = applied.and_then(|record| session.causes(record, MOST_CAUSES).ok()).unwrap_or_default();
+    let client = causes.iter().find_map(|record| match &record.note.what {
+        What::Request { from, .. } => Some(jsonl::agent_name(session.world().setup(), *from)),
+        _ => None,
+    });
+    Some(client.map_or(text.clone(), |client| format!("{text} by {client}")))
+}
+
+impl Sort {
+    /// The function that states it.
+    fn function(self) -> &'static str {
+        match self {
+            Sort::Always => "always",
+            Sort::Never => "never",
+            Sort::Eventually => "eventually",
+            Sort::Within(_) => "within",
+        }
+    }
+}
+
+impl Standing {
+    /// Why it counts as not checked, for a remark; empty if it was.
+    fn reason(&self) -> String {
+        self.empty.as_ref().map(|list| format!(": {}", list.reason(&self.message))).unwrap_or_default()
+    }
+
+    /// The result at the end of the script, and a remark.
+    fn conclusion(&self, now: Nanos) -> (bool, String) {
+        let passed = now.saturating_sub(self.since);
+        let time = duration::text(passed / 1_000_000 * 1_000_000);
+        match self.sort {
+            Sort::Always | Sort::Never if self.checked => (true, format!(" (for {time})")),
+            Sort::Always | Sort::Never => (false, format!(" (for {time}{})", self.reason())),
+            Sort::Eventually => (false, format!(" (not in the {time} until the script ended{})", self.reason())),
+            Sort::Within(length) => {
+                let rest = duration::text(length.saturating_sub(passed));
+                let way_out = format!("to wait for the rest, end it with run_for(\"{rest}\")");
+                (false, format!(" (not in the {time} until the script ended; {way_out})"))
+            }
+        }
+    }
+}
+
+impl Host {
+    fn decide(&mut self, standing: &Standing, held: bool, remark: &str) -> Fallible<()> {
+        self.checked(held, &standing.message, remark, standing.place.clone(), Some(standing.since))
+    }
+
+    /// Records the result of an expectation. `since` is the time from which on it was tested.
+    pub fn checked(
+        &mut self,
+        held: bool,
+        expected: &str,
+        remark: &str,
+        place: Place,
+        since: Option<Nanos>,
+    ) -> Fallible<()> {
+        let (at, message) = (self.now(), format!("{expected}{remark}"));
+        if held {
+            self.checks.passed += 1;
+            return self.say(Kind::Passed, &format!("✓ {message}"));
+        }
+        let said = self.say(Kind::Failed, &format!("✗ {message}   {}:{}", place.file, place.line));
+        self.checks.failed.push(FailedCheck { at, message, expected: expected.to_owned(), place, since });
+        said
+    }
+}
+
+/// Decides what is still open at the end of the script, in all copies of the cluster.
+pub(super) fn conclude(host: &mut Host) {
+    for copy in 0..=host.asides.len() {
+        let in_copy = copy.checked_sub(1);
+        in_copy.into_iter().for_each(|copy| host.exchange(copy));
+        let now = host.now();
+        for standing in std::mem::take(&mut host.standing.undecided) {
+            let (held, remark) = standing.conclusion(now);
+            // A transcript that is full stays as it is.
+            let _ = host.decide(&standing, held, &remark);
+        }
+        in_copy.into_iter().for_each(|copy| host.exchange(copy));
+    }
+}
+
+/// Refuses functions that would change the run while the condition of an expectation is tested.
+pub(super) fn only_reads(host: &Shared, function: &Function) -> Fallible<()> {
+    const HARMLESS: [&str; 4] = ["measure", "print", "setting", "traffic_report"];
+    let Some(testing) = borrow(host).standing.testing else { return Ok(()) };
+    if standstill::is_read(function.name) || HARMLESS.contains(&function.name) {
+        return Ok(());
+    }
+    let text = format!("`{}` cannot be called in the condition of `{testing}`: it would change the run", function.name);
+    let hint = "read the objects instead: pods(), nodes(), list(\"deployments\"), get(\"deployment\", \"web\")";
+    Err(Problem::new(text).hint(hint).into())
+}

@@ -1,0 +1,68 @@
+//! The commands of a run with their output and exit codes, without the rest of the transcript.
+
+use std::collections::BTreeMap;
+
+use simulation::session::ProcessId;
+
+use super::host::Host;
+
+/// A command with its result.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Typed {
+    /// The line as the transcript shows it, without its `$ `. A here-document follows on further lines.
+    pub line: String,
+    /// What it printed, both streams, as the transcript shows it.
+    pub output: String,
+    /// Its exit code; if it was piped through tools, that of the last one. `None` if it was still running when the
+    /// script ended.
+    pub code: Option<i32>,
+}
+
+/// The commands of a run, in the order in which they were typed.
+#[derive(Default)]
+pub(super) struct CommandLog {
+    typed: Vec<Typed>,
+    places: BTreeMap<ProcessId, usize>,
+}
+
+impl CommandLog {
+    /// Adds a command. Without a process, [`CommandLog::finished`] must follow.
+    pub fn begin(&mut self, shown: &str, process: Option<ProcessId>) {
+        if let Some(process) = process {
+            self.places.insert(process, self.typed.len());
+        }
+        let line = shown.strip_prefix("$ ").unwrap_or(shown).to_owned();
+        self.typed.push(Typed { line, ..Typed::default() });
+    }
+
+    /// Adds output of a process: whole lines, or its last one.
+    pub fn printed(&mut self, process: ProcessId, text: &str) {
+        let place = self.places.get(&process).copied();
+        if let Some(typed) = place.and_then(|place| self.typed.get_mut(place)) {
+            typed.output.push_str(text);
+        }
+    }
+
+    /// Sets the result of a command that was piped through tools, or that has no process: the last one.
+    pub fn finished(&mut self, process: Option<ProcessId>, code: i32, output: String) {
+        let place = process.map_or(self.typed.len().checked_sub(1), |process| self.places.get(&process).copied());
+        if let Some(typed) = place.and_then(|place| self.typed.get_mut(place)) {
+            typed.code = Some(code);
+            typed.output = output;
+        }
+    }
+}
+
+impl Host {
+    /// The commands of the run, at its end.
+    pub fn take_typed(&mut self) -> Vec<Typed> {
+        let CommandLog { mut typed, places } = std::mem::take(&mut self.typed);
+        for (process, place) in places {
+            let exit = self.session.as_mut().and_then(|session| session.poll(process));
+            if let (Some(typed), Some(exit)) = (typed.get_mut(place), exit) {
+                typed.code.get_or_insert(exit.code);
+            }
+        }
+        typed
+    }
+}

@@ -1,0 +1,78 @@
+//! Orders of the operator of a running cluster, from another terminal.
+
+use simulation::duration;
+use simulation::session::{Nanos, Session};
+
+use super::pace::Speed;
+use super::{Live, save};
+
+/// The orders, for messages and help.
+pub const ORDERS: &str = "\
+crash node/worker-1      ends a node, zone/a, or a process such as kube-scheduler, at once
+terminate NAME           the same in order, as SIGTERM does
+hang NAME                it stops answering
+restart node/worker-1    it comes back; resume after hang
+heal                     ends all faults of the network
+pause, go on             virtual time passes only as far as requests need it, and continues
+step 10s                 lets virtual time pass at once
+speed 10x                1x, 10x, max
+mark TEXT                a mark in the charts of the recording
+save cluster.json        all objects, from which a script can begin: cluster(#{ from: … })
+page                     a new link to the page of the cluster
+fingerprint              the run so far as a number: a run of the recording ends with the same";
+
+/// Virtual time after which a step looks for Ctrl-C.
+const SLICE: Nanos = 10_000_000_000;
+
+impl Live {
+    /// Carries out an order; returns a line about it, or a sentence about what is wrong.
+    pub(super) fn control(&mut self, order: &str) -> Result<String, String> {
+        let (verb, rest) = order.trim().split_once(' ').unwrap_or((order.trim(), ""));
+        let (rest, now) = (rest.trim(), self.session.now());
+        let on_session: fn(&mut Session, &str) -> Result<String, String> = match verb {
+            "crash" => |session, name| session.crash(name, false),
+            "terminate" => |session, name| session.crash(name, true),
+            "restart" => Session::restart,
+            "hang" => Session::hang,
+            "resume" if !rest.is_empty() => Session::resume,
+            "heal" => |session, _| Ok(session.heal()),
+            "mark" if rest.is_empty() => return Err("`mark` needs a text, such as `mark new version`".to_owned()),
+            "mark" => |session, text| {
+                session.mark(text);
+                Ok(format!("marked: {text}"))
+            },
+            "pause" => {
+                self.pace.change(None, now);
+                return Ok(format!("paused at {}", duration::text(now)));
+            }
+            "go" | "resume" | "speed" => {
+                let speed = if verb == "speed" { rest.parse::<Speed>()? } else { self.pace.speed() };
+                self.pace.change(Some(speed), now);
+                return Ok(format!("goes on from {}", duration::text(now)));
+            }
+            "save" => return Ok(save::document(&self.session)),
+            "fingerprint" => {
+                self.note_time();
+                return Ok(format!("{:016x}", self.session.statistics().fingerprint));
+            }
+            "step" => {
+                let end = now.saturating_add(duration::parse(rest)?);
+                while self.session.now() < end && self.interrupt.signal().is_none() {
+                    self.session.run_until(end.min(self.session.now().saturating_add(SLICE)));
+                }
+                self.pace.moved(self.session.now());
+                self.note_time();
+                return Ok(format!("it is {}", duration::text(self.session.now())));
+            }
+            _ => return Err(format!("`{order}` is no order; these are:\n{ORDERS}")),
+        };
+        if rest.is_empty() && verb != "heal" {
+            return Err(format!("`{verb}` needs a name, such as `{verb} node/worker-1`"));
+        }
+        let done = on_session(&mut self.session, rest)?;
+        if let Some(recording) = &mut self.recording {
+            recording.ordered(now, verb, if verb == "heal" { &[] } else { std::slice::from_ref(&rest) });
+        }
+        Ok(done)
+    }
+}

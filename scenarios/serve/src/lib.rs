@@ -1,0 +1,208 @@
+//! A cluster that real clients talk to: its time follows the wall clock, and their requests arrive as they come.
+//!
+//! This is the only place where a run depends on a clock. What it depends on is recorded: each request with its virtual
+//! arrival, so that the recording, a script, gives the same bytes again.
+
+mod control;
+mod etcd;
+mod pace;
+mod recording;
+mod save;
+mod show;
+mod streams;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+use api::{Answer, ApiVerb, Discovered};
+pub use script::recorded::{Setting, options};
+use script::{Interrupt, Run};
+use server::{Kinds, Message};
+use simulation::session::{CallId, Nanos, Session};
+use tokio::sync::mpsc::Sender;
+use tokio::sync::mpsc::error::TrySendError;
+use wavetank_engine::objects::{Kind, json};
+
+pub use self::control::ORDERS;
+pub use self::pace::{Pace, Speed};
+pub use self::recording::Recording;
+
+/// Wall time after which a busy simulation looks for requests.
+const SLICE: Duration = Duration::from_millis(5);
+/// Longest wait for a request: then the end is looked for.
+const TICK: Duration = Duration::from_millis(100);
+/// Steps between two looks at the clock.
+const STEPS: u32 = 64;
+/// Virtual time that a request may take while the cluster is paused.
+const FOR_REQUEST: Nanos = 1_000_000_000;
+/// The same for one whose end is not awaited, such as a watch.
+const FOR_STREAM: Nanos = 50_000_000;
+
+/// The running cluster.
+pub struct Live {
+    session: Session,
+    /// What the script has printed and drawn, without its session.
+    prepared: Run,
+    pace: Pace,
+    /// Where the answers of open requests go.
+    open: BTreeMap<CallId, Sender<Answer>>,
+    recording: Option<Recording>,
+    /// The added types, and the number and the last version of their definitions.
+    kinds: ((usize, u64), Arc<Kinds>),
+    /// Ends a long step early.
+    pub interrupt: Interrupt,
+}
+
+impl Live {
+    /// Goes on after the run of a script; `None` if that has made no cluster.
+    pub fn new(mut prepared: Run, speed: Speed, recording: Option<Recording>) -> Option<Self> {
+        let mut session = prepared.session.take()?;
+        session.keep_answers();
+        let pace = Pace::new(speed, session.now());
+        Some(Live {
+            session,
+            prepared,
+            pace,
+            open: BTreeMap::new(),
+            recording,
+            kinds: Default::default(),
+            interrupt: Interrupt::default(),
+        })
+    }
+
+    /// Runs until `over` says so, or nothing can send requests any more.
+    pub fn run(&mut self, messages: &Receiver<Message>, mut over: impl FnMut() -> bool) {
+        while !over() {
+            let behind = self.advance();
+            self.pass_answers();
+            let wait = match (behind, self.session.next_at()) {
+                (true, _) => Duration::ZERO,
+                (false, Some(next)) => self.pace.until(next).min(TICK),
+                (false, None) => TICK,
+            };
+            match messages.recv_timeout(wait) {
+                Ok(message) => self.take(message),
+                Err(RecvTimeoutError::Timeout) => continue,
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
+            while let Ok(message) = messages.try_recv() {
+                self.take(message);
+            }
+        }
+    }
+
+    /// Ends the recording, and returns the session.
+    pub fn finish(mut self) -> (Session, Option<Recording>) {
+        if let Some(recording) = &mut self.recording {
+            recording.end(self.session.now());
+        }
+        (self.session, self.recording)
+    }
+
+    /// Handles the events that are due; returns whether some are left. Those of an instant are handled together.
+    fn advance(&mut self) -> bool {
+        let (due, watch) = (self.pace.due(self.session.now()), pace::watch());
+        let mut steps = 0;
+        while self.session.next_at().is_some_and(|next| next <= due) {
+            self.session.step();
+            steps += 1;
+            if steps % STEPS == 0 && watch() > SLICE {
+                self.session.run_until(self.session.now());
+                return true;
+            }
+        }
+        self.session.run_until(due);
+        false
+    }
+
+    fn take(&mut self, message: Message) {
+        match message {
+            Message::Call { id, asked, call, answers } => {
+                self.advance();
+                if let Some(recording) = &mut self.recording {
+                    recording.asked(self.session.now(), id, &asked);
+                }
+                self.open.insert(id, answers);
+                let longest = if call.verb == ApiVerb::Watch { FOR_STREAM } else { FOR_REQUEST };
+                self.session.call(id, *call, &asked.program);
+                self.answer_if_paused(longest, |live| !live.open.contains_key(&id));
+            }
+            Message::Closed(id) => self.close(id),
+            Message::Input { id, stream, data } => self.input(id, stream, data),
+            Message::Etcd { id, asked, answers } => self.ask_etcd(id, *asked, answers),
+            Message::Show { what, document } => self.show(&what, document),
+            Message::Control { order, answer } => {
+                self.advance();
+                let done = self.control(&order);
+                // A client that has gone needs no answer.
+                let _ = answer.send(done);
+            }
+            Message::Kinds(to) => {
+                // A client that has gone needs no answer.
+                let _ = to.send(self.kinds());
+            }
+        }
+    }
+
+    /// A paused cluster lets just the time pass that a request takes, so that one can look at it.
+    fn answer_if_paused(&mut self, longest: Nanos, is_answered: impl Fn(&Self) -> bool) {
+        if !self.pace.is_paused() {
+            return;
+        }
+        let limit = self.session.now().saturating_add(longest);
+        self.pass_answers();
+        while let Some(next) = self.session.next_at().filter(|next| *next <= limit && !is_answered(self)) {
+            self.session.run_until(next);
+            self.pass_answers();
+        }
+    }
+
+    /// Records how far the run has come.
+    fn note_time(&mut self) {
+        if let Some(recording) = &mut self.recording {
+            recording.end(self.session.now());
+        }
+    }
+
+    /// Ends a request that still goes on.
+    fn close(&mut self, id: CallId) {
+        if self.open.remove(&id).is_none() {
+            return;
+        }
+        self.advance();
+        if let Some(recording) = &mut self.recording {
+            recording.closed(self.session.now(), id);
+        }
+        self.session.hang_up(id);
+    }
+
+    fn pass_answers(&mut self) {
+        for (id, answer) in self.session.take_answers() {
+            let Some(client) = self.open.get(&id) else { continue };
+            match answer.map(|answer| client.try_send(answer)) {
+                Some(Ok(())) => {}
+                // The last answer, or a client that does not read its events.
+                None => drop(self.open.remove(&id)),
+                Some(Err(TrySendError::Full(_) | TrySendError::Closed(_))) => self.close(id),
+            }
+        }
+    }
+
+    /// The types that the cluster has besides the built-in ones.
+    fn kinds(&mut self) -> Arc<Kinds> {
+        let world = self.session.world();
+        let found = world.discovery();
+        let definitions = if found.is_empty() { Vec::new() } else { world.objects(Kind::CRD) };
+        let last = definitions.iter().map(|definition| definition.meta().resource_version).max();
+        let state = (definitions.len(), last.unwrap_or(0));
+        let metrics = world.serves_metrics();
+        if self.kinds.0 != state || self.kinds.1.metrics != metrics {
+            let definitions = definitions.iter().map(|definition| json::to_json(definition)).collect();
+            let printers = found.iter().flat_map(|defined| Discovered::of(defined)).collect();
+            self.kinds = (state, Arc::new(Kinds { definitions, printers, metrics }));
+        }
+        self.kinds.1.clone()
+    }
+}

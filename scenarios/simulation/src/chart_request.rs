@@ -1,0 +1,267 @@
+//! A chart as a user asks for it: by `wavetank chart` or by the script function `chart`.
+//!
+//! Both read the records of a run one by one, from its file or from the session.
+
+use std::str::FromStr;
+
+use wavetank_engine::Setup;
+use wavetank_engine::kernel::{Duration, Instant};
+use wavetank_engine::trace::Record;
+use wavetank_engine::trace::jsonl::PresentPod;
+use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options};
+use wavetank_reports::series::Panel;
+use wavetank_reports::story::{Log, Question, Scope, Story};
+use wavetank_reports::timeline::{PodGroups, Timeline};
+use wavetank_reports::{Size, Theme};
+
+use crate::duration;
+use crate::session::Session;
+
+/// Pixels of a bitmap per pixel of the drawing.
+const SCALE: f64 = 2.0;
+
+/// What a chart should show.
+#[derive(Clone, Debug, Default)]
+pub struct Request {
+    /// `None`: the timeline, or the cascade of an object.
+    pub kind: Option<Kind>,
+    pub title: Option<String>,
+    /// A time or the name of a mark.
+    pub from: Option<String>,
+    pub to: Option<String>,
+    pub lanes: Vec<String>,
+    /// `pod/web-0`, `deployment/web`.
+    pub of: Option<String>,
+    /// Namespace of that object, if several have one of its name.
+    pub namespace: Option<String>,
+    pub by: Option<PodGroups>,
+    pub detail: Detail,
+    pub dark: bool,
+    pub size: Size,
+}
+
+/// The format of a picture file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Picture {
+    Svg,
+    Png,
+    Pdf,
+}
+
+impl Picture {
+    /// The format that the name of a file ends with.
+    pub fn of(file: &str) -> Result<Picture, String> {
+        match file.rsplit_once('.').map(|(_, ending)| ending.to_lowercase()).as_deref() {
+            Some("svg") => Ok(Picture::Svg),
+            Some("png") => Ok(Picture::Png),
+            Some("pdf") => Ok(Picture::Pdf),
+            _ => Err(format!("{file} does not end with .svg, .png or .pdf, so its format is unknown")),
+        }
+    }
+
+    pub fn draw(self, scene: &Scene) -> Result<Vec<u8>, String> {
+        let drawn = match self {
+            Picture::Svg => canvas::svg(scene).map(String::into_bytes),
+            Picture::Png => canvas::png(scene, SCALE),
+            Picture::Pdf => canvas::pdf(scene),
+        };
+        drawn.map_err(|error| error.to_string())
+    }
+}
+
+/// A run whose records can be read.
+pub trait Source {
+    fn setup(&self) -> &Setup;
+    fn zero(&self) -> Instant;
+    /// Length of the run; `None` if only the records tell it. [ns]
+    fn end(&self) -> Option<u64>;
+    /// The pods that exist when the script starts.
+    fn present(&self) -> &[PresentPod];
+    fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String>;
+    /// The measured quantities.
+    fn panels(&self) -> Vec<Panel>;
+}
+
+impl Source for Session {
+    fn setup(&self) -> &Setup {
+        self.world().setup()
+    }
+
+    fn zero(&self) -> Instant {
+        Session::zero(self)
+    }
+
+    fn end(&self) -> Option<u64> {
+        Some(self.now())
+    }
+
+    fn present(&self) -> &[PresentPod] {
+        Session::present(self)
+    }
+
+    fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String> {
+        match self.trace_gap() {
+            Some(gap) => Err(gap),
+            None => self.each_record_or_landmark(take).map_err(|error| error.to_string()),
+        }
+    }
+
+    fn panels(&self) -> Vec<Panel> {
+        crate::series::chart(self, "").map(|chart| chart.panels).unwrap_or_default()
+    }
+}
+
+impl Request {
+    /// The kind that is drawn.
+    pub fn chosen_kind(&self) -> Kind {
+        self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
+    }
+
+    /// Lays out the chart; `title` is used if the user gave none.
+    ///
+    /// # Errors
+    /// A sentence for the user.
+    pub fn scene(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
+        let kind = self.chosen_kind();
+        if let (Some(of), Kind::Losses | Kind::Series) = (&self.of, kind) {
+            let limited: Vec<&str> =
+                Kind::ALL.iter().filter(|kind| !UNLIMITED.contains(kind)).map(|kind| kind.as_str()).collect();
+            return Err(format!(
+                "the chart `{}` shows the whole cluster and cannot be limited to {of}\nhelp: these can: {}",
+                kind.as_str(),
+                limited.join(", ")
+            ));
+        }
+        let is_story = matches!(kind, Kind::Cascade | Kind::Waterfall);
+        let log = (is_story || self.of.is_some()).then(|| log(run)).transpose()?;
+        let scope = match (&log, &self.of) {
+            (Some(log), Some(of)) => Some(Scope::of(log, of, self.namespace.as_deref())?),
+            _ => None,
+        };
+        let mut known = self.known(run, title, scope.as_ref())?;
+        let (from, to) = (moment(self.from.as_deref(), &known.timeline)?, moment(self.to.as_deref(), &known.timeline)?);
+        let mut title = self.title.clone();
+        if let (true, Some(log)) = (is_story, &log) {
+            known.story = self.story(log, scope.as_ref(), from)?;
+        } else if let Some(Scope { name, .. }) = &scope {
+            has_something(&known, kind, name)?;
+            title = title.or_else(|| Some(format!("{}: {name}", known.timeline.title)));
+        }
+        let (lanes, by, detail, size) = (self.lanes.clone(), self.by, self.detail, self.size);
+        let theme = if self.dark { Theme::dark().with_fonts(theme.fonts.clone()) } else { theme.clone() };
+        known.scene(&Options { kind, title, from, to, lanes, by, detail, size }, &theme)
+    }
+
+    fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
+        let end = run.end().unwrap_or_default();
+        if end == 0 {
+            return Err("no time has passed in this run, so there is nothing to draw".to_owned());
+        }
+        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(end));
+        if scope.is_none() {
+            facts.start_with(run.present());
+        }
+        run.each(&mut |record| {
+            if scope.is_none_or(|scope| scope.has(record)) {
+                facts.take(record);
+            }
+        })?;
+        let mut known = facts.finish(title);
+        if matches!(self.kind, Some(Kind::Series | Kind::Losses)) {
+            known.panels = run.panels();
+        }
+        Ok(known)
+    }
+
+    /// How the first pod became ready, as `wavetank why` shows it; how the object reached its latest state if it has no
+    /// such pod.
+    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Option<Story>, String> {
+        let first = Story::of_first_pod(log, scope, from.unwrap_or_default() as i64);
+        match (first, &self.of) {
+            (Some(story), _) => Ok(Some(story)),
+            (None, None) => Ok(None),
+            (None, Some(of)) if from.is_some() => Err(format!("no pod of {of} became ready after this time")),
+            (None, Some(object)) => {
+                let namespace = self.namespace.as_deref();
+                Story::of(log, &Question { object, namespace, ..Question::default() }).map(Some)
+            }
+        }
+    }
+}
+
+/// The kinds that always show the whole cluster.
+const UNLIMITED: [Kind; 2] = [Kind::Losses, Kind::Series];
+
+fn log(run: &dyn Source) -> Result<Log<'_>, String> {
+    let mut log = Log::new(run.setup(), run.zero());
+    run.each(&mut |record| log.take(record))?;
+    Ok(log)
+}
+
+/// Fails if an object has nothing of what a kind of chart shows.
+fn has_something(known: &Known, kind: Kind, name: &str) -> Result<(), String> {
+    match kind {
+        Kind::Replicas if known.workloads.is_empty() => Err(format!("{name} has no replicas")),
+        Kind::Pods | Kind::Nodes | Kind::Queues if known.timeline.pods.is_empty() => {
+            Err(format!("no pod of {name} was written during this run"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A time such as `12s`, or the time of a mark.
+fn moment(text: Option<&str>, timeline: &Timeline) -> Result<Option<u64>, String> {
+    let Some(text) = text else { return Ok(None) };
+    if let Some(mark) = timeline.marks.iter().find(|mark| mark.label == text) {
+        return Ok(Some(mark.at));
+    }
+    if let Ok(at) = duration::parse(text) {
+        return Ok(Some(at));
+    }
+    let near = |mark: &&wavetank_reports::timeline::Mark| mark.label.to_lowercase().contains(&text.to_lowercase());
+    if let Some(mark) = timeline.marks.iter().find(near) {
+        return Ok(Some(mark.at));
+    }
+    let marks: Vec<String> = timeline.marks.iter().take(20).map(|mark| format!("{:?}", mark.label)).collect();
+    let marks = if marks.is_empty() { "no marks".to_owned() } else { format!("the marks {}", marks.join(", ")) };
+    Err(format!("{text:?} is neither a time such as \"12s\" nor a mark\nhelp: the run has {marks}"))
+}
+
+/// Reads one of the words of an option.
+pub fn word<T>(text: &str, parse: impl Fn(&str) -> Option<T>, all: &[&str]) -> Result<T, String> {
+    parse(text).ok_or_else(|| format!("{text:?} is not one of {}", all.join(", ")))
+}
+
+/// How the pods are grouped: `node`, `workload` or `version`.
+#[derive(Clone, Copy, Debug)]
+pub struct Grouping(pub PodGroups);
+
+impl FromStr for Grouping {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parse = |text: &str| match text {
+            "node" => Some(PodGroups::Node),
+            "workload" => Some(PodGroups::Owner),
+            "version" => Some(PodGroups::Version),
+            _ => None,
+        };
+        word(text, parse, &["node", "workload", "version"]).map(Grouping)
+    }
+}
+
+/// Reads a kind of chart.
+pub fn kind(text: &str) -> Result<Kind, String> {
+    word(text, Kind::parse, &Kind::ALL.map(Kind::as_str))
+}
+
+/// Reads the place where a chart will stand.
+pub fn size(text: &str) -> Result<Size, String> {
+    word(text, Size::parse, &Size::ALL.map(Size::as_str))
+}
+
+/// Reads a level of detail.
+pub fn detail(text: &str) -> Result<Detail, String> {
+    word(text, Detail::parse, &Detail::ALL.map(Detail::as_str))
+}

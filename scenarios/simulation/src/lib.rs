@@ -1,0 +1,36 @@
+//! A simulated cluster with the commands that run against it, and what is measured on it.
+//!
+//! It knows no script language, opens no socket and starts no thread. It reaches files only through
+//! [`files::UserFiles`], on a disk that the program supplies.
+//!
+//! Modules in reading order:
+//!
+//! * [`session`] – the cluster, and kubectl, etcdctl and the learner's terminal; [`coroutine`] – suspends such a
+//!   program while it waits; [`transcript`] – the commands and their output.
+//! * [`spec`] – reads the description of a cluster; [`scheduler_file`], [`saved_cluster`] – the files that it names.
+//! * [`ignored`] – fields of manifests that have no effect here.
+//! * [`history`] – the states of objects, for snapshots.
+//! * [`measures`] – the placement of a workload; [`explaining`] – the scheduler's decisions.
+//! * [`resilience`] – the effects of faults on workloads; [`outcome`] – compares two futures of a cluster.
+//! * [`series`], [`chart_request`] – charts of a run.
+//! * [`files`], [`duration`], [`kinds`], [`number`], [`hints`] – what users write, and how messages answer it.
+
+pub mod chart_request;
+pub mod coroutine;
+pub mod duration;
+pub mod explaining;
+pub mod files;
+pub mod hints;
+pub mod history;
+pub mod ignored;
+pub mod kinds;
+pub mod measures;
+pub mod number;
+pub mod outcome;
+pub mod resilience;
+pub mod saved_cluster;
+pub mod scheduler_file;
+pub mod series;
+pub mod session;
+pub mod spec;
+pub mod transcript;

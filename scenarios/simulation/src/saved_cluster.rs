@@ -1,0 +1,211 @@
+//! Builds the setup of a cluster from one that was saved: `cluster(#{ from: "dump.json" })`.
+//!
+//! Its control plane is simulated; the nodes, their pods and all other objects are those of the saved cluster, at the
+//! time at which it was saved. `import` reads the files.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use import::Saved;
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use serde_json::{Value, json};
+use wavetank_engine::apiserver::saved::{address_objects, from_saved};
+use wavetank_engine::container::images::Observed;
+use wavetank_engine::kernel::{Duration, Instant, hash_words};
+use wavetank_engine::metrics_server::demand::{Curve, Demand};
+use wavetank_engine::metrics_server::{RESOLUTION, Target};
+use wavetank_engine::objects::custom::Defined;
+use wavetank_engine::objects::quantity::Quantity;
+use wavetank_engine::objects::{ContainerState, Key, Kind, Object, Resource, json as api_json};
+use wavetank_engine::setup::{NodeSpec, ServiceNetwork, Setup};
+
+use crate::files::UserFiles;
+
+/// Time from the start of the processes to that of the script, in which the controllers read the objects.
+pub const SETTLING: Duration = Duration::from_secs(60);
+
+/// Leases that processes take again when they start.
+const OWN_LEASES: [&str; 2] = ["kube-node-lease", "kube-system"];
+
+/// What happens to pods that were on nodes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Placement {
+    /// They stay where they are.
+    #[default]
+    Keep,
+    /// The scheduler places them anew, except for those of DaemonSets and of the nodes themselves.
+    New,
+}
+
+impl import::Files for UserFiles {
+    fn read(&self, path: &Path) -> Result<Vec<u8>, String> {
+        self.bytes(path, import::MAX_BYTES)
+    }
+
+    fn list(&self, path: &Path) -> Option<Vec<PathBuf>> {
+        Some(self.disk().list(path).ok()?.iter().map(|name| path.join(name)).collect())
+    }
+}
+
+/// Gives a setup the nodes and objects of a saved cluster, and its calendar.
+///
+/// # Errors
+/// Objects that cannot be understood, and clusters without nodes.
+pub fn take_over(setup: &mut Setup, saved: &Saved, placement: Placement) -> Result<(), String> {
+    let kinds = kinds(&saved.objects);
+    let mut objects = Vec::with_capacity(saved.objects.len());
+    for value in &saved.objects {
+        let Some(kind) = kind_of(value, &kinds) else { continue };
+        if kind == Kind::Lease && OWN_LEASES.contains(&value["metadata"]["namespace"].as_str().unwrap_or_default()) {
+            continue;
+        }
+        let anew = (placement == Placement::New && kind == Kind::Pod).then(|| unplaced(value)).flatten();
+        let object = from_saved(kind, anew.as_ref().unwrap_or(value)).map_err(|why| {
+            let text = |field: &str| value["metadata"][field].as_str().unwrap_or_default();
+            let name = format!("{}/{}", text("namespace"), text("name"));
+            format!("{} {}: {why}", kind.name(), name.trim_start_matches('/'))
+        })?;
+        objects.push(Arc::new(object));
+    }
+    let mut programs: Vec<_> = observed(&objects).collect();
+    // The last one counts: what runs in one pod is taken to run in all.
+    programs.sort_by_key(|(.., did)| *did == Observed::Runs);
+    setup.kubelet.images.observe(programs);
+    let addresses = address_objects(&objects);
+    objects.extend(addresses);
+    setup.nodes = objects.iter().filter_map(|object| object.as_node()).map(node_spec).collect();
+    if setup.nodes.is_empty() {
+        return Err("the saved cluster has no nodes; save them with `kubectl get all,nodes -A -o yaml`".to_owned());
+    }
+    if let Some(range) = saved.service_cidr {
+        setup.services = ServiceNetwork { first: range.first, prefix: range.prefix };
+    }
+    if let Some(time) = saved.time {
+        setup.calendar = api_json::instant(time).whole_second().signed_nanos() - SETTLING.as_nanos() as i64;
+    }
+    let uids: Vec<u64> = objects.iter().map(|object| object.meta().uid.0 as u64).collect();
+    setup.salt = hash_words(&uids);
+    if !demands(&objects).is_empty() {
+        setup.metrics_server.get_or_insert(RESOLUTION);
+    }
+    setup.objects = objects.into();
+    setup.takes_over = SETTLING;
+    Ok(())
+}
+
+/// The load of the workloads that autoscalers measure, as these saw it last. Ready pods share it.
+pub fn demands(objects: &[Arc<Object>]) -> Vec<(Target, Demand)> {
+    let scalers = objects.iter().filter_map(|object| object.as_resource::<HorizontalPodAutoscaler>());
+    let demand = |scaler: &Resource<HorizontalPodAutoscaler>| {
+        let (spec, status) = (&scaler.api.spec, scaler.api.status.as_ref()?);
+        let pods = u64::try_from(status.current_replicas?).ok()?;
+        let measured = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
+        let mut demand = Demand::default();
+        for metric in measured {
+            let each = metric.current.average_value.as_ref().and_then(|value| Quantity::parse(&value.0).ok());
+            let Some(each) = each else { continue };
+            match metric.name.as_str() {
+                "cpu" => demand.cpu = Curve::constant(each.milli().max(0) as u64 * pods * 1_000_000),
+                "memory" => demand.memory = Curve::constant(each.value().max(0) as u64 * pods),
+                _ => {}
+            }
+        }
+        let target = &spec.scale_target_ref;
+        let kind =
+            [Kind::Deployment, Kind::StatefulSet, Kind::ReplicaSet].into_iter().find(|it| it.name() == target.kind)?;
+        Some(((kind, Key::new(&scaler.meta.namespace, &target.name)), demand))
+            .filter(|(_, demand)| *demand != Demand::default())
+    };
+    scalers.filter_map(demand).collect()
+}
+
+/// Custom kinds by group and name.
+fn kinds(objects: &[Value]) -> BTreeMap<(String, String), Kind> {
+    let crds = objects.iter().filter(|object| object["kind"] == Kind::CRD.name());
+    let defined = crds.filter_map(|crd| Some(Defined::of(crd.as_object()?).kind));
+    defined.map(|kind| ((kind.group().to_owned(), kind.name().to_owned()), kind)).collect()
+}
+
+fn kind_of(object: &Value, custom: &BTreeMap<(String, String), Kind>) -> Option<Kind> {
+    let (version, name) = (object["apiVersion"].as_str()?, object["kind"].as_str()?);
+    import::built_in(version, name).or_else(|| {
+        let group = version.split_once('/').map_or("", |(group, _)| group);
+        custom.get(&(group.to_owned(), name.to_owned())).copied()
+    })
+}
+
+/// A pod as before its scheduling; `None` for those that belong to a node.
+fn unplaced(pod: &Value) -> Option<Value> {
+    let owners = pod["metadata"]["ownerReferences"].as_array().into_iter().flatten();
+    let over = ["Succeeded", "Failed"].iter().any(|phase| pod["status"]["phase"] == *phase);
+    if over || owners.into_iter().any(|owner| owner["kind"] == "DaemonSet" || owner["kind"] == "Node") {
+        return None;
+    }
+    let mut pod = pod.clone();
+    if let Some(spec) = pod["spec"].as_object_mut() {
+        spec.remove("nodeName");
+    }
+    pod["status"] = json!({"phase": "Pending"});
+    Some(pod)
+}
+
+/// What the programs of all containers were doing, for when they start again.
+fn observed(objects: &[Arc<Object>]) -> impl Iterator<Item = (&str, &[String], &[String], Observed)> {
+    fn words(words: &Option<Vec<String>>) -> &[String] {
+        words.as_deref().unwrap_or_default()
+    }
+    let ended = |state: &ContainerState| match state {
+        ContainerState::Terminated { exit_code, started, finished, .. } => {
+            Some(Observed::Ended(finished.since(*started), *exit_code))
+        }
+        _ => None,
+    };
+    let pods = objects.iter().filter_map(|object| object.as_pod());
+    pods.flat_map(move |pod| {
+        let spec = &pod.spec.api;
+        let statuses = || pod.status.init_containers.iter().chain(pod.status.containers.iter());
+        spec.init_containers.iter().flatten().chain(&spec.containers).filter_map(move |container| {
+            let status = statuses().find(|status| *status.name == *container.name)?;
+            let did = match &status.state {
+                ContainerState::Running { .. } => Observed::Runs,
+                ContainerState::Waiting { .. } => status.last.as_ref().and_then(ended)?,
+                state => ended(state)?,
+            };
+            Some((
+                container.image.as_deref().unwrap_or_default(),
+                words(&container.command),
+                words(&container.args),
+                did,
+            ))
+        })
+    })
+}
+
+/// The machine of a saved node.
+fn node_spec(node: &wavetank_engine::objects::Node) -> NodeSpec {
+    let plain = NodeSpec::plain(0);
+    let mut spec = NodeSpec { name: node.meta.name.clone(), ..plain };
+    for (name, amount) in node.status.capacity.iter() {
+        match &**name {
+            "cpu" => spec.cpu = amount.clone(),
+            "memory" => spec.memory = amount.clone(),
+            "ephemeral-storage" => spec.ephemeral_storage = amount.clone(),
+            "pods" => spec.pods = amount.parse().unwrap_or(spec.pods),
+            other if other.starts_with("hugepages-") => {}
+            _ => spec.extended.push((name.clone(), amount.clone())),
+        }
+    }
+    spec.labels = node.meta.labels.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+    spec.allocatable = node.status.allocatable.to_vec();
+    spec.address = node.status.internal_ip;
+    spec.pod_network = node.pod_cidr.split_once('/').and_then(|(first, _)| first.parse().ok());
+    let images = node.status.images.iter().flat_map(|image| image.names.iter().map(|name| (name.clone(), image.size)));
+    spec.images = images.collect();
+    spec
+}
+
+/// The start of the script in a cluster that was saved.
+pub fn zero() -> Instant {
+    Instant::START + SETTLING
+}

@@ -1,0 +1,168 @@
+//! The start of a session: a cluster is created, and time passes until it is at rest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use wavetank_engine::World;
+use wavetank_engine::kernel::{Duration, Instant, Seed};
+use wavetank_engine::setup::Setup;
+
+use super::callers::Callers;
+use super::etcd_callers::EtcdCallers;
+use super::sampler::Sampler;
+use super::saved::SavedFiles;
+use super::states::States;
+use super::{FIRST_REQUEST, Machine, Overrides, Recording, Session, Start, faults, follower, ready, trace};
+use crate::files::{Folder, UserFiles};
+use crate::history::Recorder;
+use crate::saved_cluster;
+
+/// Delay between the last node's becoming ready and the start of the script.
+const START_DELAY: Duration = Duration::from_secs(10);
+/// Age that a cluster with system pods has at least, as shortly after its installation.
+const AGE: Duration = Duration::from_secs(110);
+/// Limit for all nodes to become ready.
+const READY_TIMEOUT: Duration = Duration::from_secs(600);
+/// Limit for the pods of manifests to become ready. Some never do.
+const APPLIED_TIMEOUT: Duration = Duration::from_secs(180);
+
+impl Session {
+    /// [`Session::create_with`] the files of the machine.
+    pub fn create(spec: &Value, overrides: &Overrides) -> Result<Session, String> {
+        Session::create_with(&UserFiles::real(), spec, overrides)
+    }
+
+    /// [`Session::begin_in`] a folder of the machine.
+    pub fn begin(setup: Setup, folder: PathBuf) -> Result<Session, String> {
+        Session::begin_in(UserFiles::real().folder(folder), setup)
+    }
+
+    /// Starts a cluster and waits until it is idle. The error is shown to the user.
+    pub fn create_with(files: &UserFiles, spec: &Value, overrides: &Overrides) -> Result<Session, String> {
+        if let Some(session) = Start::session(spec, overrides)? {
+            return Ok(session);
+        }
+        let context = overrides.context(files);
+        let (setup, manifests) = crate::spec::cluster(spec, &context)?;
+        let mut session = Session::begin_in(context.folder, setup)?;
+        if !manifests.is_empty() {
+            session = session.with_manifests(&manifests)?;
+        }
+        session.recorder = overrides.record_states.then(|| Box::new(Recorder::new(&session.world)));
+        session.states = overrides.for_page.then(|| Box::new(States::new(&session.world, session.zero)));
+        Ok(session)
+    }
+
+    /// The same, with a finished setup; `folder` is the script's folder.
+    pub fn begin_in(folder: Folder, mut setup: Setup) -> Result<Session, String> {
+        let saved = !setup.objects.is_empty();
+        // A saved cluster is the same for all seeds until the script begins.
+        let seed = setup.seed;
+        if saved {
+            setup.seed = Seed(1);
+        }
+        let nodes = setup.nodes.len();
+        let mut names: Vec<&str> = setup.nodes.iter().map(|node| &*node.name).collect();
+        names.sort_unstable();
+        if let Some(twice) = names.windows(2).find(|pair| pair[0] == pair[1]) {
+            return Err(format!("two nodes have the name `{}`", twice[0]));
+        }
+        let load = saved_cluster::demands(&setup.objects);
+        let mut world = World::new(setup.shared());
+        for (target, demand) in load {
+            world.set_demand(target, demand);
+        }
+        let mut now = Instant::START;
+        let mut missing = ready::Missing::new(&world);
+        while !saved && !missing.none(&world) {
+            now = now + Duration::from_millis(500);
+            if now.since(Instant::START) > READY_TIMEOUT {
+                return Err(format!("only {} of {nodes} nodes became ready within 10 minutes", ready::nodes(&world)));
+            }
+            world.run_until(now);
+        }
+        if world.setup().like.is_some() {
+            now = now.max(Instant::START + AGE);
+            world.run_until(now);
+            while !ready::installed(&world) {
+                now = now + Duration::from_secs(1);
+                if now.since(Instant::START) > READY_TIMEOUT {
+                    return Err("not all system pods became ready within 10 minutes".to_owned());
+                }
+                world.run_until(now);
+            }
+        }
+        let zero = if saved { saved_cluster::zero() } else { now + START_DELAY };
+        Ok(Session::at(zero, world, seed.0, folder))
+    }
+
+    /// A session whose script begins at the next whole second.
+    fn at(zero: Instant, mut world: World, seed: u64, folder: Folder) -> Session {
+        let zero = Instant::from_nanos(zero.as_nanos().next_multiple_of(1_000_000_000));
+        world.run_until(zero);
+        world.reseed(seed);
+        while world.receive().is_some() {}
+        world.forget_trace();
+        Session {
+            sampler: Sampler::new(&world, zero),
+            present: trace::present(&world),
+            machine: Machine::new(&world.setup().formation),
+            world,
+            zero,
+            recording: Recording::new(folder.files.clone()),
+            folder: Arc::new(folder),
+            processes: BTreeMap::new(),
+            loads: Vec::new(),
+            timers: BTreeSet::new(),
+            requests: BTreeMap::new(),
+            next_request: FIRST_REQUEST,
+            writes: BTreeMap::new(),
+            output: Vec::new(),
+            kubeconfigs: Arc::default(),
+            saved: SavedFiles::default(),
+            exec_rules: Vec::new(),
+            scopes: faults::Scopes::default(),
+            follower: follower::Follower::default(),
+            recorder: None,
+            states: None,
+            workstation: None,
+            clients: BTreeMap::new(),
+            callers: Callers::default(),
+            etcd_callers: EtcdCallers::default(),
+        }
+    }
+
+    /// The same cluster once these manifests are applied and their pods run.
+    fn with_manifests(mut self, manifests: &[Value]) -> Result<Session, String> {
+        let is_first =
+            |manifest: &&Value| matches!(manifest["kind"].as_str(), Some("Namespace" | "CustomResourceDefinition"));
+        let (first, rest): (Vec<&Value>, Vec<&Value>) = manifests.iter().partition(is_first);
+        for items in [first, rest].into_iter().filter(|items| !items.is_empty()) {
+            let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+            let process = self.start_kubectl(["apply", "-f", "-"].map(str::to_owned).into(), Some(list.to_string()));
+            let exit = loop {
+                match self.poll(process) {
+                    Some(exit) => break exit,
+                    None if self.step() => {}
+                    None => return Err("the manifests could not be applied".to_owned()),
+                }
+            };
+            if exit.code != 0 {
+                return Err(format!("the manifests cannot be applied: {}", exit.stderr.trim()));
+            }
+        }
+        let begun = self.world.now();
+        let second = Duration::from_secs(1);
+        loop {
+            let next = self.world.now() + second;
+            self.world.run_until(next);
+            if ready::installed(&self.world) || next.since(begun) > APPLIED_TIMEOUT {
+                break;
+            }
+        }
+        let (zero, seed, folder) = (self.world.now() + START_DELAY, self.world.setup().seed, self.folder);
+        Ok(Session::at(zero, self.world, seed.0, Arc::unwrap_or_clone(folder)))
+    }
+}

@@ -1,0 +1,96 @@
+//! Requests to local ports on which `kubectl port-forward` and `kubectl proxy` listen.
+
+use kubectl::Listener;
+use wavetank_engine::container::{HttpRequest, NetError, Reply};
+use wavetank_engine::kernel::Duration;
+use wavetank_engine::objects::Uid;
+
+use super::process::Program;
+use super::{Exit, ProcessId, Session, wall};
+
+/// How long a client waits for a reply.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+impl Session {
+    /// A GET request to a local port, as curl sends it; `None` if no command listens there.
+    pub fn request_local(&mut self, port: u16, path: &str) -> Option<Exit> {
+        let (process, listener) = self.listener_at(port)?;
+        self.connected(process, port);
+        if listener.node.is_empty() {
+            return Some(self.request_api(path));
+        }
+        let reply = self.request_pod(&listener, path);
+        Some(match reply {
+            Some(Reply::Http(reply)) => {
+                Exit { code: 0, stdout: String::from_utf8_lossy(&reply.body).into_owned(), stderr: String::new() }
+            }
+            Some(Reply::Failed(NetError::Refused)) | None => {
+                Exit { code: 52, stdout: String::new(), stderr: "curl: (52) Empty reply from server\n".to_owned() }
+            }
+            Some(_) => Exit {
+                code: 56,
+                stdout: String::new(),
+                stderr: "curl: (56) Recv failure: Connection reset by peer\n".to_owned(),
+            },
+        })
+    }
+
+    /// The command that listens at a local port.
+    pub(super) fn listener_at(&self, port: u16) -> Option<(ProcessId, Listener)> {
+        self.processes.iter().find_map(|(id, running)| match &running.program {
+            Program::Kubectl(kubectl) if running.exit.is_none() => Some((*id, kubectl.listener(port)?.clone())),
+            _ => None,
+        })
+    }
+
+    /// The command that listens prints that there is a connection.
+    pub(super) fn connected(&mut self, process: ProcessId, port: u16) {
+        let now = wall(&self.world, self.world.now());
+        if let Some(running) = self.processes.get_mut(&process)
+            && let Program::Kubectl(kubectl) = &mut running.program
+        {
+            kubectl.connected(port, now);
+        }
+        self.advance(process);
+    }
+
+    fn request_pod(&mut self, listener: &Listener, path: &str) -> Option<Reply> {
+        let node = self.world.setup().nodes.iter().position(|spec| *spec.name == *listener.node)? as u32;
+        let number = self.next_request;
+        self.next_request += 1;
+        let headers = [("Host", format!("localhost:{}", listener.local)), ("User-Agent", "curl/8.14.1".to_owned())];
+        let request = HttpRequest {
+            method: "GET".to_owned(),
+            host: "localhost".to_owned(),
+            port: listener.port,
+            path: path.to_owned(),
+            headers: headers.map(|(name, value)| (name.to_owned(), value)).into(),
+            ..HttpRequest::default()
+        };
+        self.world.request_pod(node, Uid::parse(&listener.uid)?, listener.port, request, number);
+        let deadline = self.world.now() + PATIENCE;
+        loop {
+            if let Some(reply) = self.world.take_reply(number) {
+                return Some(reply);
+            }
+            if self.world.now() >= deadline || !self.step() {
+                return None;
+            }
+        }
+    }
+
+    /// A request through `kubectl proxy`: what `kubectl get --raw` prints.
+    fn request_api(&mut self, path: &str) -> Exit {
+        let process = self.start_kubectl(vec!["get".to_owned(), "--raw".to_owned(), path.to_owned()], None);
+        loop {
+            if let Some(exit) = self.poll(process) {
+                // The client prints the answer, not this process.
+                self.output.retain(|output| output.process != process);
+                return exit;
+            }
+            if !self.step() {
+                return Exit { code: 52, ..Exit::default() };
+            }
+        }
+    }
+}

@@ -1,0 +1,670 @@
+//! A simulated cluster and the commands that a script runs against it: the world, kubectl and etcdctl processes, loads,
+//! faults and recordings.
+//!
+//! A session is a value, like the world in it: a clone is a complete fork, including the running commands.
+
+mod callers;
+mod creation;
+mod dial;
+mod etcd;
+mod etcd_callers;
+mod etcd_terms;
+mod etcdctl;
+mod faults;
+pub mod follower;
+mod gauges;
+mod kubectl;
+mod load;
+mod local;
+mod machine;
+mod node_faults;
+mod places;
+mod printed;
+mod process;
+mod programs;
+mod ready;
+mod recording;
+pub mod sampler;
+pub mod saved;
+mod start;
+pub mod states;
+#[cfg(test)]
+mod states_tests;
+mod steps;
+pub mod stored;
+mod suspended;
+mod trace;
+pub mod traffic;
+mod translate;
+mod webhooks;
+pub mod workstation;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use serde_json::Value;
+use wavetank_engine::World;
+use wavetank_engine::apiserver::request::Delivery;
+use wavetank_engine::client::Agent;
+use wavetank_engine::custom::ScriptMessage;
+use wavetank_engine::kernel::out::RecordId;
+use wavetank_engine::kernel::{Duration, Instant};
+use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::trace::jsonl::PresentPod;
+use wavetank_engine::trace::{Note, TraceLevel, What};
+use wavetank_engine::world::Mail;
+use wavetank_reports::player::history::History;
+
+pub use self::callers::CallId;
+use self::callers::{CALLERS, Callers};
+use self::dial::Job;
+pub use self::etcd::Signal;
+use self::etcd_callers::EtcdCallers;
+use self::kubectl::Kubectl;
+use self::load::Load;
+pub use self::load::LoadFigures;
+pub use self::machine::Machine;
+use self::process::{Asked, Program, Running, Wake};
+use self::programs::ExecRule;
+pub use self::programs::{PodSelector, Pods};
+use self::recording::Recording;
+use self::sampler::Sampler;
+use self::saved::{LocalFiles, SavedFiles};
+pub use self::start::Start;
+use self::states::States;
+use self::workstation::{Client, Workstation};
+pub use crate::duration::Nanos;
+use crate::files::{Folder, UserFiles};
+use crate::history::Recorder;
+use crate::ignored::Ignored;
+use crate::kinds::kind_of;
+use crate::spec;
+pub use crate::spec::etcd::DiskSpeed;
+pub use crate::spec::load::LoadSpec;
+
+/// An instant of virtual time. [ns since the script's time zero]
+pub type Time = Nanos;
+
+/// Command-line options that override the script.
+#[derive(Clone, Debug, Default)]
+pub struct Overrides {
+    pub seed: Option<u64>,
+    pub profile: Option<String>,
+    pub scheduler: Option<SchedulerConfiguration>,
+    /// What the calendar shows when the cluster is switched on, unless the script says it.
+    pub date: Option<String>,
+    /// Shuffles events of the same instant with this seed.
+    pub shuffle_ties: Option<u64>,
+    /// Records the states of objects, for a snapshot.
+    pub record_states: bool,
+    /// Collects what the page of the run replays.
+    pub for_page: bool,
+    /// The script's folder, from which its manifests are read.
+    pub folder: PathBuf,
+    /// The cluster that `from` names, if it was read already.
+    pub saved_cluster: Option<Arc<import::Saved>>,
+    /// A cluster that was started already, for runs that only differ in their seed.
+    pub start: Option<Arc<Start>>,
+}
+
+impl Overrides {
+    /// What reading the description of a cluster needs of these options.
+    pub fn context(&self, files: &UserFiles) -> spec::Context<'_> {
+        spec::Context {
+            seed: self.seed,
+            profile: self.profile.as_deref(),
+            scheduler: self.scheduler.as_ref(),
+            date: self.date.as_deref(),
+            shuffle_ties: self.shuffle_ties,
+            folder: files.folder(&self.folder),
+            saved_cluster: self.saved_cluster.as_ref(),
+        }
+    }
+}
+
+/// Number of a kubectl, etcdctl or etcdutl process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ProcessId(pub u32);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Exit {
+    pub code: i32,
+    /// Everything it has printed to standard output.
+    pub stdout: String,
+    /// Everything it has printed to standard error.
+    pub stderr: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stream {
+    Stdout,
+    Stderr,
+}
+
+/// Text that a process has printed.
+#[derive(Clone, Debug)]
+pub struct Output {
+    pub at: Time,
+    pub process: ProcessId,
+    pub stream: Stream,
+    /// Not necessarily whole lines.
+    pub text: String,
+}
+
+/// Totals of a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Statistics {
+    /// Handled events.
+    pub events: u64,
+    pub fingerprint: u64,
+    /// End of virtual time. [ns]
+    pub virtual_end: Nanos,
+}
+
+/// A cluster and the commands that run against it.
+#[derive(Clone)]
+pub struct Session {
+    world: World,
+    zero: Instant,
+    /// The pods that exist at the script's time zero.
+    present: Arc<[PresentPod]>,
+    folder: Arc<Folder>,
+    processes: BTreeMap<ProcessId, Running>,
+    loads: Vec<Load>,
+    /// Timers of processes. The number identifies the timer; older ones of the same process are ignored.
+    timers: BTreeSet<(Instant, ProcessId, u64)>,
+    /// Requests in flight.
+    requests: BTreeMap<u64, ProcessId>,
+    next_request: u64,
+    /// Writes of loads in flight.
+    writes: BTreeMap<u64, usize>,
+    output: Vec<Output>,
+    /// The virtual machine of etcdctl and etcdutl.
+    machine: Machine,
+    kubeconfigs: Arc<::kubectl::Kubeconfigs>,
+    saved: SavedFiles,
+    sampler: Sampler,
+    recording: Recording,
+    /// Results that the script has defined for commands in containers.
+    exec_rules: Vec<ExecRule>,
+    scopes: faults::Scopes,
+    follower: follower::Follower,
+    recorder: Option<Box<Recorder>>,
+    /// For the page of the run, if there will be one.
+    states: Option<Box<States>>,
+    /// The learner's machine, once something was typed there.
+    workstation: Option<Box<Workstation>>,
+    /// Clients of the cluster that programs have started.
+    clients: BTreeMap<ProcessId, Client>,
+    /// Requests of programs outside the simulator.
+    callers: Callers,
+    etcd_callers: EtcdCallers,
+}
+
+impl Session {
+    /// Virtual time.
+    pub fn now(&self) -> Nanos {
+        self.world.now().since(self.zero).as_nanos()
+    }
+
+    /// The world, read-only. Its trace has only the latest records: see [`Session::each_record`].
+    pub fn world(&self) -> &World {
+        &self.world
+    }
+
+    /// The world, for starting and ending faults.
+    pub fn world_mut(&mut self) -> &mut World {
+        &mut self.world
+    }
+
+    /// The files from which commands read.
+    pub fn files(&self) -> &UserFiles {
+        &self.folder.files
+    }
+
+    /// The instant of the script's time zero.
+    pub fn zero(&self) -> Instant {
+        self.zero
+    }
+
+    /// Handles all events up to and including `at`.
+    pub fn run_until(&mut self, at: Nanos) {
+        while self.next_at().is_some_and(|next| next <= at) {
+            self.step();
+        }
+        let at = self.zero + Duration::from_nanos(at);
+        self.sample_until(at);
+        self.world.run_until(at);
+    }
+
+    /// Handles the events up to and including `at`, but stops after the first instant in which etcd is written to.
+    pub fn run_until_change(&mut self, at: Nanos) {
+        let version = self.object_version();
+        while let Some(next) = self.next_at().filter(|next| *next <= at) {
+            self.step();
+            if self.object_version() != version {
+                while self.next_at() == Some(next) && self.step() {}
+                return;
+            }
+        }
+        self.run_until(at);
+    }
+
+    /// Handles the next event of the world or of a process; false if there is none.
+    pub fn step(&mut self) -> bool {
+        self.keep_trace();
+        if let Some((at, load)) = self.next_write()
+            && self.world.next_at().is_none_or(|next| at < next)
+            && self.timers.first().is_none_or(|(timer, ..)| at < *timer)
+        {
+            self.sample_until(at);
+            self.world.run_until(at);
+            self.write(load);
+            return true;
+        }
+        let timer = self.timers.first().copied();
+        if let Some(at) = self.workstation_at()
+            && self.world.next_at().is_none_or(|next| at < next)
+            && timer.is_none_or(|(timer, ..)| at <= timer)
+        {
+            self.sample_until(at);
+            self.world.run_until(at);
+            self.run_workstation();
+            return true;
+        }
+        match (timer, self.world.next_at()) {
+            (Some((at, process, wake)), next) if next.is_none_or(|next| at < next) => {
+                self.sample_until(at);
+                self.timers.pop_first();
+                self.world.run_until(at);
+                match process {
+                    CALLERS => self.wake_caller(wake),
+                    _ => self.wake(process, Wake::Timer(wake)),
+                }
+                true
+            }
+            (_, None) => false,
+            (_, Some(next)) => {
+                self.sample_until(next);
+                self.world.step();
+                self.follower.look(&self.world, self.zero);
+                if let Some(recorder) = &mut self.recorder {
+                    recorder.look(&self.world);
+                }
+                if let Some(states) = &mut self.states {
+                    states.look(&self.world);
+                }
+                while let Some(mail) = self.world.receive() {
+                    self.deliver(mail);
+                }
+                self.deliver_from_etcd();
+                self.serve_containers();
+                self.take_network_replies();
+                true
+            }
+        }
+    }
+
+    /// Takes the samples that are due before `at`; nothing happens until then.
+    fn sample_until(&mut self, at: Instant) {
+        if self.sampler.is_due(at) {
+            self.sampler.advance(&self.world, at);
+        }
+        if let Some(states) = &mut self.states {
+            states.advance(&self.world, at);
+        }
+    }
+
+    /// The workloads as observed since the first fault.
+    pub fn follower(&self) -> &follower::Follower {
+        &self.follower
+    }
+
+    /// Called at the end of the script: if states are recorded, lets pending work finish.
+    pub fn settle(&mut self) {
+        if let Some(recorder) = &mut self.recorder
+            && recorder.script_ended(&self.world)
+        {
+            self.run_until(self.now() + crate::history::SETTLING);
+        }
+    }
+
+    /// The recorded states of objects, if any.
+    pub fn recorder(&self) -> Option<&Recorder> {
+        self.recorder.as_deref()
+    }
+
+    /// What the page of the run replays, if it was collected.
+    pub fn history(&self) -> Option<History> {
+        self.states.as_ref().map(|states| states.finished(&self.world))
+    }
+
+    /// The same for a running cluster that is asked often: nothing is copied. `None` also without a full trace.
+    pub fn history_so_far(&mut self) -> Option<&History> {
+        let states = self.states.as_mut().filter(|_| self.world.setup().trace == TraceLevel::Full);
+        states.map(|states| states.up_to_now(&self.world))
+    }
+
+    /// The samples of the run.
+    pub fn sampler(&self) -> &Sampler {
+        &self.sampler
+    }
+
+    /// The samples of the last `window`, as one.
+    pub fn recent(&self, window: Nanos) -> sampler::Sample {
+        self.sampler.recent(&self.world, window)
+    }
+
+    /// Time of the next event.
+    pub fn next_at(&mut self) -> Option<Nanos> {
+        let timer = self.timers.first().map(|(at, _, _)| *at);
+        let write = self.next_write().map(|(at, _)| at);
+        let earlier = |one: Option<Instant>, other| one.min(other).or(one).or(other);
+        let next = earlier(earlier(timer, write), earlier(self.workstation_at(), self.world.next_at()))?;
+        Some(next.since(self.zero).as_nanos())
+    }
+
+    /// Adds a file to those of the run.
+    pub fn add_output(&mut self, path: &str, content: Vec<u8>) {
+        self.saved.add(&[::kubectl::SavedFile { path: path.to_owned(), content: Some(content.into()) }]);
+    }
+
+    /// Starts kubectl; `argv` comes without the program's name.
+    pub fn start_kubectl(&mut self, argv: Vec<String>, stdin: Option<String>) -> ProcessId {
+        let saved = self.saved();
+        self.start_kubectl_with(argv, stdin, saved)
+    }
+
+    /// The same with the files that it finds besides those of the script's folder.
+    fn start_kubectl_with(&mut self, argv: Vec<String>, stdin: Option<String>, saved: SavedFiles) -> ProcessId {
+        let number = self.processes.len() as u32 + 1;
+        let setup = self.world.setup();
+        let mut wait = setup.draw(&setup.profile.kubectl_start, "kubectl", "start", "", number.into());
+        if argv.first().is_some_and(|verb| verb == "apply") {
+            wait += setup.draw(&setup.profile.kubectl_schema, "kubectl", "schema", "", number.into());
+        }
+        let seed = setup.rng("kubectl", "names", "", number.into()).bits();
+        let program = ::kubectl::Kubectl { kubeconfigs: self.kubeconfigs.clone(), seed, ..Default::default() };
+        let line = format!("kubectl {}", argv.join(" "));
+        let files = LocalFiles { folder: self.folder.clone(), saved };
+        let program = Kubectl::new(argv, stdin, wall(&self.world, self.world.now()), program, files);
+        let program = Program::Kubectl(Box::new(program));
+        self.launch(program, &line, Agent::Kubectl(number), wait)
+    }
+
+    /// Starts a process that appears as `agent` in the trace; `wait` is its start-up time.
+    fn launch(&mut self, program: Program, line: &str, agent: Agent, wait: Duration) -> ProcessId {
+        let process = ProcessId(self.processes.len() as u32 + 1);
+        let record = self.world.note(RecordId(0), Note::new(agent, What::Command { line: line.into() }));
+        let running = Running::new(program, agent, record);
+        self.timers.insert((self.world.now() + wait, process, running.wake));
+        self.processes.insert(process, running);
+        process
+    }
+
+    /// The result of a process, if it has ended.
+    pub fn poll(&mut self, process: ProcessId) -> Option<Exit> {
+        self.processes.get(&process)?.exit.clone()
+    }
+
+    /// Takes the absolute paths of the files that a process has written.
+    pub fn take_saved_elsewhere(&mut self, process: ProcessId) -> Vec<String> {
+        match self.processes.get_mut(&process).map(|running| &mut running.program) {
+            Some(Program::Kubectl(kubectl)) => std::mem::take(&mut kubectl.elsewhere),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The files that commands have written.
+    pub fn saved(&self) -> SavedFiles {
+        let mut saved = self.saved.clone();
+        if self.workstation.is_some() {
+            saved.add(&self.written_files());
+        }
+        saved
+    }
+
+    /// Takes the fields that a process has written and that have no effect in the simulator.
+    pub fn take_ignored(&mut self, process: ProcessId) -> Vec<Ignored> {
+        match self.processes.get_mut(&process).map(|running| &mut running.program) {
+            Some(Program::Kubectl(kubectl)) => std::mem::take(&mut kubectl.ignored),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Interrupts a process, as Ctrl-C does.
+    pub fn kill(&mut self, process: ProcessId) {
+        if self.processes.get(&process).is_some_and(|it| matches!(it.program, Program::Typed(_)) && it.exit.is_none()) {
+            return self.interrupt_typed(process);
+        }
+        if let Some(running) = self.processes.get_mut(&process)
+            && running.exit.is_none()
+        {
+            running.interrupt();
+            self.ended(process);
+        }
+    }
+
+    /// Takes the messages of the script's functions that run inside the cluster (controllers, plugins, webhooks).
+    pub fn take_script_messages(&mut self) -> Vec<ScriptMessage> {
+        self.world.take_messages()
+    }
+
+    /// Takes what was printed since the last call.
+    pub fn take_output(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.output)
+    }
+
+    /// The kinds that CustomResourceDefinitions have added.
+    pub fn custom_kinds(&self) -> Vec<Kind> {
+        self.world.discovery().iter().map(|one| one.kind).collect()
+    }
+
+    /// The objects stored in etcd, sorted by key.
+    pub fn objects(&self, resource: &str) -> Result<Vec<Value>, String> {
+        let kind = kind_of(resource, &self.custom_kinds())?;
+        Ok(self.world.objects(kind).iter().map(|object| json::to_json(object)).collect())
+    }
+
+    /// A number that changes with every write to etcd.
+    pub fn object_version(&self) -> u64 {
+        self.world.revision()
+    }
+
+    /// Starts a load and returns its number.
+    pub fn start_load(&mut self, spec: LoadSpec) -> usize {
+        let number = self.loads.len();
+        self.loads.push(Load::new(spec, number as u32 + 1, self.world.now()));
+        number
+    }
+
+    /// Stops a load; answers to writes in flight are still counted.
+    pub fn stop_load(&mut self, number: usize) {
+        if let Some(load) = self.loads.get_mut(number) {
+            load.stopped = true;
+        }
+    }
+
+    /// The results of a load.
+    pub fn load(&self, number: usize) -> Option<&LoadFigures> {
+        self.loads.get(number).map(Load::figures)
+    }
+
+    /// Records a mark at this instant.
+    pub fn mark(&mut self, text: &str) {
+        self.world.note(RecordId(0), Note::new(Agent::Script, What::Mark { text: text.into() }));
+    }
+
+    /// Records a remark.
+    pub fn note(&mut self, text: &str) {
+        self.world.note(RecordId(0), Note::new(Agent::Script, What::Remark { text: text.into() }));
+    }
+
+    pub fn statistics(&self) -> Statistics {
+        Statistics {
+            events: self.world.handled(),
+            fingerprint: self.world.trace().fingerprint(),
+            virtual_end: self.now(),
+        }
+    }
+
+    fn deliver(&mut self, mail: Mail) {
+        let number = match &mail.delivery {
+            Delivery::Reply(reply) => reply.number,
+            Delivery::Watch { number, .. } | Delivery::WatchEnded { number, .. } => *number,
+        };
+        if let Some(load) = self.writes.remove(&number) {
+            let (now, at) = (self.world.now(), self.now());
+            if let Some(load) = self.loads.get_mut(load) {
+                load.handle_reply(&mail.delivery, now, at);
+            }
+            return;
+        }
+        if self.answer_caller(number, &mail) {
+            return;
+        }
+        if let Some(process) = self.requests.get(&number).copied() {
+            self.wake(process, Wake::Mail(Box::new(mail)));
+        }
+    }
+
+    /// Delivers an event to a process.
+    fn wake(&mut self, process: ProcessId, wake: Wake) {
+        let Some(running) = self.processes.get_mut(&process) else { return };
+        if running.exit.is_some() {
+            return;
+        }
+        if running.take(wake, &self.world, &self.exec_rules) {
+            self.keep_snapshots(process);
+            self.advance(process);
+        } else {
+            let besides = running.asked_besides(&self.world);
+            self.carry_out(process, besides);
+            self.pass_news(process);
+        }
+    }
+
+    /// Runs a process until it has to wait.
+    fn advance(&mut self, process: ProcessId) {
+        loop {
+            let Some(running) = self.processes.get_mut(&process) else { return };
+            let printed = running.run();
+            let now = self.world.now().since(self.zero).as_nanos();
+            let ended = running.exit.is_some();
+            match self.clients.contains_key(&process) {
+                true => self.pass_output(process, printed),
+                false => {
+                    let output = |(stream, text)| Output { at: now, process, stream, text };
+                    self.output.extend(printed.into_iter().map(output));
+                }
+            }
+            if ended {
+                return self.ended(process);
+            }
+            let Some(running) = self.processes.get_mut(&process) else { return };
+            if let Program::Kubectl(kubectl) = &mut running.program {
+                for number in kubectl.take_closed() {
+                    self.requests.remove(&number);
+                    self.world.unwatch(number);
+                }
+            }
+            if !self.serve(process) {
+                return;
+            }
+        }
+    }
+
+    /// Sends the requests of a process; true if it can continue at once.
+    fn serve(&mut self, process: ProcessId) -> bool {
+        let Some(running) = self.processes.get_mut(&process) else { return false };
+        let asked = running.asked(&mut self.next_request, &self.world);
+        let at_once = asked.at_once;
+        self.carry_out(process, asked);
+        at_once
+    }
+
+    fn carry_out(&mut self, process: ProcessId, asked: Asked) {
+        let Some(running) = self.processes.get_mut(&process) else { return };
+        let record = running.record;
+        if let Some(at) = asked.timer {
+            self.timers.insert((at, process, running.wake));
+        }
+        if let Some((number, path)) = asked.health {
+            self.requests.insert(number, process);
+            self.world.ask_health(number, &path, record);
+        }
+        if let Some((number, request)) = asked.request {
+            self.requests.insert(number, process);
+            self.world.send(request, record, Duration::ZERO);
+        }
+        for (member, number, request) in asked.etcd {
+            self.requests.insert(number, process);
+            self.world.ask_etcd(member, number, request, record);
+        }
+        if let Some(kubeconfigs) = asked.kubeconfigs {
+            self.kubeconfigs = kubeconfigs;
+        }
+        if let Some(saved) = asked.saved {
+            match self.clients.contains_key(&process) {
+                true => self.save_for_client(process, &saved),
+                false => self.saved.add(&saved),
+            }
+        }
+        match asked.job {
+            Some(Job::Run(command)) => {
+                let open = command.open.then(|| command.id());
+                self.world.run_command(command);
+                if let Some(command) = open {
+                    self.connect_input(process, command);
+                }
+            }
+            Some(Job::Open(node, pod)) => self.world.open_pod(node, pod),
+            None => {}
+        }
+        if let Some(call) = asked.file {
+            self.work_on_file(process, &call);
+        }
+    }
+
+    fn ended(&mut self, process: ProcessId) {
+        let Some(running) = self.processes.get_mut(&process) else { return };
+        match &mut running.program {
+            Program::Kubectl(kubectl) => {
+                kubectl.streams.drain(..).for_each(|number| self.world.unwatch(number));
+            }
+            Program::Etcdctl(etcdctl) => {
+                for (member, number) in etcdctl.streams.drain(..) {
+                    let cancel = wavetank_engine::etcd::Request::WatchCancel(number);
+                    self.world.ask_etcd(member, self.next_request, cancel, running.record);
+                    self.next_request += 1;
+                }
+            }
+            Program::Typed(_) => return,
+        }
+        self.requests.retain(|_, owner| *owner != process);
+        let code = running.exit.as_ref().map_or(0, |exit| exit.code);
+        let (record, agent) = (running.record, running.agent);
+        self.world.note(record, Note::new(agent, What::Exited { code }));
+        self.client_ended(process);
+    }
+}
+
+/// First request number of commands and loads; the installer uses smaller ones.
+const FIRST_REQUEST: u64 = 1_000;
+
+/// Unix time of an instant, if the run began at the usual date: the clock of etcdctl, which prints no dates. [ns]
+fn unix(at: Instant) -> i64 {
+    json::unix(at)
+}
+
+/// What the calendar says at an instant, as a Unix time. [ns]
+fn wall(world: &World, at: Instant) -> i64 {
+    json::unix(world.setup().wall(at))
+}
+
+/// The instant of a Unix time. [ns]
+fn instant(unix: i64) -> Instant {
+    json::instant(unix).max(Instant::START)
+}

@@ -1,0 +1,226 @@
+//! What a script defines for the programs in containers: results of probes, output, results of commands.
+
+use std::sync::Arc;
+
+use wavetank_engine::World;
+use wavetank_engine::kubelet::health::Outcome;
+use wavetank_engine::kubelet::probes::ProbeKind;
+use wavetank_engine::kubelet::program_override::{Override, ProgramOverride, StandingOverride};
+use wavetank_engine::kubelet::schedule::Schedule;
+use wavetank_engine::objects::selector::Selector;
+use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, json};
+
+use super::Session;
+use crate::kinds::kind_of;
+
+/// A selection of pods.
+#[derive(Clone, Debug)]
+pub enum Pods {
+    One(Uid),
+    /// As in kubectl's arguments: `web-1`, `deployment/web`, `app=web`, with `-n NAMESPACE`.
+    Words {
+        namespace: String,
+        which: PodSelector,
+    },
+}
+
+/// How pods are selected within a namespace.
+#[derive(Clone, Debug)]
+pub enum PodSelector {
+    Name(String),
+    /// All pods of a workload.
+    Of(Kind, String),
+    Labels(Arc<Selector>),
+}
+
+/// Exit code after SIGKILL.
+const KILLED: i32 = 137;
+
+/// The result of a command in some pods.
+#[derive(Clone, Debug)]
+pub(super) struct ExecRule {
+    pub(super) pods: Pods,
+    pub(super) command: String,
+    pub(super) output: String,
+    pub(super) code: i32,
+}
+
+impl Pods {
+    /// Parses a selection.
+    ///
+    /// # Errors
+    /// Describes the first mistake.
+    pub fn parse(text: &str) -> Result<Pods, String> {
+        let (which, namespace) = match text.split_once(" -n ") {
+            Some((which, namespace)) => (which.trim(), namespace.trim()),
+            None => (text.trim(), "default"),
+        };
+        let which = match which.split_once('/') {
+            Some((kind, name)) => match kind_of(kind, &[])? {
+                Kind::Pod => PodSelector::Name(name.to_owned()),
+                kind => PodSelector::Of(kind, name.to_owned()),
+            },
+            None if which.contains('=') || which.contains(' ') => {
+                let selector = which.parse().map_err(|error| format!("`{which}` is not a label selector: {error}"))?;
+                PodSelector::Labels(Arc::new(selector))
+            }
+            None => PodSelector::Name(which.to_owned()),
+        };
+        Ok(Pods::Words { namespace: namespace.to_owned(), which })
+    }
+
+    fn means(&self, pod: &Pod, owners: &[Arc<Object>]) -> bool {
+        let (namespace, which) = match self {
+            Pods::One(uid) => return pod.meta.uid == *uid,
+            Pods::Words { namespace, which } => (namespace, which),
+        };
+        if &*pod.meta.namespace != namespace.as_str() {
+            return false;
+        }
+        match which {
+            PodSelector::Name(name) => &*pod.meta.name == name.as_str(),
+            PodSelector::Labels(selector) => selector.matches(&pod.meta.labels),
+            PodSelector::Of(kind, name) => {
+                let by = |meta: &wavetank_engine::objects::ObjectMeta| {
+                    meta.owners.iter().any(|owner| &*owner.kind == kind.name() && &*owner.name == name.as_str())
+                };
+                let through = owners.iter().filter(|object| by(object.meta()));
+                by(&pod.meta)
+                    || through
+                        .filter(|object| object.meta().namespace == pod.meta.namespace)
+                        .any(|object| pod.meta.owners.iter().any(|owner| owner.uid == object.meta().uid))
+            }
+        }
+    }
+
+    /// Possible objects between a workload and its pods: ReplicaSets of a Deployment, Jobs of a CronJob.
+    fn between(&self, world: &World) -> Vec<Arc<Object>> {
+        match self {
+            Pods::Words { which: PodSelector::Of(Kind::Deployment, _), .. } => world.objects(Kind::ReplicaSet),
+            Pods::Words { which: PodSelector::Of(Kind::CronJob, _), .. } => world.objects(Kind::Job),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Namespace and selector that also match pods created later, if the selection has them.
+    fn later(&self, world: &World) -> Option<(String, Selector)> {
+        let Pods::Words { namespace, which } = self else { return None };
+        match which {
+            PodSelector::Name(_) => None,
+            PodSelector::Labels(selector) => Some((namespace.clone(), (**selector).clone())),
+            PodSelector::Of(kind, name) => {
+                let objects = world.objects(*kind);
+                let key = Key::new(namespace, name);
+                let object = json::to_json(objects.iter().find(|object| object.meta().key() == key)?);
+                let labels = object.pointer("/spec/selector/matchLabels")?.as_object()?;
+                let labels: Vec<String> =
+                    labels.iter().filter_map(|(key, value)| Some(format!("{key}={}", value.as_str()?))).collect();
+                Some((namespace.clone(), labels.join(",").parse().ok()?))
+            }
+        }
+    }
+
+    /// Whether a pod is selected now.
+    pub(super) fn has(&self, world: &World, uid: Uid) -> bool {
+        let between = self.between(world);
+        let pods = world.objects(Kind::Pod);
+        pods.iter().filter_map(|object| object.as_pod()).any(|pod| pod.meta.uid == uid && self.means(pod, &between))
+    }
+
+    /// The selected pods that are on a node: the node's index, and the pod.
+    fn placed(&self, world: &World) -> Vec<(u32, Uid)> {
+        let between = self.between(world);
+        let pods = world.objects(Kind::Pod);
+        let mine = pods.iter().filter_map(|object| object.as_pod()).filter(|pod| self.means(pod, &between));
+        let place = |pod: &Pod| {
+            let node = pod.node.as_deref()?;
+            let number = world.setup().nodes.iter().position(|spec| &*spec.name == node)?;
+            Some((u32::try_from(number).ok()?, pod.meta.uid))
+        };
+        mine.filter_map(place).collect()
+    }
+}
+
+impl Session {
+    /// Overrides the results of probes from now on: `ok`, `500`, `after 20s: timeout`, `500 until restart`; an empty
+    /// outcome restores the pods' annotations. `probe` is `liveness`, `readiness`, `startup` or `all`.
+    pub fn health(&mut self, pods: &[Pods], probe: &str, outcome: &str) -> Result<String, String> {
+        let which =
+            match probe {
+                "all" => None,
+                word => Some(ProbeKind::parse(word).ok_or_else(|| {
+                    format!("there is no probe `{word}`; use liveness, readiness, startup, or \"all\"")
+                })?),
+            };
+        let (text, until_restart) = match outcome.trim().strip_suffix("until restart") {
+            Some(text) => (text.trim(), true),
+            None => (outcome.trim(), false),
+        };
+        let schedule = Schedule::parse(text, Outcome::parse).map_err(|entry| {
+            format!(
+                "`{entry}` is not a probe result\nuse ok, an HTTP status such as 500, refused, timeout, \"slow 3s\", fail, \"fail \
+                 TEXT\", a schedule such as \"20s: 500, 50s: ok\", or \"500 until restart\""
+            )
+        })?;
+        let word = Override::Health { which, schedule: schedule.clone(), until_restart };
+        let count = self.send_to_programs(pods, None, &word)?;
+        if !until_restart {
+            let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.world)).collect();
+            for (namespace, selector) in later {
+                let (namespace, since) = (namespace.as_str().into(), self.world.now());
+                let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
+                self.world.override_standing(standing);
+            }
+        }
+        let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
+        let now = if text.is_empty() { "as in their annotations" } else { outcome.trim() };
+        let said = format!("{of} of {count}: {now}");
+        self.note(&said);
+        Ok(said)
+    }
+
+    /// Prints a text to the containers' logs.
+    pub fn prints(&mut self, pods: &[Pods], container: Option<&str>, text: &str) -> Result<(), String> {
+        self.send_to_programs(pods, container, &Override::Prints(text.into())).map(|_| ())
+    }
+
+    /// Ends the programs in containers, as SIGKILL does.
+    pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, String> {
+        let count = self.send_to_programs(pods, container, &Override::Exits(KILLED))?;
+        let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
+        let said = format!("{which} of {count} killed (SIGKILL)");
+        self.note(&said);
+        Ok(said)
+    }
+
+    /// Defines the result of a command in these pods, including pods created later.
+    pub fn on_exec(&mut self, pods: Vec<Pods>, command: &str, output: &str, code: i32) {
+        let end = if output.is_empty() || output.ends_with('\n') { "" } else { "\n" };
+        for pods in pods {
+            let output = format!("{output}{end}");
+            self.exec_rules.push(ExecRule { pods, command: command.trim().to_owned(), output, code });
+        }
+    }
+
+    /// Sends a message to the programs of pods; returns the number of pods.
+    fn send_to_programs(&mut self, pods: &[Pods], container: Option<&str>, word: &Override) -> Result<String, String> {
+        let mut placed: Vec<(u32, Uid)> = pods.iter().flat_map(|pods| pods.placed(&self.world)).collect();
+        placed.sort_unstable();
+        placed.dedup();
+        if placed.is_empty() {
+            return Err(
+                "there is no such pod on any node\nselect pods by name, by workload (\"deployment/web\") or by labels \
+                        (\"app=web\"), each with an optional \" -n NAMESPACE\", or pass what pods() returns"
+                    .to_owned(),
+            );
+        }
+        let container: Option<Name> = container.map(Name::from);
+        for (node, pod) in &placed {
+            self.world.override_program(
+                *node,
+                ProgramOverride { pod: *pod, container: container.clone(), what: word.clone() },
+            );
+        }
+        Ok(if placed.len() == 1 { "1 pod".to_owned() } else { format!("{} pods", placed.len()) })
+    }
+}

@@ -1,0 +1,366 @@
+//! Samples of a run over time, as a monitoring system would take them: sizes, latencies, etcd's leaders.
+//!
+//! The sampler reads counters and gauges of the world and changes nothing, so a run is the same with and without it. It
+//! starts with a sample every 50 ms of virtual time. When there are too many, neighbours are merged and the interval
+//! grows, so that a run of any length keeps between 200 and 1,200 samples. Merging loses no observation: counts are
+//! added, of pending proposals the maximum is kept, of sizes the last value.
+//!
+//! Leaders are always looked at every 50 ms and kept as periods, because an election is short.
+
+use std::sync::Arc;
+
+use wavetank_engine::World;
+use wavetank_engine::kernel::{Instant, Spread};
+
+use super::Nanos;
+
+#[derive(Clone, Debug)]
+pub struct Sampler {
+    /// Index into [`INTERVALS`].
+    interval: usize,
+    /// Time of the next look, and end of the current sample. [ns since zero]
+    next_look: Nanos,
+    next_sample: Nanos,
+    zero: Instant,
+    samples: Vec<Arc<Sample>>,
+    /// Counters at the end of the last sample.
+    counted: Counted,
+    /// Maximum of pending proposals since then, by member.
+    pending: Vec<u64>,
+    leaderships: Vec<Leadership>,
+}
+
+/// Observations of one interval.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sample {
+    /// End of the interval. [ns since zero]
+    pub end: Nanos,
+    /// The members of etcd; later samples may have more.
+    pub members: Vec<MemberSample>,
+    /// Latencies of read requests to the API server.
+    pub reads: Spread,
+    /// Latencies of other requests to the API server.
+    pub writes: Spread,
+    /// Opened watches.
+    pub watches: u64,
+    /// Requests that failed on the server's side: 429, or 500 and above.
+    pub errors: u64,
+}
+
+/// Observations of one etcd member.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MemberSample {
+    /// Whether it was running at the end.
+    pub running: bool,
+    /// Size of its database file at the end. [bytes]
+    pub size: u64,
+    /// Used part of the database file at the end. [bytes]
+    pub in_use: u64,
+    /// Maximum of pending proposals.
+    pub pending: u64,
+    /// Durations of the fsyncs of its WAL.
+    pub fsyncs: Spread,
+    /// Durations of the commits of its database.
+    pub commits: Spread,
+}
+
+/// A period with one leader, or without any.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Leadership {
+    /// [ns since zero]
+    pub from: Nanos,
+    /// The leading member; `None` without a leader.
+    pub leader: Option<u8>,
+    /// The leader's term; without a leader, the last one.
+    pub term: u64,
+}
+
+/// Values of the counters at an instant.
+#[derive(Clone, Debug, Default)]
+struct Counted {
+    members: Vec<(Spread, Spread)>,
+    reads: Spread,
+    writes: Spread,
+    watches: u64,
+    errors: u64,
+}
+
+const MS: Nanos = 1_000_000;
+const S: Nanos = 1_000 * MS;
+/// Possible intervals; each is a multiple of the one before.
+const INTERVALS: [Nanos; 13] =
+    [50 * MS, 100 * MS, 500 * MS, S, 5 * S, 10 * S, 30 * S, 60 * S, 300 * S, 600 * S, 1_800 * S, 3_600 * S, 86_400 * S];
+/// Limit on stored samples. It is divisible by the number of samples that are merged into one of the next interval.
+const SAMPLES: usize = 1_200;
+/// Limit on stored periods; beyond it, those shorter than a sample are dropped.
+const LEADERSHIPS: usize = 2_000;
+
+impl Sampler {
+    pub fn new(world: &World, zero: Instant) -> Self {
+        let mut sampler = Sampler {
+            interval: 0,
+            next_look: 0,
+            next_sample: INTERVALS[0],
+            zero,
+            samples: Vec::new(),
+            counted: Counted::of(world),
+            pending: Vec::new(),
+            leaderships: Vec::new(),
+        };
+        sampler.look(world);
+        sampler
+    }
+
+    /// Whether a look is due before `at`.
+    pub fn is_due(&self, at: Instant) -> bool {
+        at.since(self.zero).as_nanos() > self.next_look
+    }
+
+    /// Takes all looks that are due before `at`; nothing happens until then.
+    pub fn advance(&mut self, world: &World, at: Instant) {
+        let at = at.since(self.zero).as_nanos();
+        while self.next_look < at {
+            self.look(world);
+            if self.next_look == self.next_sample {
+                self.close(world, self.next_sample);
+                self.next_sample += self.interval();
+            }
+            // Nothing changes before `at`, so the only thing to record is the end of the sample.
+            let next = at.next_multiple_of(INTERVALS[0]).min(self.next_sample);
+            self.next_look = next.max(self.next_look + INTERVALS[0]);
+        }
+    }
+
+    /// All samples and periods, including the unfinished ones.
+    pub fn finished(&self, world: &World) -> (Vec<Arc<Sample>>, Vec<Leadership>) {
+        let mut now = self.clone();
+        let end = world.now().since(self.zero).as_nanos();
+        now.next_look = end;
+        now.look(world);
+        if now.samples.last().map_or(0, |sample| sample.end) < end {
+            now.close(world, end);
+        }
+        (now.samples, now.leaderships)
+    }
+
+    /// The samples of the last `window`, merged into one.
+    pub fn recent(&self, world: &World, window: Nanos) -> Sample {
+        let end = world.now().since(self.zero).as_nanos();
+        let (samples, _) = self.finished(world);
+        let mut all = Sample::default();
+        for sample in samples.iter().filter(|sample| sample.end > end.saturating_sub(window)) {
+            all.join(sample);
+        }
+        all
+    }
+
+    /// Length of a sample. [ns]
+    pub fn interval(&self) -> Nanos {
+        INTERVALS[self.interval]
+    }
+
+    /// Reads the values that change quickly.
+    fn look(&mut self, world: &World) {
+        let members = world.etcd();
+        self.pending.resize(members.len(), 0);
+        for (most, member) in self.pending.iter_mut().zip(members) {
+            *most = (*most).max(member.proposals_pending());
+        }
+        // A partitioned leader does not know yet that there is one with a higher term.
+        let leading = members.iter().filter(|member| member.running() && member.raft().is_leader());
+        let leader = leading.max_by_key(|member| member.raft().term());
+        let (leader, term) = match leader {
+            Some(member) => (Some(member.number()), member.raft().term()),
+            None => (None, self.leaderships.last().map_or(0, |leadership| leadership.term)),
+        };
+        if self.leaderships.last().is_none_or(|last| (last.leader, last.term) != (leader, term)) {
+            self.leaderships.push(Leadership { from: self.next_look, leader, term });
+            self.bound_spells();
+        }
+    }
+
+    fn close(&mut self, world: &World, end: Nanos) {
+        let now = Counted::of(world);
+        let nothing = (Spread::default(), Spread::default());
+        let members = world.etcd().iter().enumerate().map(|(place, member)| {
+            let then = self.counted.members.get(place).unwrap_or(&nothing);
+            let counted = now.members.get(place).unwrap_or(&nothing);
+            MemberSample {
+                running: member.running(),
+                size: member.database().size(),
+                in_use: member.database().in_use(),
+                pending: self.pending.get(place).copied().unwrap_or(0),
+                fsyncs: counted.0.since(&then.0),
+                commits: counted.1.since(&then.1),
+            }
+        });
+        let sample = Sample {
+            end,
+            members: members.collect(),
+            reads: now.reads.since(&self.counted.reads),
+            writes: now.writes.since(&self.counted.writes),
+            watches: now.watches.saturating_sub(self.counted.watches),
+            errors: now.errors.checked_sub(self.counted.errors).unwrap_or(now.errors),
+        };
+        self.samples.push(Arc::new(sample));
+        self.counted = now;
+        self.pending.fill(0);
+        if self.samples.len() >= SAMPLES && self.interval + 1 < INTERVALS.len() {
+            self.join();
+        }
+    }
+
+    /// Switches to the next longer interval.
+    fn join(&mut self) {
+        self.interval += 1;
+        let interval = self.interval();
+        let mut joined: Vec<Arc<Sample>> = Vec::with_capacity(SAMPLES);
+        for sample in self.samples.drain(..) {
+            match joined.last_mut().filter(|last| last.end.div_ceil(interval) == sample.end.div_ceil(interval)) {
+                Some(last) => Arc::make_mut(last).join(&sample),
+                None => joined.push(sample),
+            }
+        }
+        self.samples = joined;
+    }
+
+    fn bound_spells(&mut self) {
+        if self.leaderships.len() < LEADERSHIPS {
+            return;
+        }
+        let interval = self.interval();
+        let ends: Vec<Nanos> =
+            self.leaderships.iter().skip(1).map(|leadership| leadership.from).chain([Nanos::MAX]).collect();
+        let mut ends = ends.into_iter();
+        self.leaderships.retain(|leadership| ends.next().is_none_or(|end| end - leadership.from >= interval));
+        self.leaderships.dedup_by_key(|leadership| (leadership.leader, leadership.term));
+    }
+}
+
+impl Sample {
+    /// Merges the following sample into this one.
+    pub fn join(&mut self, later: &Sample) {
+        self.end = later.end;
+        self.reads.merge(&later.reads);
+        self.writes.merge(&later.writes);
+        self.watches += later.watches;
+        self.errors += later.errors;
+        self.members.resize_with(later.members.len(), MemberSample::default);
+        for (member, later) in self.members.iter_mut().zip(&later.members) {
+            member.fsyncs.merge(&later.fsyncs);
+            member.commits.merge(&later.commits);
+            member.pending = member.pending.max(later.pending);
+            (member.running, member.size, member.in_use) = (later.running, later.size, later.in_use);
+        }
+    }
+}
+
+impl Counted {
+    fn of(world: &World) -> Self {
+        let members = world.etcd().iter().map(|member| {
+            let metrics = member.metrics();
+            (metrics.wal_fsync.spread().clone(), metrics.backend_commit.spread().clone())
+        });
+        let mut counted = Counted { members: members.collect(), watches: world.watches_opened(), ..Counted::default() };
+        for server in world.apiservers() {
+            counted.reads.merge(&server.metrics().reads);
+            counted.writes.merge(&server.metrics().writes);
+            counted.errors += server.metrics().errors;
+        }
+        counted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wavetank_engine::etcd::EtcdEvent;
+    use wavetank_engine::kernel::Duration;
+    use wavetank_engine::{Setup, profiles};
+
+    use super::*;
+
+    const ZERO: Instant = Instant::from_nanos(14 * S);
+
+    fn world() -> World {
+        let mut world = World::new(Setup::new(5, 1, 3, profiles::laptop()).shared());
+        world.run_until(ZERO);
+        world
+    }
+
+    /// Runs the world and its sampler, as a session does.
+    fn run(world: &mut World, sampler: &mut Sampler, seconds: u64) {
+        let until = world.now() + Duration::from_secs(seconds);
+        while let Some(at) = world.next_at().filter(|at| *at <= until) {
+            sampler.advance(world, at);
+            world.step();
+        }
+        sampler.advance(world, until);
+        world.run_until(until);
+    }
+
+    #[test]
+    fn samples_are_gapless_and_lose_no_observation_when_joined() {
+        let mut world = world();
+        let mut sampler = Sampler::new(&world, ZERO);
+        let before = Counted::of(&world);
+        run(&mut world, &mut sampler, 700);
+        let (samples, _) = sampler.finished(&world);
+        assert_eq!(sampler.interval(), S);
+        let ends: Vec<Nanos> = samples.iter().map(|sample| sample.end).collect();
+        assert_eq!(ends, (1..=700).map(|second| second * S).collect::<Vec<_>>());
+        let mut fsyncs = Spread::default();
+        samples.iter().for_each(|sample| fsyncs.merge(&sample.members[1].fsyncs));
+        assert_eq!(fsyncs, Counted::of(&world).members[1].0.since(&before.members[1].0));
+        assert!(fsyncs.count() > 100);
+        let reads: u64 = samples.iter().map(|sample| sample.reads.count()).sum();
+        assert_eq!(reads, world.apiservers()[0].metrics().reads.count() - before.reads.count());
+    }
+
+    #[test]
+    fn a_fork_sees_its_own_and_looking_changes_nothing() {
+        let mut world = world();
+        let mut sampler = Sampler::new(&world, ZERO);
+        run(&mut world, &mut sampler, 3);
+        let (mut fork, mut eyes) = (world.clone(), sampler.clone());
+        fork.etcd_event(0, EtcdEvent::Killed);
+        run(&mut fork, &mut eyes, 5);
+        run(&mut world, &mut sampler, 5);
+        let mut unseen = self::world();
+        unseen.run_until(ZERO + Duration::from_secs(8));
+        assert_eq!(world.trace().fingerprint(), unseen.trace().fingerprint());
+        assert!(sampler.finished(&world).0.iter().all(|sample| sample.members[0].running));
+        assert!(!eyes.finished(&fork).0.last().unwrap().members[0].running);
+    }
+
+    #[test]
+    fn a_change_of_leader_is_a_spell_without_one_and_a_new_term() {
+        let mut world = world();
+        let mut sampler = Sampler::new(&world, ZERO);
+        run(&mut world, &mut sampler, 2);
+        let leader = sampler.finished(&world).1[0].leader.unwrap();
+        world.etcd_event(leader, EtcdEvent::Killed);
+        run(&mut world, &mut sampler, 10);
+        let (_, leaderships) = sampler.finished(&world);
+        assert_eq!(leaderships.len(), 3, "{leaderships:?}");
+        assert_eq!((leaderships[0].from, leaderships[1].leader), (0, None));
+        assert!(leaderships[1].from.abs_diff(2 * S) <= 50 * MS, "{leaderships:?}");
+        assert!(leaderships[2].term > leaderships[0].term && leaderships[2].leader != Some(leader));
+    }
+
+    #[test]
+    fn an_empty_day_costs_few_samples() {
+        let mut sampler = Sampler::new(&world(), ZERO);
+        let world = world();
+        sampler.advance(&world, ZERO + Duration::from_secs(3 * 86_400));
+        assert!((200..=SAMPLES).contains(&sampler.samples.len()), "{}", sampler.samples.len());
+        assert!(INTERVALS.windows(2).all(|pair| (SAMPLES as u64).is_multiple_of(pair[1] / pair[0])));
+    }
+
+    #[test]
+    fn one_instant_and_no_time_are_no_special_cases() {
+        let world = world();
+        let sampler = Sampler::new(&world, ZERO);
+        let (samples, leaderships) = sampler.finished(&world);
+        assert_eq!((samples.len(), leaderships.len()), (0, 1));
+    }
+}

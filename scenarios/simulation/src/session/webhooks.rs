@@ -1,0 +1,62 @@
+//! Faults of the servers behind admission webhooks.
+
+use wavetank_engine::apiserver::webhooks::WebhookTrouble;
+use wavetank_engine::faults::Fault;
+use wavetank_engine::kernel::Duration;
+use wavetank_engine::objects::Name;
+
+use super::{Nanos, Session};
+use crate::spec::webhooks::full_name;
+use crate::{duration, hints};
+
+impl Session {
+    /// Stops the server of a webhook: its connections are refused. The result is a line for the transcript.
+    ///
+    /// # Errors
+    /// There is no such webhook.
+    pub fn webhook_down(&mut self, name: &str) -> Result<String, String> {
+        self.trouble_webhook(name, WebhookTrouble::Down, &format!("webhook/{name} down"))?;
+        Ok(format!("webhook/{name} is down"))
+    }
+
+    /// Delays each answer of a webhook's server.
+    ///
+    /// # Errors
+    /// There is no such webhook.
+    pub fn webhook_slow(&mut self, name: &str, latency: Nanos) -> Result<String, String> {
+        let trouble = WebhookTrouble::Slow(Duration::from_nanos(latency));
+        let text = duration::text(latency);
+        self.trouble_webhook(name, trouble, &format!("webhook/{name} slow ({text})"))?;
+        Ok(format!("webhook/{name} takes {text} for each answer"))
+    }
+
+    /// Ends the faults of a webhook's server.
+    ///
+    /// # Errors
+    /// There is no such webhook.
+    pub fn webhook_up(&mut self, name: &str) -> Result<String, String> {
+        let full = self.webhook_named(name)?;
+        self.world.trouble_webhook(&full, WebhookTrouble::None);
+        self.world.mended(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
+        Ok(format!("webhook/{name} works again"))
+    }
+
+    /// The full name of a webhook's server, if it exists.
+    fn webhook_named(&self, name: &str) -> Result<Name, String> {
+        let full = full_name(name);
+        let servers = &self.world.setup().webhook_servers;
+        if let Some(server) = servers.iter().find(|server| *server.name == *full) {
+            return Ok(server.name.clone());
+        }
+        let known = servers.iter().map(|server| server.name.trim_end_matches(".wavetank.dev"));
+        let hint = hints::did_you_mean(name, known).unwrap_or_default();
+        Err(format!("there is no webhook `{name}`; webhook(name, #{{ … }}) makes one\n{hint}"))
+    }
+
+    fn trouble_webhook(&mut self, name: &str, trouble: WebhookTrouble, fault: &str) -> Result<(), String> {
+        let full = self.webhook_named(name)?;
+        self.replace(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
+        self.begin_fault(fault, vec![Fault::Webhook { name: full, trouble }]);
+        Ok(())
+    }
+}

@@ -1,0 +1,222 @@
+//! The programs and files of the learner's machine: a Debian with the tools that courses use.
+
+use std::path::PathBuf;
+
+use kubectl::SavedFile;
+use wavetank_engine::container::files::{FileKind, Files, Node};
+use wavetank_engine::container::images::{Base, Image};
+use wavetank_engine::container::{Container, Environment, Flavor, Setup, Start, tools};
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::objects::json;
+
+use super::super::Session;
+use super::TerminalId;
+use super::project::Project;
+use super::web::Web;
+
+/// Programs that such a machine has besides Debian's own. Those that are not simulated say so.
+const PROGRAMS: &str = "\
+    ansible apparmor_parser argocd aws az brew calicoctl capsh cilium clear containerd crictl ctr \
+    docker docker-compose doctl dos2unix eksctl etcdctl etcdutl expect flux gcloud gedit git go helm hexdump hey \
+    htop ifconfig ip iptables istioctl java journalctl k k3d k3s k9s kill killall kind kompose kubeadm kubectl \
+    kubectx kubelet kustomize linkerd lsof make minikube mongosh mount mvn mysql ncat nerdctl netcat nmap node npm \
+    oc perl pip pip3 podman popeye psql pstree python python3 redis-cli route rsync ruby scp service skaffold skopeo \
+    snap ssh ssh-copy-id ssh-keygen stern strace su systemctl tcpdump terraform tilt tmux traceroute trivy unzip \
+    vagrant velero w wrk yum zip";
+
+/// Changes the namespace of the current context, as the program of this name does.
+const KUBENS: &str = r#"#!/bin/bash
+last=~/.kube/kubens
+if [ $# = 0 ]; then exec kubectl get namespaces -o jsonpath='{range .items[*]}{.metadata.name}{"\n"}{end}'; fi
+name=$1
+if [ "$name" = - ]; then name=$(cat $last); fi
+kubectl get namespace "$name" > /dev/null 2>&1 || { echo "error: no namespace exists with name \"$name\"." >&2; exit 1; }
+old=$(kubectl config view --minify -o jsonpath='{.contexts[0].context.namespace}')
+echo "${old:-default}" > $last
+kubectl config set-context --current --namespace="$name" > /dev/null
+echo "Context \"$(kubectl config current-context)\" modified."
+echo "Active namespace is \"$name\"."
+"#;
+
+/// Folders that installation guides write to.
+const FOLDERS: &str = "\
+    /etc/apt/keyrings /etc/apt/sources.list.d /etc/kubernetes/manifests /etc/modules-load.d /etc/sysctl.d /home/ubuntu \
+    /usr/share/keyrings";
+
+const HOSTNAME: &str = "workstation";
+const HOME: &str = "/root";
+
+/// What the machine has from the user's disk.
+#[derive(Clone, Debug, Default)]
+pub struct Desk {
+    /// The folder in which the terminals start.
+    pub project: Project,
+    /// Folders with saved web pages, `HOST/PATH` in each.
+    pub web: Vec<PathBuf>,
+}
+
+/// The shell of a terminal. It prints no prompt: the transcript shows the commands.
+pub(super) fn shell(folder: &str) -> Start {
+    let env: Environment = [
+        ("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
+        ("HOME", HOME),
+        ("USER", "root"),
+        ("LOGNAME", "root"),
+        ("SHELL", "/bin/bash"),
+        ("TERM", "xterm-256color"),
+        ("LANG", "C.UTF-8"),
+        ("PS1", ""),
+        ("PS2", ""),
+    ]
+    .into_iter()
+    .collect();
+    let (cwd, argv) = (folder.to_owned(), vec!["bash".to_owned()]);
+    Start { argv, env, cwd, stdin: true, terminal: true, apart: true, ..Start::default() }
+}
+
+/// Whether the machine has a program of this name.
+pub fn is_program(name: &str) -> bool {
+    PROGRAMS.split_whitespace().any(|it| it == name) || tools::find(name).is_some()
+}
+
+/// The machine, the folder in which its terminals start, and the web pages that it finds.
+pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) {
+    let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
+    let programs = programs.map(|name| (format!("/usr/local/bin/{name}"), name.to_owned()));
+    let image = Image { base: Base::Debian, programs: programs.collect(), ..Image::default() };
+    let mut files = Files::new(image.tree());
+    let tree = files.root_mut();
+    tree.put("/usr/local/bin/kubens", Node::file(KUBENS, 0o755));
+    tree.put("/etc/hostname", Node::file(format!("{HOSTNAME}\n"), 0o644));
+    tree.put("/etc/hosts", Node::file(format!("127.0.0.1\tlocalhost\n127.0.1.1\t{HOSTNAME}\n"), 0o644));
+    tree.put("/etc/resolv.conf", Node::file("nameserver 127.0.0.53\noptions edns0 trust-ad\n", 0o644));
+    FOLDERS.split_whitespace().for_each(|folder| tree.put(folder, Node::directory()));
+    let folder = format!("{HOME}/{}", desk.project.name);
+    tree.put(&folder, Node::directory());
+    for (path, content, executable) in desk.project.files {
+        tree.put(&format!("{folder}/{path}"), Node::file(content, if executable { 0o755 } else { 0o644 }));
+    }
+    let seed = session.world.setup().rng("workstation", "seed", "", 0).bits();
+    let setup = Setup {
+        hostname: HOSTNAME.to_owned(),
+        flavor: Flavor::Gnu,
+        epoch: json::unix(session.world.setup().wall(Instant::START)),
+        seed,
+    };
+    let mut machine = Container::new(setup, files);
+    let init = ["/usr/bin/sleep", "infinity"].map(str::to_owned).into();
+    machine.start(Start { argv: init, ..Start::default() }, session.world.now()).ok();
+    for (path, text) in session.kubeconfigs.texts() {
+        put(&mut machine, "/etc/kubernetes/admin.conf", text.clone().into_bytes());
+        put(&mut machine, &path, text.into_bytes());
+    }
+    super::certificates::write(&mut machine, session.world.setup());
+    (machine, folder, Web::new(session.files().clone(), desk.web))
+}
+
+impl Session {
+    /// Whether a path exists, seen from the directory of a terminal's shell.
+    pub fn has_file(&self, at: TerminalId, path: &str) -> bool {
+        self.seen_from(at).is_some_and(|files| files.exists(&at_home(path)))
+    }
+
+    /// The text of a file, seen from the directory of a terminal's shell.
+    pub fn read_file(&self, at: TerminalId, path: &str) -> Option<String> {
+        String::from_utf8(self.seen_from(at)?.read(&at_home(path)).ok()?).ok()
+    }
+
+    /// Writes a file, seen from the directory of a terminal's shell.
+    pub fn save_file(&mut self, at: TerminalId, path: &str, content: Vec<u8>) {
+        if let Some(cwd) = self.cwd(at) {
+            self.save_in(&cwd, path, content);
+        }
+    }
+
+    pub(super) fn save_in(&mut self, cwd: &str, path: &str, content: Vec<u8>) {
+        if let Some(station) = &mut self.workstation {
+            let mut node = Node::file(content, 0o644);
+            node.modified = clock(self.world.setup().wall(self.world.now()));
+            station.machine.files_mut().root_mut().put(&absolute(cwd, path), node);
+        }
+    }
+
+    /// Copies a file of the project, named by its path below the folder in which terminals start.
+    pub fn copy_project_file(&mut self, at: TerminalId, from: &str, to: &str) {
+        let Some(folder) = self.workstation.as_ref().map(|station| station.folder.clone()) else { return };
+        let content = self.seen_from(at).and_then(|files| files.read(&format!("{folder}/{from}")).ok());
+        if let Some(content) = content {
+            self.save_file(at, to, content);
+        }
+    }
+
+    /// The text that is saved for a URL.
+    pub fn saved_page(&self, url: &str) -> Option<String> {
+        self.workstation.as_ref()?.web.text(url).ok()
+    }
+
+    /// Makes a path lead to a folder of the project.
+    pub fn link_project_folder(&mut self, at: TerminalId, from: &str, to: &str) {
+        let Some(cwd) = self.cwd(at) else { return };
+        if let Some(station) = &mut self.workstation {
+            let (path, target) = (absolute(&cwd, to), format!("{}/{from}", station.folder));
+            let link = Node::link(target.trim_end_matches('/'));
+            station.machine.files_mut().root_mut().put(path.trim_end_matches('/'), link);
+        }
+    }
+
+    fn cwd(&self, at: TerminalId) -> Option<String> {
+        let station = self.workstation.as_ref()?;
+        let shell = station.terminals.get(at.0)?.shell;
+        station.machine.processes().find(|info| info.pid == shell).map(|info| info.cwd.to_string())
+    }
+
+    fn seen_from(&self, at: TerminalId) -> Option<Files> {
+        Some(self.workstation.as_ref()?.machine.files().seen_from(&self.cwd(at)?))
+    }
+}
+
+fn at_home(path: &str) -> String {
+    path.strip_prefix("~/").map_or_else(|| path.to_owned(), |rest| format!("{HOME}/{rest}"))
+}
+
+/// A path as seen from a directory.
+fn absolute(cwd: &str, path: &str) -> String {
+    let path = at_home(path);
+    if path.starts_with('/') { path } else { format!("{cwd}/{}", path.trim_start_matches("./")) }
+}
+
+/// [s since 1970]
+fn clock(at: Instant) -> i64 {
+    json::unix(at).div_euclid(1_000_000_000)
+}
+
+pub(super) fn put(machine: &mut Container, path: &str, content: Vec<u8>) {
+    machine.files_mut().root_mut().put(path, Node::file(content, 0o600));
+}
+
+/// The files below the home directory that programs have written.
+pub(super) fn written(machine: &Container, folder: &str) -> Vec<SavedFile> {
+    let mut found = Vec::new();
+    look(&machine.files().seen_from(HOME), HOME, machine.booted(), &mut found);
+    for file in &mut found {
+        if let Some(below) = file.path.strip_prefix(folder).and_then(|path| path.strip_prefix('/')) {
+            file.path = below.to_owned();
+        }
+    }
+    found
+}
+
+pub(super) fn look(files: &Files, folder: &str, began: i64, found: &mut Vec<SavedFile>) {
+    for name in files.list(folder).unwrap_or_default() {
+        let path = format!("{folder}/{name}");
+        let Ok(stat) = files.lstat(&path) else { continue };
+        match stat.kind {
+            FileKind::Directory if &*name != ".kube" => look(files, &path, began, found),
+            FileKind::File if stat.modified > began => {
+                let content = files.read(&path).ok().map(Into::into);
+                found.extend(content.map(|content| SavedFile { path, content: Some(content) }));
+            }
+            _ => {}
+        }
+    }
+}

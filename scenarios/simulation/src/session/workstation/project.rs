@@ -1,0 +1,128 @@
+//! The files that the learner's machine has from the user's disk: those of a page's or script's folder.
+
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+
+use disk::{Entry, Links};
+
+use crate::files::UserFiles;
+
+/// Most files that are read, nearest to the folder first.
+const MOST_FILES: usize = 5_000;
+/// Most bytes of all of them.
+const MOST_BYTES: u64 = 64 << 20;
+/// Largest file.
+const LARGEST: u64 = 8 << 20;
+/// Folders that hold what is made from others.
+const SKIPPED: [&str; 4] = ["node_modules", "target", "out", "_urls"];
+
+/// A folder of the user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Project {
+    pub name: String,
+    /// Paths below the folder, contents, and whether they are executable; sorted by path.
+    pub files: Vec<(String, Vec<u8>, bool)>,
+    /// Whether some files were left out because there are too many, or too large ones.
+    pub cut: bool,
+}
+
+impl Project {
+    /// [`Project::read_with`] the files of the machine.
+    pub fn read(folder: &Path) -> Project {
+        Project::read_with(&UserFiles::real(), folder)
+    }
+
+    /// Reads a folder. Hidden folders and those that programs fill are left out, and so are links.
+    pub fn read_with(files: &UserFiles, folder: &Path) -> Project {
+        let (disk, whole) = (files.disk(), files.resolved(folder));
+        let name = whole.file_name().map_or_else(|| "lab".to_owned(), |name| name.to_string_lossy().into_owned());
+        let mut project = Project { name, ..Project::default() };
+        let mut bytes = 0;
+        let mut folders = VecDeque::from([PathBuf::new()]);
+        while let Some(below) = folders.pop_front() {
+            let Ok(mut entries) = disk.list(&folder.join(&below)) else { continue };
+            entries.sort();
+            for name in entries {
+                let path = below.join(&name);
+                let Some(entry) = disk.entry(&folder.join(&path), Links::Keep) else { continue };
+                let Some(text) = path.to_str() else { continue };
+                let name = name.to_string_lossy();
+                if entry == Entry::Folder {
+                    if !name.starts_with('.') && !SKIPPED.contains(&&*name) {
+                        folders.push_back(path);
+                    }
+                } else if let Entry::File { bytes: size, executable } = entry {
+                    bytes += size;
+                    if project.files.len() >= MOST_FILES || bytes > MOST_BYTES || size > LARGEST {
+                        project.cut = true;
+                        bytes -= size;
+                        continue;
+                    }
+                    let Ok(content) = disk.read(&folder.join(&path), LARGEST) else { continue };
+                    project.files.push((text.replace('\\', "/"), content, executable));
+                }
+            }
+        }
+        project.files.sort();
+        project
+    }
+}
+
+/// The folder in which the commands of a page are typed: the one from the page's own up to `top` below which most of
+/// the `named` paths are; the page's own if others have no more.
+pub fn start_folder(files: &UserFiles, page: &Path, top: &Path, named: &[String]) -> PathBuf {
+    // A path may begin with the folder itself, as in a clone of its repository: `~/course/labs/pod.yaml`. That counts
+    // less, as the folder above may be meant.
+    let score = |folder: &Path| -> usize {
+        let own = folder.file_name().map(|name| format!("{}/", name.to_string_lossy()));
+        let there = |path: &str| {
+            let path = path.trim_start_matches(['~', '/']);
+            let below = own.as_deref().and_then(|own| path.strip_prefix(own)).unwrap_or_default();
+            let exists = |path: &str| !path.is_empty() && files.has(&folder.join(path));
+            if exists(path) { 2 } else { usize::from(exists(below)) }
+        };
+        named.iter().map(|path| there(path)).sum()
+    };
+    let mut best = (score(page), page.to_path_buf());
+    for folder in page.ancestors().skip(1).take_while(|folder| folder.starts_with(top)) {
+        let score = score(folder);
+        if score > best.0 {
+            best = (score, folder.to_path_buf());
+        }
+    }
+    best.1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_is_read_without_what_is_hidden_or_made() {
+        let folder = tempfile::tempdir().unwrap();
+        for (path, text) in [("b.yaml", "b"), ("a/c.yaml", "c"), (".git/config", "x"), ("out/lab/trace", "x")] {
+            let path = folder.path().join(path);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+        }
+        let project = Project::read(folder.path());
+        let names: Vec<&str> = project.files.iter().map(|(path, ..)| path.as_str()).collect();
+        assert_eq!((names, project.cut), (vec!["a/c.yaml", "b.yaml"], false));
+    }
+
+    #[test]
+    fn commands_are_typed_where_their_files_are() {
+        let top = tempfile::tempdir().unwrap();
+        let page = top.path().join("labs/pods");
+        std::fs::create_dir_all(page.join("specs")).unwrap();
+        std::fs::write(page.join("specs/pod.yaml"), "").unwrap();
+        let start = |named: &[&str]| {
+            let named: Vec<String> = named.iter().map(|name| (*name).to_owned()).collect();
+            start_folder(&UserFiles::real(), &page, top.path(), &named).strip_prefix(top.path()).unwrap().to_path_buf()
+        };
+        assert_eq!(start(&["specs/pod.yaml"]), Path::new("labs/pods"));
+        assert_eq!(start(&["labs/pods/specs/pod.yaml"]), Path::new(""));
+        assert_eq!(start(&["~/labs/pods/specs/pod.yaml"]), Path::new(""));
+        assert_eq!(start(&["none.yaml"]), Path::new("labs/pods"));
+    }
+}

@@ -1,0 +1,184 @@
+//! `minikube`: the simulated cluster as its only profile.
+//!
+//! Models: minikube v1.38 cmd/minikube/cmd/{start,status,service,ip,stop,delete}.go, cmd/minikube/cmd/config/enable.go,
+//! pkg/minikube/{service,style,node}. Left out: add-ons other than `ingress` and `metrics-server`, further profiles and
+//! nodes, mounts, tunnels.
+
+mod add_ons;
+mod service;
+
+use kubectl::GoTemplate;
+use serde_json::{Value, json};
+
+use super::flags::MINIKUBE;
+use super::table::boxed;
+use super::{Done, Line, Rest, remote};
+use crate::session::Session;
+
+const VERSION: &str = "v1.38.1";
+const KUBERNETES: &str = "v1.36.2";
+
+pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+    let line = match args.first().is_some_and(|verb| verb == "kubectl") {
+        true => Line::of(args, &[], 1),
+        false => match MINIKUBE.read(args) {
+            Ok(line) => line,
+            Err(done) => return done,
+        },
+    };
+    let profile = line.value(&["profile"]).unwrap_or("minikube").to_owned();
+    match (line.operand(0), line.operand(1)) {
+        (verb @ ("addons" | "profile" | "service" | "status" | "version"), _)
+            if line.value(&["output"]).is_some_and(|format| matches!(format, "json" | "yaml")) =>
+        {
+            Done::Missing(format!("minikube {verb} -o {}", line.value(&["output"]).unwrap_or_default()))
+        }
+        ("start", _) => start(session, &profile),
+        ("status", _) => match line.value(&["format"]) {
+            Some(format) => formatted_status(session, &profile, format, line.value(&["node"])),
+            None => status(session, &profile),
+        },
+        ("ip", _) => {
+            let node = line.value(&["node"]).and_then(|name| session.node_called(name)).unwrap_or(0);
+            Done::printed(format!("{}\n", session.world.setup().node_ip(node)))
+        }
+        ("kubectl", _) => Done::Kubectl([&line.operands[1..], &line.rest].concat()),
+        ("ssh", _) => {
+            let node = line.value(&["node"]).and_then(|name| session.node_called(name)).unwrap_or(0);
+            remote::enter(session, node, &[&line.operands[1..], &line.rest].concat())
+        }
+        ("service", "list") => service::list(session, &line),
+        ("service", name) => service::open(session, name, &line),
+        ("addons", verb) => add_ons::run(session, verb, &line, &profile),
+        ("node", "list") => {
+            let nodes = (0..).zip(&session.world.setup().nodes);
+            Done::printed(
+                nodes
+                    .map(|(n, node)| format!("{}\t{}\n", node.name, session.world.setup().node_ip(n)))
+                    .collect::<String>(),
+            )
+        }
+        ("profile", "list") => Done::printed(profiles(session, &profile)),
+        ("profile", "") => Done::printed(format!("{profile}\n")),
+        ("profile", name) => Done::printed(format!("✅  minikube profile was successfully set to {name}\n")),
+        ("update-context", _) => Done::printed(format!(
+            "🙄  No changes required for the \"{profile}\" context\n💗  Current context is \"{profile}\"\n"
+        )),
+        ("version", _) if line.has(&["short"]) => Done::printed(format!("{VERSION}\n")),
+        ("version", _) => Done::printed(format!("minikube version: {VERSION}\n")),
+        ("stop", _) => {
+            let count = session.world.setup().nodes.len();
+            let nodes = if count == 1 { "node" } else { "nodes" };
+            // The control plane is the last one.
+            let names = (0..count as u32).rev().map(|node| session.node_name(node));
+            let stopping: String = names
+                .map(|name| format!("✋  Stopping node \"{name}\"  ...\n🛑  Powering off \"{name}\" via SSH ...\n"))
+                .collect();
+            session.power(false);
+            Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n"))
+        }
+        ("delete", _) => {
+            let names: Vec<String> =
+                (0..session.world.setup().nodes.len() as u32).map(|node| session.node_name(node)).collect();
+            let containers: String =
+                names.iter().map(|name| format!("🔥  Deleting container \"{name}\" ...\n")).collect();
+            let folders: String =
+                names.iter().map(|name| format!("🔥  Removing /root/.minikube/machines/{name} ...\n")).collect();
+            session.power(false);
+            if let Some(station) = &mut session.workstation {
+                station.initialised = false;
+            }
+            Done::printed(format!(
+                "🔥  Deleting \"{profile}\" in docker ...\n{containers}{folders}💀  Removed all traces of the \"{profile}\" \
+                 cluster.\n"
+            ))
+        }
+        (verb, what) => Done::Missing(format!("minikube {verb} {what}").trim_end().to_owned()),
+    }
+}
+
+/// The first start reports the creation of the cluster, later ones find it.
+fn start(session: &mut Session, profile: &str) -> Done {
+    let new = session.workstation.as_mut().is_some_and(|station| !std::mem::replace(&mut station.initialised, true));
+    session.power(true);
+    let (runtime, version) = session.runtime();
+    let (selected, made) = match new {
+        true => (
+            "Automatically selected the docker driver",
+            "🔥  Creating docker container (CPUs=2, Memory=8000MB) ...".to_owned(),
+        ),
+        false => (
+            "Using the docker driver based on existing profile",
+            format!("🏃  Updating the running docker \"{profile}\" container ..."),
+        ),
+    };
+    let image = "gcr.io/k8s-minikube/storage-provisioner:v5";
+    let stdout = format!(
+        "😄  minikube {VERSION} on Debian 13 (amd64)\n✨  {selected}\n\
+         👍  Starting \"{profile}\" primary control-plane node in \"{profile}\" cluster\n🚜  Pulling base image v0.0.50 ...\n\
+         {made}\n📦  Preparing Kubernetes {KUBERNETES} on {runtime} {version} ...\n🔎  Verifying Kubernetes components...\n    ▪ Using \
+         image {image}\n🌟  Enabled addons: storage-provisioner, default-storageclass\n🏄  Done! kubectl is now configured to use \
+         \"{profile}\" cluster and \"default\" namespace by default\n"
+    );
+    Done::Started(Rest { stdout, ..Rest::default() })
+}
+
+fn status(session: &Session, profile: &str) -> Done {
+    let setup = session.world.setup();
+    let state = |running: bool| if running { "Running" } else { "Stopped" };
+    let on = !session.is_off();
+    let mut text = String::new();
+    for node in 0..setup.nodes.len() as u32 {
+        let name = session.node_name(node);
+        let name = if node == 0 { profile } else { &name };
+        let kind = if node < setup.control_planes().max(1) { "Control Plane" } else { "Worker" };
+        text.push_str(&format!("{name}\ntype: {kind}\nhost: {0}\nkubelet: {0}\n", state(on)));
+        if kind == "Control Plane" {
+            text.push_str(&format!(
+                "apiserver: {}\nkubeconfig: {}\n",
+                state(on),
+                if on { "Configured" } else { "Stopped" }
+            ));
+        }
+        text.push('\n');
+    }
+    Done::Ended { stdout: text, stderr: String::new(), code: if on { 0 } else { 7 } }
+}
+
+/// `--format`: a template for the status of one node.
+fn formatted_status(session: &Session, profile: &str, format: &str, node: Option<&str>) -> Done {
+    let on = !session.is_off();
+    let state = if on { "Running" } else { "Stopped" };
+    let (node, setup) = (node.and_then(|name| session.node_called(name)).unwrap_or(0), session.world.setup());
+    let worker = node >= setup.control_planes().max(1);
+    let name = if node == 0 { profile.to_owned() } else { session.node_name(node) };
+    let (server, config) = match worker {
+        true => ("Irrelevant", "Irrelevant"),
+        false => (state, if on { "Configured" } else { "Stopped" }),
+    };
+    let status = json!({
+        "Name": name, "Host": state, "Kubelet": state, "APIServer": server, "Kubeconfig": config, "Worker": worker,
+        "TimeToStop": "", "DockerEnv": "", "PodManEnv": "",
+    });
+    match template(format, &status) {
+        Ok(stdout) => Done::Ended { stdout, stderr: String::new(), code: if on { 0 } else { 7 } },
+        Err(why) => Done::failed(format!("\n❌  Exiting due to MK_STATUS_TEXT: status text failure: {why}\n\n"), 10),
+    }
+}
+
+/// What a Go template prints for a value.
+fn template(text: &str, value: &Value) -> Result<String, String> {
+    GoTemplate::parse(text)?.print(value)
+}
+
+fn profiles(session: &Session, profile: &str) -> String {
+    let setup = session.world.setup();
+    let (runtime, _) = session.runtime();
+    let status = if session.is_off() { "Stopped" } else { "OK" };
+    let headings =
+        ["Profile", "Driver", "Runtime", "IP", "Version", "Status", "Nodes", "Active Profile", "Active Kubecontext"];
+    let address = setup.node_ip(0).to_string();
+    let count = setup.nodes.len().to_string();
+    let row = [profile, "docker", &runtime, &address, KUBERNETES, status, &count, "*", "*"].map(str::to_owned).to_vec();
+    boxed(&headings, &[row])
+}

@@ -1,0 +1,564 @@
+//! Parses the map that a script passes to `cluster(#{ … })` into the engine's setup. Errors are for the user: they name
+//! the key and give a correct example.
+
+mod autoscaler;
+mod control_plane;
+pub mod controllers;
+pub mod demand;
+pub mod etcd;
+pub mod images;
+pub mod keys;
+pub mod kubelet;
+pub mod load;
+pub mod periods;
+pub mod traffic;
+pub mod webhooks;
+
+use std::sync::Arc;
+
+use import::Saved;
+use serde_json::{Map, Value};
+use wavetank_engine::apiserver::validation::names;
+use wavetank_engine::distribution::{self, Distribution};
+use wavetank_engine::etcd::Formation;
+use wavetank_engine::kernel::{Duration, Latency};
+use wavetank_engine::objects::quantity::Quantity;
+use wavetank_engine::objects::{Name, calendar, json};
+use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::setup::{KubeletTiming, NodeSpec, Pull, Setup};
+use wavetank_engine::trace::TraceLevel;
+use wavetank_engine::{bootstrap, profiles};
+
+use self::keys::{Field, Key};
+use self::periods::period;
+use crate::files::{self, Folder};
+use crate::saved_cluster::{self, Placement};
+use crate::{duration, hints};
+
+/// Number of nodes if the script does not set it.
+const DEFAULT_NODES: usize = 3;
+/// Number of workers of a cluster like kubeadm's, whose control plane runs no other pods.
+const KUBEADM_WORKERS: usize = 2;
+/// A larger number of nodes is taken for a typing error.
+const MAX_NODES: u64 = 20_000;
+/// Size of an image in a list without sizes. [bytes]
+const IMAGE_SIZE: u64 = 50 * 1024 * 1024;
+
+/// Where a description is read: the options that override it, and the folder of the files that it names.
+#[derive(Clone, Debug)]
+pub struct Context<'a> {
+    pub seed: Option<u64>,
+    pub profile: Option<&'a str>,
+    pub scheduler: Option<&'a SchedulerConfiguration>,
+    /// What the calendar shows when the cluster is switched on, unless the description says it.
+    pub date: Option<&'a str>,
+    pub shuffle_ties: Option<u64>,
+    pub folder: Folder,
+    /// The cluster that `from` names, if it was read already.
+    pub saved_cluster: Option<&'a Arc<Saved>>,
+}
+
+/// The setup that `spec` describes.
+pub fn setup(spec: &Value, context: &Context<'_>) -> Result<Setup, String> {
+    cluster(spec, context).map(|(setup, _)| setup)
+}
+
+/// The latency profile with a name. The error is a sentence with a hint.
+pub fn profile_named(name: &str) -> Result<wavetank_engine::setup::Profile, String> {
+    profiles::by_name(name).ok_or_else(|| {
+        let hint = hints::did_you_mean(name, profiles::NAMES).unwrap_or_default();
+        format!("there is no profile `{name}`; the profiles are {}\n{hint}", profiles::NAMES.join(", "))
+    })
+}
+
+/// The setup that `spec` describes, and the manifests that are applied before the script begins.
+pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>), String> {
+    let empty = Map::new();
+    let map = match spec {
+        Value::Object(map) => map,
+        Value::Null => &empty,
+        _ => return Err("cluster(…) takes a map: cluster(#{ nodes: 3 })".to_owned()),
+    };
+    known("cluster(…)", map, keys::CLUSTER)?;
+    let profile = context.profile.or(text(map, "profile")?).unwrap_or("laptop");
+    let profile = profile_named(profile)?;
+    let seed = context.seed.or(number(map, "seed")?).unwrap_or(1);
+    let mut setup = Setup::new(seed, 0, 1, profile);
+    setup.etcd_members = etcd::etcd(map.get("etcd"), &mut setup.profile.etcd)?;
+    setup.like = like(map)?;
+    let (from, manifests) = match saved(map, context)? {
+        Some((saved, _)) if saved.objects.is_empty() => (None, saved.manifests.clone()),
+        from => (from, Vec::new()),
+    };
+    setup.nodes = match &from {
+        Some(_) => Vec::new(),
+        None => nodes(map.get("nodes"), setup.like)?,
+    };
+    setup.shuffle_ties = context.shuffle_ties.or(number(map, "shuffle_ties")?);
+    setup.supervised = match map.get("supervised") {
+        None => true,
+        Some(flag) => flag.as_bool().ok_or_else(|| format!("`supervised` is true or false, not {flag}"))?,
+    };
+    setup.only_etcd = match text(map, "only")? {
+        None => false,
+        Some("etcd") if map.contains_key("nodes") => {
+            return Err(
+                "`only: \"etcd\"` and `nodes` exclude each other: without an API server there are no nodes".into()
+            );
+        }
+        Some("etcd") => true,
+        Some(other) => return Err(format!("`only` can be \"etcd\", not \"{other}\"")),
+    };
+    if let Some(Value::Object(map)) = map.get("etcd")
+        && let Some(interval) = map.get("compaction_interval")
+    {
+        setup.etcd_compaction_interval = match time("compaction_interval", interval)? {
+            0 => Duration::ZERO,
+            _ => period("compaction_interval", interval, periods::DISTURBANCE)?,
+        };
+    }
+    setup.formation = Formation::control_plane(setup.etcd_members);
+    if setup.only_etcd {
+        setup.formation = Formation::local(setup.etcd_members);
+        setup.nodes.clear();
+    }
+    if let Some(kubelet) = map.get("kubelet") {
+        self::kubelet(kubelet, &mut setup)?;
+    }
+    if let Some(sizes) = map.get("image_sizes") {
+        setup.image_sizes = kubelet::image_sizes(sizes)?;
+    }
+    if let Some(images) = map.get("images") {
+        setup.kubelet.images = images::from_script(images, &context.folder)?;
+    }
+    if let Some(storage) = map.get("storage") {
+        self::storage(storage, &mut setup)?;
+    }
+    control_plane::control_plane(map, context, &mut setup)?;
+    setup.metrics_server = demand::metrics_server(map.get("metrics_server"))?;
+    setup.installs_metrics_server = map.get("metrics_server").is_none_or(|value| value["installed"] != false);
+    setup.kube_proxy = flag(map, "kube_proxy")?;
+    setup.load_balancers = flag(map, "load_balancers")?;
+    setup.every_renewal = flag(map, "every_renewal")?;
+    if let Some(date) = text(map, "date")?.or(context.date) {
+        let unix = calendar::parse_rfc3339_nanos(date)
+            .map_err(|_| format!("`date` is a time such as \"2026-12-24T09:00:00Z\", not \"{date}\""))?;
+        setup.calendar = json::instant(unix).whole_second().signed_nanos();
+    }
+    if let Some((saved, placement)) = from {
+        saved_cluster::take_over(&mut setup, &saved, placement)?;
+        if map.get("metrics_server").is_some_and(|value| *value == false) {
+            setup.metrics_server = None;
+        }
+    }
+    if let Some(like) = setup.like {
+        bootstrap::make_like(&mut setup, like);
+    }
+    autoscaler::join(map.get("autoscaler"), &mut setup)?;
+    setup.trace = match text(map, "trace")? {
+        None | Some("full") => TraceLevel::Full,
+        Some("fingerprint") => TraceLevel::FingerprintOnly,
+        Some(other) => return Err(format!("`trace` is \"full\" or \"fingerprint\", not \"{other}\"")),
+    };
+    Ok((setup, manifests))
+}
+
+/// The saved cluster that the script starts from.
+fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<Saved>, Placement)>, String> {
+    let placement = match text(map, "placement")? {
+        None | Some("keep") => Placement::Keep,
+        Some("new") => Placement::New,
+        Some(other) => return Err(format!("`placement` is \"keep\" or \"new\", not \"{other}\"")),
+    };
+    let Some(from) = map.get("from") else {
+        return match map.contains_key("placement") {
+            true => Err("`placement` says what happens to the pods of a saved cluster; it needs `from`".to_owned()),
+            false => Ok(None),
+        };
+    };
+    if map.contains_key("only") {
+        return Err("`from` and `only` exclude each other".to_owned());
+    }
+    let wrong =
+        || format!("`from` is a file or folder with a saved cluster, such as \"dump.json\", or a list; not {from}");
+    let names: Vec<&str> = match from {
+        Value::String(name) => vec![name],
+        Value::Array(names) => names.iter().map(|name| name.as_str().ok_or_else(wrong)).collect::<Result<_, _>>()?,
+        _ => return Err(wrong()),
+    };
+    let paths = names.iter().map(|name| files::path_in(&context.folder.path, name)).collect::<Result<Vec<_>, _>>()?;
+    let saved = match context.saved_cluster {
+        Some(saved) => saved.clone(),
+        None => Arc::new(import::read(&paths, &context.folder.files)?),
+    };
+    if let Some(other) = ["nodes", "like"].into_iter().find(|key| map.contains_key(*key) && !saved.objects.is_empty()) {
+        return Err(format!("`from` and `{other}` exclude each other: the nodes are those of the saved cluster"));
+    }
+    Ok(Some((saved, placement)))
+}
+
+fn known(place: &str, map: &Map<String, Value>, keys: &[Key]) -> Result<(), String> {
+    let keys: Vec<&str> = keys.iter().map(|key| key.name).collect();
+    match map.keys().find(|key| !keys.contains(&key.as_str())) {
+        None => Ok(()),
+        Some(key) => {
+            let hint = hints::did_you_mean(key, keys.iter().copied()).unwrap_or_default();
+            Err(format!("{place} has no key `{key}`; the keys are {}\n{hint}", keys.join(", ")))
+        }
+    }
+}
+
+/// A key that is true or false; false if it is missing.
+fn flag(map: &Map<String, Value>, key: &str) -> Result<bool, String> {
+    match map.get(key) {
+        None => Ok(false),
+        Some(value) => value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}")),
+    }
+}
+
+fn text<'a>(map: &'a Map<String, Value>, key: &str) -> Result<Option<&'a str>, String> {
+    match map.get(key) {
+        None => Ok(None),
+        Some(Value::String(text)) => Ok(Some(text)),
+        Some(other) => Err(format!("`{key}` is a text, not {other}")),
+    }
+}
+
+fn number(map: &Map<String, Value>, key: &str) -> Result<Option<u64>, String> {
+    match map.get(key) {
+        None => Ok(None),
+        Some(value) => {
+            value.as_u64().map(Some).ok_or_else(|| format!("`{key}` is a whole number of at least 0, not {value}"))
+        }
+    }
+}
+
+/// The installer that the cluster resembles.
+fn like(map: &Map<String, Value>) -> Result<Option<Distribution>, String> {
+    let Some(name) = text(map, "like")? else { return Ok(None) };
+    let like = Distribution::by_name(name).ok_or_else(|| {
+        let hint = hints::did_you_mean(name, distribution::NAMES).unwrap_or_default();
+        format!("`like` is one of {}, not \"{name}\"\n{hint}", distribution::NAMES.join(", "))
+    })?;
+    let no = Value::Bool(false);
+    for (key, why) in
+        [("supervised", "kubelets restart the control plane's pods"), ("kube_proxy", "a DaemonSet runs it")]
+    {
+        if map.get(key) == Some(&no) {
+            return Err(format!("`like` and `{key}: false` exclude each other: {why}"));
+        }
+    }
+    match map.contains_key("only") {
+        true => Err("`like` and `only` exclude each other".to_owned()),
+        false => Ok(Some(like)),
+    }
+}
+
+/// The nodes, or with `like` the workers, which get the installer's names later if they have none.
+fn nodes(value: Option<&Value>, like: Option<Distribution>) -> Result<Vec<NodeSpec>, String> {
+    let plain = |n: usize| match like {
+        None => NodeSpec::plain(n),
+        Some(_) => NodeSpec { name: "".into(), ..NodeSpec::plain(n) },
+    };
+    let default = match like {
+        None => DEFAULT_NODES,
+        Some(Distribution::Kubeadm) => KUBEADM_WORKERS,
+        Some(_) => 0,
+    };
+    match value {
+        None => Ok((0..default).map(plain).collect()),
+        Some(Value::Array(list)) => list.iter().enumerate().map(|(n, value)| node(plain(n), value)).collect(),
+        Some(value) => match value.as_u64() {
+            Some(count) if count <= MAX_NODES => Ok((0..count as usize).map(plain).collect()),
+            Some(count) => Err(format!("`nodes` is at most {MAX_NODES}, not {count}")),
+            None => {
+                Err(format!("`nodes` is a number, or a list of maps like #{{ name: \"a\", cpu: \"4\" }}; not {value}"))
+            }
+        },
+    }
+}
+
+/// A node as a script describes it; `node` has the defaults.
+pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
+    let Value::Object(map) = value else {
+        return Err(format!("a node is a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}"));
+    };
+    known("a node in `nodes`", map, keys::NODE)?;
+    if let Some(name) = text(map, "name")? {
+        if !names::dns_subdomain(name).is_empty() {
+            return Err(format!("`name` of a node is of lower-case letters, digits, `-` and `.`, not \"{name}\""));
+        }
+        node.name = name.into();
+    }
+    for (key, field) in
+        [("cpu", &mut node.cpu), ("memory", &mut node.memory), ("ephemeral-storage", &mut node.ephemeral_storage)]
+    {
+        if let Some(value) = map.get(key) {
+            *field = quantity(key, value)?.into();
+        }
+    }
+    if let Some(pods) = map.get("pods") {
+        let number = pods.as_u64().or_else(|| pods.as_str()?.parse().ok());
+        let number = number.and_then(|number| u32::try_from(number).ok());
+        node.pods = number.ok_or_else(|| format!("`pods` is a whole number, not {pods}"))?;
+    }
+    for (name, value) in fields(map, "labels", "#{ disk: \"ssd\" }")? {
+        node.labels.push(label(name, value)?);
+    }
+    for (name, value) in fields(map, "resources", "#{ \"nvidia.com/gpu\": 2 }")? {
+        if !name.contains('/') || !names::qualified_name(name).is_empty() {
+            return Err(format!("a resource in `resources` is named like \"nvidia.com/gpu\", not \"{name}\""));
+        }
+        node.extended.push((name.into(), quantity(name, value)?.into()));
+    }
+    for taint in items(map, "taints", "[\"dedicated=gpu:NoSchedule\"]")? {
+        node.taints.push(self::taint(taint)?);
+    }
+    for image in items(map, "images", "[\"nginx:1.25\"]")? {
+        node.images.push(self::image(image)?);
+    }
+    if let Some(disk) = map.get("disk") {
+        node.disk = Some(quantity_bytes("disk", disk)?);
+    }
+    Ok(node)
+}
+
+/// The entries of the map under `key`.
+fn fields<'a>(map: &'a Map<String, Value>, key: &str, example: &str) -> Result<Vec<(&'a str, &'a Value)>, String> {
+    match map.get(key) {
+        None => Ok(Vec::new()),
+        Some(Value::Object(map)) => Ok(map.iter().map(|(name, value)| (name.as_str(), value)).collect()),
+        Some(other) => Err(format!("`{key}` is a map like {example}, not {other}")),
+    }
+}
+
+/// The elements of the list under `key`.
+fn items<'a>(map: &'a Map<String, Value>, key: &str, example: &str) -> Result<&'a [Value], String> {
+    match map.get(key) {
+        None => Ok(&[]),
+        Some(Value::Array(list)) => Ok(list),
+        Some(other) => Err(format!("`{key}` is a list like {example}, not {other}")),
+    }
+}
+
+fn quantity(key: &str, value: &Value) -> Result<String, String> {
+    let wrong = |found: &str| format!("`{key}` is a quantity like \"4\", \"500m\" or \"8Gi\", not {found}");
+    let text = match value {
+        Value::String(text) => text.clone(),
+        Value::Number(number) => number.to_string(),
+        other => return Err(wrong(&other.to_string())),
+    };
+    match Quantity::parse(&text) {
+        Ok(_) if !text.starts_with('-') => Ok(text),
+        _ => Err(wrong(&format!("\"{text}\""))),
+    }
+}
+
+fn label(name: &str, value: &Value) -> Result<(Name, Name), String> {
+    let value = value.as_str().ok_or_else(|| format!("the value of label `{name}` is a text, not {value}"))?;
+    if !names::qualified_name(name).is_empty() {
+        return Err(format!(
+            "`{name}` is no name for a label: letters, digits, `-`, `_` and `.`, perhaps after \"example.com/\""
+        ));
+    }
+    if !names::label_value(value).is_empty() {
+        return Err(format!("the value of label `{name}` is of letters, digits, `-`, `_` and `.`, not \"{value}\""));
+    }
+    Ok((name.into(), value.into()))
+}
+
+fn taint(value: &Value) -> Result<(Name, Name, Name), String> {
+    let wrong = || format!("a taint is a text like \"dedicated=gpu:NoSchedule\", not {value}");
+    let text = value.as_str().ok_or_else(wrong)?;
+    let (key, effect) = text.rsplit_once(':').ok_or_else(wrong)?;
+    if !["NoSchedule", "PreferNoSchedule", "NoExecute"].contains(&effect) {
+        return Err(format!("a taint's effect is NoSchedule, PreferNoSchedule or NoExecute, not `{effect}`"));
+    }
+    let (key, value) = key.split_once('=').unwrap_or((key, ""));
+    if !names::qualified_name(key).is_empty() || !names::label_value(value).is_empty() {
+        return Err(wrong());
+    }
+    Ok((key.into(), value.into(), effect.into()))
+}
+
+fn image(value: &Value) -> Result<(Name, u64), String> {
+    match value {
+        Value::String(name) => Ok((tagged(name), IMAGE_SIZE)),
+        Value::Object(map) => {
+            known("an image in `images`", map, keys::IMAGE)?;
+            let name = text(map, "name")?.ok_or("an image in `images` needs a name")?;
+            let size = match map.get("size") {
+                None => IMAGE_SIZE,
+                Some(size) => {
+                    let size = quantity("size", size)?;
+                    Quantity::parse(&size).map_or(IMAGE_SIZE, |size| size.value().max(0) as u64)
+                }
+            };
+            Ok((tagged(name), size))
+        }
+        other => Err(format!("an image is a text like \"nginx:1.25\" or a map with name and size, not {other}")),
+    }
+}
+
+fn tagged(image: &str) -> Name {
+    wavetank_engine::objects::pod_terms::with_tag(image)
+}
+
+fn storage(value: &Value, setup: &mut Setup) -> Result<(), String> {
+    let Value::Object(map) = value else {
+        return Err(format!("`storage` is a map like #{{ provisioning: \"10s\" }}, not {value}"));
+    };
+    known("`storage`", map, keys::STORAGE)?;
+    if let Some(provisioning) = map.get("provisioning") {
+        setup.provisioning = Duration::from_nanos(time("provisioning", provisioning)?);
+    }
+    Ok(())
+}
+
+fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
+    let Value::Object(map) = value else {
+        return Err(format!("`kubelet` is a map like #{{ sandbox: \"500ms\" }}, not {value}"));
+    };
+    known("`kubelet`", map, &[keys::KUBELET, keys::KUBELET_CONFIGURATION].concat())?;
+    let timing: &mut KubeletTiming = &mut setup.profile.kubelet;
+    kubelet::configure(map, &mut setup.kubelet, timing)?;
+    if map.contains_key("pull") && map.contains_key("bandwidth") {
+        return Err("`pull` and `bandwidth` exclude each other: a pull takes a fixed time, or one by the image's size"
+            .to_owned());
+    }
+    for (key, value) in map {
+        match keys::field(timing, key) {
+            None => {}
+            Some(Field::Latency(latency)) => *latency = constant(time(key, value)?),
+            Some(Field::Optional(latency)) => *latency = Some(constant(time(key, value)?)),
+            Some(Field::Pull(pull)) => *pull = Pull::Fixed(constant(time(key, value)?)),
+            Some(Field::Interval(interval)) => *interval = period(key, value, periods::KUBELET)?,
+            Some(Field::Flag(flag)) => {
+                *flag = value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}"))?;
+            }
+            Some(Field::Bandwidth(pull)) => *pull = by_size(pull, bandwidth(key, value)?),
+        }
+    }
+    Ok(())
+}
+
+/// A pull time that depends on the image size.
+fn by_size(pull: &Pull, bytes_per_second: u64) -> Pull {
+    let overhead = match pull {
+        Pull::Bandwidth { overhead, .. } => overhead.clone(),
+        Pull::Fixed(_) => Latency::constant(0.0),
+    };
+    Pull::Bandwidth { overhead, bytes_per_second }
+}
+
+/// A size in bytes, above zero.
+fn quantity_bytes(key: &str, value: &Value) -> Result<u64, String> {
+    let bytes = Quantity::parse(&quantity(key, value)?).ok().and_then(|size| u64::try_from(size.value()).ok());
+    bytes.filter(|bytes| *bytes > 0).ok_or_else(|| format!("`{key}` is a size like \"8Gi\", not {value}"))
+}
+
+fn bandwidth(key: &str, value: &Value) -> Result<u64, String> {
+    let text = quantity(key, value).ok();
+    let bytes =
+        text.and_then(|text| Quantity::parse(&text).ok()).and_then(|quantity| u64::try_from(quantity.value()).ok());
+    bytes
+        .filter(|bytes| *bytes > 0)
+        .ok_or_else(|| format!("`{key}` is bytes per second as a quantity like \"50M\", not {value}"))
+}
+
+fn constant(ns: u64) -> Latency {
+    Latency::constant(ns as f64 / 1e6)
+}
+
+fn time(key: &str, value: &Value) -> Result<u64, String> {
+    let text =
+        value.as_str().ok_or_else(|| format!("`{key}` is a duration like \"500ms\" or \"1m30s\", not {value}"))?;
+    duration::parse(text).map_err(|error| format!("`{key}`: {error}"))
+}
+
+#[cfg(test)]
+impl Context<'_> {
+    fn plain() -> Self {
+        let folder = files::UserFiles::real().folder("");
+        Context {
+            seed: None,
+            profile: None,
+            scheduler: None,
+            date: None,
+            shuffle_ties: None,
+            folder,
+            saved_cluster: None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn of(spec: Value) -> Result<Setup, String> {
+        setup(&spec, &Context::plain())
+    }
+
+    #[test]
+    fn a_cluster_is_what_the_map_says() {
+        let setup = of(json!({
+            "nodes": [{"name": "a", "cpu": 8, "taints": ["gpu=yes:NoSchedule"], "images": ["nginx"]}, {}],
+            "etcd": 3, "seed": 7, "kubelet": {"pull": "2s", "serialize_pulls": false},
+        }))
+        .unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!((&*setup.nodes[0].name, &*setup.nodes[0].cpu, &*setup.nodes[1].name), ("a", "8", "worker-2"));
+        assert_eq!(&*setup.nodes[0].images[0].0, "nginx:latest");
+        assert_eq!((setup.etcd_members, setup.seed.0), (3, 7));
+        assert_eq!(setup.profile.kubelet.pull, Pull::Fixed(Latency::constant(2_000.0)));
+    }
+
+    #[test]
+    fn a_mistake_is_named_with_what_would_be_right() {
+        let wrong = |spec: Value| of(spec).err().unwrap_or_default();
+        assert!(wrong(json!({"nodse": 3})).contains("`nodse`"), "{}", wrong(json!({"nodse": 3})));
+        assert!(wrong(json!({"nodse": 3})).contains("nodes"));
+        assert!(wrong(json!({"etcd": 2})).contains("1, 3, 5 or 7"));
+        assert!(wrong(json!({"profile": "lapton"})).contains("laptop"));
+        assert!(wrong(json!({"nodes": [{"cpu": "four"}]})).contains("\"four\""));
+        assert!(wrong(json!({"kubelet": {"pull": "2 seconds"}})).contains("`pull`"));
+        assert!(wrong(json!({"nodes": [{"taints": ["gpu"]}]})).contains("dedicated=gpu:NoSchedule"));
+        for (node, part) in [
+            (json!({"name": "A_b"}), "lower-case"),
+            (json!({"name": ""}), "lower-case"),
+            (json!({"cpu": "-1"}), "\"-1\""),
+            (json!({"labels": {"a b": "c"}}), "`a b` is no name for a label"),
+            (json!({"labels": "ssd"}), "`labels` is a map"),
+            (json!({"taints": "gpu=yes:NoSchedule"}), "`taints` is a list"),
+            (json!({"images": "nginx"}), "`images` is a list"),
+            (json!({"resources": {"gpu": 1}}), "nvidia.com/gpu"),
+        ] {
+            let text = wrong(json!({"nodes": [node.clone()]}));
+            assert!(text.contains(part), "{node}: {text}");
+        }
+        assert!(wrong(json!({"kubelet": {"sandbox": 500}})).contains("not 500"));
+        assert!(wrong(json!({"kubelet": {"lease_renew": "0s"}})).contains("longer than 0s"));
+        assert!(wrong(json!({"kubelet": {"pull": "2s", "bandwidth": "1M"}})).contains("exclude"));
+        assert!(wrong(json!({"kubelet": {"bandwidth": 0}})).contains("50M"));
+        assert!(wrong(json!({"storage": {"provisioning": 2}})).contains("`provisioning` is a duration"));
+        assert!(wrong(json!({"storage": {"provisionin": "2s"}})).contains("`provisioning`"));
+        assert!(wrong(json!({"storage": "2s"})).contains("`storage` is a map"));
+    }
+
+    #[test]
+    fn the_defaults_in_the_tables_are_right() {
+        let says = |table: &[Key], name: &str, default: &str| {
+            let key = table.iter().find(|key| key.name == name);
+            assert!(key.is_some_and(|key| key.meaning.contains(&format!("(default {default})"))), "{name}: {default}");
+        };
+        let node = NodeSpec::plain(0);
+        says(keys::NODE, "cpu", &node.cpu);
+        says(keys::NODE, "memory", &node.memory);
+        says(keys::NODE, "pods", &node.pods.to_string());
+        says(keys::NODE, "ephemeral-storage", &node.ephemeral_storage);
+        says(keys::CLUSTER, "nodes", &DEFAULT_NODES.to_string());
+        assert_eq!(IMAGE_SIZE, 50 << 20);
+    }
+}

@@ -1,0 +1,207 @@
+//! Parses `autoscaler`: the settings of the cluster autoscaler and its groups of nodes.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+use wavetank_engine::apiserver::validation::names;
+use wavetank_engine::autoscaler::{self, Expander, Group, Members, Settings};
+use wavetank_engine::kernel::Duration;
+use wavetank_engine::kubelet;
+use wavetank_engine::objects::Name;
+use wavetank_engine::objects::labels::HOSTNAME;
+use wavetank_engine::objects::selector::Selector;
+use wavetank_engine::setup::{NodeSpec, Setup};
+
+use super::{MAX_NODES, flag, known, node, number, periods, text, time};
+use crate::hints;
+use crate::spec::keys;
+
+/// Selects the nodes of a group without `pool`: all but the control plane.
+const WORKERS: &str = "!node-role.kubernetes.io/control-plane,!node-role.kubernetes.io/master";
+const NAME: &str = "workers";
+/// Size limits of a group that has none.
+const SIZES: (usize, usize) = (1, 100);
+/// Time until the kubelet of a new machine starts.
+const BOOT: Duration = Duration::from_secs(60);
+
+const EXPANDERS: [&str; 5] = ["least-waste", "least-nodes", "most-pods", "priority", "random"];
+
+/// Adds the autoscaler to a setup that has its nodes already.
+pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), String> {
+    let empty = Map::new();
+    let map = match value {
+        None | Some(Value::Bool(false)) => return Ok(()),
+        Some(Value::Bool(true)) => &empty,
+        Some(Value::Object(map)) => map,
+        Some(other) => return Err(format!("`autoscaler` is true, false, or a map like #{{ max: 10 }}, not {other}")),
+    };
+    known("`autoscaler`", map, keys::AUTOSCALER)?;
+    let groups = match map.get("groups") {
+        None => vec![group(map, setup)?],
+        Some(Value::Array(groups)) if !groups.is_empty() => {
+            if let Some(key) = keys::GROUP.iter().find(|key| map.contains_key(key.name)) {
+                return Err(format!("`{}` belongs into each of the `groups`", key.name));
+            }
+            groups.iter().map(|group| described(group, setup)).collect::<Result<_, _>>()?
+        }
+        Some(other) => return Err(format!("`groups` is a list like [#{{ name: \"spot\", max: 10 }}], not {other}")),
+    };
+    if let Some((_, group)) =
+        groups.iter().enumerate().find(|(n, group)| groups[..*n].iter().any(|it| it.name == group.name))
+    {
+        return Err(format!("two groups have the same name `{}`", group.name));
+    }
+    let mut settings = Settings::new(groups, setup);
+    if let Some(expander) = map.get("expander") {
+        settings.expanders = expanders(expander)?;
+    }
+    for (key, setting) in [
+        ("scale_down_delay_after_add", &mut settings.scale_down_delay_after_add),
+        ("scale_down_unneeded_time", &mut settings.scale_down_unneeded_time),
+        ("scale_down_unready_time", &mut settings.scale_down_unready_time),
+    ] {
+        if let Some(value) = map.get(key) {
+            *setting = Duration::from_nanos(time(key, value)?);
+        }
+    }
+    if let Some(interval) = map.get("scan_interval") {
+        settings.scan_interval = periods::period("scan_interval", interval, periods::DISTURBANCE)?;
+    }
+    if let Some(threshold) = map.get("scale_down_utilization_threshold") {
+        let part = threshold.as_f64().filter(|part| (0.0..=1.0).contains(part));
+        let wrong = || format!("`scale_down_utilization_threshold` is a part like 0.5, not {threshold}");
+        settings.scale_down_utilization_threshold = (part.ok_or_else(wrong)? * 1_000.0).round() as u32;
+    }
+    settings.max_nodes_total = number(map, "max_nodes_total")?.unwrap_or(0) as usize;
+    for (key, setting) in [
+        ("scale_down_enabled", &mut settings.scale_down_enabled),
+        ("skip_nodes_with_system_pods", &mut settings.skip_nodes_with_system_pods),
+        ("skip_nodes_with_local_storage", &mut settings.skip_nodes_with_local_storage),
+    ] {
+        *setting = if map.contains_key(key) { flag(map, key)? } else { *setting };
+    }
+    setup.custom.push(autoscaler::process(settings));
+    Ok(())
+}
+
+fn described(value: &Value, setup: &Setup) -> Result<Group, String> {
+    let Value::Object(map) = value else {
+        return Err(format!("a group in `groups` is a map like #{{ name: \"spot\", max: 10 }}, not {value}"));
+    };
+    known("a group in `groups`", map, keys::GROUP)?;
+    group(map, setup)
+}
+
+fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
+    let pool = text(map, "pool")?;
+    let name = text(map, "name")?.or(pool.filter(|pool| names::dns_label(pool).is_empty())).unwrap_or(NAME);
+    if !names::dns_label(name).is_empty() {
+        return Err(format!("`name` of a group is of lower-case letters, digits and `-`, not \"{name}\""));
+    }
+    let members = match pool {
+        None => Members::Labelled(WORKERS.parse().map_err(|_| "no selector")?),
+        Some(pool) if pool.contains(['=', ' ', ',', '!', '/']) => {
+            let selector = pool.parse::<Selector>();
+            Members::Labelled(selector.map_err(|error| format!("`pool` \"{pool}\" is no label selector: {}", error.0))?)
+        }
+        Some(beginning) => Members::Named(beginning.into()),
+    };
+    let size = |key: &str, usual: usize| -> Result<usize, String> {
+        match number(map, key)? {
+            Some(size) if size > MAX_NODES => Err(format!("`{key}` is at most {MAX_NODES}, not {size}")),
+            size => Ok(size.map_or(usual, |size| size as usize)),
+        }
+    };
+    let max = size("max", SIZES.1)?;
+    let min = size("min", SIZES.0.min(max))?;
+    if min > max {
+        return Err(format!("`min` of the group `{name}` is {min}, more than `max`, {max}"));
+    }
+    let priority = map.get("priority").map_or(Some(0), |value| i32::try_from(value.as_i64()?).ok());
+    let boot = map.get("boot").map(|boot| time("boot", boot)).transpose()?;
+    let machine = machine(name, &members, map.get("node"), setup)?;
+    Ok(Group {
+        name: name.into(),
+        members,
+        min,
+        max,
+        priority: priority.ok_or("`priority` is a whole number")?,
+        boot: boot.map_or(BOOT, Duration::from_nanos),
+        node: Arc::new(kubelet::node_of(&machine, setup)),
+        machine,
+    })
+}
+
+/// A new machine of a group: as described, otherwise like the first that the group has.
+fn machine(group: &str, members: &Members, described: Option<&Value>, setup: &Setup) -> Result<NodeSpec, String> {
+    let is_member = |spec: &&NodeSpec| match members {
+        Members::Labelled(selector) => selector.matches(&kubelet::own_labels(spec)),
+        Members::Named(beginning) => spec.name.starts_with(&**beginning),
+    };
+    let example = setup.nodes.iter().find(is_member);
+    let name = Name::from(format!("{group}-new"));
+    let plain = match (example, described) {
+        (Some(example), _) => {
+            let mut plain = NodeSpec { address: None, pod_network: None, ..example.clone() };
+            plain.labels.retain(|(key, _)| &**key != HOSTNAME);
+            // A machine of a saved cluster lists what it has pulled, not what its disk began with.
+            if !setup.objects.is_empty() {
+                plain.images.clear();
+            }
+            plain
+        }
+        (None, Some(_)) => NodeSpec::plain(0),
+        (None, None) => {
+            return Err(format!(
+                "no node belongs to the group `{group}`; describe its machines: node: #{{ cpu: \"8\" }}"
+            ));
+        }
+    };
+    let plain = NodeSpec { name, ..plain };
+    described.map_or(Ok(plain.clone()), |value| node(plain.clone(), value))
+}
+
+fn expanders(value: &Value) -> Result<Vec<Expander>, String> {
+    let one = std::slice::from_ref(value);
+    let names = if let Value::Array(names) = value { names } else { one };
+    let expander = |value: &Value| {
+        let name = value.as_str().unwrap_or_default();
+        Expander::named(name).ok_or_else(|| {
+            let hint = hints::did_you_mean(name, EXPANDERS).unwrap_or_default();
+            format!("`expander` is one of {}, or a list of them, not {value}\n{hint}", EXPANDERS.join(", "))
+        })
+    };
+    names.iter().map(expander).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::spec::Context;
+
+    fn error(autoscaler: Value) -> String {
+        crate::spec::setup(&json!({ "autoscaler": autoscaler }), &Context::plain()).err().unwrap_or_default()
+    }
+
+    #[test]
+    fn a_mistake_is_named() {
+        for (value, part) in [
+            (json!("yes"), "`autoscaler` is true"),
+            (json!({"maxx": 3}), "`maxx`"),
+            (json!({"min": 5, "max": 3}), "more than `max`"),
+            (json!({"groups": []}), "`groups` is a list"),
+            (json!({"groups": [{"name": "gpu", "pool": "gpu"}]}), "no node belongs to the group `gpu`"),
+            (json!({"groups": [{"name": "a"}, {"name": "a"}]}), "same name `a`"),
+            (json!({"groups": [{"name": "a"}], "max": 3}), "`max` belongs into each"),
+            (json!({"expander": "least-wast"}), "least-waste"),
+            (json!({"scale_down_utilization_threshold": 50}), "0.5"),
+            (json!({"scan_interval": "0s"}), "`scan_interval`"),
+            (json!({"groups": [{"name": "A b"}]}), "lower-case"),
+        ] {
+            let error = error(value);
+            assert!(error.contains(part), "{part}: {error}");
+        }
+    }
+}

@@ -1,0 +1,278 @@
+//! Reads what users' images run: a file, or a text or a map in a script.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value};
+use wavetank_engine::container::images::{self, Base, Image, Images, Line, Page, Service};
+
+use crate::files::Folder;
+use crate::spec::keys::{self, Key};
+use crate::{duration, hints};
+
+/// A mistake: the image and the key at which it is, for the line, and what is wrong.
+struct Mistake {
+    image: String,
+    key: String,
+    text: String,
+}
+
+/// The value of `images` in `cluster(#{ … })`.
+///
+/// # Errors
+/// The file cannot be read, or a key or value is wrong: with its line, and the nearest key.
+pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, String> {
+    let (place, text) = match value {
+        Value::String(text) if text.contains('\n') => ("`images`".to_owned(), text.clone()),
+        Value::String(path) => {
+            let text = folder.read(path).map_err(|problem| {
+                format!(
+                    "`images`: cannot read the file \"{path}\": {problem}\n\
+                     a text of one line is a file in the script's folder, one of several lines is the document itself"
+                )
+            })?;
+            (format!("`images`: {path}"), text)
+        }
+        Value::Object(map) => return all(map).map_err(|mistake| format!("`images`: {}", mistake.text)),
+        other => return Err(format!("`images` is a file, a text or a map of images, not {other}")),
+    };
+    let document = images::read_yaml(&text).map_err(|error| format!("{place}: {error}"))?;
+    let Value::Object(map) = &document else {
+        return Err(format!("{place}: a map of images is expected, such as `shop/api: {{ports: [8080]}}`"));
+    };
+    all(map).map_err(|mistake| format!("{place}: line {}: {}", mistake.line(&text), mistake.text))
+}
+
+impl Mistake {
+    /// The first line below the image's name that has the key; that of the name if there is none.
+    fn line(&self, text: &str) -> usize {
+        let unquoted = |line: &str| line.replace(['"', '\''], "");
+        let has = |line: &str, word: &str| {
+            let (line, key) = (unquoted(line), format!("{word}:"));
+            let mut places = line.match_indices(&key).map(|(at, _)| at);
+            places.any(|at| !line[..at].ends_with(|c: char| c.is_alphanumeric() || "/-_.".contains(c)))
+        };
+        let lines: Vec<&str> = text.lines().collect();
+        let image = lines.iter().position(|line| has(line, &self.image)).unwrap_or(0);
+        let key = lines.iter().skip(image).position(|line| !self.key.is_empty() && has(line, &self.key));
+        image + key.unwrap_or(0) + 1
+    }
+}
+
+fn all(map: &Map<String, Value>) -> Result<Images, Mistake> {
+    let mut entries = Vec::new();
+    for (name, value) in map {
+        entries.push(entry(name, value)?);
+    }
+    let mut images = Images::default();
+    images.add(entries).map_err(|(image, text)| Mistake { image, key: "like".to_owned(), text })?;
+    Ok(images)
+}
+
+/// Keys that describe a server of the image's own.
+const SERVER: [&str; 4] = ["pages", "log", "starts", "stop"];
+
+fn entry(name: &str, value: &Value) -> Result<Image, Mistake> {
+    let wrong = |key: &str, text: String| Mistake { image: name.to_owned(), key: key.to_owned(), text };
+    let Value::Object(map) = value else {
+        return Err(wrong("", format!("`{name}` is a map like #{{ ports: [8080] }}, not {value}")));
+    };
+    if let Some(key) = map.keys().find(|key| keys::IMAGE_PROGRAM.iter().all(|known| known.name != **key)) {
+        let all: Vec<&str> = keys::IMAGE_PROGRAM.iter().map(|key: &Key| key.name).collect();
+        let hint = hints::did_you_mean(key, all.iter().copied()).unwrap_or_default();
+        return Err(wrong(key, format!("image `{name}` has no key `{key}`; the keys are {}\n{hint}", all.join(", "))));
+    }
+    if let Some(key) = SERVER.iter().find(|key| map.contains_key("like") && map.contains_key(**key)) {
+        let text =
+            format!("`{key}` describes a program, and `like` takes that of another image: leave out one of them");
+        return Err(wrong(key, text));
+    }
+    let (image_name, tags) = match name.rsplit_once(':') {
+        Some((image, tag)) if !tag.contains('/') => (image, tag),
+        _ => (name, ""),
+    };
+    let mut image = Image { names: vec![image_name.to_owned()], tags: tags.to_owned(), ..Image::default() };
+    let read = |key: &str, image: &mut Image, service: &mut Service| -> Result<(), String> {
+        let Some(value) = map.get(key) else { return Ok(()) };
+        match key {
+            "like" => image.like = text(key, value)?,
+            "base" => image.base = base(value)?,
+            "entrypoint" => image.entrypoint = words(key, value)?,
+            "command" => image.command = words(key, value)?,
+            "user" => image.user = value.as_u64().map_or_else(|| text(key, value), |uid| Ok(uid.to_string()))?,
+            "ports" => image.ports = ports(value)?,
+            "env" => {
+                image.env = pairs(key, value)?.into_iter().map(|(name, value)| format!("{name}={value}")).collect()
+            }
+            "files" => image.files = pairs(key, value)?,
+            "pages" => service.pages = pages(value)?,
+            "log" => service.log = lines(value)?,
+            "starts" => service.ready = seconds(key, value)?,
+            _ => (service.stops, service.exit) = end(value)?,
+        }
+        Ok(())
+    };
+    let mut service = Service { exit: Some(0), health: true, ..Service::default() };
+    for key in keys::IMAGE_PROGRAM {
+        read(key.name, &mut image, &mut service).map_err(|text| wrong(key.name, text))?;
+    }
+    // A shell or a tool of the distribution needs no description.
+    let described = SERVER.iter().any(|key| map.contains_key(*key)) || image.base == Base::None;
+    if image.like.is_empty() && described {
+        if image.entrypoint.is_empty() && image.command.is_empty() {
+            image.entrypoint.push("/entrypoint".to_owned());
+        }
+        let first = image.entrypoint.first().or(image.command.first()).cloned().unwrap_or_default();
+        let path = if first.starts_with('/') { first } else { format!("/usr/local/bin/{first}") };
+        service.ports.clone_from(&image.ports);
+        if !map.contains_key("pages") {
+            service.pages.push(Page { text: format!("{name} answers with status 200\n"), ..Page::default() });
+        }
+        image.services.insert(path, service);
+    }
+    Ok(image)
+}
+
+fn text(key: &str, value: &Value) -> Result<String, String> {
+    value.as_str().map(str::to_owned).ok_or_else(|| format!("`{key}` is a text, not {value}"))
+}
+
+fn seconds(key: &str, value: &Value) -> Result<f64, String> {
+    let text = value.as_str().ok_or_else(|| format!("`{key}` is a duration like \"5s\", not {value}"))?;
+    duration::parse(text).map(|time| time as f64 / 1e9).map_err(|error| format!("`{key}`: {error}"))
+}
+
+fn words(key: &str, value: &Value) -> Result<Vec<String>, String> {
+    let wrong = || format!("`{key}` is a list of words like [\"/app/server\", \"--port=80\"], not {value}");
+    let list = value.as_array().ok_or_else(wrong)?;
+    list.iter().map(|word| word.as_str().map(str::to_owned).ok_or_else(wrong)).collect()
+}
+
+fn ports(value: &Value) -> Result<Vec<u16>, String> {
+    let wrong = || format!("`ports` is a list of numbers like [8080], not {value}");
+    let port = |port: &Value| port.as_u64().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0);
+    value.as_array().ok_or_else(wrong)?.iter().map(|it| port(it).ok_or_else(wrong)).collect()
+}
+
+fn pairs(key: &str, value: &Value) -> Result<BTreeMap<String, String>, String> {
+    let map = value.as_object().ok_or_else(|| format!("`{key}` is a map from names to texts, not {value}"))?;
+    let text = |value: &Value| match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Number(_) | Value::Bool(_) => Some(value.to_string()),
+        _ => None,
+    };
+    let pair = |(name, value): (&String, &Value)| {
+        Ok((name.clone(), text(value).ok_or_else(|| format!("`{name}` in `{key}` is a text, not {value}"))?))
+    };
+    map.iter().map(pair).collect()
+}
+
+fn base(value: &Value) -> Result<Base, String> {
+    const ALL: [(&str, Base); 5] = [
+        ("alpine", Base::Alpine),
+        ("busybox", Base::Busybox),
+        ("debian", Base::Debian),
+        ("ubuntu", Base::Ubuntu),
+        ("redhat", Base::Redhat),
+    ];
+    let found = ALL.iter().find(|(name, _)| value == name).map(|(_, base)| *base);
+    found.ok_or_else(|| {
+        let hint = value.as_str().and_then(|word| hints::did_you_mean(word, ALL.map(|(name, _)| name)));
+        format!("`base` is one of {}, not {value}\n{}", ALL.map(|(name, _)| name).join(", "), hint.unwrap_or_default())
+    })
+}
+
+/// Replies by path, the longest path first. A single text is the reply at every path.
+fn pages(value: &Value) -> Result<Vec<Page>, String> {
+    let wrong = || format!("`pages` is a text, or a map like #{{ \"/\": \"hello\", \"/health\": 503 }}, not {value}");
+    let page = |path: &str, value: &Value| match value {
+        Value::String(text) => Ok(Page { path: path.to_owned(), text: text.clone(), ..Page::default() }),
+        Value::Number(status) => {
+            let status = status.as_u64().filter(|status| (100..600).contains(status)).ok_or_else(wrong)?;
+            Ok(Page { path: path.to_owned(), status: status as u16, ..Page::default() })
+        }
+        _ => Err(wrong()),
+    };
+    let Value::Object(map) = value else { return Ok(vec![page("", value)?]) };
+    let mut all: Vec<Page> = map.iter().map(|(path, value)| page(path, value)).collect::<Result<_, _>>()?;
+    all.sort_by_key(|page| std::cmp::Reverse(page.path.len()));
+    Ok(all)
+}
+
+/// Lines such as `starting` and `5s: listening`.
+fn lines(value: &Value) -> Result<Vec<Line>, String> {
+    let wrong = || format!("`log` is a list of lines like [\"starting\", \"5s: listening\"], not {value}");
+    let line = |line: &Value| {
+        let text = line.as_str().ok_or_else(wrong)?;
+        // A time needs a unit, so that a line can begin with a number and a colon.
+        let timed = text.split_once(": ").and_then(|(time, text)| Some((duration::parse(time).ok()?, text)));
+        let (after, text) = timed.map_or((0.0, text), |(time, text)| (time as f64 / 1e9, text));
+        Ok(Line { after, text: format!("{text}\n"), ..Line::default() })
+    };
+    let mut all: Vec<Line> = value.as_array().ok_or_else(wrong)?.iter().map(line).collect::<Result<_, String>>()?;
+    all.sort_by(|a, b| a.after.total_cmp(&b.after));
+    Ok(all)
+}
+
+/// Time from SIGTERM to the end, and the exit code: `5s`, `exit 143`, `5s exit 1`, `never`.
+fn end(value: &Value) -> Result<(f64, Option<i32>), String> {
+    let wrong = || format!("`stop` is a text like \"5s\", \"exit 143\", \"2s exit 1\" or \"never\", not {value}");
+    let text = value.as_str().ok_or_else(wrong)?;
+    if text == "never" {
+        return Ok((0.0, None));
+    }
+    let (time, code) = text.split_once("exit ").unwrap_or((text, "0"));
+    let time = if time.trim().is_empty() { 0 } else { duration::parse(time).map_err(|_| wrong())? };
+    Ok((time as f64 / 1e9, Some(code.trim().parse().map_err(|_| wrong())?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    const SHOP: &str = "\
+shop/api:
+  entrypoint: [/app/server]
+  user: \"1000\"
+  ports: [8080]
+  starts: 3s
+  log: [starting, \"3s: listening on :8080\"]
+  pages: {/: \"hello from {hostname}\\n\", /health: 503}
+  stop: 2s exit 143
+shop/web:2: {like: nginx, env: {THEME: dark}}
+";
+
+    fn of(value: Value) -> Result<Images, String> {
+        from_script(&value, &crate::files::UserFiles::real().folder(std::env::temp_dir()))
+    }
+
+    #[test]
+    fn a_text_describes_images() {
+        let images = of(json!(SHOP)).unwrap_or_else(|error| panic!("{error}"));
+        let api = images.find("registry.example/shop/api:7").expect("an image");
+        let service = &api.services["/app/server"];
+        assert_eq!((service.ready, service.stops, service.exit, api.user.as_str()), (3.0, 2.0, Some(143), "1000"));
+        assert_eq!((service.pages[0].status, service.log[1].text.as_str()), (503, "listening on :8080\n"));
+        assert!(
+            images
+                .find("shop/web:2")
+                .is_some_and(|it| it.ports == [80] && it.environment().get("THEME") == Some("dark"))
+        );
+        assert!(images.find("shop/web:1").is_none());
+    }
+
+    #[test]
+    fn a_mistake_has_its_line_and_the_nearest_key() {
+        let wrong = |from: &str, to: &str| of(json!(SHOP.replace(from, to))).err().unwrap_or_default();
+        let text = wrong("ports:", "prots:");
+        assert!(text.starts_with("`images`: line 4: image `shop/api` has no key `prots`"), "{text}");
+        assert!(text.contains("did you mean `ports`?"), "{text}");
+        assert!(wrong("[8080]", "[http]").starts_with("`images`: line 4: `ports` is a list of numbers"));
+        assert!(wrong("2s exit 143", "soon").starts_with("`images`: line 8: `stop` is a text like"));
+        assert!(wrong("like: nginx", "like: ngnix").starts_with("`images`: line 9: there is no image `ngnix`"));
+        assert!(wrong("like: nginx", "like: nginx, starts: 1s").contains("leave out one of them"));
+        assert!(of(json!({"a": {"prots": [1]}})).is_err_and(|text| text.contains("did you mean `ports`?")));
+        assert!(of(json!("none.yaml")).is_err_and(|text| text.contains("cannot read the file \"none.yaml\"")));
+    }
+}

@@ -1,0 +1,649 @@
+//! The keys of the map that `cluster(#{ … })` accepts, each with an example and its meaning.
+//!
+//! The same tables are used for validation and for the script reference.
+
+use std::fmt::Write;
+
+use wavetank_engine::kernel::{Duration, Latency};
+use wavetank_engine::profiles;
+use wavetank_engine::setup::{KubeletTiming, Pull};
+
+use crate::duration;
+
+/// A key of a map.
+#[derive(Clone, Copy, Debug)]
+pub struct Key {
+    pub name: &'static str,
+    /// An example value, as in a script.
+    pub example: &'static str,
+    /// Description in Markdown.
+    pub meaning: &'static str,
+}
+
+const fn key(name: &'static str, example: &'static str, meaning: &'static str) -> Key {
+    Key { name, example, meaning }
+}
+
+pub const CLUSTER: &[Key] = &[
+    key(
+        "like",
+        "\"kind\"",
+        "the installer whose clusters this one resembles: `\"kind\"`, `\"kubeadm\"` or `\"minikube\"`. The control plane then has \
+            nodes and pods of its own, and the cluster is two minutes old; see [Clusters like kind's](../guides/clusters.md). \
+            Without it, `kube-system` is empty",
+    ),
+    key(
+        "nodes",
+        "5",
+        "number of nodes (default 3), named `worker-1`, `worker-2` …; or a list with a map for each node, see below. With \
+            `like` it counts the workers, whose names are the installer's (default 2 for kubeadm, else 0)",
+    ),
+    key(
+        "from",
+        "\"dump.json\"",
+        "a file or folder in which a cluster was saved, for example with `kubectl get all,nodes -A -o yaml`, or a list of \
+            them; the script starts at the time of saving, see [Start from your cluster](../guides/import.md)",
+    ),
+    key(
+        "placement",
+        "\"new\"",
+        "for pods of the saved cluster: `\"keep\"` (default) leaves them on their nodes, `\"new\"` lets the scheduler place \
+            them",
+    ),
+    key("etcd", "3", "members of etcd: 1 (default), 3, 5 or 7; or a map with its flags, see below"),
+    key("only", "\"etcd\"", "runs only etcd, without API server and nodes, for use with `etcdctl`"),
+    key(
+        "supervised",
+        "false",
+        "whether a process that has exited is restarted, as the kubelet does with static pods (default true)",
+    ),
+    key("profile", "\"production\"", "latencies: `laptop` (default), `production` or `slow-disk`"),
+    key("seed", "7", "seed of all random values: latencies, names, ties (default 1)"),
+    key("shuffle_ties", "3", "shuffles simultaneous events with this seed (default: they have a fixed order)"),
+    key("kubelet", "#{ pull: \"2s\" }", "times of the kubelets that differ from the profile, see below"),
+    key(
+        "image_sizes",
+        "#{ \"nginx:1.25\": \"190M\", \"shop/api\": \"900M\" }",
+        "sizes of images, by name with a tag or for all tags of a repository (default: slightly above 50Mi)",
+    ),
+    key(
+        "images",
+        "#{ \"shop/api\": #{ ports: [8080], pages: \"hello\" } }",
+        "what your own images run: a file in the script's folder such as `\"images.yaml\"`, the YAML text itself, or a map, see \
+            below",
+    ),
+    key("storage", "#{ provisioning: \"10s\" }", "provisioning of volumes, see below"),
+    key(
+        "scheduler",
+        "#{ percentageOfNodesToScore: 100 }",
+        "the scheduler's KubeSchedulerConfiguration: a file in the script's folder such as `\"packing.yaml\"`, the YAML text \
+            itself, or a map of its fields, in which `apiVersion` and `kind` are optional. Profiles, plugins with their weights \
+            and `pluginConfig`, `percentageOfNodesToScore`, back-off, client limits and `leaderElection` are supported; extenders are \
+            not supported, and addresses have no effect",
+    ),
+    key(
+        "schedulers",
+        "2",
+        "replicas of `kube-scheduler` (default 1), named `kube-scheduler-0`, `kube-scheduler-1` …, of which one leads; or a \
+            list with a map for each additional scheduler, see below",
+    ),
+    key(
+        "controller_managers",
+        "2",
+        "replicas of the controller manager (default 1), named `kube-controller-manager-0` …, of which one leads",
+    ),
+    key(
+        "api_servers",
+        "3",
+        "API servers behind a load balancer (default 1), named `kube-apiserver-0` …; each has its own watch cache, and each \
+            client is connected to one of them",
+    ),
+    key(
+        "metrics_server",
+        "true",
+        "whether there is a metrics server (default false), which a HorizontalPodAutoscaler needs; set the usage of pods with \
+            `demand`. `#{ resolution: \"30s\" }` sets how often it queries the kubelets (default 15s); with `#{ installed: false }` it \
+            answers once a manifest has added its Service and pods",
+    ),
+    key(
+        "autoscaler",
+        "true",
+        "whether the cluster autoscaler adds and removes nodes (default false), or a map with its settings, see below and \
+            [Grow and shrink](../guides/autoscaler.md)",
+    ),
+    key(
+        "load_balancers",
+        "true",
+        "whether Services of type `LoadBalancer` get an external address, as from a cloud (default false)",
+    ),
+    key(
+        "kube_proxy",
+        "true",
+        "whether a kube-proxy runs on every node, `kube-proxy/worker-1` (default false). Nodes that `traffic` uses get one in \
+            any case; without traffic their rules have no effect",
+    ),
+    key(
+        "date",
+        "\"2026-12-24T09:00:00Z\"",
+        "what the calendar shows when the cluster is switched on, a few seconds before the script begins (default: \
+            the first of January 2026, or the time at which the cluster of `from` was saved)",
+    ),
+    key(
+        "every_renewal",
+        "true",
+        "whether each step of each lease renewal is simulated, also while nothing is wrong (default false): see \
+            [API server](../internals/api-server.md#lease-renewals)",
+    ),
+    key(
+        "trace",
+        "\"fingerprint\"",
+        "`\"full\"` (default), or `\"fingerprint\"` for large clusters: only marks, commands and faults are kept, so \
+            timelines show nothing else and there is no `explain`",
+    ),
+];
+
+/// Keys of an entry of `schedulers`.
+pub const SCHEDULER: &[Key] = &[
+    key("name", "\"my-scheduler\"", "name of the process; `\"kube-scheduler\"` is the one that every cluster has"),
+    key(
+        "configuration",
+        "#{ profiles: [#{ schedulerName: \"my-scheduler\" }] }",
+        "its KubeSchedulerConfiguration, given as for `scheduler`. It handles the pods that name one of its profiles. Its lease is \
+            `leaderElection.resourceName` in `kube-system`; with the default, `kube-scheduler`, it competes with the other \
+            schedulers for that lease, and only one of them works",
+    ),
+    key("replicas", "2", "number of processes (default 1), named `my-scheduler-0` …; one leads"),
+];
+
+/// Keys of `controller`, except for `reconcile`.
+pub const CONTROLLER: &[Key] = &[
+    key(
+        "watch",
+        "[\"pods\"]",
+        "the kind whose objects are reconciled, or a list of kinds; instead of a kind, a map such as `#{ kind: \"pods\", labels: \"app=web\", \
+            fields: \"spec.nodeName=worker-1\" }`",
+    ),
+    key(
+        "owns",
+        "[\"configmaps\"]",
+        "kinds whose objects are owned by those of the first kind in `watch`: a change adds the owner to the queue",
+    ),
+    key("reads", "[\"nodes\"]", "kinds that are cached but not reconciled"),
+    key("namespace", "\"shop\"", "the only namespace that is watched (default: all)"),
+    key("workers", "4", "how many keys are reconciled at the same time (default 1)"),
+    key("resync", "\"10m\"", "how often all objects are reconciled again (default: never)"),
+    key("state", "#{ seen: 0 }", "initial value of `this` when the process starts (default `#{}`)"),
+    key("qps", "5", "requests per second (default 20; 0 means no limit)"),
+    key("burst", "10", "requests at once (default 30)"),
+    key("replicas", "2", "processes (default 1), named `controller/NAME-0` …; one leads"),
+    key(
+        "leader_election",
+        "true",
+        "whether a process must become leader before it works (default: if there are several)",
+    ),
+];
+
+/// Keys of an entry of `watch`.
+pub const WATCH: &[Key] = &[
+    key("kind", "\"pods\"", "the kind"),
+    key("labels", "\"app=web\"", "by label"),
+    key("fields", "\"spec.nodeName=worker-1\"", "by field"),
+];
+
+/// Keys of `scheduler_plugin`, except for its functions.
+pub const PLUGIN: &[Key] = &[
+    key("weight", "2", "factor for the scores (default 1)"),
+    key("profile", "\"default-scheduler\"", "the profile to which it is added (default: all)"),
+    key("scheduler", "\"my-scheduler\"", "the scheduler to which it is added (default: all)"),
+];
+
+/// Keys of `webhook`, except for `admit`.
+pub const WEBHOOK: &[Key] = &[
+    key("kind", "\"mutating\"", "`\"mutating\"` or `\"validating\"` (default)"),
+    key(
+        "rules",
+        "[#{ resources: [\"pods\"] }]",
+        "the requests for which it is called: maps with `resources`, `operations` (default `[\"CREATE\"]`) and `api_groups` (default all)",
+    ),
+    key("namespaces", "[\"shop\"]", "only in these namespaces"),
+    key(
+        "namespace_selector",
+        "#{ injection: \"on\" }",
+        "only in namespaces with these labels (or a whole label selector)",
+    ),
+    key("object_selector", "#{ app: \"web\" }", "only objects with these labels (or a whole label selector)"),
+    key("failure_policy", "\"Ignore\"", "whether a request fails with the call: `\"Fail\"` (default) or `\"Ignore\"`"),
+    key("timeout", "\"5s\"", "how long the API server waits for the answer (default 10s, at most 30s)"),
+    key(
+        "latency",
+        "\"20ms\"",
+        "time until it answers: constant, or `#{ median: \"15ms\", p90: \"30ms\" }`, which is the default",
+    ),
+    key("side_effects", "\"NoneOnDryRun\"", "`\"None\"` (default) or `\"NoneOnDryRun\"`"),
+    key(
+        "reinvocation_policy",
+        "\"IfNeeded\"",
+        "whether it is called again when a later webhook has changed the object (default `\"Never\"`)",
+    ),
+];
+
+/// Keys of an entry of a webhook's `rules`.
+pub const RULE: &[Key] = &[
+    key("resources", "[\"pods\"]", "plural names, with a subresource after a slash"),
+    key("operations", "[\"CREATE\"]", "CREATE, UPDATE, DELETE"),
+    key("api_groups", "[\"apps\"]", "API groups; the core group is the empty string"),
+];
+
+/// Keys of `etcd`.
+pub const ETCD: &[Key] = &[
+    key("members", "3", "members: 1 (default), 3, 5 or 7"),
+    key("quota", "\"8Gi\"", "size of the database above which etcd rejects writes (default 2Gi)"),
+    key(
+        "auto_compaction",
+        "\"1h\"",
+        "history that etcd keeps when it compacts itself: a duration or a number of revisions (`1000`); default `\"off\"`, \
+            because the API server compacts etcd",
+    ),
+    key(
+        "compaction_interval",
+        "\"1m\"",
+        "how often the API server compacts etcd (its `--etcd-compaction-interval`; default 5m, `\"0s\"` means never)",
+    ),
+    key("heartbeat", "\"50ms\"", "interval of heartbeats (default 100ms)"),
+    key("election", "\"2s\"", "shortest time without a leader before an election (default 1s)"),
+    key("fsync", "\"45ms\"", "median duration of an fsync on the members' disks; the spread stays as in the profile"),
+    key("bandwidth", "\"20M\"", "bytes per second that the disks can write"),
+];
+
+/// Keys of the map given to `disk`.
+pub const DISK: &[Key] =
+    &[key("fsync", "\"45ms\"", "median duration of an fsync"), key("bandwidth", "\"20M\"", "bytes written per second")];
+
+/// Keys of `metrics_server`.
+pub const METRICS_SERVER: &[Key] = &[
+    key("resolution", "\"30s\"", "interval of scrapes"),
+    key(
+        "installed",
+        "false",
+        "whether its objects are there from the start (default true); else it answers once they are",
+    ),
+];
+
+/// Keys of `autoscaler`, besides those of its only group.
+pub const AUTOSCALER: &[Key] = &[
+    key(
+        "groups",
+        "[#{ name: \"spot\", max: 10 }]",
+        "groups of nodes with their limits (default: one with all workers)",
+    ),
+    key("min", "2", "fewest nodes of the only group (default 1)"),
+    key("max", "10", "most nodes of the only group (default 100)"),
+    key("boot", "\"90s\"", "time until the kubelet of a new machine starts (default 60s)"),
+    key(
+        "expander",
+        "[\"priority\", \"least-waste\"]",
+        "how a group is chosen: `least-waste` (default), `least-nodes`, `most-pods`, `priority`, `random`, or a list",
+    ),
+    key("scan_interval", "\"30s\"", "interval of its scans (default 10s)"),
+    key("max_nodes_total", "50", "most nodes of the cluster (default: no limit)"),
+    key("scale_down_enabled", "false", "whether nodes are removed (default true)"),
+    key("scale_down_delay_after_add", "\"1m\"", "time after a scale-up in which no node is removed (default 10m)"),
+    key("scale_down_unneeded_time", "\"1m\"", "how long a node is unneeded before it is removed (default 10m)"),
+    key("scale_down_unready_time", "\"5m\"", "the same for a node that is not ready (default 20m)"),
+    key(
+        "scale_down_utilization_threshold",
+        "0.6",
+        "a node is unneeded if its pods request at most this part of its CPU and memory, and fit elsewhere (default 0.5)",
+    ),
+    key(
+        "skip_nodes_with_system_pods",
+        "false",
+        "whether pods in `kube-system` without a disruption budget keep their node, until they are an hour old (default true)",
+    ),
+    key(
+        "skip_nodes_with_local_storage",
+        "false",
+        "whether pods with `emptyDir` or `hostPath` volumes keep their node (default true)",
+    ),
+];
+
+/// Keys of an entry of the autoscaler's `groups`.
+pub const GROUP: &[Key] = &[
+    key("name", "\"spot\"", "its name, with which the names of new nodes begin"),
+    key(
+        "pool",
+        "\"pool=spot\"",
+        "the nodes that it has: a label selector, or the beginning of their names (default: all workers)",
+    ),
+    key("min", "0", "fewest nodes (default 1)"),
+    key("max", "20", "most nodes (default 100)"),
+    key("priority", "10", "for the expander `priority` (default 0)"),
+    key("boot", "\"90s\"", "time until the kubelet of a new machine starts (default 60s)"),
+    key("node", "#{ cpu: \"8\" }", "a new machine, as in `nodes` (default: like the first that the group has)"),
+];
+
+/// Keys of the map given to `demand`.
+pub const DEMAND: &[Key] = &[
+    key("cpu", "\"1500m\"", "CPU that the workload's ready pods share"),
+    key("cpu_per_pod", "\"20m\"", "CPU that each of its running pods uses in addition"),
+    key("memory", "\"2Gi\"", "memory that its ready pods share"),
+    key("memory_per_pod", "\"64Mi\"", "memory that each of its running pods uses in addition"),
+    key("shape", "\"steps\"", "interpolation between the points of a table: `\"linear\"` (default) or `\"steps\"`"),
+    key("repeat", "\"8m\"", "period after which the tables start over, at least 1s"),
+];
+
+/// Keys of the map given to `load`.
+pub const LOAD: &[Key] = &[
+    key("rate", "20", "writes per second"),
+    key("size", "\"256Ki\"", "size of each object"),
+    key("objects", "50", "number of objects, written in turn"),
+    key("name", "\"noise\"", "their name, followed by a number"),
+    key("namespace", "\"shop\"", "their namespace"),
+    key("at_once", "5", "most writes in flight"),
+];
+
+/// Keys of the map given to `traffic`.
+pub const TRAFFIC: &[Key] = &[
+    key("rps", "50", "requests per second"),
+    key("arrivals", "\"even\"", "how they are spread over time"),
+    key("from", "\"worker-1\"", "nodes of the clients"),
+    key("via", "\"worker-1\"", "nodes whose node ports are used from outside"),
+    key("port", "80", "port of the Service"),
+    key("latency", "\"2ms\"", "between client and pod, one way"),
+    key("service_time", "#{ median: \"30ms\", p90: \"80ms\" }", "in the pod"),
+    key("concurrency", "8", "requests that a pod handles at the same time"),
+    key("queue", "100", "requests that can wait in a pod"),
+    key("timeout", "\"1s\"", "of each attempt"),
+    key("retries", "1", "attempts after the first"),
+    key("keep_alive", "true", "whether connections are reused"),
+    key("name", "\"users\"", "its name"),
+];
+
+/// Keys of an entry of `nodes`.
+pub const NODE: &[Key] = &[
+    key("name", "\"db-1\"", "its name (default `worker-N`, N its place in the list)"),
+    key("cpu", "\"8\"", "CPUs (default 4)"),
+    key("memory", "\"32Gi\"", "memory (default 8Gi)"),
+    key("pods", "250", "most pods (default 110)"),
+    key("ephemeral-storage", "\"500Gi\"", "local disk for pods (default 100Gi)"),
+    key("labels", "#{ disk: \"ssd\" }", "labels in addition to those that every kubelet sets"),
+    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "taints, as `kubectl taint` takes them"),
+    key(
+        "images",
+        "[\"nginx:1.25\", #{ name: \"model:1\", size: \"2Gi\" }]",
+        "images that are present from the start; the default size is 50Mi",
+    ),
+    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "extended resources"),
+    key(
+        "disk",
+        "\"40Gi\"",
+        "size of the disk for images, logs and volumes. If it is set, disk usage is simulated: when the disk fills up, images are \
+            deleted and, if that is not enough, pods are evicted",
+    ),
+];
+
+/// Keys of an entry of a node's `images`.
+pub const IMAGE: &[Key] = &[
+    key("name", "\"model:1\"", "the image; without a tag it is `latest`"),
+    key("size", "\"2Gi\"", "its size (default 50Mi)"),
+];
+
+/// Keys of an entry of `images`.
+pub const IMAGE_PROGRAM: &[Key] = &[
+    key("like", "\"nginx\"", "a known image that says what this one leaves out"),
+    key(
+        "base",
+        "\"alpine\"",
+        "the distribution, which brings a shell and tools: alpine, busybox, debian, ubuntu, redhat",
+    ),
+    key("entrypoint", "[\"/app/server\"]", "what is started; `args` of a container follow"),
+    key("command", "[\"--port=8080\"]", "what follows if the container has no `args`"),
+    key("user", "\"1000\"", "name or number, also with a group: `\"1000:1000\"` (default root)"),
+    key("ports", "[8080]", "ports at which it listens"),
+    key("env", "#{ THEME: \"dark\" }", "environment variables"),
+    key("files", "#{ \"/etc/motd\": \"hi\" }", "files with their text"),
+    key(
+        "pages",
+        "#{ \"/\": \"hello from {hostname}\", \"/health\": 503 }",
+        "replies by path: a text or a status; or one text for all paths. `{hostname}`, `{address}`, `{env:NAME}` and \
+            `{path}` are filled in",
+    ),
+    key("log", "[\"starting\", \"5s: listening\"]", "what it prints, from its start on or after a time"),
+    key("starts", "\"5s\"", "how long it starts until it listens (default 0s)"),
+    key(
+        "stop",
+        "\"2s exit 143\"",
+        "what SIGTERM does: the time until it ends, its exit code, or `\"never\"` (default `\"exit 0\"`)",
+    ),
+];
+
+/// Keys of `kubelet`.
+pub const KUBELET: &[Key] = &[
+    key("node_ready", "\"5s\"", "from the kubelet's start until its node is Ready"),
+    key("lease_renew", "\"20s\"", "interval at which the node's lease is renewed"),
+    key("status_check", "\"5s\"", "interval at which the node's status is checked"),
+    key("status_report", "\"1m\"", "longest time without a report of the node's status"),
+    key("admit", "\"50ms\"", "from seeing a pod to its first status"),
+    key("sandbox", "\"1s\"", "setting up a pod's sandbox and network"),
+    key("pull", "\"2s\"", "pulling an image, whatever its size"),
+    key("bandwidth", "\"10M\"", "bytes per second of a node's pulls; not together with `pull`"),
+    key("serialize_pulls", "false", "whether a node pulls one image at a time"),
+    key("pull_failure", "\"3s\"", "from the start of the pull of an image that does not exist to its failure"),
+    key("create", "\"100ms\"", "creating a container"),
+    key("start", "\"200ms\"", "starting it"),
+    key("readiness", "\"5s\"", "from a container's start until it is ready, without a readiness probe"),
+    key("status_lag", "\"100ms\"", "from a change of a container to the report of its pod's status"),
+    key("termination", "\"2s\"", "from SIGTERM to the end of a container"),
+    key("job", "\"10s\"", "how long a container runs if the pod's `restartPolicy` is not `Always`"),
+    key("init", "\"2s\"", "how long an init container runs"),
+    key("resync", "\"30s\"", "interval between attempts to start a container"),
+];
+
+/// Keys of `kubelet` that correspond to fields of a KubeletConfiguration.
+pub const KUBELET_CONFIGURATION: &[Key] = &[
+    key(
+        "max_parallel_pulls",
+        "3",
+        "most simultaneous pulls (maxParallelImagePulls, none); above 1 they are not serialized",
+    ),
+    key(
+        "shared_layers",
+        "0.6",
+        "share of an image's bytes that all tags of its repository have in common, and that a node pulls only once (default 0)",
+    ),
+    key(
+        "image_programs",
+        "false",
+        "whether known images run what they contain: `nginx` serves until it is stopped, `busybox` without a command ends at once (default \
+            true); otherwise a container without a command behaves as the pod's `restartPolicy` suggests",
+    ),
+    key(
+        "registry_qps",
+        "2",
+        "pulls per second (registryPullQPS, 5; 0 means no limit); further ones fail with `pull QPS exceeded`",
+    ),
+    key("registry_burst", "3", "most pulls in a burst (registryBurst, 10)"),
+    key("image_gc_high", "90", "use of a node's `disk` above which unused images are deleted, in percent (85)"),
+    key("image_gc_low", "70", "use of the `disk` down to which they are deleted, in percent (80)"),
+    key("image_minimum_age", "\"10m\"", "younger images are kept (imageMinimumGCAge, 2m)"),
+    key(
+        "eviction_hard",
+        "#{ \"memory.available\": \"500Mi\", \"nodefs.available\": \"5%\" }",
+        "thresholds of `memory.available`, `nodefs.available`, `imagefs.available`, `pid.available` below which pods are \
+            evicted; setting one replaces all defaults (100Mi, 10%, 15%, none)",
+    ),
+    key(
+        "eviction_soft",
+        "#{ \"memory.available\": \"1Gi for 90s\" }",
+        "thresholds, and how long usage may be beyond them (evictionSoft with evictionSoftGracePeriod; none)",
+    ),
+    key(
+        "eviction_minimum_reclaim",
+        "#{ \"memory.available\": \"200Mi\" }",
+        "how much more than the threshold must be free after an eviction",
+    ),
+    key(
+        "eviction_max_pod_grace_period",
+        "\"60s\"",
+        "longest grace period of pods that are evicted by a soft threshold (0s)",
+    ),
+    key("eviction_pressure_transition_period", "\"30s\"", "how long pressure is reported after it has ended (5m)"),
+    key(
+        "shutdown_grace_period",
+        "\"30s\"",
+        "how long a node waits for its pods at `shutdown` (shutdownGracePeriod, 0s: it does not)",
+    ),
+    key(
+        "shutdown_grace_period_critical_pods",
+        "\"10s\"",
+        "part of that time for critical pods, which are stopped last (0s)",
+    ),
+];
+
+/// Keys of the map given to `node_pressure`.
+pub const PRESSURE: &[Key] = &[
+    key("memory_available", "\"50Mi\"", "memory left"),
+    key("nodefs_available", "\"5%\"", "free space on the disk"),
+    key("imagefs_available", "\"5%\"", "free space on the disk for images, if that is a separate one"),
+    key("pids", "\"2%\"", "free process IDs"),
+];
+
+/// Keys of `storage`.
+pub const STORAGE: &[Key] = &[key(
+    "provisioning",
+    "\"10s\"",
+    "how long the provisioner of a StorageClass takes to create a volume (default 2s)",
+)];
+
+/// A field of the kubelet's timing, by its type.
+pub(super) enum Field<'a> {
+    Latency(&'a mut Latency),
+    /// A latency that may be absent.
+    Optional(&'a mut Option<Latency>),
+    /// A period, longer than zero.
+    Interval(&'a mut Duration),
+    Flag(&'a mut bool),
+    /// A fixed time for every pull.
+    Pull(&'a mut Pull),
+    /// A time that depends on the image size.
+    Bandwidth(&'a mut Pull),
+}
+
+/// The field that a key of `kubelet` sets.
+pub(super) fn field<'a>(timing: &'a mut KubeletTiming, key: &str) -> Option<Field<'a>> {
+    Some(match key {
+        "node_ready" => Field::Latency(&mut timing.node_ready),
+        "lease_renew" => Field::Interval(&mut timing.lease_renew),
+        "status_check" => Field::Interval(&mut timing.status_check),
+        "status_report" => Field::Interval(&mut timing.status_report),
+        "admit" => Field::Latency(&mut timing.admit),
+        "sandbox" => Field::Latency(&mut timing.sandbox),
+        "pull" => Field::Pull(&mut timing.pull),
+        "bandwidth" => Field::Bandwidth(&mut timing.pull),
+        "serialize_pulls" => Field::Flag(&mut timing.serialize_pulls),
+        "pull_failure" => Field::Latency(&mut timing.pull_failure),
+        "create" => Field::Latency(&mut timing.create),
+        "start" => Field::Latency(&mut timing.start),
+        "readiness" => Field::Optional(&mut timing.readiness),
+        "status_lag" => Field::Latency(&mut timing.status_lag),
+        "termination" => Field::Latency(&mut timing.termination),
+        "job" => Field::Latency(&mut timing.job),
+        "init" => Field::Latency(&mut timing.init),
+        "resync" => Field::Latency(&mut timing.resync),
+        _ => return None,
+    })
+}
+
+/// A single table in Markdown.
+pub fn table(keys: &[Key]) -> String {
+    let mut out =
+        String::from("\nThe map's keys besides its functions:\n\n| key | example | meaning |\n|---|---|---|\n");
+    rows(&mut out, keys);
+    out
+}
+
+/// All tables in Markdown, for the script reference.
+pub fn reference() -> String {
+    let mut out = String::from("\nThe map's keys, all optional:\n\n| key | example | meaning |\n|---|---|---|\n");
+    rows(&mut out, CLUSTER);
+    out +=
+        "\n`etcd` as a map, such as `#{ members: 3, quota: \"8Gi\" }`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, ETCD);
+    out += "\nA scheduler in the list `schedulers`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, SCHEDULER);
+    out += "\nA node in the list `nodes`, such as `#{ name: \"db-1\", cpu: \"8\" }`; put a key with a hyphen in quotes. \
+        Sizes are quantities (`\"500m\"`, `\"8Gi\"`) or numbers.\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, NODE);
+    out += "\nAn image in `images`, by its name, with a tag or for all tags:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, IMAGE_PROGRAM);
+    out += "\n`autoscaler` as a map, such as `#{ max: 10 }`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, AUTOSCALER);
+    out += "\nA group of nodes in the autoscaler's `groups`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, GROUP);
+    out += "\n`storage` as a map:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, STORAGE);
+    out += "\nTimes of the `kubelet` are durations. A value given here is constant; that of the profile varies around \
+        the median shown.\n\n| key | example | in `laptop` | meaning |\n|---|---|---|---|\n";
+    let mut timing = profiles::laptop().kubelet;
+    for key in KUBELET {
+        let usual = field(&mut timing, key.name).map_or(String::new(), usual);
+        // Writing to a string cannot fail.
+        let _ = writeln!(out, "| `{}` | `{}` | {usual} | {} |", key.name, key.example, key.meaning);
+    }
+    out += "\nFurther keys of `kubelet` are fields of its configuration (names and defaults in brackets):\n\n\
+        | key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, KUBELET_CONFIGURATION);
+    out
+}
+
+fn rows(out: &mut String, keys: &[Key]) {
+    for key in keys {
+        let quote = if key.name.contains('-') { "\"" } else { "" };
+        let _ = writeln!(out, "| `{quote}{}{quote}` | `{}` | {} |", key.name, key.example, key.meaning);
+    }
+}
+
+/// The default value of a field.
+fn usual(field: Field<'_>) -> String {
+    let middle = |latency: &Latency| duration::text(latency.median().as_nanos());
+    match field {
+        Field::Latency(latency) => middle(latency),
+        Field::Optional(latency) => latency.as_ref().map_or("at once".to_owned(), middle),
+        Field::Interval(interval) => duration::text(interval.as_nanos()),
+        Field::Flag(flag) => flag.to_string(),
+        Field::Pull(Pull::Fixed(latency)) => middle(latency),
+        Field::Pull(Pull::Bandwidth { overhead, .. }) => format!("{} and by size", middle(overhead)),
+        Field::Bandwidth(Pull::Bandwidth { bytes_per_second, .. }) => format!("{}M", *bytes_per_second / 1_000_000),
+        Field::Bandwidth(Pull::Fixed(_)) => "–".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_key_is_in_the_reference() {
+        let text = reference();
+        let documented =
+            |name: &str| text.contains(&format!("| `{name}` |")) || text.contains(&format!("| `\"{name}\"` |"));
+        let tables =
+            [CLUSTER, SCHEDULER, ETCD, NODE, IMAGE_PROGRAM, AUTOSCALER, GROUP, STORAGE, KUBELET, KUBELET_CONFIGURATION];
+        for key in tables.into_iter().flatten() {
+            assert!(documented(key.name), "{}", key.name);
+        }
+        assert!(IMAGE.iter().all(|key| text.contains(&format!("{}: ", key.name))), "{text}");
+        for profile in profiles::NAMES {
+            assert!(text.contains(&format!("`{profile}`")), "{profile}");
+        }
+        assert!(text.contains("| `sandbox` | `\"1s\"` | 400ms |") && text.contains("| 800ms and by size |"), "{text}");
+    }
+
+    #[test]
+    fn every_key_of_the_kubelet_has_a_field_of_its_own() {
+        for key in KUBELET {
+            assert!(field(&mut profiles::laptop().kubelet, key.name).is_some(), "{}", key.name);
+        }
+        assert!(field(&mut profiles::laptop().kubelet, "sandbox_").is_none());
+    }
+}

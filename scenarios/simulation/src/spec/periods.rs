@@ -1,0 +1,56 @@
+//! Parses periods of events that are repeated during the whole run. Each has a lower bound, because the cost of a run
+//! grows with their number.
+
+use serde_json::Value;
+use wavetank_engine::kernel::Duration;
+
+use super::time;
+use crate::duration::text;
+
+/// For etcd's heartbeat. etcd itself counts it in whole milliseconds.
+pub(crate) const HEARTBEAT: Duration = Duration::from_millis(1);
+/// For the periodic work of each kubelet.
+pub(crate) const KUBELET: Duration = Duration::from_millis(10);
+/// For compactions and interrupted watches: each causes many requests.
+pub const DISTURBANCE: Duration = Duration::from_millis(100);
+
+/// Parses a period of at least `least`.
+pub(super) fn period(key: &str, value: &Value, least: Duration) -> Result<Duration, String> {
+    let period = Duration::from_nanos(time(key, value)?);
+    check(key, period, least).map(|()| period)
+}
+
+/// Returns an error for a period that is too short.
+pub fn check(key: &str, period: Duration, least: Duration) -> Result<(), String> {
+    match period {
+        Duration::ZERO => Err(format!("`{key}` must be longer than 0s")),
+        short if short < least => {
+            Err(format!("`{key}` is at least {}, not {}", text(least.as_nanos()), text(short.as_nanos())))
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::super::setup;
+    use crate::spec::Context;
+
+    #[test]
+    fn a_period_that_would_never_end_a_run_is_refused_with_the_shortest_one() {
+        let wrong = |spec: Value| setup(&spec, &Context::plain()).err().unwrap_or_default();
+        for (spec, text) in [
+            (json!({"kubelet": {"status_check": "1us"}}), "`status_check` is at least 10ms, not 1µs"),
+            (json!({"kubelet": {"status_report": "9ms"}}), "`status_report` is at least 10ms, not 9ms"),
+            (json!({"kubelet": {"lease_renew": "1us"}}), "`lease_renew` is at least 10ms, not 1µs"),
+            (json!({"etcd": {"heartbeat": "1us"}}), "`heartbeat` is at least 1ms, not 1µs"),
+            (json!({"etcd": {"compaction_interval": "1us"}}), "`compaction_interval` is at least 100ms, not 1µs"),
+            (json!({"etcd": {"auto_compaction": "1us"}}), "`auto_compaction` is at least 100ms, not 1µs"),
+        ] {
+            assert_eq!(wrong(spec), text);
+        }
+        assert!(setup(&json!({"kubelet": {"status_check": "10ms"}}), &Context::plain()).is_ok());
+    }
+}

@@ -1,0 +1,443 @@
+//! Runs one seed: executes its plan, checks invariants, ends all faults, and waits for recovery.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use serde_json::Value;
+use simulation::duration::text;
+use simulation::session::{Nanos, Overrides, Pods, ProcessId, Session};
+use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::process::Process;
+use wavetank_engine::traffic::Tally;
+
+use super::admission::{Programs, REFUSED};
+use super::faults::Fault;
+use super::invariants::sometimes::Sometimes;
+use super::invariants::{Broken, Watcher};
+use super::plan::{Action, Plan, Step};
+use super::renewals::{self, Writes};
+use super::{Options, settled};
+
+/// The result of a seed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    pub seed: u64,
+    /// The violated invariant, if any.
+    pub failure: Option<Failure>,
+    /// Number of executed steps by kind.
+    pub steps: BTreeMap<&'static str, u64>,
+    pub sometimes: Sometimes,
+    /// Handled events.
+    pub events: u64,
+    /// Time from the end of the last fault until everything had recovered; 0 if it never did. [ns]
+    pub recovery: Nanos,
+    /// Fingerprint of the trace.
+    pub fingerprint: u64,
+}
+
+/// A violated invariant, and when it was detected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub invariant: String,
+    /// [ns since the script's time zero]
+    pub at: Nanos,
+    /// ID of the last trace record at that time.
+    pub record: u64,
+    pub object: String,
+    /// Description of the violation.
+    pub text: String,
+}
+
+const SECOND: Nanos = 1_000_000_000;
+/// Limit for recovery. The longest back-offs and tolerations last five minutes, and one may follow another. [ns]
+pub const RECOVERY_TIMEOUT: Nanos = 1_500 * SECOND;
+/// Interval between checks for recovery. [ns]
+const CHECK_INTERVAL: Nanos = 5 * SECOND;
+/// At the end, requests must succeed for this time. [ns]
+const TRAFFIC_CHECK: Nanos = 10 * SECOND;
+/// At the end, nothing but leases, events and node status may change for this time. [ns]
+const QUIET: Nanos = 30 * SECOND;
+
+/// Runs a seed. A panic counts as a failure of that seed.
+pub fn run(seed: u64, options: &Options) -> Outcome {
+    run_kept(seed, options).0
+}
+
+/// The same, and also returns the session at the end; `None` if it panicked.
+pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
+    let caught = catch_unwind(AssertUnwindSafe(|| {
+        let plan = Plan::draw(seed, options.length, &options.choice);
+        let (mut outcome, session) = carry_out(seed, &plan);
+        if options.renewals && outcome.failure.is_none() && renewals::are_short(&plan) {
+            match renewals::compare(&plan) {
+                Ok(()) => outcome.sometimes.count(renewals::COMPARED),
+                Err(failure) => outcome.failure = Some(failure),
+            }
+        }
+        (outcome, session)
+    }));
+    match caught {
+        Ok((outcome, session)) => (outcome, session),
+        Err(panic) => {
+            let text = panic.downcast_ref::<String>().map(String::as_str);
+            let text = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
+            (empty(seed, "no panic", text), None)
+        }
+    }
+}
+
+fn empty(seed: u64, invariant: &str, text: &str) -> Outcome {
+    let failure =
+        Failure { invariant: invariant.to_owned(), at: 0, record: 0, object: String::new(), text: text.to_owned() };
+    Outcome {
+        seed,
+        failure: Some(failure),
+        steps: BTreeMap::new(),
+        sometimes: Sometimes::default(),
+        events: 0,
+        recovery: 0,
+        fingerprint: 0,
+    }
+}
+
+fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
+    let session = match Session::create(&plan.cluster, &Overrides::default()) {
+        Ok(session) => session,
+        Err(text) => return (empty(seed, "a cluster comes up", &text), None),
+    };
+    let mut run = Run::new(session);
+    let result = run.all(plan);
+    let at = run.session.now();
+    let record = run.session.world().trace().next_id().0.saturating_sub(1);
+    let failure = result.err().map(|broken| Failure {
+        invariant: broken.invariant.to_owned(),
+        at,
+        record,
+        object: broken.object,
+        text: broken.text,
+    });
+    let statistics = run.session.statistics();
+    let outcome = Outcome {
+        seed,
+        failure,
+        steps: run.steps,
+        sometimes: run.watcher.sometimes().clone(),
+        events: statistics.events,
+        recovery: run.recovery,
+        fingerprint: statistics.fingerprint,
+    };
+    (outcome, Some(run.session))
+}
+
+/// Runs a plan for its writes.
+pub(super) fn writes(session: Session, plan: &Plan) -> Writes {
+    let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };
+    // Invariants are reported by the run with the seed's own latencies.
+    let _ = run.all(plan);
+    run.writes.unwrap_or_default()
+}
+
+/// A write that must not be lost after its acknowledgement.
+struct Entry {
+    name: String,
+    create: ProcessId,
+    /// The command that reads it after the acknowledgement.
+    read: Option<ProcessId>,
+    acknowledged: bool,
+}
+
+struct Run {
+    session: Session,
+    watcher: Watcher,
+    ledger: Vec<Entry>,
+    commands: Vec<ProcessId>,
+    steps: BTreeMap<&'static str, u64>,
+    recovery: Nanos,
+    writes: Option<Writes>,
+}
+
+impl Run {
+    fn new(mut session: Session) -> Self {
+        session.world_mut().set_scripts(Arc::new(Programs));
+        Run {
+            watcher: Watcher::new(session.world()),
+            session,
+            ledger: Vec::new(),
+            commands: Vec::new(),
+            steps: BTreeMap::new(),
+            recovery: 0,
+            writes: None,
+        }
+    }
+
+    fn all(&mut self, plan: &Plan) -> Result<(), Broken> {
+        for step in &plan.steps {
+            self.run_until(step.at)?;
+            self.step(step);
+        }
+        let faults = plan.steps.iter().filter_map(|step| match &step.action {
+            Action::Begin(fault) => Some(fault),
+            _ => None,
+        });
+        let faults: Vec<&Fault> = faults.collect();
+        self.end_faults(&faults)?;
+        self.settle()
+    }
+
+    /// Runs until `at` and checks the invariants after every event.
+    fn run_until(&mut self, at: Nanos) -> Result<(), Broken> {
+        // A process that a step has resumed renews its lease within that step.
+        self.follow_writes();
+        while self.session.next_at().is_some_and(|next| next <= at) {
+            self.session.step();
+            self.follow_writes();
+            self.watcher.check(self.session.world())?;
+        }
+        self.session.run_until(at);
+        self.watcher.check(self.session.world())?;
+        let _ = self.session.take_output();
+        self.read_ledger()
+    }
+
+    fn follow_writes(&mut self) {
+        if let Some(writes) = &mut self.writes {
+            writes.follow(self.session.world(), self.session.now());
+        }
+    }
+
+    fn step(&mut self, step: &Step) {
+        let done = match &step.action {
+            Action::Type { line, stdin } => {
+                self.type_in(line, stdin.clone());
+                true
+            }
+            Action::OnPod { nth, line } => self.on_pod(*nth, line),
+            Action::Ledger { entry } => {
+                let name = format!("ledger-{entry}");
+                let create = self.type_in(&format!("create configmap {name} --from-literal=entry={entry}"), None);
+                self.ledger.push(Entry { name, create, read: None, acknowledged: false });
+                true
+            }
+            Action::AddNode(node) => self.session.add_node(node).is_ok(),
+            Action::Demand { target, amount } => {
+                let demand = simulation::spec::demand::demand(amount);
+                demand.is_ok_and(|demand| self.session.set_demand(target, demand).is_ok())
+            }
+            Action::Begin(fault) => fault.begin(&mut self.session).is_ok(),
+            Action::Health { target, probe, answers } => self.health(target, probe, answers).is_ok(),
+            Action::Static { node, manifest, there: true } => self.session.static_pod(node, manifest).is_ok(),
+            Action::Static { node, manifest, there: false } => {
+                let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
+                let _ = self.session.remove_static_pod(node, name);
+                return;
+            }
+            Action::Traffic { service, how } => {
+                let how = simulation::spec::traffic::traffic(how);
+                how.and_then(|how| self.session.start_traffic(service, how)).is_ok()
+            }
+            Action::Webhook { name, how } => {
+                // The step is counted when a fault of the webhook starts.
+                self.webhook(name, how);
+                return;
+            }
+            Action::End(fault) => {
+                let _ = fault.end(&mut self.session);
+                return;
+            }
+        };
+        if done {
+            *self.steps.entry(step.kind).or_insert(0) += 1;
+        }
+    }
+
+    fn type_in(&mut self, line: &str, stdin: Option<String>) -> ProcessId {
+        let process = self.session.start_kubectl(line.split_whitespace().map(str::to_owned).collect(), stdin);
+        self.commands.push(process);
+        process
+    }
+
+    fn on_pod(&mut self, nth: u64, line: &str) -> bool {
+        let pods = self.session.world().objects(Kind::Pod);
+        let names: Vec<String> = pods
+            .iter()
+            .filter(|pod| &*pod.meta().namespace == "default")
+            .map(|pod| pod.meta().name.to_string())
+            .collect();
+        if names.is_empty() {
+            return false;
+        }
+        let name = &names[(nth % names.len() as u64) as usize];
+        if line.contains("--force") {
+            self.watcher.forced(Key::new("default", name));
+            self.watcher.sometimes().count("a pod deleted without its kubelet's word");
+        }
+        self.type_in(&line.replace("{pod}", name), None);
+        true
+    }
+
+    fn health(&mut self, target: &str, probe: &str, answers: &str) -> Result<String, String> {
+        let pods = Pods::parse(target)?;
+        self.session.health(&[pods], probe, answers)
+    }
+
+    fn webhook(&mut self, name: &str, how: &Value) {
+        let described = how.as_object().map(|map| simulation::spec::webhooks::webhook(name, map));
+        if let Some(Ok(described)) = described {
+            self.session.world_mut().add_webhook_server(described.server);
+            self.type_in("apply -f -", Some(described.configuration.to_string()));
+        }
+    }
+
+    /// Checks that every acknowledged write can be read.
+    fn read_ledger(&mut self) -> Result<(), Broken> {
+        for place in 0..self.ledger.len() {
+            let (create, read) = (self.ledger[place].create, self.ledger[place].read);
+            if !self.ledger[place].acknowledged {
+                if self.session.poll(create).is_some_and(|exit| exit.code == 0) {
+                    let line = format!("get configmap {}", self.ledger[place].name);
+                    let read = self.type_in(&line, None);
+                    (self.ledger[place].acknowledged, self.ledger[place].read) = (true, Some(read));
+                }
+            } else if let Some(exit) = read.and_then(|read| self.session.poll(read)) {
+                self.ledger[place].read = None;
+                if exit.stderr.contains("NotFound") {
+                    return Err(self.lost(place, "is not found by a look that came after"));
+                }
+                if exit.code == 0 {
+                    self.watcher.sometimes().count("an acknowledged write found again");
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Without faults, requests to a Service with ready pods must succeed, and each gets one answer.
+    fn answered(&mut self) -> Result<(), Broken> {
+        let before: Vec<Tally> = self.session.flows().iter().map(|flow| flow.tally).collect();
+        if before.is_empty() {
+            return Ok(());
+        }
+        let until = self.session.now() + TRAFFIC_CHECK;
+        self.run_until(until)?;
+        for (number, (flow, before)) in self.session.flows().into_iter().zip(before).enumerate() {
+            let ready = settled::ready_endpoints(self.session.world(), &flow.spec.service);
+            let (sent, lost) = (flow.tally.sent - before.sent, flow.tally.lost() - before.lost());
+            let broken = |text: String| {
+                let object = format!("Service {}", flow.spec.service);
+                Err(Broken { invariant: "requests are answered when all is well", object, text })
+            };
+            // At a low rate the interval may contain no request.
+            if sent == 0 && flow.spec.every.as_nanos() * 20 < TRAFFIC_CHECK {
+                return broken(format!("none of {} was sent for {}", flow.spec.name, text(TRAFFIC_CHECK)));
+            }
+            if ready > 0 && lost > 0 && !self.watcher.given_up().contains(&flow.spec.service) {
+                return broken(format!("{lost} of {sent} of {} were lost, {ready} pods are ready", flow.spec.name));
+            }
+            if flow.tally.served + flow.tally.lost() > flow.tally.sent {
+                return broken(format!("{} has more answers than requests: {:?}", flow.spec.name, flow.tally));
+            }
+            if ready > 0 && before.lost() > 0 && lost == 0 && flow.tally.served > before.served {
+                self.watcher.sometimes().count("requests answered again after some were lost");
+            }
+            self.session.stop_traffic(number);
+        }
+        Ok(())
+    }
+
+    fn lost(&self, place: usize, how: &str) -> Broken {
+        let name = &self.ledger[place].name;
+        Broken {
+            invariant: "no acknowledged write is lost",
+            object: format!("ConfigMap default/{name}"),
+            text: format!("its creation was acknowledged, and it {how}"),
+        }
+    }
+
+    /// Ends all faults, and everything that would keep changing the cluster.
+    fn end_faults(&mut self, faults: &[&Fault]) -> Result<(), Broken> {
+        for fault in faults {
+            let _ = fault.end(&mut self.session);
+        }
+        self.session.heal();
+        let processes: Vec<Process> = self.session.world().process_list().collect();
+        for process in processes {
+            let world = self.session.world_mut();
+            world.resume(process);
+            world.start(process);
+            world.supervise(process, true);
+        }
+        let over: Vec<String> = self.session.world().faults().map(str::to_owned).collect();
+        over.iter().for_each(|fault| self.session.world_mut().fault_ended(fault));
+        self.session.mark("calm");
+        let until = self.session.now() + 90 * SECOND;
+        self.run_until(until)?;
+        let commands = std::mem::take(&mut self.commands);
+        commands.iter().for_each(|command| self.session.kill(*command));
+        let mut lines: Vec<String> = Vec::new();
+        for node in self.session.world().objects(Kind::Node) {
+            lines.push(format!("uncordon {}", node.meta().name));
+        }
+        for object in self.session.world().objects(Kind::Deployment) {
+            let Some(deployment) = object.as_deployment() else { continue };
+            let name = format!("deployment/{} -n {}", deployment.meta.name, deployment.meta.namespace);
+            if deployment.spec.paused {
+                lines.push(format!("rollout resume {name}"));
+            }
+            let images = deployment.spec.template.spec.api.containers.iter();
+            if images.filter_map(|container| container.image.as_deref()).any(|image| image.contains(REFUSED)) {
+                lines.push(format!("set image {name} main=nginx:1.25"));
+            }
+        }
+        for tick in self.session.world().objects(Kind::CronJob) {
+            let patch = r#"{"spec":{"suspend":true}}"#;
+            lines.push(format!("patch cronjob {} -n {} -p {patch}", tick.meta().name, tick.meta().namespace));
+        }
+        for line in lines {
+            // A request may fail because of the last interrupted connection, so each command is repeated until it
+            // succeeds.
+            for _ in 0..5 {
+                let process = self.type_in(&line, None);
+                let until = self.session.now() + 2 * SECOND;
+                self.run_until(until)?;
+                if self.session.poll(process).is_some_and(|exit| exit.code == 0) {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until everything has recovered and nothing changes any more.
+    fn settle(&mut self) -> Result<(), Broken> {
+        let began = self.session.now();
+        loop {
+            let (now, changed) = (self.session.world().now(), self.watcher.last_change());
+            let wrong = settled::wrong(self.session.world(), &self.watcher);
+            let quiet = now.since(changed).as_nanos() >= QUIET;
+            if wrong.is_none() && quiet {
+                break;
+            }
+            if self.session.now() - began > RECOVERY_TIMEOUT {
+                return Err(wrong.unwrap_or_else(|| Broken {
+                    invariant: "it becomes quiet",
+                    object: String::new(),
+                    text: "all is as it should be, and still something changes again and again".to_owned(),
+                }));
+            }
+            let until = self.session.now() + CHECK_INTERVAL;
+            self.run_until(until)?;
+        }
+        self.recovery = self.session.now() - began;
+        self.answered()?;
+        settled::sometimes(self.session.world(), self.watcher.sometimes());
+        for place in 0..self.ledger.len() {
+            let key = Key::new("default", &self.ledger[place].name);
+            let there = self.session.world().objects(Kind::ConfigMap).iter().any(|map| map.key() == key);
+            if self.ledger[place].acknowledged && !there {
+                return Err(self.lost(place, "is not there in the end"));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,129 @@
+//! The script of a sweep and the files it reads, as the content of a ConfigMap.
+//!
+//! In a container they lie to each other as on this machine, so that the relative paths of the command line stay valid.
+
+use std::path::{Component, Path, PathBuf};
+
+use artifacts::{files, relative};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::{Map, Value, json};
+
+use super::utf8;
+use crate::inputs;
+
+/// Where the ConfigMap is mounted.
+pub(super) const FOLDER: &str = "/sweep";
+/// Limit on the content – constant; Kubernetes: MaxSecretSize. [bytes]
+const MOST: usize = 1 << 20;
+/// Limit on a file that is read, so that the error can name its size. [bytes]
+const READ: u64 = 1 << 30;
+
+/// Files by their path in the container.
+pub(super) struct Packed {
+    /// What corresponds to the working directory. Has at least one file.
+    pub directory: String,
+    /// Path below [`FOLDER`], and content.
+    files: Vec<(String, Vec<u8>)>,
+}
+
+/// The fields of a ConfigMap, and the paths under which a volume shows them.
+pub(super) struct Content {
+    pub data: Value,
+    pub binary_data: Value,
+    pub items: Value,
+    /// Different for different content.
+    pub digest: String,
+}
+
+impl Packed {
+    /// Reads the files, whose paths begin in `directory`. The error is a sentence.
+    pub(super) fn read(directory: &Path, paths: &[PathBuf]) -> Result<Packed, String> {
+        let paths: Vec<PathBuf> = paths.iter().map(|path| plain(&directory.join(path))).collect();
+        let top = paths.iter().filter_map(|path| path.parent()).fold(directory, |top, folder| {
+            let is_above = |top: &&Path| folder.starts_with(top);
+            top.ancestors().find(is_above).unwrap_or(top)
+        });
+        let below = |path: &Path| utf8(path.strip_prefix(top).unwrap_or(path));
+        let mut files = Vec::new();
+        for path in &paths {
+            let content = files::bytes(path, READ).map_err(|why| format!("cannot read {}: {why}", path.display()))?;
+            files.push((below(path)?, content));
+        }
+        files.sort();
+        files.dedup();
+        let directory = format!("{FOLDER}/{}", below(directory)?);
+        Ok(Packed { directory: directory.trim_end_matches('/').to_owned(), files })
+    }
+
+    /// Adds a text file to the working directory and returns its path in the container.
+    pub(super) fn add(&mut self, name: &str, text: String) -> String {
+        let path = format!("{}/{name}", self.directory);
+        self.files.push((path[FOLDER.len() + 1..].to_owned(), text.into_bytes()));
+        path
+    }
+
+    /// The error is a sentence.
+    pub(super) fn content(self) -> Result<Content, String> {
+        let size: usize = self.files.iter().map(|(_, content)| content.len()).sum();
+        if size > MOST {
+            let largest = self.files.iter().max_by_key(|(_, content)| content.len());
+            let largest = largest.map(|(path, content)| format!("{path} has {}", content.len())).unwrap_or_default();
+            return Err(format!(
+                "the script and the files it names have {size} bytes ({largest}); a ConfigMap can hold 1 MiB\n\
+                 help: put the files into the image or on the volume, and start `wavetank sweep --shard I/N` there"
+            ));
+        }
+        let whole = json!(self.files).to_string();
+        let (mut data, mut binary_data, mut items) = (Map::new(), Map::new(), Vec::new());
+        for (number, (path, content)) in self.files.into_iter().enumerate() {
+            // Keys have letters, digits and a few signs; the number keeps them apart.
+            let name = path.rsplit('/').next().unwrap_or_default();
+            let is_valid = |letter: &char| letter.is_ascii_alphanumeric() || "-_.".contains(*letter);
+            let key = format!("{number}-{}", name.chars().filter(is_valid).take(200).collect::<String>());
+            items.push(json!({ "key": key, "path": path }));
+            match String::from_utf8(content) {
+                Ok(text) => data.insert(key, text.into()),
+                Err(error) => binary_data.insert(key, BASE64_STANDARD.encode(error.as_bytes()).into()),
+            };
+        }
+        let digest = inputs::digest_of(whole.as_bytes())[..8].to_owned();
+        Ok(Content { data: data.into(), binary_data: binary_data.into(), items: items.into(), digest })
+    }
+}
+
+/// A word of the command line, or the value in it, with a relative path if it is an absolute one of these.
+pub(super) fn relative_word(word: &str, directory: &Path, paths: &[PathBuf]) -> String {
+    let start = if word.starts_with("--") { word.find('=').map_or(0, |at| at + 1) } else { 0 };
+    let path = Path::new(&word[start..]);
+    match path.is_absolute() && paths.iter().any(|known| known == path) {
+        true => format!("{}{}", &word[..start], relative(directory, &plain(path))),
+        false => word.to_owned(),
+    }
+}
+
+/// A path without `.` and `..`.
+fn plain(path: &Path) -> PathBuf {
+    let mut plain = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::ParentDir => drop(plain.pop()),
+            Component::CurDir => {}
+            other => plain.push(other),
+        }
+    }
+    plain
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn absolute_paths_of_packed_files_become_relative() {
+        let paths = ["/home/labs/a.rhai", "/home/s/../b.yaml"].map(PathBuf::from);
+        let relative = |word| relative_word(word, Path::new("/home/labs"), &paths);
+        assert_eq!(relative("/home/labs/a.rhai"), "a.rhai");
+        assert_eq!(relative("--scheduler=/home/s/../b.yaml"), "--scheduler=../b.yaml");
+        assert_eq!(["--set=a=/x", "/other", "b"].map(relative), ["--set=a=/x", "/other", "b"]);
+    }
+}

@@ -1,0 +1,71 @@
+//! What went wrong and the worst runs, with the commands that repeat them.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::Report;
+use super::text::value;
+use crate::analysis::Summary;
+use crate::{replay, seeds};
+
+/// Limit on the messages that are listed.
+const MESSAGES: usize = 20;
+/// Limit on the configurations that are listed for each.
+const PLACES: usize = 8;
+
+/// Numbers of configurations with the seeds of their runs.
+type Places = BTreeMap<usize, Vec<u64>>;
+
+/// Each message once, the worst first, with the seeds and a command that repeats the first run.
+pub fn problems(report: &Report) -> String {
+    let mut found: BTreeMap<(Reverse<u8>, &str), Places> = BTreeMap::new();
+    for (number, configuration) in report.table.configurations.iter().enumerate() {
+        for run in &configuration.runs {
+            for message in run.end.messages() {
+                let places = found.entry((Reverse(run.end.exit_code()), message)).or_default();
+                places.entry(number).or_default().push(run.seed);
+            }
+        }
+    }
+    let mut out = String::new();
+    for ((Reverse(code), message), places) in found.iter().take(MESSAGES) {
+        out += &format!("{}: {message}\n", what_happened(*code));
+        for (number, seeds) in places.iter().take(PLACES) {
+            let label = report.table.label(&report.table.configurations[*number]);
+            let label = if label.is_empty() { label } else { format!("{label}, ") };
+            // An expectation may fail several times in a run.
+            let mut seeds = seeds.clone();
+            seeds.dedup();
+            out += &format!("  {label}seeds {}\n", seeds::text(&seeds));
+        }
+        if places.len() > PLACES {
+            out += &format!("  … and {} more configurations\n", places.len() - PLACES);
+        }
+        if let Some((number, seeds)) = places.first_key_value() {
+            let settings = &report.table.configurations[*number].settings;
+            out += &format!("  {}\n", replay::command(&report.header, settings, seeds[0]));
+        }
+    }
+    if found.len() > MESSAGES {
+        out += &format!("… and {} more in runs.csv\n", found.len() - MESSAGES);
+    }
+    out
+}
+
+fn what_happened(exit_code: u8) -> &'static str {
+    match exit_code {
+        3 => "the simulator crashed",
+        2 => "stopped by a mistake",
+        _ => "failed expectation",
+    }
+}
+
+/// The worst run for each figure that is a number.
+pub fn worst(report: &Report) -> String {
+    let line = |summary: &Summary| {
+        let (configuration, seed, worst) = summary.worst.filter(|_| !summary.is_share())?;
+        let command = replay::command(&report.header, &report.table.configurations[configuration].settings, seed);
+        Some(format!("worst {}, {}:\n  {command}\n", summary.name, value(summary, worst)))
+    };
+    report.summaries.iter().filter(|summary| summary.is_shown).filter_map(line).collect()
+}

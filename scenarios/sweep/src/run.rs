@@ -1,0 +1,124 @@
+//! Runs one seed of one configuration, and keeps its figures.
+
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
+
+use script::{Figure, Interrupt, Options, Report, Run, Script, Unwatched};
+use simulation::measures;
+use simulation::session::Session;
+use wavetank_engine::traffic::Flow;
+
+use super::lines;
+use super::record::{Ending, Record, RunFigure};
+
+/// Which run it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Task {
+    /// Number of the configuration in the grid.
+    pub configuration: usize,
+    pub seed: u64,
+    pub attempt: u32,
+}
+
+thread_local! {
+    /// Message and place of the last panic of this thread.
+    static PANIC: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Panics are reported with their run, not when they happen.
+pub fn collect_panics() {
+    std::panic::set_hook(Box::new(|panic| PANIC.set(Some(description(panic)))));
+}
+
+fn description(panic: &PanicHookInfo<'_>) -> String {
+    let text = panic.payload_as_str().unwrap_or("no message");
+    let place = panic.location().map(|place| {
+        // The folders above depend on the machine on which the program was built.
+        let parts: Vec<&str> = place.file().split(['/', '\\']).collect();
+        format!(" ({}:{})", parts[parts.len().saturating_sub(4)..].join("/"), place.line())
+    });
+    format!("{text}{}", place.unwrap_or_default())
+}
+
+/// Runs a task. `None` if the run was interrupted. Mistakes of the script come with their reports.
+pub fn run(
+    script: &Script,
+    options: impl FnOnce() -> Options,
+    interrupt: &Interrupt,
+    task: Task,
+) -> Option<(Record, Vec<Report>)> {
+    let caught = catch_unwind(AssertUnwindSafe(|| {
+        let run = script::run(script, &options(), Box::new(Unwatched));
+        let record = record(&run, task);
+        (record, run.reports)
+    }));
+    if interrupt.signal().is_some() {
+        return None;
+    }
+    Some(caught.unwrap_or_else(|_| {
+        let end = Ending::Crashed(PANIC.take().unwrap_or_else(|| "no message".to_owned()));
+        (empty(task, end), Vec::new())
+    }))
+}
+
+fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {
+    Record { configuration, seed, attempt, end, at: 0, figures: Vec::new(), lines: Vec::new() }
+}
+
+fn record(run: &Run, task: Task) -> Record {
+    if let Some(report) = run.reports.first() {
+        return empty(task, Ending::Stopped(format!("{}   {}", report.message, report.place)));
+    }
+    let end = match run.checks.failed.is_empty() {
+        true => Ending::Held,
+        false => Ending::Failed(run.checks.failed.iter().map(|check| check.expected.clone()).collect()),
+    };
+    let mut figures: Vec<RunFigure> = Vec::new();
+    for measured in &run.measured {
+        match figures.iter_mut().find(|figure| figure.name == measured.name) {
+            Some(figure) => *figure = measured.into(),
+            None => figures.push(measured.into()),
+        }
+    }
+    let at = run.session.as_ref().map_or(0, Session::now);
+    let standard = run.session.as_ref().map(standard).unwrap_or_default();
+    standard.into_iter().for_each(|figure| {
+        // A figure of the script wins over a standard one of the same name.
+        if figures.iter().all(|other| other.name != figure.name) {
+            figures.push(figure);
+        }
+    });
+    Record { at, end, figures, lines: lines::of(run.session.as_ref(), &run.measured, at), ..empty(task, Ending::Held) }
+}
+
+/// The figures of `wavetank compare`, the length of the run, and requests.
+fn standard(session: &Session) -> Vec<RunFigure> {
+    let measures = measures::of(session);
+    let wait = |percent| measures.wait(percent).map(|wait| wait as f64 / 1e9);
+    let (count, lower) = (|number: u64| Some(number as f64), Some(false));
+    let flows = session.flows();
+    let requests = |of: fn(&Flow) -> u64| (!flows.is_empty()).then(|| flows.iter().map(of).sum::<u64>() as f64);
+    let all = [
+        ("virtual_time", "s", Some(session.now() as f64 / 1e9), None),
+        ("wait_p50", "s", wait(50), lower),
+        ("wait_p95", "s", wait(95), lower),
+        ("wait_p99", "s", wait(99), lower),
+        ("pending", "", count(measures.pending), lower),
+        ("requests", "", requests(|flow| flow.tally.sent), None),
+        ("requests_lost", "", requests(|flow| flow.tally.lost()), lower),
+        ("pods", "", count(measures.pods), None),
+        ("used_nodes", "", count(measures.used_nodes), None),
+        ("node_deviation", "", Some(measures.node_deviation), None),
+        ("node_skew", "", count(measures.node_skew), None),
+        ("zone_skew", "", measures.zone_skew.and_then(count), None),
+        ("cpu_used", "%", Some(measures.cpu_used), None),
+        ("memory_used", "%", Some(measures.memory_used), None),
+        ("cpu_stranded", "%", Some(measures.cpu_stranded), None),
+        ("memory_stranded", "%", Some(measures.memory_stranded), None),
+    ];
+    let figures = all.into_iter().filter_map(|(name, unit, value, higher_is_better)| {
+        let (name, unit, value) = (name.to_owned(), unit.to_owned(), Figure::Number(value?));
+        Some(RunFigure { name, value, unit, higher_is_better, standard: true })
+    });
+    figures.collect()
+}
