@@ -1,6 +1,9 @@
-//! The script reference under docs/ is what the program prints.
+//! The references under docs/ say what the program does.
 
+use std::collections::BTreeSet;
 use std::path::Path;
+
+use wavetank_engine::container::images::Images;
 
 #[test]
 fn the_script_reference_is_up_to_date() {
@@ -11,4 +14,14 @@ fn the_script_reference_is_up_to_date() {
         "docs/reference/script.md differs from the tables of functions; update it: \
          cargo run --release -- reference > docs/reference/script.md"
     );
+}
+
+#[test]
+fn the_list_of_images_has_those_of_the_table() {
+    let page = include_str!("../../docs/reference/images.md");
+    let lists = page.lines().filter(|line| line.starts_with('`'));
+    let listed: BTreeSet<&str> = lists.flat_map(|line| line.split('`').skip(1).step_by(2)).collect();
+    let known: BTreeSet<&str> = Images::built_in().flat_map(|entry| &entry.image.names).map(String::as_str).collect();
+    let different: Vec<_> = listed.symmetric_difference(&known).collect();
+    assert!(different.is_empty(), "only in docs/reference/images.md or only in the table: {different:?}");
 }

@@ -1,0 +1,87 @@
+//! Each dependency is used, and none crosses the layers of ARCHITECTURE.md.
+
+use std::collections::BTreeSet;
+
+use super::{File, assert_none, contains_word, manifests, sources};
+
+/// The package whose dependencies are all that it has.
+const FEATURES: &str = "tests/features";
+
+/// Crates with sockets or threads.
+const SOCKETS_AND_THREADS: &[&str] = &["hyper", "rayon", "server", "signal-hook", "tonic"];
+
+/// Packages, and what they must not depend on, not even through other packages of ours.
+const APART: &[(&str, &[&str])] = &[
+    ("engine/addons", &["container"]),
+    ("engine/apiserver", &["container"]),
+    ("engine/controllers", &["container"]),
+    ("engine/manifests", &["protocol"]),
+    ("engine/protocol", &["container", "trace-file"]),
+    ("engine/scheduler", &["container"]),
+    ("reports", &["container", "wavetank-engine"]),
+    ("scenarios/import", &["kubectl"]),
+    ("scenarios/script", SOCKETS_AND_THREADS),
+    ("scenarios/server", &["kubectl"]),
+    ("scenarios/simulation", SOCKETS_AND_THREADS),
+    ("scenarios/simulation", &["rhai"]),
+    ("scenarios/swarm", &["rhai"]),
+];
+
+#[test]
+fn every_dependency_is_used() {
+    let mut found = Vec::new();
+    for manifest in manifests().iter().filter(|manifest| manifest.folder() != FEATURES) {
+        let own = sources().iter().filter(|source| source.package() == manifest.folder());
+        let lines: Vec<&str> =
+            own.flat_map(|source| source.text.lines()).filter(|line| !line.trim_start().starts_with("//")).collect();
+        let all = dependencies(manifest, "dependencies]");
+        if !all.contains(&"features") {
+            found.push(format!("{}: add the dev-dependency `features`; see {FEATURES}", manifest.name));
+        }
+        for name in all.into_iter().filter(|name| *name != "features") {
+            let word = name.replace('-', "_");
+            if !lines.iter().any(|line| contains_word(line, &word)) {
+                found.push(format!("{}: no source uses the dependency {name}; remove it", manifest.name));
+            }
+        }
+    }
+    assert_none(&found);
+}
+
+#[test]
+fn layers_stay_apart() {
+    assert!(all_below("scenarios/sweep").is_superset(&["rhai", "container"].into()), "the search finds nothing");
+    let mut found = Vec::new();
+    for (package, banned) in APART {
+        let below = all_below(package);
+        let crossed = banned.iter().filter(|name| below.contains(**name));
+        found.extend(crossed.map(|name| format!("{package} depends on {name}")));
+    }
+    assert_none(&found);
+}
+
+/// The dependencies of a package, and those of our own packages among them.
+fn all_below(folder: &str) -> BTreeSet<&'static str> {
+    let mut open = vec![manifests().iter().find(|manifest| manifest.folder() == folder).expect(folder)];
+    let mut found = BTreeSet::new();
+    while let Some(manifest) = open.pop() {
+        for name in dependencies(manifest, "[dependencies]").into_iter().filter(|name| found.insert(*name)) {
+            let line = format!("name = \"wavetank-{}\"", name.trim_start_matches("wavetank-"));
+            open.extend(manifests().iter().find(|manifest| manifest.text.contains(&line)));
+        }
+    }
+    found
+}
+
+/// The keys of the tables whose heading has this ending.
+fn dependencies<'a>(manifest: &'a File, heading: &str) -> Vec<&'a str> {
+    let mut inside = false;
+    let keys = manifest.text.lines().filter_map(|line| {
+        if line.starts_with('[') {
+            inside = line.ends_with(heading);
+            return None;
+        }
+        line.split_once(['.', ' ', '=']).map(|(key, _)| key).filter(|key| inside && !key.starts_with('#'))
+    });
+    keys.collect()
+}
