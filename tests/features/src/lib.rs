@@ -4,4 +4,4 @@
 //! everything above it, again for each X. This package asks for the features that the whole workspace has, and every
 //! package has it as a dev-dependency. `cargo install` and users of the libraries do not build it.
 //!
-//! The test `tidy::features` names what is missing here after a dependency has changed.
+//! `check.sh`, a step of CI, names what is missing here after a dependency has changed.
