@@ -8,24 +8,13 @@ use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 use wavetank_engine::FaultId;
 
-use super::chaos::ChaosFault;
-use super::errors::{Fallible, Problem};
-use super::functions::Call;
-use super::host::{Host, Plan, borrow, no_cluster};
-use super::reading::{Watch, text, work};
-use super::standing;
-
-/// When the condition of a wait is tested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Test {
-    /// After every instant: cheap tests.
-    Always,
-    /// When an object changed, something was printed or a closure ran, and once a virtual second.
-    OnChange,
-    /// When an object changed that the condition has read, or one was created or deleted in a list that it has read, or
-    /// a closure ran: for conditions that depend on nothing else.
-    OnRead,
-}
+use crate::call::{Call, answer};
+use crate::chaos::ChaosFault;
+use crate::errors::{Fallible, Problem};
+pub(super) use crate::host::expectations::Test;
+use crate::host::{Host, Plan, borrow, no_cluster, text};
+use crate::reading::Watch;
+use crate::{standing, work};
 
 /// A second of virtual time. [ns]
 const SECOND: Nanos = 1_000_000_000;
@@ -250,16 +239,4 @@ pub(super) fn test_of(call: &Call<'_>, closure: &FnPtr) -> Test {
 /// Evaluates a condition.
 pub(super) fn ask(call: &Call<'_>, closure: &FnPtr) -> Fallible<bool> {
     Ok(answer(call, closure)?.as_bool().unwrap_or_default())
-}
-
-/// Evaluates a condition, and keeps the tag of its value.
-pub(super) fn answer(call: &Call<'_>, closure: &FnPtr) -> Fallible<Dynamic> {
-    let answer = closure.call_within_context::<Dynamic>(call.context, ())?;
-    let kind = super::errors::readable_type(answer.type_name());
-    if answer.is_bool() {
-        return Ok(answer);
-    }
-    let function = borrow(call.host).standing.testing().unwrap_or(call.function.name);
-    let problem = format!("the condition of `{function}` must return true or false, not {kind}");
-    Err(Problem::new(problem).hint("write it as a closure that ends in a comparison: || pods().len() == 5").into())
 }

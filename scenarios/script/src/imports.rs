@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use rhai::{Engine, EvalAltResult, Module, ModuleResolver, Position, Scope, Shared as SharedModule};
 use simulation::files::{self, Folder, UserFiles};
 
-use super::errors::Problem;
+use crate::errors::Problem;
 
 /// Largest file a script may consist of or import. [bytes]
 pub(super) const MAX_FILE: u64 = 4 << 20;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use super::Problem;
+use crate::errors::Problem;
 
 /// A request to end a run early. Clones share it, so one can be kept while another runs with the script.
 #[derive(Clone, Debug, Default)]

@@ -6,9 +6,9 @@
 use rhai::{Array, Dynamic, Engine, Map, NativeCallContext};
 use serde_json::{Number, Value};
 
-use super::convert::to_script;
-use super::errors::{Fallible, Problem};
-use super::object::Object;
+use crate::convert::to_script;
+use crate::errors::{Fallible, Problem};
+use crate::object::Object;
 
 /// Registers both functions.
 pub(super) fn register(engine: &mut Engine) {

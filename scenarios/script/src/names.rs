@@ -5,14 +5,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rhai::{AST, ASTNode, Dynamic, Expr, FnCallExpr, Position, Stmt};
-use simulation::hints::closest;
+use simulation::hints::{closest, did_you_mean};
 
-use super::errors::{Place, Problem, Report, Sources, unknown_function};
-use super::functions::{self, Function};
+use crate::errors::{Place, Problem, Report, Sources};
+
+/// The functions that wavetank adds to the language.
+#[derive(Debug)]
+pub(super) struct Vocabulary {
+    /// Those of the script, each with the ways to call it.
+    pub host: Vec<(&'static str, &'static [&'static str])>,
+    /// Those of a reconcile that have no receiver.
+    pub inside: Vec<&'static str>,
+    /// Whether `api` or `cache` has a function of a name.
+    pub is_method: fn(&str) -> bool,
+}
 
 /// The names in a script.
-#[derive(Clone, Debug, Default)]
-pub struct Names {
+#[derive(Clone, Debug)]
+pub(super) struct Names {
+    pub(super) vocabulary: &'static Vocabulary,
     defined: BTreeSet<String>,
     variables: BTreeSet<String>,
     keys: BTreeSet<String>,
@@ -65,10 +76,33 @@ pub(super) const BUILTINS: &str = "Fn abs all append as_string bits blob bytes c
     tag take throw to_array to_binary to_blob to_chars to_debug to_degrees to_float to_hex to_int to_json to_lower \
     to_octal to_radians to_string to_upper trim truncate type_of values zip";
 
+impl Vocabulary {
+    /// The names of the script's functions.
+    pub fn host(&self) -> impl Iterator<Item = &'static str> {
+        self.host.iter().map(|(name, _)| *name)
+    }
+}
+
 impl Names {
+    /// The names of an empty script.
+    pub(super) fn new(vocabulary: &'static Vocabulary) -> Self {
+        Names {
+            vocabulary,
+            defined: BTreeSet::new(),
+            variables: BTreeSet::new(),
+            keys: BTreeSet::new(),
+            calls: Vec::new(),
+            imports: false,
+            settings: BTreeMap::new(),
+            defaults: BTreeMap::new(),
+            open_settings: false,
+            cluster_keys: BTreeMap::new(),
+        }
+    }
+
     /// Reads a script's text.
-    pub(super) fn of(ast: &AST) -> Self {
-        let mut names = Names::default();
+    pub(super) fn of(ast: &AST, vocabulary: &'static Vocabulary) -> Self {
+        let mut names = Names::new(vocabulary);
         for function in ast.iter_functions() {
             names.defined.insert(function.name.to_string());
             names.variables.extend(function.params.iter().map(|name| name.to_string()));
@@ -86,9 +120,9 @@ impl Names {
 
     /// All callable functions: the host's, the language's, the script's.
     pub(super) fn functions(&self) -> impl Iterator<Item = &str> {
-        let host = functions::all().map(|function| function.name);
-        let inside = super::closures::inside::alone().map(|name| -> &str { name });
-        host.chain(inside)
+        let added = self.vocabulary.host().chain(self.vocabulary.inside.iter().copied());
+        added
+            .map(|name| -> &str { name })
             .chain(["allow", "deny", "patch"])
             .chain(BUILTINS.split_whitespace())
             .chain(self.defined.iter().map(String::as_str))
@@ -104,9 +138,9 @@ impl Names {
         self.functions().any(|known| known == name)
     }
 
-    /// The host function of this name.
-    pub(super) fn host_function(&self, name: &str) -> Option<&'static Function> {
-        functions::all().find(|function| function.name == name)
+    /// The ways to call the host function of this name.
+    pub(super) fn signatures(&self, name: &str) -> Option<&'static [&'static str]> {
+        self.vocabulary.host.iter().find(|(known, _)| *known == name).map(|(_, signatures)| *signatures)
     }
 
     /// Reports of calls that are misspelt names of the host's functions.
@@ -114,7 +148,7 @@ impl Names {
         if self.imports {
             return Vec::new();
         }
-        let host: Vec<&str> = functions::all().map(|function| function.name).collect();
+        let host: Vec<&str> = self.vocabulary.host().collect();
         let suspicious = self.calls.iter().filter(|(name, _)| {
             let known = self.is_function(name) || self.keys.contains(name) || self.variables.contains(name);
             !known && (closest(name, host.iter().copied()).is_some() || KUBECTL_VERBS.contains(&name.as_str()))
@@ -157,7 +191,7 @@ impl Names {
     fn expression(&mut self, expression: &Expr) {
         match expression {
             // `api.delete(…)` is not a misspelt function of the host.
-            Expr::MethodCall(call, _) if super::closures::inside::is_method(&call.name) => {}
+            Expr::MethodCall(call, _) if (self.vocabulary.is_method)(&call.name) => {}
             Expr::FnCall(call, position) | Expr::MethodCall(call, position) => self.call(call, *position),
             Expr::Map(fields, _) => self.keys.extend(fields.0.iter().map(|(name, _)| name.name.to_string())),
             Expr::Property(property, _) => {
@@ -199,6 +233,18 @@ impl Names {
             ("cluster", Some(description)) => self.cluster_keys(description, &mut BTreeSet::new()),
             _ => {}
         }
+    }
+}
+
+/// The problem of an unknown function.
+pub(super) fn unknown_function(name: &str, names: &Names) -> Problem {
+    let problem = Problem::new(format!("unknown function `{name}`"));
+    if KUBECTL_VERBS.contains(&name) {
+        return problem.hint(format!("`{name}` is a verb of kubectl: kubectl(\"{name} …\")"));
+    }
+    match did_you_mean(name, names.functions()) {
+        Some(hint) => problem.hint(hint),
+        None => problem.hint("`wavetank reference` lists every function"),
     }
 }
 

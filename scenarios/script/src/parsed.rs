@@ -1,14 +1,13 @@
 //! A script after parsing. Many runs of one script can share it.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use rhai::{AST, Engine, ParseError};
-use simulation::files::UserFiles;
 
-use super::errors::{Problem, Report, Sources};
-use super::host::Host;
-use super::names::Names;
-use super::{Options, Script, Unwatched, engine, imports, settings};
+use crate::errors::{Problem, Report, Sources};
+use crate::names::{Names, Vocabulary};
+use crate::script::Script;
+use crate::settings;
 
 #[derive(Clone, Debug)]
 pub struct Parsed {
@@ -19,29 +18,16 @@ pub struct Parsed {
 }
 
 impl Parsed {
-    /// Parses a script for several runs, without reading a file. `None` for pages, and for scripts that cannot be
-    /// parsed: each run reports why.
-    pub fn of(script: &Script) -> Option<Parsed> {
-        if script.is_page() {
-            return None;
-        }
-        let (options, texts) = (Options::default(), imports::Texts::default());
-        imports::lock(&texts).insert(script.name.clone(), script.text.clone());
-        let host = Arc::new(Mutex::new(Host::new(UserFiles::real(), options.clone(), Box::new(Unwatched))));
-        let engine = engine(&host, script, &options, texts.clone());
-        let sources = imports::lock(&texts).clone();
-        Parsed::with(&engine, script, &script.text, &sources).ok()
-    }
-
     pub(super) fn with(
         engine: &Engine,
         script: &Script,
         source: &str,
         sources: &Sources,
+        vocabulary: &'static Vocabulary,
     ) -> Result<Parsed, ParseError> {
         let mut ast = engine.compile(source)?;
         ast.set_source(&script.name);
-        let names = Names::of(&ast);
+        let names = Names::of(&ast, vocabulary);
         let misspelt = names.misspelt(&script.name, sources).into();
         Ok(Parsed { ast: Arc::new(ast), names: Arc::new(names), misspelt })
     }

@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use simulation::spec;
 
-use super::functions::{self, Function, Group};
-use super::{closures, limits, object};
+use crate::functions::{self, Function, Group};
+use crate::{closures, limits, object};
 
 const INTRODUCTION: &str = "\
 # Script reference

@@ -2,7 +2,7 @@
 
 use rhai::Dynamic;
 
-use super::errors::Problem;
+use crate::errors::Problem;
 
 /// The value of `--set NAME=GIVEN`, which has the type of the default. `None` if settings cannot have that type.
 pub(super) fn value(name: &str, given: &str, default: &Dynamic) -> Result<Option<Dynamic>, Problem> {

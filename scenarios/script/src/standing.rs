@@ -4,8 +4,6 @@
 //! A condition may only read, so it cannot change the run. `always` and `never` are decided when they break, or at the
 //! end of the script; the other two when they hold, at their deadline, or at the end of the script.
 
-use std::sync::Arc;
-
 use rhai::{Dynamic, FnPtr};
 use simulation::duration;
 use simulation::session::{Nanos, Session};
@@ -13,94 +11,19 @@ use simulation::transcript::Kind;
 use wavetank_engine::etcd::EtcdNote;
 use wavetank_engine::trace::{What, jsonl};
 
-use super::drive::{Test, answer};
-use super::errors::{Fallible, Place, Problem};
-use super::functions::{Call, Function};
-use super::host::{FailedCheck, Host, Shared, borrow};
-use super::reading::text::Text;
-use super::reading::vacuous::{ListName, result};
-use super::reading::{Watch, standstill, work};
+use crate::call::{Call, Function, answer};
+use crate::errors::{Fallible, Place, Problem};
+use crate::host::expectations::{Sort, Standing, Test};
+use crate::host::{FailedCheck, Host, Shared, borrow};
+use crate::reading::text::Text;
+use crate::reading::vacuous::{ListName, result};
+use crate::reading::{Watch, standstill};
+use crate::work;
 
 /// Conditions that depend on more than stored objects are also tested at this interval. [ns]
 const SECOND: Nanos = 1_000_000_000;
 /// Most causes that are followed from a change to the request that made it.
 const MOST_CAUSES: usize = 12;
-
-/// What an expectation says about its condition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sort {
-    /// It holds until the script ends.
-    Always,
-    /// It does not hold until the script ends.
-    Never,
-    /// It holds at some time before the script ends.
-    Eventually,
-    /// It holds at some time before the deadline.
-    Within(Nanos),
-}
-
-/// An expectation that is not decided yet.
-pub(super) struct Standing {
-    pub sort: Sort,
-    pub condition: FnPtr,
-    pub message: String,
-    pub place: Place,
-    pub test: Test,
-    /// The file with the condition.
-    pub text: Option<Arc<Text>>,
-    /// When it was stated. [ns]
-    since: Nanos,
-    /// What the condition has read; `None` before the first test, and if it depends on more than stored objects.
-    watch: Option<Watch>,
-    /// Whether the condition has had a value that does not come from an empty list.
-    checked: bool,
-    /// The list that was empty at the last test.
-    empty: Option<ListName>,
-}
-
-/// The undecided expectations about a cluster.
-#[derive(Default)]
-pub(super) struct Expectations {
-    undecided: Vec<Standing>,
-    /// Version of the objects at the last test.
-    version: u64,
-    /// When conditions that depend on more than stored objects are tested again. [ns]
-    next_second: Nanos,
-    /// The function whose condition is being tested.
-    testing: Option<&'static str>,
-}
-
-impl Standing {
-    pub fn new(sort: Sort, condition: FnPtr, message: String, place: Place, test: Test, since: Nanos) -> Self {
-        Standing { sort, condition, message, place, test, text: None, since, watch: None, checked: false, empty: None }
-    }
-
-    fn deadline(&self) -> Nanos {
-        match self.sort {
-            Sort::Within(length) => self.since.saturating_add(length),
-            _ => Nanos::MAX,
-        }
-    }
-}
-
-impl Expectations {
-    /// The function whose condition is being tested.
-    pub fn testing(&self) -> Option<&'static str> {
-        self.testing
-    }
-
-    /// Whether there are none.
-    pub fn is_empty(&self) -> bool {
-        self.undecided.is_empty()
-    }
-
-    /// The next instant at which something is tested even if no object has changed. [ns]
-    pub fn next(&self) -> Nanos {
-        let deadlines = self.undecided.iter().map(Standing::deadline);
-        let timed = self.undecided.iter().any(|one| one.test != Test::OnRead);
-        deadlines.chain(timed.then_some(self.next_second)).min().unwrap_or(Nanos::MAX)
-    }
-}
 
 /// Adds an expectation and tests it for the first time.
 pub(super) fn state(call: &Call<'_>, mut standing: Standing) -> Fallible<()> {

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use simulation::session::ProcessId;
-
-use super::host::Host;
+use simulation::session::{ProcessId, Session};
 
 /// A command with its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -51,14 +49,12 @@ impl CommandLog {
             typed.output = output;
         }
     }
-}
 
-impl Host {
-    /// The commands of the run, at its end.
-    pub fn take_typed(&mut self) -> Vec<Typed> {
-        let CommandLog { mut typed, places } = std::mem::take(&mut self.typed);
+    /// The commands, at the end of the run.
+    pub fn finish(self, mut session: Option<&mut Session>) -> Vec<Typed> {
+        let CommandLog { mut typed, places } = self;
         for (process, place) in places {
-            let exit = self.session.as_mut().and_then(|session| session.poll(process));
+            let exit = session.as_mut().and_then(|session| session.poll(process));
             if let (Some(typed), Some(exit)) = (typed.get_mut(place), exit) {
                 typed.code.get_or_insert(exit.code);
             }

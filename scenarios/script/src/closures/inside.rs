@@ -17,13 +17,13 @@ use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{EventType, calendar, json};
 use wavetank_engine::scripted::{Again, Reconcile, Said};
 
-use super::super::convert::to_script;
-use super::super::errors::{Fallible, Problem};
-use super::super::functions;
-use super::super::imports::lock;
-use super::super::object::Object;
 use super::run::{ApiError, Run};
 use super::{Slot, values};
+use crate::convert::to_script;
+use crate::errors::{Fallible, Problem};
+use crate::imports::lock;
+use crate::names::Vocabulary;
+use crate::object::Object;
 
 /// The API server as a value of a reconcile.
 #[derive(Clone, Copy, Debug)]
@@ -216,11 +216,11 @@ pub(super) fn key_text(reconcile: &Reconcile<'_>) -> String {
 }
 
 /// Registers the functions that a reconcile may call, and rejects all others.
-pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant) {
+pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant, vocabulary: &Vocabulary) {
     engine.register_type_with_name::<Api>("api");
     engine.register_type_with_name::<Cache>("cache");
     engine.register_type_with_name::<ApiError>("error");
-    functions::register_values(engine);
+    crate::values::register(engine);
     register_key(engine, slot);
     register_error(engine);
     for function in TABLE {
@@ -232,7 +232,7 @@ pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant) {
         let mut ways: Vec<Vec<TypeId>> =
             (0..=6).map(|count| receiver.into_iter().chain(vec![TypeId::of::<Dynamic>(); count]).collect()).collect();
         if function.name == "print" {
-            ways.extend(functions::printed_by_rhai().map(|kind| vec![kind]));
+            ways.extend(crate::values::printed_by_rhai().map(|kind| vec![kind]));
         }
         for types in ways {
             let slot = slot.clone();
@@ -272,10 +272,10 @@ pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant) {
         }
     }
     let known = |name: &str| TABLE.iter().any(|function| function.on == On::Nothing && function.name == name);
-    for function in functions::all().filter(|function| !known(function.name)) {
+    for name in vocabulary.host().filter(|name| !known(name)) {
         for count in 0..=6 {
-            engine.register_raw_fn(function.name, vec![TypeId::of::<Dynamic>(); count], move |_, _| -> Fallible<Dynamic> {
-                Err(Problem::new(format!("`{}` cannot be called in a function that the cluster runs", function.name))
+            engine.register_raw_fn(name, vec![TypeId::of::<Dynamic>(); count], move |_, _| -> Fallible<Dynamic> {
+                Err(Problem::new(format!("`{name}` cannot be called in a function that the cluster runs"))
                     .hint(
                         "a controller reads with cache.get(…) and cache.list(…), acts with api.create(…), api.update(…), \
                          api.delete(…), and waits with requeue_after(\"10s\")",
@@ -287,7 +287,7 @@ pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant) {
 }
 
 /// Rejects these functions outside of a reconcile.
-pub(super) fn refuse_outside(engine: &mut Engine, outside: Vec<&'static str>) {
+pub(crate) fn refuse_outside(engine: &mut Engine, outside: Vec<&'static str>) {
     for function in TABLE.iter().filter(|one| one.on == On::Nothing && !outside.contains(&one.name)) {
         for count in 0..=2 {
             engine.register_raw_fn(

@@ -35,13 +35,14 @@ use wavetank_engine::objects::Text;
 use wavetank_engine::scripted::{Again, End, Mistake, Place as At, Ran, Reconcile, Scripts, SeenNode, SeenPod};
 
 use self::run::{ApiError, Resumed, Run};
-use super::convert::{to_json, to_script};
-use super::errors::{Fallible, Place, Problem, Report, explain, readable_type};
-use super::functions::{self, Cluster, Handle};
-use super::imports::{Imports, Texts, lock};
-use super::limits::Limits;
-use super::names::Names;
-use super::object::Object;
+use crate::convert::{to_json, to_script};
+use crate::diagnosis::explain;
+use crate::errors::{Fallible, Place, Problem, Report, readable_type};
+use crate::imports::{Imports, Texts, lock};
+use crate::limits::Limits;
+use crate::names::Names;
+use crate::object::Object;
+use crate::values::{Cluster, Handle};
 
 /// The purpose of a registered function.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -212,7 +213,7 @@ impl Closures {
         let Program { folder, texts, limits, .. } = &self.program;
         engine.set_module_resolver(Imports::new(folder.clone(), texts.clone()));
         limits.install(&mut engine);
-        inside::register(&mut engine, &slot, self.zero);
+        inside::register(&mut engine, &slot, self.zero, self.program.names.vocabulary);
         plugin::register(&mut engine);
         webhook::register(&mut engine);
         let (count, limit) = (operations.clone(), limits.reconcile);
@@ -371,9 +372,4 @@ fn copied(value: &Dynamic) -> Fallible<Dynamic> {
         "this function uses a variable that holds a value of type {kind}, which cannot be copied"
     ))
     .into())
-}
-
-/// Rejects the functions of `inside` in the rest of the script, with a hint.
-pub(super) fn refuse_outside(engine: &mut Engine) {
-    inside::refuse_outside(engine, functions::all().map(|function| function.name).collect());
 }

@@ -9,8 +9,8 @@ use wavetank_engine::objects::Text;
 use wavetank_engine::objects::labels::Labels;
 use wavetank_engine::scripted::{SeenNode, SeenPod};
 
-use super::super::convert::to_script;
-use super::super::errors::{Fallible, Problem, readable_type};
+use crate::convert::to_script;
+use crate::errors::{Fallible, Problem, readable_type};
 
 /// The pod to schedule.
 #[derive(Clone)]

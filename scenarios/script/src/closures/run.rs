@@ -12,7 +12,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Key, Kind, Object, Text};
 use wavetank_engine::scripted::{Again, Caches, End, Logged, Ran, Reconcile, Said};
 
-use super::super::errors::{Fallible, Problem};
+use crate::errors::{Fallible, Problem};
 
 /// Requests of one reconcile.
 const MOST_REQUESTS: usize = 1_000;

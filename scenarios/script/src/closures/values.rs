@@ -10,9 +10,9 @@ use wavetank_engine::objects::patch::PatchType;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, ObjectReference, Uid};
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem, readable_type};
-use super::super::object::Object;
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem, readable_type};
+use crate::object::Object;
 
 /// A kind by any of its names: one of those `known` to the caller, or one that every cluster has.
 pub fn kind(value: &Dynamic, known: &[Kind]) -> Fallible<Kind> {

@@ -3,8 +3,8 @@
 use rhai::{Array, Dynamic, Engine, ImmutableString, Map};
 use serde_json::{Value, json};
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem, readable_type};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem, readable_type};
 
 /// The possible results, for the reference.
 pub(crate) const ANSWERS: &[(&str, &str)] = &[

@@ -6,10 +6,9 @@ use simulation::transcript::Kind as Line;
 use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
 use super::{Call, Function, Group, Receiver};
-use crate::Chart;
+use crate::errors::{Fallible, Problem};
+use crate::host::{Chart, borrow};
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "chart",

@@ -3,14 +3,14 @@
 use rhai::{Dynamic, FnPtr};
 use simulation::duration;
 
-use super::super::drive::{Test, answer, pass_until, test_of};
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::reading::text;
-use super::super::reading::vacuous::{ListName, argument};
-use super::super::standing::empty_list;
-use super::super::words::one_line;
 use super::{Call, Function, Group, Receiver};
+use crate::call::answer;
+use crate::drive::{Test, pass_until, test_of};
+use crate::errors::{Fallible, Problem};
+use crate::host::{borrow, text};
+use crate::reading::vacuous::{ListName, argument};
+use crate::standing::empty_list;
+use crate::words::one_line;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

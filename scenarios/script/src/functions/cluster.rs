@@ -3,11 +3,11 @@
 use rhai::Dynamic;
 use simulation::session::Session;
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::settings;
 use super::{Call, Cluster, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::settings;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

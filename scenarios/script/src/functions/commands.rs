@@ -5,13 +5,12 @@ use rhai::{Dynamic, Engine, Map, NativeCallContext};
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use super::super::drive::{pass_until_exit, poll};
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Shared, borrow};
-use super::super::notices::failed::INTERRUPTED;
-use super::super::reading::standstill;
-use super::super::words::{CommandLine, Program, command_line, dedent, undent};
 use super::{Call, Function, Group, Handle, Receiver};
+use crate::drive::{pass_until_exit, poll};
+use crate::errors::{Fallible, Problem};
+use crate::host::{Shared, borrow, standstill};
+use crate::notices::failed::INTERRUPTED;
+use crate::words::{CommandLine, Program, command_line, dedent, undent};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -189,7 +188,7 @@ pub(super) fn wait_for_process(call: &Call<'_>, handle: Handle) -> Fallible<Dyna
     match pass_until_exit(call, handle.0, deadline)? {
         Some(exit) => Ok(result(&exit)),
         None => {
-            let text = format!("the process was still running after {}", super::duration::text(timeout));
+            let text = format!("the process was still running after {}", simulation::duration::text(timeout));
             Err(Problem::new(text).hint("wait longer, or stop it: process.stop()").into())
         }
     }

@@ -7,11 +7,11 @@ use serde_json::Value;
 use simulation::spec::controllers as spec;
 use simulation::transcript::Kind;
 
-use super::super::closures::{Closures, Role};
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Host, borrow, no_cluster};
 use super::{Call, Function, Group, Receiver};
+use crate::closures::{Closures, Role};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::{Host, borrow, no_cluster};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

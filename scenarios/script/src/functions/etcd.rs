@@ -6,12 +6,12 @@ use simulation::hints;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use super::super::drive::pass_until_exit;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::words::{CommandLine, Program, split, stages};
 use super::commands::{foreground, launch, read, result, run_for};
 use super::{Call, Function, Group, Receiver};
+use crate::drive::pass_until_exit;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::words::{CommandLine, Program, split, stages};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -123,7 +123,7 @@ fn etcdctl(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn etcdctl_for(call: &Call<'_>) -> Fallible<Dynamic> {
-    let is_time = |index| call.text(index, "duration").is_ok_and(|text| super::duration::parse(&text).is_ok());
+    let is_time = |index| call.text(index, "duration").is_ok_and(|text| simulation::duration::parse(&text).is_ok());
     let (length, command) = if !is_time(0) && is_time(1) { (1, 0) } else { (0, 1) };
     let length = call.duration(length)?;
     let (head, tools) = taken_apart(call, (command, 2), Program::Etcdctl)?;

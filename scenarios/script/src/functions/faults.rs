@@ -7,10 +7,10 @@ use simulation::transcript::Kind;
 use wavetank_engine::faults::DropWhen;
 use wavetank_engine::kernel::{Duration, Trouble};
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -315,7 +315,7 @@ fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
     let (these, those) = (names(call, 0)?, names(call, 1)?);
     let delay = call.duration(2)?;
     let trouble = Trouble { loss: 0.0, delay: Duration::from_nanos(delay) };
-    let what = format!("slow link (+{})", super::duration::text(delay));
+    let what = format!("slow link (+{})", simulation::duration::text(delay));
     act(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 

@@ -4,10 +4,10 @@ use rhai::Dynamic;
 use simulation::outcome::{self, Outcome};
 use simulation::transcript::Kind;
 
-use super::super::convert::to_script;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Aside, borrow};
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_script;
+use crate::errors::{Fallible, Problem};
+use crate::host::{Aside, borrow};
 
 /// A fork as a value of a script: its place in the host's list.
 #[derive(Clone, Copy, Debug)]

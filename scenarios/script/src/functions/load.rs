@@ -5,10 +5,10 @@ use simulation::session::LoadFigures;
 use simulation::spec;
 use simulation::transcript::Kind;
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Shared, borrow};
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::{Shared, borrow};
 
 /// A load in a script's hand.
 #[derive(Clone, Copy, Debug)]

@@ -4,10 +4,10 @@ use rhai::{Dynamic, ImmutableString};
 use simulation::spec;
 use wavetank_engine::registry::Trouble;
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
 use super::faults::{act, names};
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -241,7 +241,7 @@ fn static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let value = if manifest.is_map() {
         to_json(manifest).map_err(Problem::new)?
     } else {
-        let text = super::super::words::dedent(&call.text(1, "manifest")?);
+        let text = crate::words::dedent(&call.text(1, "manifest")?);
         let mut documents =
             kubectl::yaml_documents(&text).map_err(|why| Problem::new(format!("the manifest is not YAML: {why}")))?;
         match (documents.pop(), documents.is_empty()) {

@@ -4,11 +4,11 @@ use rhai::{Dynamic, Map};
 use simulation::transcript::Kind;
 use simulation::{duration, measures};
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::words::one_line;
-use super::super::{Figure, Measured};
 use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::measured::{Figure, Measured};
+use crate::words::one_line;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "measure",

@@ -5,9 +5,9 @@ use simulation::session::sampler::Sample;
 use wavetank_engine::etcd::{Gauges, Histogram, Metrics};
 use wavetank_engine::kernel::Spread;
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
 use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "metrics",

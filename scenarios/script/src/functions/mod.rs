@@ -7,22 +7,24 @@ mod chart;
 mod checks;
 mod cluster;
 mod commands;
-pub(super) mod controllers;
+mod controllers;
 mod etcd;
 mod explain;
 mod faults;
 pub(super) mod futures;
+mod listing;
 mod load;
 mod machines;
 mod measure;
 mod metrics;
 mod objects;
+mod page_steps;
 mod plans;
 mod programs;
 mod prose;
 mod requests;
 mod standing;
-pub(super) mod terminal;
+mod terminal;
 mod time;
 pub(super) mod traffic;
 mod waiting;
@@ -30,80 +32,24 @@ mod webhooks;
 mod why;
 
 use std::any::TypeId;
-use std::ops::RangeInclusive;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use rhai::{Array, Dynamic, Engine, EvalAltResult, FnPtr, ImmutableString, Map, NativeCallContext};
-use simulation::duration;
-use simulation::session::{Nanos, ProcessId};
+use rhai::{Dynamic, Engine, NativeCallContext};
 
-use super::closures::wrong_parameters;
-use super::errors::{Fallible, Place, Problem, readable_type};
-use super::host::{Shared, borrow};
-use super::object::Object;
-use super::reading::standstill;
+use crate::call::{Call, wrong_count};
+pub use crate::call::{Function, Group, Receiver};
+use crate::closures::inside;
+use crate::errors::Fallible;
+use crate::host::{Shared, standstill};
+use crate::names::Vocabulary;
+use crate::values::{self, Cluster, Handle, printed_by_rhai};
 
-/// The cluster as a value of a script. There is one per run, so it is empty.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Cluster;
-
-/// A process in the background as a value of a script.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Handle(pub ProcessId);
-
-/// What a function can be called on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Receiver {
-    /// Nothing.
-    None,
-    /// The cluster, which may be left out.
-    Cluster,
-    /// A process or an object, given first.
-    Value,
-}
-
-/// The chapters of the reference.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Group {
-    /// Making the cluster, settings.
-    Cluster,
-    /// kubectl.
-    Commands,
-    /// etcdctl, etcdutl, metrics.
-    Etcd,
-    /// Virtual time.
-    Time,
-    /// Load, traffic and faults.
-    Faults,
-    /// Waiting for a state.
-    Waiting,
-    /// Custom controllers, plugins and webhooks.
-    Controllers,
-    /// Reading objects.
-    Objects,
-    /// Expectations.
-    Checks,
-    /// Text in the transcript.
-    Prose,
-}
-
-/// A function of the script language, with its text for the reference.
-pub struct Function {
-    /// Its name.
-    pub name: &'static str,
-    /// Its chapter.
-    pub group: Group,
-    /// The ways to call it.
-    pub signatures: &'static [&'static str],
-    /// What it does; Markdown.
-    pub summary: &'static str,
-    /// A piece of a script.
-    pub example: &'static str,
-    receiver: Receiver,
-    /// Numbers of arguments, the receiver not counted.
-    arity: RangeInclusive<usize>,
-    run: fn(&Call<'_>) -> Fallible<Dynamic>,
-}
+/// The names of all functions, for hints and for the engines of controllers.
+pub(super) static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary {
+    host: all().map(|function| (function.name, function.signatures)).collect(),
+    inside: inside::alone().collect(),
+    is_method: inside::is_method,
+});
 
 /// Every function, in the order of the reference.
 pub fn all() -> impl Iterator<Item = &'static Function> {
@@ -137,17 +83,6 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
     tables.into_iter().flatten()
 }
 
-/// A call in progress.
-pub(super) struct Call<'a> {
-    pub context: &'a NativeCallContext<'a>,
-    pub host: &'a Shared,
-    pub function: &'static Function,
-    /// The script's file, for places.
-    pub main: &'a str,
-    /// The arguments, without the cluster.
-    pub args: Vec<Dynamic>,
-}
-
 /// Registers everything a script may call.
 pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     engine.register_type_with_name::<Cluster>("cluster");
@@ -170,38 +105,12 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
             });
         }
     }
-    register_values(engine);
+    values::register(engine);
     commands::register_fields(engine, host);
     load::register_fields(engine, host);
     traffic::register_fields(engine, host);
-    super::reading::listing::register(engine, host);
-    super::closures::refuse_outside(engine);
-}
-
-/// Registers objects and errors, and disables what no script may use.
-pub(super) fn register_values(engine: &mut Engine) {
-    engine.register_type_with_name::<Object>("object");
-    engine.register_type_with_name::<Problem>("error");
-    objects::register_fields(engine);
-    register_problem(engine);
-    super::json_text::register(engine);
-    forbid(engine);
-}
-
-/// Types for which Rhai has its own `print`; it would take precedence over one for any type.
-pub(super) fn printed_by_rhai() -> impl Iterator<Item = TypeId> {
-    [
-        TypeId::of::<ImmutableString>(),
-        TypeId::of::<i64>(),
-        TypeId::of::<f64>(),
-        TypeId::of::<bool>(),
-        TypeId::of::<char>(),
-        TypeId::of::<()>(),
-        TypeId::of::<Array>(),
-        TypeId::of::<Map>(),
-        TypeId::of::<FnPtr>(),
-    ]
-    .into_iter()
+    listing::register(engine, host);
+    inside::refuse_outside(engine, VOCABULARY.host().collect());
 }
 
 /// Registers the functions of a page's script, which are in no reference.
@@ -226,98 +135,9 @@ fn call(
         return Err(wrong_count(function).into());
     }
     let call = Call { context, host, function, main, args };
-    super::standing::only_reads(host, function)?;
+    crate::standing::only_reads(host, function)?;
     standstill::check(context, host, function.name)?;
     (function.run)(&call)
-}
-
-fn wrong_count(function: &Function) -> Problem {
-    let ways: Vec<String> = function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
-    Problem::new(format!("`{}` is called with the wrong number of arguments", function.name))
-        .hint(format!("write {}", ways.join(" or ")))
-}
-
-impl Call<'_> {
-    /// Where the script calls.
-    pub fn place(&self) -> Place {
-        Place::new(self.context.call_source().unwrap_or(self.main), self.context.call_position())
-    }
-
-    pub fn arg(&self, index: usize) -> Fallible<&Dynamic> {
-        self.args.get(index).ok_or_else(|| wrong_count(self.function).into())
-    }
-
-    /// The argument as text; `what` names it in the error.
-    pub fn text(&self, index: usize, what: &str) -> Fallible<ImmutableString> {
-        let arg = self.arg(index)?;
-        arg.clone().into_immutable_string().map_err(|_| self.wrong(what, "text", arg).into())
-    }
-
-    /// The argument as a duration.
-    pub fn duration(&self, index: usize) -> Fallible<Nanos> {
-        let arg = self.arg(index)?;
-        if let Some(number) = arg.as_int().ok().map(|n| n.to_string()).or(arg.as_float().ok().map(|n| n.to_string())) {
-            let problem = Problem::new(format!("`{}` needs a duration, not the number {number}", self.function.name));
-            return Err(problem.hint(format!("a duration is text with a unit: \"{number}s\" for seconds")).into());
-        }
-        let text =
-            arg.clone().into_immutable_string().map_err(|_| self.wrong("duration", "text such as \"15s\"", arg))?;
-        duration::parse(&text).map_err(|problem| Problem::new(problem).into())
-    }
-
-    /// The argument as a closure that is called without arguments.
-    pub fn closure(&self, index: usize) -> Fallible<FnPtr> {
-        let arg = self.arg(index)?;
-        let Some(closure) = arg.clone().try_cast::<FnPtr>() else {
-            let problem = self.wrong("action", "a closure", arg);
-            return Err(problem.hint("make it a closure, with two bars before it: || pods().len() == 5").into());
-        };
-        let host = borrow(self.host);
-        let wrong = host.program.as_ref().and_then(|program| wrong_parameters(&program.ast, &closure, &[]));
-        wrong.map_or(Ok(closure), |problem| Err(problem.into()))
-    }
-
-    /// The problem of an argument of the wrong type.
-    pub fn wrong(&self, what: &str, wanted: &str, found: &Dynamic) -> Problem {
-        let found = readable_type(found.type_name());
-        let ways: Vec<String> = self.function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
-        Problem::new(format!("the {what} given to `{}` must be {wanted}, not {found}", self.function.name))
-            .hint(format!("write {}", ways.join(" or ")))
-    }
-}
-
-/// The fields of an error that a script catches.
-fn register_problem(engine: &mut Engine) {
-    engine.register_fn("to_string", |problem: &mut Problem| problem.message.clone());
-    engine.register_fn("to_debug", |problem: &mut Problem| problem.message.clone());
-    engine.register_get("message", |problem: &mut Problem| problem.message.clone());
-    engine.register_get("hint", |problem: &mut Problem| problem.hint.clone().unwrap_or_default());
-}
-
-/// Disables functions whose results depend on the machine.
-fn forbid(engine: &mut Engine) {
-    type Never = Fallible<Dynamic>;
-    fn no_sleep() -> Box<EvalAltResult> {
-        Problem::new("scripts do not sleep").hint("let virtual time pass with run_for(\"5s\")").into()
-    }
-    fn no_maths(name: &str) -> Box<EvalAltResult> {
-        Problem::new(format!("`{name}` is not available to scripts")).hint("its result differs between machines").into()
-    }
-    engine.register_fn("sleep", |_: i64| -> Never { Err(no_sleep()) });
-    engine.register_fn("sleep", |_: f64| -> Never { Err(no_sleep()) });
-    const ONE: [&str; 15] = [
-        "sin", "cos", "tan", "sinh", "cosh", "tanh", "asin", "acos", "atan", "asinh", "acosh", "atanh", "exp", "ln",
-        "log",
-    ];
-    for name in ONE {
-        engine.register_fn(name, move |_: f64| -> Never { Err(no_maths(name)) });
-    }
-    for name in ["atan", "hypot", "log"] {
-        engine.register_fn(name, move |_: f64, _: f64| -> Never { Err(no_maths(name)) });
-    }
-    engine.disable_symbol("**");
-    engine.disable_symbol("**=");
-    engine.disable_symbol("eval");
 }
 
 #[cfg(test)]

@@ -1,18 +1,16 @@
 //! Reading the objects stored in etcd, without a request and without virtual time passing.
 
-use rhai::{Dynamic, Engine, ImmutableString};
+use rhai::Dynamic;
 use simulation::session::Session;
 use wavetank_engine::objects::Kind;
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Host, borrow};
-use super::super::object::Object;
-use super::super::reading::Reading;
-use super::super::reading::listing::{Listing, hand_out};
-use super::super::reading::vacuous::ListName;
-use super::super::reading::view::SharedView;
+use super::listing::{Listing, hand_out};
 use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::{Host, borrow};
+use crate::reading::Reading;
+use crate::reading::vacuous::ListName;
+use crate::reading::view::SharedView;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -57,24 +55,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
         run: get,
     },
 ];
-
-/// `pod.ready`, `pod["ready"]`, `pod.spec`, `pod.to_map()`.
-pub(super) fn register_fields(engine: &mut Engine) {
-    engine.register_indexer_get(|object: &mut Object, name: ImmutableString| -> Fallible<Dynamic> {
-        object.field(&name).map_err(Into::into)
-    });
-    engine.register_indexer_set(|object: &mut Object, name: ImmutableString, value: Dynamic| -> Fallible<()> {
-        let value = to_json(&value).map_err(|problem| Problem::new(format!("`{name}`: {problem}")))?;
-        *object = object.with(&name, value)?;
-        Ok(())
-    });
-    engine.register_fn("to_map", |object: &mut Object| object.to_map());
-    engine.register_fn("to_json", |object: &mut Object| object.json().to_string());
-    engine.register_fn("to_string", |object: &mut Object| object.json().to_string());
-    engine.register_fn("to_debug", |object: &mut Object| object.json().to_string());
-    engine.register_fn("==", |a: Object, b: Object| a.is_same(&b) || a.json() == b.json());
-    engine.register_fn("!=", |a: Object, b: Object| !a.is_same(&b) && a.json() != b.json());
-}
 
 fn pods(call: &Call<'_>) -> Fallible<Dynamic> {
     let namespace = if call.args.is_empty() { "default".into() } else { call.text(0, "namespace")? };
@@ -124,7 +104,7 @@ pub(super) fn look<T>(
 ) -> Fallible<T> {
     let mut host = borrow(call.host);
     let Host { session, reading, .. } = &mut *host;
-    let session = session.as_ref().ok_or_else(super::super::host::no_cluster)?;
+    let session = session.as_ref().ok_or_else(crate::host::no_cluster)?;
     let kind = session.kind(&kind.to_lowercase()).map_err(|text| Problem::with_lines(&text))?;
     Ok(look(reading, session, kind))
 }

@@ -4,11 +4,11 @@ use rhai::Dynamic;
 use simulation::duration;
 use simulation::transcript::Kind;
 
-use super::super::convert::{to_json, to_script};
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Plan, borrow};
-use super::super::{chaos, drive};
 use super::{Call, Function, Group, Receiver};
+use crate::convert::{to_json, to_script};
+use crate::errors::{Fallible, Problem};
+use crate::host::{Plan, borrow};
+use crate::{chaos, drive};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

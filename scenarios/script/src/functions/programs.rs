@@ -4,11 +4,11 @@ use rhai::{Array, Dynamic};
 use simulation::session::Pods;
 use wavetank_engine::objects::Uid;
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::object::Object;
 use super::faults::act;
 use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::object::Object;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -3,10 +3,10 @@
 use rhai::{Dynamic, ImmutableString};
 use simulation::transcript::Kind;
 
-use super::super::errors::Fallible;
-use super::super::host::borrow;
-use super::super::words::{dedent, one_line};
 use super::{Call, Function, Group, Receiver};
+use crate::errors::Fallible;
+use crate::host::borrow;
+use crate::words::{dedent, one_line};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -4,10 +4,10 @@ use api::Asked;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use rhai::Dynamic;
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -1,14 +1,14 @@
-//! Expectations about the time that follows. They let no time pass; see `script/standing.rs`.
+//! Expectations about the time that follows. They let no time pass; see the module `standing`.
 
 use rhai::Dynamic;
 
-use super::super::drive::test_of;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::reading::text;
-use super::super::standing::{self, Sort, Standing};
-use super::super::words::one_line;
 use super::{Call, Function, Group, Receiver};
+use crate::drive::test_of;
+use crate::errors::{Fallible, Problem};
+use crate::host::expectations::{Sort, Standing};
+use crate::host::{borrow, text};
+use crate::standing;
+use crate::words::one_line;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -9,13 +9,12 @@ use simulation::session::workstation::{Awaited, Desk, TerminalId};
 use simulation::session::{Nanos, ProcessId, Session};
 use simulation::transcript::Kind;
 
-use super::super::drive::{Test, pass_until, poll};
-use super::super::errors::Fallible;
-use super::super::host::borrow;
-use super::super::page;
-use super::super::words::{self, Program, undent};
 use super::commands::result;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Function, Group, Receiver, page_steps};
+use crate::drive::{Test, pass_until, poll};
+use crate::errors::Fallible;
+use crate::host::borrow;
+use crate::words::{self, Program, undent};
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "shell",
@@ -34,8 +33,10 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 }];
 
 /// The functions of a page's script.
-pub(super) const STEPS: &[(&str, &Function)] =
-    &[("__step", &step_function("step", 1..=1, page::step)), ("__end", &step_function("end", 0..=0, page::end_page))];
+pub(super) const STEPS: &[(&str, &Function)] = &[
+    ("__step", &step_function("step", 1..=1, page_steps::step)),
+    ("__end", &step_function("end", 0..=0, page_steps::end_page)),
+];
 
 const fn step_function(
     name: &'static str,

@@ -4,10 +4,10 @@ use rhai::{Dynamic, FnPtr};
 use simulation::duration;
 use simulation::session::Nanos;
 
-use super::super::drive::{ask, pass_to, pass_until, test_of};
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Plan, borrow};
 use super::{Call, Function, Group, Receiver};
+use crate::drive::{ask, pass_to, pass_until, test_of};
+use crate::errors::{Fallible, Problem};
+use crate::host::{Plan, borrow};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -7,10 +7,10 @@ use simulation::transcript::Kind;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::traffic::{Flow, Loss};
 
-use super::super::convert::to_json;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Shared, borrow};
 use super::{Call, Function, Group, Receiver};
+use crate::convert::to_json;
+use crate::errors::{Fallible, Problem};
+use crate::host::{Shared, borrow};
 
 /// A stream of requests in a script's hand.
 #[derive(Clone, Copy, Debug)]

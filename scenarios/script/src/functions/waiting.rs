@@ -12,16 +12,15 @@ use simulation::session::Nanos;
 use simulation::session::stored::StoredKey;
 use simulation::transcript::Kind;
 
-use super::super::drive::{Test, pass_until};
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::object::Object;
-use super::super::reading::view::lock;
-use super::super::reading::{shortcuts, work};
-use super::super::words;
 use super::commands::wait_for_process;
 use super::objects::{in_namespace, look};
 use super::{Call, Function, Group, Handle, Receiver};
+use crate::drive::{Test, pass_until};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::object::{Object, shortcuts};
+use crate::reading::view::lock;
+use crate::{words, work};
 
 /// [ns]
 const DEFAULT_TIMEOUT: Nanos = 120_000_000_000;

@@ -4,13 +4,13 @@ use rhai::Dynamic;
 use simulation::spec::webhooks as spec;
 use simulation::transcript::Kind;
 
-use super::super::closures::Role;
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
-use super::super::words::{CommandLine, one_line};
 use super::commands::{result, run_to_end};
 use super::controllers::{described, register};
 use super::{Call, Function, Group, Receiver};
+use crate::closures::Role;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::words::{CommandLine, one_line};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {

@@ -6,9 +6,9 @@ use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::story::{self, Log, Question, Step, Story};
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::borrow;
 use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",

@@ -15,7 +15,7 @@ const STATUS: [&str; 2] = ["code", "stderr"];
 
 /// The commands of one file whose results are checked.
 #[derive(Clone, Debug, Default)]
-pub(super) struct CheckedResults {
+pub(crate) struct CheckedResults {
     places: BTreeSet<(usize, usize)>,
 }
 

@@ -28,7 +28,7 @@ pub struct FailedCommand {
 }
 
 /// Whether the command failed. The exit codes of some, such as `diff`, are results.
-pub(super) fn failed(command: &str, exit: &Exit) -> bool {
+pub(crate) fn failed(command: &str, exit: &Exit) -> bool {
     let mut words = command.split_whitespace().skip(1).filter(|word| !word.starts_with('-'));
     let answers = match (words.next(), words.next()) {
         (Some("diff"), _) | (Some("auth"), Some("can-i")) => exit.stderr.is_empty() && exit.code == 1,
@@ -38,7 +38,7 @@ pub(super) fn failed(command: &str, exit: &Exit) -> bool {
 }
 
 /// The most useful line of an error message.
-pub(super) fn message(stderr: &str) -> String {
+pub(crate) fn message(stderr: &str) -> String {
     let lines = || stderr.lines().map(str::trim).filter(|line| !line.is_empty());
     // Help for a wrong flag comes before the error.
     let error = lines().find(|line| line.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("error")));
@@ -51,12 +51,12 @@ pub(super) fn message(stderr: &str) -> String {
 }
 
 /// The namespace in which kubectl has found nothing, according to its message.
-pub(super) fn empty_namespace(stderr: &str) -> Option<&str> {
+pub(crate) fn empty_namespace(stderr: &str) -> Option<&str> {
     stderr.lines().find_map(|line| line.strip_prefix("No resources found in ")?.strip_suffix(" namespace."))
 }
 
 /// Whether an error comes from a server that is down, slow or without storage, not from a mistake in the command.
-pub(super) fn is_of_an_outage(stderr: &str) -> bool {
+pub(crate) fn is_of_an_outage(stderr: &str) -> bool {
     const SIGNS: [&str; 12] = [
         "The connection to the server",
         "Unable to connect to the server",

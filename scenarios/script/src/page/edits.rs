@@ -38,7 +38,7 @@ pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
 impl Following {
     /// Replaces a file that a command has written by what the page shows for it since: a text with its name, or the
     /// complete form of a generated manifest.
-    pub(super) fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+    pub fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
         let name = path.trim_start_matches("./");
         let Some(written) = self.written.get(name).copied() else { return false };
         let old = session.read_file(at, path).filter(|_| written.generated);
@@ -59,7 +59,7 @@ impl Following {
     }
 
     /// Writes what the page shows for a file since it was opened in an editor. False if it shows nothing.
-    pub(super) fn save_edited(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+    pub fn save_edited(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
         let Some(opened) = self.edited.remove(path) else { return false };
         let name = path.rsplit('/').next().unwrap_or(path);
         let shown = self.run.page.steps.iter().find_map(|step| match step {

@@ -13,7 +13,7 @@ const NEAR: usize = 30;
 
 impl Following {
     /// Saves the files that a command names, as the page shows them above it.
-    pub(super) fn save_files(&mut self, session: &mut Session, at: TerminalId, text: &str, line: usize) {
+    pub fn save_files(&mut self, session: &mut Session, at: TerminalId, text: &str, line: usize) {
         if let Some(path) = opened(text) {
             self.edited.insert(path.to_owned(), line);
             return;
@@ -41,7 +41,7 @@ impl Following {
     }
 
     /// Lets `cd` find a folder of the project that the page names by its place in a clone of the repository.
-    pub(super) fn link_folder(&self, session: &mut Session, at: TerminalId, text: &str) {
+    pub fn link_folder(&self, session: &mut Session, at: TerminalId, text: &str) {
         let Some(path) = text.lines().next().and_then(|line| line.trim().strip_prefix("cd ")) else { return };
         let path = path.split(['&', ';', '#']).next().unwrap_or_default().trim();
         let plain = !path.is_empty() && !path.contains(['$', '`', '"', '\'', '*']) && !path.starts_with('-');

@@ -1,10 +1,10 @@
 //! Markdown pages as scripts: each command of a page is typed at the learner's terminal, in the order of the page.
 //!
 //! A page becomes a Rhai script with as many lines as the page has, each statement on the line of its command or
-//! comment. So all that works on scripts works on pages, and errors name the line of the page.
+//! comment. So all that works on scripts works on pages, and errors name the line of the page. The functions that
+//! this script calls are in `functions::page_steps`.
 //!
 //! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
-//! * `step` – types a command and waits; `settle` – lets time pass until nothing changes.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 
@@ -13,9 +13,7 @@ mod edits;
 mod files;
 mod lookup;
 mod names;
-mod settle;
 mod source;
-mod step;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -28,10 +26,10 @@ use page::Page;
 use serde::Serialize;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
-pub(super) use step::{end_page, step};
 
-use super::errors::{Place, Report, Sources};
-use super::{Problem, Script};
+use crate::errors::{Place, Problem, Report, Sources};
+use crate::script::Script;
+pub use crate::script::is_page;
 
 /// What became of a command of a page.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -65,18 +63,18 @@ pub struct PageRun {
 
 /// A page while it runs.
 pub(super) struct Following {
-    run: PageRun,
+    pub run: PageRun,
     /// The terminal for commands that name none.
-    terminal: TerminalId,
-    named: BTreeMap<String, TerminalId>,
+    pub terminal: TerminalId,
+    pub named: BTreeMap<String, TerminalId>,
     /// Commands that go on in terminals of their own.
-    open: Vec<Open>,
+    pub open: Vec<Open>,
     /// Level of the latest heading.
-    level: u8,
+    pub level: u8,
     /// What the commands have printed, the latest last.
-    printed: Vec<String>,
+    pub printed: Vec<String>,
     /// Names that the page's outputs have, each with the one of this run.
-    names: Vec<(String, String)>,
+    pub names: Vec<(String, String)>,
     /// Variables that the page leaves to the reader to set.
     variables: BTreeSet<String>,
     /// Files that the page shows and that were saved, with the lines that show them.
@@ -86,36 +84,23 @@ pub(super) struct Following {
     /// Files that commands have written.
     written: BTreeMap<String, edits::Written>,
     /// Name of the folder in which the terminal starts, and the paths of the files in it.
-    folder: String,
-    project: Vec<String>,
+    pub folder: String,
+    pub project: Vec<String>,
 }
 
 /// A command that goes on.
-struct Open {
-    process: ProcessId,
+pub(super) struct Open {
+    pub process: ProcessId,
     /// Its number on the page.
-    command: usize,
+    pub command: usize,
     /// Level of the heading below which it was typed.
-    level: u8,
+    pub level: u8,
 }
 
 /// A page ready to run: its steps, and its script.
 pub(super) struct Compiled {
     pub page: Arc<Page>,
     pub source: String,
-}
-
-impl Script {
-    /// Whether it is a Markdown page.
-    pub fn is_page(&self) -> bool {
-        is_page(&self.name)
-    }
-}
-
-/// Whether a file name is that of a Markdown page.
-pub fn is_page(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    name.ends_with(".md") || name.ends_with(".markdown")
 }
 
 /// Reads a page; its mistakes are reported like those of scripts.

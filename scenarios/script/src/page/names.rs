@@ -30,7 +30,7 @@ fn without_highlights(text: &str) -> String {
 
 impl Following {
     /// The error says what is missing.
-    pub(super) fn filled(&self, command: &Command, session: &Session) -> Result<String, String> {
+    pub fn filled(&self, command: &Command, session: &Session) -> Result<String, String> {
         let text = without_highlights(&page::translate(&command.text, &self.names));
         let mut filled = text.clone();
         for placeholder in page::placeholders(&text).into_iter().rev() {
@@ -54,7 +54,7 @@ impl Following {
     }
 
     /// Keeps what the run calls the things that an output names.
-    pub(super) fn compare_names(&mut self, shown: &str, printed: &str, session: &Session) {
+    pub fn compare_names(&mut self, shown: &str, printed: &str, session: &Session) {
         let planes = session.world().setup().control_planes() as usize;
         let control_plane =
             |name: &str| session.world().setup().nodes.iter().take(planes).any(|node| *node.name == *name);

@@ -17,18 +17,18 @@ const METHODS: [(&str, bool); 5] =
     [("all", true), ("filter", true), ("is_empty", false), ("len", false), ("some", true)];
 
 /// A place in a file: line and column.
-pub(super) type Spot = (usize, usize);
+pub(crate) type Spot = (usize, usize);
 
 /// Positions have no more columns than this; later ones are all the same.
 const MAX_COLUMN: usize = u16::MAX as usize - 1;
 
 /// The place of a call, if it is unique.
-pub(super) fn spot(position: Position) -> Option<Spot> {
+pub(crate) fn spot(position: Position) -> Option<Spot> {
     Some((position.line()?, position.position()?)).filter(|(_, column)| *column < MAX_COLUMN)
 }
 
 /// Calls of a script whose list is only filtered, counted or tested.
-pub(super) fn find(ast: &AST) -> BTreeSet<Spot> {
+pub(crate) fn find(ast: &AST) -> BTreeSet<Spot> {
     let mut spots = BTreeSet::new();
     let mine = |name: &str| LISTS.contains(&name) || METHODS.iter().any(|(method, _)| *method == name);
     if ast.iter_functions().any(|function| mine(function.name)) {

@@ -4,26 +4,20 @@
 //! predicate without side effects is evaluated once for it.
 //!
 //! * `view` – lists that are kept up to date, and the results of predicates for their members.
-//! * `listing` – such a list in a script.
 //! * `chains`, `effects`, `predicate` – static analysis: where no array is needed, which functions have side effects.
 //! * `text` – the parsed files of a script.
 //! * `vacuous` – conditions that hold only because a list is empty.
-//! * `shortcuts` – fields of stored objects without their JSON.
-//! * `work` – counters for tests.
 //! * `standstill` – loops that wait without letting virtual time pass.
 
-mod chains;
+pub(super) mod chains;
 mod effects;
-pub(super) mod listing;
 mod predicate;
 #[cfg(test)]
 mod script_tests;
-pub(super) mod shortcuts;
 pub(super) mod standstill;
 pub(super) mod text;
 pub(super) mod vacuous;
 pub(super) mod view;
-pub(super) mod work;
 #[cfg(test)]
 mod work_tests;
 
@@ -37,7 +31,7 @@ use wavetank_engine::etcd::KeyEvent;
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::objects::Kind;
 
-use super::object::Object;
+use crate::object::Object;
 
 /// Most single objects that are cached.
 const MAX_OBJECTS: usize = 10_000;
@@ -49,7 +43,7 @@ pub(super) struct Reading {
     objects: BTreeMap<StoredKey, Object>,
     /// What was read since [`Reading::start_reading`].
     read: BTreeSet<Prefix>,
-    texts: BTreeMap<String, Arc<text::Text>>,
+    pub texts: BTreeMap<String, Arc<text::Text>>,
     pub vacuous: vacuous::Vacuous,
     pub standstill: standstill::Standstill,
 }

@@ -2,8 +2,8 @@
 
 use rhai::{Array, Dynamic, FnPtr, ImmutableString, Map};
 
-use super::super::functions::Cluster;
-use super::super::object::Object;
+use crate::object::Object;
+use crate::values::Cluster;
 
 /// Longest captured list that is compared.
 const MAX_LIST: usize = 1_000;

@@ -1,6 +1,6 @@
 //! Whole scripts: expectations over nothing, loops that wait without time, lists that give the same answers as arrays.
 
-use super::super::tests::{mistake, transcript};
+use crate::tests::{mistake, transcript};
 
 const NONE: &str =
     "cluster(#{ nodes: 1 });\nkubectl(\"create deployment web --image=nginx:does-not-exist --replicas=3\");\n";

@@ -5,15 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use rhai::{AST, ASTNode, Expr, NativeCallContext, Position, Stmt};
-use simulation::duration;
-use simulation::number::with_commas;
+use rhai::{AST, ASTNode, Expr, Position, Stmt};
 use simulation::session::Nanos;
 
-use super::super::errors::{Fallible, Problem};
-use super::super::host::{Shared, borrow};
 use super::chains::{Spot, spot};
-use super::{effects, text};
+use super::effects;
 
 /// Functions, and a field of processes, whose result changes only when time passes or the script acts.
 const READS: [&str; 9] = ["pods", "nodes", "list", "get", "now", "seconds", "metrics", "resilience", "running"];
@@ -59,33 +55,13 @@ impl Standstill {
     }
 }
 
-/// Stops a script that reads the same thing at the same instant again and again.
-pub(crate) fn check(context: &NativeCallContext<'_>, host: &Shared, name: &str) -> Fallible<()> {
-    if !is_read(name) {
-        return Ok(());
-    }
-    let position = context.call_position();
-    let (count, now) = {
-        let mut host = borrow(host);
-        let Some(session) = &host.session else { return Ok(()) };
-        let at = (session.now(), session.object_version());
-        (host.reading.standstill.count(at, context.call_source().unwrap_or_default(), position), at.0)
-    };
-    let Some(count) = count else { return Ok(()) };
-    let endless = text::of(context, host).is_some_and(|text| match enclosing(&text.ast, position) {
+/// Whether the loop around a call that was counted so often never ends.
+pub(crate) fn is_endless(ast: &AST, call: Position, count: u32) -> bool {
+    match enclosing(ast, call) {
         Enclosing::For => false,
         Enclosing::Stuck => true,
         Enclosing::Other => count >= MAX_CALLS,
-    });
-    if !endless {
-        return Ok(());
     }
-    let (count, now) = (with_commas(count.into()), duration::text(now));
-    let hint = "let time pass until it holds: expect_within(\"30s\", || …, \"…\") or wait(\"pods\", \"Ready\"); \
-        or put run_for(\"1s\") into the loop";
-    let message =
-        format!("virtual time stands still in this loop: `{name}` has returned the same {count} times at {now}");
-    Err(Problem::new(message).hint(hint).fatal())
 }
 
 fn enclosing(ast: &AST, call: Position) -> Enclosing {

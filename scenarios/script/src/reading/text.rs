@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use rhai::{AST, FnPtr, NativeCallContext, Position};
+use rhai::{AST, FnPtr, Position};
 
-use super::super::host::{Host, Shared, borrow};
-use super::super::imports::lock;
 use super::chains::{self, Spot, spot};
 use super::effects::{self, Effects};
 use super::predicate::{Predicate, is_still};
+use crate::imports::lock;
 
 /// A file of the script.
 pub(crate) struct Text {
@@ -21,36 +20,11 @@ pub(crate) struct Text {
     functions: Mutex<BTreeMap<String, (Effects, usize)>>,
 }
 
-/// The name of the file with the current call.
-pub(super) fn source(context: &NativeCallContext<'_>, host: &Host) -> Option<String> {
-    let main = host.program.as_ref().map(|program| &*program.main);
-    context.call_source().or(main).map(str::to_string)
-}
-
-/// The file with the current call; `None` if it is not known.
-pub(crate) fn of(context: &NativeCallContext<'_>, host: &Shared) -> Option<Arc<Text>> {
-    let (name, program) = {
-        let host = borrow(host);
-        let name = source(context, &host)?;
-        if let Some(text) = host.reading.texts.get(&name) {
-            return Some(text.clone());
-        }
-        (name, host.program.clone()?)
-    };
-    let ast = match *name == *program.main {
-        true => program.ast.clone(),
-        false => {
-            let text = lock(&program.texts).get(&name)?.clone();
-            Arc::new(context.engine().compile(text).ok()?)
-        }
-    };
-    let chained = chains::find(&ast);
-    let text = Arc::new(Text { name: name.clone(), ast, chained, functions: Mutex::default() });
-    borrow(host).reading.texts.insert(name, text.clone());
-    Some(text)
-}
-
 impl Text {
+    pub fn new(name: String, ast: Arc<AST>) -> Self {
+        Text { name, chained: chains::find(&ast), ast, functions: Mutex::default() }
+    }
+
     /// Whether the list that a call returns is only filtered, counted or tested.
     pub fn is_chained(&self, call: Position) -> bool {
         spot(call).is_some_and(|spot| self.chained.contains(&spot))
@@ -77,9 +51,4 @@ impl Text {
     pub fn only_reads(&self, condition: &FnPtr) -> bool {
         self.function(condition.fn_name()).0 < Effects::Any && condition.iter_curry().all(is_still)
     }
-}
-
-/// Whether a condition, an argument of the current call, depends only on stored objects.
-pub(crate) fn only_reads(context: &NativeCallContext<'_>, host: &Shared, condition: &FnPtr) -> bool {
-    of(context, host).is_some_and(|text| text.only_reads(condition))
 }

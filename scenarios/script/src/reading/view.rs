@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 
 use simulation::session::stored::StoredKey;
 
-use super::super::object::Object;
 use super::predicate::Predicate;
-use super::work;
+use crate::object::Object;
+use crate::work;
 
 /// A view shared by listings, verdicts and the host.
 pub(crate) type SharedView = Arc<Mutex<View>>;
@@ -174,7 +174,7 @@ impl Verdicts {
 
 /// Locks a value, which must not stay locked while script code runs.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    super::super::imports::lock(mutex)
+    crate::imports::lock(mutex)
 }
 
 #[cfg(test)]

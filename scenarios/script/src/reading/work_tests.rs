@@ -1,7 +1,7 @@
 //! The work of reading grows with what happens in the cluster, not with its square: counted, not timed.
 
-use super::super::tests::transcript;
-use super::work::{self, Work};
+use crate::tests::transcript;
+use crate::work::{self, Work};
 
 const PODS: &str = "cluster(#{ nodes: 10 }); kubectl(\"create deployment web --image=nginx --replicas=N\");";
 

@@ -1,6 +1,6 @@
 //! Registries, pressure, shutdown and static pods from scripts.
 
-use super::tests::{mistake, transcript};
+use super::{mistake, transcript};
 
 #[test]
 fn registries_break_and_mend_by_host_and_image() {

@@ -1,6 +1,6 @@
 //! Types, versions, roles and admission of the API server, as kubectl shows them.
 
-use super::closures::tests::well;
+use crate::closures::tests::well;
 
 #[test]
 fn every_type_of_the_api_can_be_listed() {

@@ -3,6 +3,8 @@
 //! Fields are converted when they are read, so that filtering a long list is cheap. A missing field is `()`, except at
 //! the top level, where the shortcuts are: there an unknown name is an error.
 
+pub(crate) mod shortcuts;
+
 use std::sync::{Arc, OnceLock};
 
 use rhai::{Dynamic, Map};
@@ -10,9 +12,9 @@ use serde_json::Value;
 use simulation::hints::did_you_mean;
 use wavetank_engine::objects::{Kind, Object as Stored, json};
 
-use super::convert::to_script;
-use super::errors::Problem;
-use super::reading::{shortcuts, work};
+use crate::convert::to_script;
+use crate::errors::Problem;
+use crate::work;
 
 /// An object as it was stored when the script read it.
 #[derive(Clone, Debug)]

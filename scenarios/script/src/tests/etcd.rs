@@ -1,7 +1,7 @@
 //! etcdctl, etcdutl, curl and metrics from scripts.
 
-use super::closures::tests::well;
-use super::tests::{mistake, transcript};
+use super::{mistake, transcript};
+use crate::closures::tests::well;
 
 /// The output of a script over etcd alone, without stamps.
 fn shown(members: u8, text: &str) -> String {

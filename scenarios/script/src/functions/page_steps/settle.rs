@@ -5,10 +5,10 @@ use simulation::session::{Nanos, Session};
 use wavetank_engine::World;
 use wavetank_engine::objects::{Kind, json};
 
-use super::super::drive::pass_to;
-use super::super::errors::Fallible;
-use super::super::functions::Call;
-use super::super::host::borrow;
+use crate::call::Call;
+use crate::drive::pass_to;
+use crate::errors::Fallible;
+use crate::host::borrow;
 
 /// Longest time that passes. [ns]
 const LONGEST: Nanos = 10_000_000_000;

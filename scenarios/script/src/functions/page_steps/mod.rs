@@ -1,5 +1,7 @@
 //! The steps of a page: types a command where it belongs, and lets time pass.
 
+mod settle;
+
 use std::path::Path;
 
 use page::{Command, Directive, Place, Step};
@@ -10,13 +12,13 @@ use simulation::session::workstation::{Awaited, Desk, TerminalId};
 use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use super::super::drive::{Test, pass_to, pass_until, poll};
-use super::super::errors::{Fallible, Problem};
-use super::super::functions::Call;
-use super::super::functions::terminal::{saved_pages, type_in, wait_for_prompt};
-use super::super::host::borrow;
-use super::settle::{is_left_alone, settle};
-use super::{Following, Open, Outcome};
+use self::settle::{is_left_alone, settle};
+use super::terminal::{saved_pages, type_in, wait_for_prompt};
+use crate::call::Call;
+use crate::drive::{Test, pass_to, pass_until, poll};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::page::{Following, Open, Outcome};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 const PATIENCE: Nanos = 900_000_000_000;
@@ -65,7 +67,7 @@ fn open(call: &Call<'_>) -> Fallible<()> {
     let host = &mut *host;
     let folder = host.options.overrides.folder.clone();
     let Some(following) = &mut host.page else { return Ok(()) };
-    let session = host.session.as_mut().ok_or_else(super::super::host::no_cluster)?;
+    let session = host.session.as_mut().ok_or_else(crate::host::no_cluster)?;
     session.open_workstation(|| {
         let files = &host.files;
         let own = files.resolved(&folder);

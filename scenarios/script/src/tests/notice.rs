@@ -1,6 +1,6 @@
 //! The simulator's own remarks on a run, from whole scripts.
 
-use super::{Notices, Options, Run, Script, Unwatched, run};
+use crate::{Notices, Options, Run, Script, Unwatched, run};
 
 fn script(text: &str) -> Run {
     let text = format!("cluster(#{{ nodes: 1 }});\n{text}");

@@ -1,6 +1,6 @@
 //! Definitions and webhooks from the script: what kubectl prints.
 
-use super::closures::tests::well;
+use crate::closures::tests::well;
 
 const TANKS: &str = r#"
     let c = cluster(#{ nodes: 1 });

@@ -11,13 +11,13 @@ use std::sync::{Arc, Mutex};
 use rhai::{Array, Dynamic, Engine, FnPtr, NativeCallContext};
 use simulation::session::stored::StoredKey;
 
-use super::super::errors::Fallible;
-use super::super::host::{Shared, borrow};
-use super::super::object::Object;
-use super::chains::spot;
-use super::vacuous::ListName;
-use super::view::{SharedView, Verdicts, lock};
-use super::{text, work};
+use crate::errors::Fallible;
+use crate::host::{Shared, borrow, text};
+use crate::object::Object;
+use crate::reading::chains::spot;
+use crate::reading::vacuous::ListName;
+use crate::reading::view::{SharedView, Verdicts, lock};
+use crate::work;
 
 /// A list of objects that is only filtered, counted or tested.
 #[derive(Clone, Debug)]

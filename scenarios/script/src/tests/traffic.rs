@@ -1,6 +1,6 @@
 //! Traffic from scripts.
 
-use super::tests::{mistake, transcript};
+use super::{mistake, transcript};
 
 /// A cluster with a Service of two pods.
 const WEB: &str = "cluster(#{ nodes: 2, etcd: 1 });\n\

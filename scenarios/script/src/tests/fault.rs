@@ -1,6 +1,6 @@
 //! `during`, `chaos` and `resilience` from scripts.
 
-use super::tests::{mistake, transcript};
+use super::{mistake, transcript};
 
 fn shown(text: &str) -> String {
     transcript(&format!("cluster(#{{ nodes: 2, etcd: 3 }});\n{text}"))

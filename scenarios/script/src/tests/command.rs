@@ -1,6 +1,6 @@
 //! Commands as people type them at a terminal: shell syntax, containers that are attached to, local ports.
 
-use super::closures::tests::well;
+use crate::closures::tests::well;
 
 #[test]
 fn outputs_go_through_pipes_into_files_and_into_other_commands() {

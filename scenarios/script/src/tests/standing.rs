@@ -1,6 +1,6 @@
 //! `always`, `never`, `eventually` and `within`.
 
-use super::tests::{mistake, plain, transcript};
+use super::{mistake, plain, transcript};
 
 /// The lines with results of expectations, without their times.
 fn results(text: &str) -> Vec<String> {

@@ -102,7 +102,7 @@ pub(crate) fn condition(object: &Object, name: &str) -> Option<Option<(&'static 
 mod tests {
     use simulation::session::{Overrides, Session};
 
-    use super::super::super::object::{Object, SHORTCUTS};
+    use crate::object::{Object, SHORTCUTS};
 
     #[test]
     fn shortcuts_are_what_the_json_says() {

@@ -2,6 +2,14 @@
 //!
 //! Functions of the script access it through a mutex because Rhai's closures must be `Send` and `Sync`. There is one
 //! thread, and the lock is never held while script code runs.
+//!
+//! * `expectations` – those that are not decided yet; `notices` – remarks on commands that have ended.
+//! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
+
+pub(super) mod expectations;
+mod notices;
+pub(super) mod standstill;
+pub(super) mod text;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -19,16 +27,17 @@ use wavetank_engine::custom::{MessageKind, ScriptMessage};
 use wavetank_engine::kernel::Instant;
 use wavetank_reports::series;
 
-use super::chaos::ChaosFault;
-use super::closures::{Closures, Program};
-use super::errors::{Fallible, Place, Problem, Report};
-use super::imports::lock;
-use super::notices::Noticing;
-use super::page::Following;
-use super::reading::Reading;
-use super::standing::Expectations;
-use super::typed::CommandLog;
-use super::{Chart, Measured, Options, Watcher};
+use self::expectations::Expectations;
+use crate::chaos::ChaosFault;
+use crate::closures::{Closures, Program};
+use crate::errors::{Fallible, Place, Problem, Report};
+use crate::imports::lock;
+use crate::measured::Measured;
+use crate::notices::Noticing;
+use crate::options::{Options, Watcher};
+use crate::page::Following;
+use crate::reading::Reading;
+use crate::typed::CommandLog;
 
 /// The state of a script's run.
 pub(super) struct Host {
@@ -98,6 +107,17 @@ pub(super) enum Plan {
     End(Vec<FaultId>),
     /// A fault of `chaos`.
     Chaos(Box<ChaosFault>),
+}
+
+/// A chart that a script has drawn.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Chart {
+    /// Its name in the folder `files` of the run.
+    pub file: String,
+    /// Line of the script or page that asked for it.
+    pub line: usize,
+    /// Alternative text.
+    pub text: String,
 }
 
 /// How the expectations went.

@@ -1,6 +1,6 @@
 //! Programs in containers from scripts: probes, `kubectl logs`, `kubectl exec`.
 
-use super::tests::{mistake, transcript};
+use super::{mistake, transcript};
 
 /// The output of a script on a small cluster with a pod `talker` that has run for a while, without stamps and the
 /// simulator's own lines.

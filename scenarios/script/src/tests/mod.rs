@@ -1,6 +1,21 @@
 //! Whole scripts through the host: what they print, what they may do, how mistakes are reported.
 
-use super::*;
+mod api;
+mod chart;
+mod command;
+mod disk;
+mod etcd;
+mod extension;
+mod fault;
+mod key;
+mod machine;
+mod measure;
+mod notice;
+mod program;
+mod standing;
+mod traffic;
+
+use crate::*;
 
 fn run_with(text: &str, change: impl FnOnce(&mut Options)) -> Run {
     let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
@@ -431,7 +446,7 @@ fn modules_come_from_the_scripts_folder() {
     std::fs::write(folder.join("lib/ring.rhai"), "import \"lib/ring\" as ring;").unwrap();
     let run = |text: &str| {
         let script = Script { name: "x.rhai".into(), folder: folder.clone(), text: text.into() };
-        super::run(&script, &Options::default(), Box::new(Unwatched))
+        crate::run(&script, &Options::default(), Box::new(Unwatched))
     };
     let fine = run("import \"lib/steps\" as steps;\ncluster();\nsteps::pause();\nmark(\"x\");");
     assert_eq!(fine.transcript.text(), "[  2.000s] ── x ──\n", "{}", report(&fine));

@@ -1,0 +1,143 @@
+//! A function of the script language, and a call of it in progress with its arguments.
+
+use std::ops::RangeInclusive;
+
+use rhai::{Dynamic, FnPtr, ImmutableString, NativeCallContext};
+use simulation::duration;
+use simulation::session::Nanos;
+
+use crate::closures::wrong_parameters;
+use crate::errors::{Fallible, Place, Problem, readable_type};
+use crate::host::{Shared, borrow};
+
+/// What a function can be called on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Receiver {
+    /// Nothing.
+    None,
+    /// The cluster, which may be left out.
+    Cluster,
+    /// A process or an object, given first.
+    Value,
+}
+
+/// The chapters of the reference.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Group {
+    /// Making the cluster, settings.
+    Cluster,
+    /// kubectl.
+    Commands,
+    /// etcdctl, etcdutl, metrics.
+    Etcd,
+    /// Virtual time.
+    Time,
+    /// Load, traffic and faults.
+    Faults,
+    /// Waiting for a state.
+    Waiting,
+    /// Custom controllers, plugins and webhooks.
+    Controllers,
+    /// Reading objects.
+    Objects,
+    /// Expectations.
+    Checks,
+    /// Text in the transcript.
+    Prose,
+}
+
+/// A function of the script language, with its text for the reference.
+pub struct Function {
+    /// Its name.
+    pub name: &'static str,
+    /// Its chapter.
+    pub group: Group,
+    /// The ways to call it.
+    pub signatures: &'static [&'static str],
+    /// What it does; Markdown.
+    pub summary: &'static str,
+    /// A piece of a script.
+    pub example: &'static str,
+    pub(crate) receiver: Receiver,
+    /// Numbers of arguments, the receiver not counted.
+    pub(crate) arity: RangeInclusive<usize>,
+    pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
+}
+
+/// A call in progress.
+pub(super) struct Call<'a> {
+    pub context: &'a NativeCallContext<'a>,
+    pub host: &'a Shared,
+    pub function: &'static Function,
+    /// The script's file, for places.
+    pub main: &'a str,
+    /// The arguments, without the cluster.
+    pub args: Vec<Dynamic>,
+}
+
+pub(super) fn wrong_count(function: &Function) -> Problem {
+    let ways: Vec<String> = function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
+    Problem::new(format!("`{}` is called with the wrong number of arguments", function.name))
+        .hint(format!("write {}", ways.join(" or ")))
+}
+
+impl Call<'_> {
+    /// Where the script calls.
+    pub fn place(&self) -> Place {
+        Place::new(self.context.call_source().unwrap_or(self.main), self.context.call_position())
+    }
+
+    pub fn arg(&self, index: usize) -> Fallible<&Dynamic> {
+        self.args.get(index).ok_or_else(|| wrong_count(self.function).into())
+    }
+
+    /// The argument as text; `what` names it in the error.
+    pub fn text(&self, index: usize, what: &str) -> Fallible<ImmutableString> {
+        let arg = self.arg(index)?;
+        arg.clone().into_immutable_string().map_err(|_| self.wrong(what, "text", arg).into())
+    }
+
+    /// The argument as a duration.
+    pub fn duration(&self, index: usize) -> Fallible<Nanos> {
+        let arg = self.arg(index)?;
+        if let Some(number) = arg.as_int().ok().map(|n| n.to_string()).or(arg.as_float().ok().map(|n| n.to_string())) {
+            let problem = Problem::new(format!("`{}` needs a duration, not the number {number}", self.function.name));
+            return Err(problem.hint(format!("a duration is text with a unit: \"{number}s\" for seconds")).into());
+        }
+        let text =
+            arg.clone().into_immutable_string().map_err(|_| self.wrong("duration", "text such as \"15s\"", arg))?;
+        duration::parse(&text).map_err(|problem| Problem::new(problem).into())
+    }
+
+    /// The argument as a closure that is called without arguments.
+    pub fn closure(&self, index: usize) -> Fallible<FnPtr> {
+        let arg = self.arg(index)?;
+        let Some(closure) = arg.clone().try_cast::<FnPtr>() else {
+            let problem = self.wrong("action", "a closure", arg);
+            return Err(problem.hint("make it a closure, with two bars before it: || pods().len() == 5").into());
+        };
+        let host = borrow(self.host);
+        let wrong = host.program.as_ref().and_then(|program| wrong_parameters(&program.ast, &closure, &[]));
+        wrong.map_or(Ok(closure), |problem| Err(problem.into()))
+    }
+
+    /// The problem of an argument of the wrong type.
+    pub fn wrong(&self, what: &str, wanted: &str, found: &Dynamic) -> Problem {
+        let found = readable_type(found.type_name());
+        let ways: Vec<String> = self.function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
+        Problem::new(format!("the {what} given to `{}` must be {wanted}, not {found}", self.function.name))
+            .hint(format!("write {}", ways.join(" or ")))
+    }
+}
+
+/// Evaluates a condition, and keeps the tag of its value.
+pub(super) fn answer(call: &Call<'_>, closure: &FnPtr) -> Fallible<Dynamic> {
+    let answer = closure.call_within_context::<Dynamic>(call.context, ())?;
+    let kind = readable_type(answer.type_name());
+    if answer.is_bool() {
+        return Ok(answer);
+    }
+    let function = borrow(call.host).standing.testing.unwrap_or(call.function.name);
+    let problem = format!("the condition of `{function}` must return true or false, not {kind}");
+    Err(Problem::new(problem).hint("write it as a closure that ends in a comparison: || pods().len() == 5").into())
+}

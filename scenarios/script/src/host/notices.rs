@@ -1,0 +1,117 @@
+//! Adds the simulator's own remarks to the transcript and to the summary of a run.
+
+use simulation::duration;
+use simulation::session::{Exit, ProcessId, Session};
+use simulation::transcript::Kind as Line;
+use wavetank_engine::objects::Kind;
+
+use super::{Host, Plan};
+use crate::closures::Program;
+use crate::errors::{Fallible, Place};
+use crate::imports::lock;
+use crate::notices::checked_results::CheckedResults;
+use crate::notices::{FailedCommand, Ignored, SAVED, SHOWN, failed};
+
+impl Host {
+    /// Adds the notices about a process that has ended.
+    pub fn process_ended(&mut self, process: ProcessId, exit: &Exit) -> Fallible<()> {
+        let Some(known) = self.processes.get_mut(&process) else { return Ok(()) };
+        let Some((command, place)) = known.command.take() else { return Ok(()) };
+        let prefix = known.prefix();
+        let ignored = self.session.as_mut().map(|session| session.take_ignored(process)).unwrap_or_default();
+        for one in ignored {
+            self.no_effect(one)?;
+        }
+        let saved = self.session.as_mut().map(|session| session.take_saved_elsewhere(process)).unwrap_or_default();
+        for path in saved {
+            let text = format!("{prefix}wavetank: {path} is written to {SAVED}{path} in the folder of the run's files");
+            self.say(Line::Simulator, &text)?;
+        }
+        if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
+            self.check_namespace(namespace, &place)?;
+        }
+        self.command_ended(&prefix, &command, exit, place)
+    }
+
+    /// Adds a notice about a command that has failed unexpectedly.
+    pub fn command_ended(&mut self, prefix: &str, command: &str, exit: &Exit, place: Place) -> Fallible<()> {
+        if !failed::failed(command, exit) || self.expects_failure(&exit.stderr, &place) {
+            return Ok(());
+        }
+        let Exit { code, stderr, .. } = exit;
+        let text =
+            format!("{prefix}wavetank: the command failed with exit code {code} ({}:{})", place.file, place.line);
+        self.say(Line::Simulator, &text)?;
+        let (code, message, at) = (*code, failed::message(stderr), self.now());
+        let all = &mut self.noticing.notices.failed;
+        match all.iter_mut().find(|known| known.place == place && known.code == code && known.message == message) {
+            Some(known) => known.times += 1,
+            None => all.push(FailedCommand { command: command.to_owned(), code, message, place, at, times: 1 }),
+        }
+        Ok(())
+    }
+
+    /// Whether the script checks the result of the command at this place, or has broken what the command needs.
+    fn expects_failure(&mut self, stderr: &str, place: &Place) -> bool {
+        let broken = self.session.as_ref().is_some_and(|session| session.world().faults().next().is_some());
+        if broken && failed::is_of_an_outage(stderr) {
+            return true;
+        }
+        if !self.noticing.checked.contains_key(&place.file) {
+            let texts = self.program.as_ref().map(|Program { texts, .. }| texts.clone());
+            let text = texts.map(|texts| lock(&texts).get(&place.file).cloned().unwrap_or_default());
+            let text = text.unwrap_or_default();
+            self.noticing.checked.insert(place.file.clone(), CheckedResults::of(&text));
+        }
+        self.noticing.checked.get(&place.file).is_some_and(|known| known.contains(place.line, place.column))
+    }
+
+    /// Adds a notice if a namespace does not exist, most often because it is misspelt: kubectl does not report that.
+    fn check_namespace(&mut self, namespace: &str, place: &Place) -> Fallible<()> {
+        let exists = |session: &Session| {
+            session.world().objects(Kind::Namespace).iter().any(|object| *object.meta().name == *namespace)
+        };
+        // A namespace that a command has created was deleted on purpose.
+        let created = format!("namespace/{namespace} created");
+        let was_there = self.processes.values().any(|process| process.stdout.contains(&created));
+        let known = &self.noticing.notices.missing_namespaces;
+        let text = format!("{}:{}: there is no namespace {namespace}", place.file, place.line);
+        if was_there || self.session.as_ref().is_none_or(exists) || known.contains(&text) {
+            return Ok(());
+        }
+        self.say(Line::Simulator, &format!("wavetank: there is no namespace {namespace}"))?;
+        self.noticing.notices.missing_namespaces.push(text);
+        Ok(())
+    }
+
+    /// Adds a notice about kinds and fields without effect, each once in a run.
+    fn no_effect(&mut self, mut ignored: Ignored) -> Fallible<()> {
+        let reported = &mut self.noticing.reported;
+        if !ignored.missing.is_empty() && !reported.insert((ignored.resource.clone(), String::new())) {
+            ignored.missing.clear();
+        }
+        ignored.fields.retain(|field| reported.insert((ignored.resource.clone(), field.clone())));
+        if ignored.fields.is_empty() && ignored.missing.is_empty() {
+            return Ok(());
+        }
+        self.say(Line::Simulator, &format!("wavetank: {}", ignored.text()))?;
+        self.noticing.notices.ignored.push(ignored);
+        Ok(())
+    }
+
+    /// Adds notices about scheduled actions that did not run before the script's end.
+    pub fn report_skipped(&mut self) {
+        let now = duration::text(self.now());
+        let skipped = self.schedule.iter().filter_map(|((at, _), plan)| {
+            let (Plan::At { given_at, .. } | Plan::During { given_at, .. }) = plan else { return None };
+            let at = duration::text(*at);
+            Some(format!("the action planned for {at} at {given_at} did not run: the script ended at {now}"))
+        });
+        let skipped: Vec<String> = skipped.collect();
+        for text in skipped.iter().take(SHOWN) {
+            // This fails if the transcript is full; the summary has it as well.
+            let _ = self.say(Line::Simulator, &format!("wavetank: {text}"));
+        }
+        self.noticing.notices.skipped = skipped;
+    }
+}

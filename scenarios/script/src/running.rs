@@ -1,0 +1,299 @@
+//! Runs a script from its text to its results: sets up the engine, executes it, and collects what the host holds.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use rhai::packages::{Package, StandardPackage};
+use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
+use simulation::files::UserFiles;
+use simulation::number::with_commas;
+use simulation::outcome::Outcome;
+use simulation::session::Session;
+use simulation::transcript::{Kind, Transcript};
+use wavetank_reports::series;
+
+use crate::closures::Program;
+use crate::diagnosis::explain;
+use crate::errors::{Place, Problem, Report, Sources};
+use crate::functions::{self, VOCABULARY};
+use crate::host::{Chart, Checks, Host, Shared, borrow};
+use crate::imports::{self, Imports};
+use crate::interrupt::Interrupt;
+use crate::measured::Measured;
+use crate::names::Names;
+use crate::notices::Notices;
+use crate::object::Object;
+use crate::options::{Options, Unwatched, Watcher};
+use crate::page::{self, PageRun};
+use crate::parsed::Parsed;
+use crate::script::Script;
+use crate::typed::Typed;
+use crate::values::{Cluster, Handle};
+use crate::{standing, words};
+
+/// What a run has produced.
+pub struct Run {
+    /// The transcript, up to the end or to the mistake.
+    pub transcript: Transcript,
+    /// The cluster as the script left it, if it made one.
+    pub session: Option<Session>,
+    /// How the expectations went.
+    pub checks: Checks,
+    /// The commands, in the order in which they were typed.
+    pub commands: Vec<Typed>,
+    /// Mistakes that stopped the script or kept it from starting.
+    pub reports: Vec<Report>,
+    /// Warnings for the script's author.
+    pub warnings: Vec<String>,
+    /// Failed commands, fields without effect, skipped actions: for the summary.
+    pub notices: Notices,
+    /// The commands of a page with their results.
+    pub page: Option<PageRun>,
+    /// The charts that the script has drawn, in order.
+    pub charts: Vec<Chart>,
+    /// The result of the last `differences`.
+    pub outcome: Option<Outcome>,
+    /// Both futures that it compares.
+    pub futures: Option<series::Chart>,
+    /// The figures that the script has stated, in order.
+    pub measured: Vec<Measured>,
+}
+
+impl Run {
+    /// The program's exit code: 0 all is well, 1 an expectation failed, 2 the script has a mistake.
+    pub fn exit_code(&self) -> u8 {
+        match (self.reports.is_empty(), self.checks.failed.is_empty()) {
+            (false, _) => 2,
+            (true, false) => 1,
+            (true, true) => 0,
+        }
+    }
+}
+
+/// [`run_with`] the files of the machine.
+pub fn run(script: &Script, options: &Options, watcher: Box<dyn Watcher>) -> Run {
+    run_with(&UserFiles::real(), script, options, watcher)
+}
+
+/// Runs a script to its end. All that it reads comes from `files`.
+pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: Box<dyn Watcher>) -> Run {
+    let mut options = options.clone();
+    options.overrides.folder.clone_from(&script.folder);
+    let host: Shared = Arc::new(Mutex::new(Host::new(files.clone(), options.clone(), watcher)));
+    let texts = imports::Texts::default();
+    imports::lock(&texts).insert(script.name.clone(), script.text.clone());
+    let mut engine = engine(&host, script, &options, texts.clone());
+    let mut reports = Vec::new();
+    let names: Arc<Names>;
+    let compiled = match script.is_page().then(|| page::compile(script, &imports::lock(&texts))).transpose() {
+        Ok(compiled) => compiled,
+        Err(reports) => return finish(&host, &Names::new(&VOCABULARY), reports),
+    };
+    let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
+    borrow(&host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone()));
+    let parse = || Parsed::with(&engine, script, source, &imports::lock(&texts), &VOCABULARY);
+    match options.parsed.clone().map_or_else(parse, Ok) {
+        Err(error) => {
+            // For the hint: the names can be read if the only error is an unknown variable.
+            engine.set_strict_variables(false);
+            names = Names::of(&engine.compile(source).unwrap_or_default(), &VOCABULARY).into();
+            reports.push(explain(&error.into(), &script.name, &imports::lock(&texts), &names));
+        }
+        Ok(parsed) => {
+            names = parsed.names;
+            reports.extend(parsed.misspelt.iter().cloned());
+            reports.extend(unknown_settings(script, &options, &names, &imports::lock(&texts)));
+            if reports.is_empty() {
+                borrow(&host).program = Some(Program {
+                    ast: parsed.ast.clone(),
+                    names: names.clone(),
+                    texts: texts.clone(),
+                    main: script.name.as_str().into(),
+                    folder: files.folder(&script.folder),
+                    limits: options.limits,
+                });
+                reports.extend(execute(&engine, &parsed.ast, script, &names, &texts, &host));
+            }
+        }
+    }
+    drop(engine);
+    finish(&host, &names, reports)
+}
+
+impl Parsed {
+    /// Parses a script for several runs, without reading a file. `None` for pages, and for scripts that cannot be
+    /// parsed: each run reports why.
+    pub fn of(script: &Script) -> Option<Parsed> {
+        if script.is_page() {
+            return None;
+        }
+        let (options, texts) = (Options::default(), imports::Texts::default());
+        imports::lock(&texts).insert(script.name.clone(), script.text.clone());
+        let host = Arc::new(Mutex::new(Host::new(UserFiles::real(), options.clone(), Box::new(Unwatched))));
+        let engine = engine(&host, script, &options, texts.clone());
+        let sources = imports::lock(&texts).clone();
+        Parsed::with(&engine, script, &script.text, &sources, &VOCABULARY).ok()
+    }
+}
+
+/// Settings from the command line that the script does not have.
+fn unknown_settings(script: &Script, options: &Options, names: &Names, sources: &Sources) -> Vec<Report> {
+    let mut reports = Vec::new();
+    for (key, _) in options.settings.iter().filter(|(key, _)| names.lacks_setting(key)) {
+        let place = Place { file: script.name.clone(), line: 0, column: 0 };
+        reports.push(Report::at(names.unknown_setting(key), place, sources));
+    }
+    reports
+}
+
+fn execute(
+    engine: &Engine,
+    ast: &AST,
+    script: &Script,
+    names: &Names,
+    texts: &imports::Texts,
+    host: &Shared,
+) -> Option<Report> {
+    let error = match engine.run_ast_with_scope(&mut Scope::new(), ast) {
+        Ok(()) => return None,
+        Err(error) if matches!(*error, EvalAltResult::Exit(..)) => return None,
+        Err(_) if interrupted(host) => return None,
+        Err(error) => error,
+    };
+    let sources = imports::lock(texts).clone();
+    let mut report = explain(&error, &script.name, &sources, names);
+    if let Some(mistake) = borrow(host).mistake.take() {
+        report = mistake;
+    }
+    point_at_cluster_key(&mut report, names, &sources);
+    let mut host = borrow(host);
+    // This fails if the transcript is full; the report has the error as well.
+    let _ = host
+        .say(Kind::Failed, &format!("✗ the script stopped: {}   {}", words::one_line(&report.message), report.place));
+    Some(report)
+}
+
+/// Whether the run was ended from outside; the transcript ends with a line that says so.
+fn interrupted(host: &Shared) -> bool {
+    let mut host = borrow(host);
+    let interrupted = host.options.interrupt.signal().is_some();
+    if interrupted {
+        // A transcript that is full stays as it is.
+        let _ = host.say(Kind::Failed, "✗ the run was interrupted");
+    }
+    interrupted
+}
+
+/// Moves a report to the key in the map given to `cluster` that it names.
+fn point_at_cluster_key(report: &mut Report, names: &Names, sources: &Sources) {
+    if report.line.as_ref().is_none_or(|line| !line.contains("cluster")) {
+        return;
+    }
+    let quoted = report.message.split('`').skip(1).step_by(2);
+    let position = quoted.filter_map(|word| names.cluster_keys.get(word)).next();
+    if let Some(position) = position {
+        let problem = Problem { message: report.message.clone(), hint: report.hint.clone() };
+        let place = Place::new(&report.place.file, *position);
+        *report = Report { trail: report.trail.clone(), ..Report::at(problem, place, sources) };
+    }
+}
+
+/// An engine with everything a script may use, and nothing else.
+fn engine(host: &Shared, script: &Script, options: &Options, texts: imports::Texts) -> Engine {
+    let mut engine = Engine::new_raw();
+    engine.register_global_module(StandardPackage::new().as_shared_module());
+    engine.set_optimization_level(OptimizationLevel::None);
+    engine.set_strict_variables(true);
+    engine.set_module_resolver(Imports::new(borrow(host).files.folder(&script.folder), texts));
+    options.limits.install(&mut engine);
+    count_operations(&mut engine, options.limits.operations, options.interrupt.clone());
+    functions::register(&mut engine, host, &script.name);
+    if script.is_page() {
+        functions::register_steps(&mut engine, host, &script.name);
+    }
+    let listener = host.clone();
+    let main = script.name.clone();
+    engine.on_debug(move |text, source, position| {
+        let place = Place::new(source.unwrap_or(&main), position);
+        // Rhai ignores errors here; the next function of the host raises them again.
+        let _ = borrow(&listener).say(Kind::Output, &format!("{}:{}: {text}", place.file, place.line));
+    });
+    keep_handles_unshared(&mut engine);
+    engine
+}
+
+/// Counts operations over the whole run: Rhai's own count starts anew in every closure the host calls.
+fn count_operations(engine: &mut Engine, limit: u64, interrupt: Interrupt) {
+    let count = AtomicU64::new(0);
+    engine.on_progress(move |_| {
+        if let Err(problem) = interrupt.check() {
+            return Some(Dynamic::from(problem));
+        }
+        if count.fetch_add(1, Ordering::Relaxed) < limit {
+            return None;
+        }
+        let problem = Problem::new(format!("the script has used up its {} operations", with_commas(limit)));
+        let hint =
+            format!("a loop may never end; raise the bound with --limit operations={}", limit.saturating_mul(10));
+        Some(Dynamic::from(problem.hint(hint)))
+    });
+}
+
+/// Lets closures use the cluster, processes and objects freely. A variable a closure captures becomes a shared cell,
+/// which is locked while a method runs on it; these are plain values, so the variable's value is handed out instead of
+/// the cell.
+#[allow(deprecated, reason = "on_var is not deprecated, only marked as volatile; the version of rhai is pinned")]
+fn keep_handles_unshared(engine: &mut Engine) {
+    engine.on_var(|name, _, context| {
+        let Some(value) = context.scope().get(name).filter(|value| value.is_shared()) else { return Ok(None) };
+        if value.read_lock::<Cluster>().is_some() {
+            return Ok(Some(Dynamic::from(Cluster)));
+        }
+        if let Some(handle) = value.read_lock::<Handle>() {
+            return Ok(Some(Dynamic::from(*handle)));
+        }
+        if let Some(future) = value.read_lock::<functions::futures::Future>() {
+            return Ok(Some(Dynamic::from(*future)));
+        }
+        if let Some(handle) = value.read_lock::<functions::traffic::TrafficHandle>() {
+            return Ok(Some(Dynamic::from(*handle)));
+        }
+        Ok(value.read_lock::<Object>().map(|object| Dynamic::from(object.clone())))
+    });
+}
+
+/// Takes the results out of the host.
+fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
+    let mut host = borrow(host);
+    if reports.is_empty() && host.options.interrupt.signal().is_none() {
+        standing::conclude(&mut host);
+    }
+    host.report_traffic();
+    let mut warnings = std::mem::take(&mut host.warnings);
+    if reports.is_empty() {
+        host.report_skipped();
+    }
+    if reports.is_empty() && !names.open_settings {
+        let unread = host.options.settings.iter().filter(|(key, _)| !host.asked.contains(key));
+        warnings.extend(unread.map(|(key, _)| format!("the script never read the setting `{key}`")));
+    }
+    warnings.extend(host.session.as_ref().and_then(Session::trace_gap));
+    let notices = std::mem::take(&mut host.noticing.notices);
+    if !reports.is_empty() {
+        warnings.clear();
+    }
+    Run {
+        transcript: std::mem::take(&mut host.transcript),
+        commands: std::mem::take(&mut host.typed).finish(host.session.as_mut()),
+        session: host.session.take(),
+        checks: std::mem::take(&mut host.checks),
+        reports,
+        warnings,
+        notices,
+        page: host.page.take().map(page::Following::finish),
+        charts: std::mem::take(&mut host.charts),
+        outcome: host.outcome.take(),
+        futures: host.futures.take(),
+        measured: std::mem::take(&mut host.measured),
+    }
+}
