@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use rhai::{Dynamic, FnPtr, ImmutableString, NativeCallContext};
 use simulation::duration;
 use simulation::session::Nanos;
+use simulation::target::Target;
 
 use crate::closures::wrong_parameters;
 use crate::errors::{Fallible, Place, Problem, readable_type};
@@ -81,7 +82,7 @@ pub(super) fn wrong_count(function: &Function) -> Problem {
         .hint(format!("write {}", ways.join(" or ")))
 }
 
-impl Call<'_> {
+impl<'a> Call<'a> {
     /// Where the script calls.
     pub fn place(&self) -> Place {
         Place::new(self.context.call_source().unwrap_or(self.main), self.context.call_position())
@@ -95,6 +96,27 @@ impl Call<'_> {
     pub fn text(&self, index: usize, what: &str) -> Fallible<ImmutableString> {
         let arg = self.arg(index)?;
         arg.clone().into_immutable_string().map_err(|_| self.wrong(what, "text", arg).into())
+    }
+
+    /// The first argument as a target, whose namespace may also be the argument `namespace`.
+    pub fn target(&self, what: &str, namespace: usize) -> Fallible<Target> {
+        let text = self.text(0, what)?;
+        let namespace = if self.args.len() > namespace { Some(self.text(namespace, "namespace")?) } else { None };
+        Ok(Target::parse(&text).and_then(|target| target.in_namespace(namespace.as_deref())).map_err(Problem::from)?)
+    }
+
+    /// The call with its time limit as the first argument, which the script may also give as the last.
+    pub fn limit_first(&self) -> Call<'a> {
+        let is_time = |arg: &Dynamic| arg.as_immutable_string_ref().is_ok_and(|text| duration::parse(&text).is_ok());
+        let mut args = self.args.clone();
+        if let [first, .., last] = &args[..] {
+            // A number is a duration without its unit: the error should be about that.
+            let is_command = first.is_string() && !is_time(first) && (is_time(last) || !last.is_string());
+            if is_command || first.is_fnptr() || first.is_bool() {
+                args.rotate_right(1);
+            }
+        }
+        Call { args, ..*self }
     }
 
     /// The argument as a duration.

@@ -12,7 +12,7 @@ use crate::call::{Call, answer};
 use crate::chaos::ChaosFault;
 use crate::errors::{Fallible, Problem};
 pub(super) use crate::host::expectations::Test;
-use crate::host::{Host, Plan, borrow, no_cluster, text};
+use crate::host::{FaultHandle, Host, Plan, borrow, no_cluster, text};
 use crate::reading::Watch;
 use crate::{standing, work};
 
@@ -146,23 +146,23 @@ fn run_due(call: &Call<'_>) -> Fallible<bool> {
         };
         match due {
             Plan::At { closure, .. } => drop(scoped(call, &closure, false)?),
-            Plan::During { closure, until, .. } => begin_for(call, &closure, until)?,
+            Plan::During { closure, until, handle, .. } => begin_for(call, &closure, until, handle)?,
             Plan::End(faults) => end(call, &faults)?,
-            Plan::Chaos(fault) => strike(call, &fault)?,
+            Plan::Chaos(fault, handle) => strike(call, &fault, handle)?,
         }
         ran = true;
     }
 }
 
 /// Runs a closure now, and ends its faults at `until`.
-pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos) -> Fallible<()> {
+pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos, handle: FaultHandle) -> Fallible<()> {
     let faults = scoped(call, closure, true)?;
     if faults.is_empty() {
         return Err(Problem::new("the closure given to `during` starts no fault")
             .hint("start one in it: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other actions use at(…)")
             .into());
     }
-    borrow(call.host).plan(until, Plan::End(faults));
+    borrow(call.host).plan_end(until, faults, handle);
     Ok(())
 }
 
@@ -196,14 +196,14 @@ fn end(call: &Call<'_>, faults: &[FaultId]) -> Fallible<()> {
 }
 
 /// Starts a random fault and schedules its end.
-fn strike(call: &Call<'_>, fault: &ChaosFault) -> Fallible<()> {
+fn strike(call: &Call<'_>, fault: &ChaosFault, handle: FaultHandle) -> Fallible<()> {
     let mut host = borrow(call.host);
     let session = host.session()?;
     session.open_scope(true);
     let begun = fault.begin(session);
     let faults = session.close_scope();
     let text = begun.map_err(|text| Problem::with_lines(&text))?;
-    host.plan(fault.until, Plan::End(faults));
+    host.plan_end(fault.until, faults, handle);
     host.say(Kind::Fault, &format!("↯ {text}"))
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use rhai::{Dynamic, EvalAltResult, Position};
+use simulation::target::TargetError;
 
 /// A function's result inside the host.
 pub(super) type Fallible<T> = Result<T, Box<EvalAltResult>>;
@@ -53,6 +54,12 @@ impl fmt::Display for Problem {
 impl From<Problem> for Box<EvalAltResult> {
     fn from(problem: Problem) -> Self {
         EvalAltResult::ErrorRuntime(Dynamic::from(problem), Position::NONE).into()
+    }
+}
+
+impl From<TargetError> for Problem {
+    fn from(error: TargetError) -> Self {
+        Problem::with_lines(&error.to_string())
     }
 }
 

@@ -148,7 +148,8 @@ impl Names {
         if self.imports {
             return Vec::new();
         }
-        let host: Vec<&str> = self.vocabulary.host().collect();
+        // Too many short names are close to `end`, such as the `__end` of a page.
+        let host: Vec<&str> = self.vocabulary.host().filter(|name| *name != "end").collect();
         let suspicious = self.calls.iter().filter(|(name, _)| {
             let known = self.is_function(name) || self.keys.contains(name) || self.variables.contains(name);
             !known && (closest(name, host.iter().copied()).is_some() || KUBECTL_VERBS.contains(&name.as_str()))

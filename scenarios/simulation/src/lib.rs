@@ -13,7 +13,7 @@
 //! * [`measures`] – the placement of a workload; [`explaining`] – the scheduler's decisions.
 //! * [`resilience`] – the effects of faults on workloads; [`outcome`] – compares two futures of a cluster.
 //! * [`series`], [`chart_request`] – charts of a run.
-//! * [`files`], [`duration`], [`kinds`], [`number`], [`hints`] – what users write, and how messages answer it.
+//! * [`files`], [`duration`], [`kinds`], [`target`], [`number`], [`hints`] – what users write, and hints about it.
 
 pub mod chart_request;
 pub mod coroutine;
@@ -33,4 +33,5 @@ pub mod scheduler_file;
 pub mod series;
 pub mod session;
 pub mod spec;
+pub mod target;
 pub mod transcript;

@@ -2,6 +2,7 @@
 
 use rhai::{Dynamic, Map};
 use simulation::chart_request::{self, Grouping, Picture, Request};
+use simulation::target::Target;
 use simulation::transcript::Kind as Line;
 use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
@@ -79,6 +80,10 @@ fn parse(options: &Map) -> Result<(Request, Option<String>), String> {
                 return Err(format!("a chart has no option `{other}`\nhelp: the options are {known}"));
             }
         }
+    }
+    if let Some(of) = &request.of {
+        let target = Target::parse(of)?.in_namespace(request.namespace.as_deref())?.single()?;
+        (request.of, request.namespace) = (Some(target.object), target.namespace);
     }
     Ok((request, file))
 }

@@ -71,6 +71,7 @@ fn vacuous_list(call: &Call<'_>, value: &Dynamic) -> Option<ListName> {
 }
 
 fn expect_within(call: &Call<'_>) -> Fallible<Dynamic> {
+    let call = &call.limit_first();
     let timeout = call.duration(0)?;
     let message = one_line(&call.text(2, "message")?);
     let condition = match call.arg(1)? {

@@ -8,7 +8,7 @@ use simulation::transcript::Kind;
 use super::{Call, Function, Group, Handle, Receiver};
 use crate::drive::{pass_until_exit, poll};
 use crate::errors::{Fallible, Problem};
-use crate::host::{Shared, borrow, standstill};
+use crate::host::{FaultHandle, Shared, borrow, standstill};
 use crate::notices::failed::INTERRUPTED;
 use crate::words::{CommandLine, Program, command_line, dedent, undent};
 
@@ -129,6 +129,7 @@ fn apply(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn kubectl_for(call: &Call<'_>) -> Fallible<Dynamic> {
+    let call = &call.limit_first();
     let length = call.duration(0)?;
     let line = read(call, 1, 2, Program::Kubectl)?;
     run_for(call, line, length, Vec::new())
@@ -162,12 +163,15 @@ fn start(call: &Call<'_>) -> Fallible<Dynamic> {
     launch(call, line, true).map(|process| Dynamic::from(Handle(process)))
 }
 
-fn stop(call: &Call<'_>) -> Fallible<Dynamic> {
+pub(super) fn stop(call: &Call<'_>) -> Fallible<Dynamic> {
     if let Some(handle) = call.arg(0)?.clone().try_cast::<super::load::LoadHandle>() {
         return super::load::stop(call, handle);
     }
     if let Some(handle) = call.arg(0)?.clone().try_cast::<super::traffic::TrafficHandle>() {
         return super::traffic::stop(call, handle);
+    }
+    if call.arg(0)?.is::<FaultHandle>() {
+        return Err(Problem::new("a fault has no `stop`").hint("end it with fault.end()").into());
     }
     let Some(handle) = call.arg(0)?.clone().try_cast::<Handle>() else {
         return Err(call.wrong("process", "what start(…), load(…) or traffic(…) returned", call.arg(0)?).into());

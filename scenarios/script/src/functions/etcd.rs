@@ -123,17 +123,16 @@ fn etcdctl(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn etcdctl_for(call: &Call<'_>) -> Fallible<Dynamic> {
-    let is_time = |index| call.text(index, "duration").is_ok_and(|text| simulation::duration::parse(&text).is_ok());
-    let (length, command) = if !is_time(0) && is_time(1) { (1, 0) } else { (0, 1) };
-    let length = call.duration(length)?;
-    let (head, tools) = taken_apart(call, (command, 2), Program::Etcdctl)?;
+    let call = &call.limit_first();
+    let length = call.duration(0)?;
+    let (head, tools) = taken_apart(call, (1, 2), Program::Etcdctl)?;
     if let Some(tool) = tools.iter().filter_map(|words| words.first()).find(|tool| !LINEWISE.contains(&tool.as_str())) {
         let text = format!("`{tool}` prints nothing until its input ends, and this command never ends by itself");
         return Err(Problem::new(text).hint(format!("tools that work line by line: {}", LINEWISE.join(", "))).into());
     }
     let line = match head {
         Some(line) => line,
-        None => read(call, command, 2, Program::Etcdctl)?,
+        None => read(call, 1, 2, Program::Etcdctl)?,
     };
     run_for(call, line, length, tools)
 }

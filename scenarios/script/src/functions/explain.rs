@@ -32,10 +32,10 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 }];
 
 fn explain(call: &Call<'_>) -> Fallible<Dynamic> {
-    let what = call.text(0, "pod")?;
-    let name = pod_name(&what).map_err(Problem::new)?;
-    let namespace = if call.args.len() > 1 { call.text(1, "namespace")? } else { "default".into() };
-    let wanted = match call.args.get(2) {
+    let without_namespace = matches!(&call.args[..], [_, attempt] if attempt.is_int());
+    let target = call.target("pod", if without_namespace { 2 } else { 1 })?.single().map_err(Problem::from)?;
+    let (name, namespace) = (pod_name(&target.object).map_err(Problem::new)?, target.namespace());
+    let wanted = match call.args.get(if without_namespace { 1 } else { 2 }) {
         None => None,
         Some(number) => match number.as_int().ok().and_then(|number| u32::try_from(number).ok()) {
             Some(number) => Some(number),
@@ -44,13 +44,13 @@ fn explain(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let mut host = borrow(call.host);
     let session = host.session()?;
-    let attempts = of_run(session, &namespace, name).map_err(Problem::new)?;
+    let attempts = of_run(session, namespace, name).map_err(Problem::new)?;
     let found = match wanted {
         None => attempts.last(),
         Some(number) => attempts.iter().find(|why| why.attempt == number),
     };
     let Some(why) = found else {
-        return Err(nothing(session.world().setup().trace, name, &namespace, &attempts).into());
+        return Err(nothing(session.world().setup().trace, name, namespace, &attempts).into());
     };
     let shown = match text::tables(why) {
         tables if tables.is_empty() => why.message.clone(),
@@ -69,6 +69,7 @@ fn nothing(trace: TraceLevel, name: &str, namespace: &str, attempts: &[Explanati
     }
     match attempts.len() {
         0 => Problem::new(format!("no scheduler has tried to place a pod {name} in namespace {namespace} so far")),
+        1 => Problem::new(format!("there is only one attempt to place the pod {name}, with the number 1")),
         count => Problem::new(format!("there are {count} attempts to place the pod {name}, numbered from 1")),
     }
 }

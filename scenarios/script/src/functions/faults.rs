@@ -7,6 +7,7 @@ use simulation::transcript::Kind;
 use wavetank_engine::faults::DropWhen;
 use wavetank_engine::kernel::{Duration, Trouble};
 
+use super::endings::begin;
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
@@ -231,23 +232,23 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn crash(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, |session, name| session.crash(name, false))
+    begin(call, each(call, |session, name| session.crash(name, false))?)
 }
 
 fn terminate(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, |session, name| session.crash(name, true))
+    begin(call, each(call, |session, name| session.crash(name, true))?)
 }
 
 fn restart(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, |session, name| session.restart(name))
+    act(call, each(call, |session, name| session.restart(name))?)
 }
 
 fn hang(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, Session::hang)
+    begin(call, each(call, Session::hang)?)
 }
 
 fn resume(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, Session::resume)
+    act(call, each(call, Session::resume)?)
 }
 
 fn add_node(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -262,10 +263,13 @@ fn add_node(call: &Call<'_>) -> Fallible<Dynamic> {
     act(call, |session| session.add_node(&value))
 }
 
-/// Applies an action to each of the processes named by the first argument.
-fn each(call: &Call<'_>, does: fn(&mut Session, &str) -> Result<String, String>) -> Fallible<Dynamic> {
+/// An action for each of the processes named by the first argument.
+fn each(
+    call: &Call<'_>,
+    does: fn(&mut Session, &str) -> Result<String, String>,
+) -> Fallible<impl FnOnce(&mut Session) -> Result<String, String>> {
     let names = names(call, 0)?;
-    act(call, |session| {
+    Ok(move |session: &mut Session| {
         let texts: Result<Vec<String>, String> = names.iter().map(|name| does(session, name)).collect();
         Ok(texts?.join("\n"))
     })
@@ -281,7 +285,7 @@ fn disk(call: &Call<'_>) -> Fallible<Dynamic> {
     } else {
         simulation::session::DiskSpeed { fsync: Some(Duration::from_nanos(call.duration(1)?)), bandwidth: None }
     };
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = members.iter().map(|member| session.disk(member, speed)).collect();
         Ok(texts?.join("\n"))
     })
@@ -289,12 +293,12 @@ fn disk(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn partition(call: &Call<'_>) -> Fallible<Dynamic> {
     let (these, those) = (names(call, 0)?, names(call, 1)?);
-    act(call, |session| session.cut(&texts(&these), &texts(&those), true))
+    begin(call, |session| session.cut(&texts(&these), &texts(&those), true))
 }
 
 fn cut(call: &Call<'_>) -> Fallible<Dynamic> {
     let (from, to) = (names(call, 0)?, names(call, 1)?);
-    act(call, |session| session.cut(&texts(&from), &texts(&to), false))
+    begin(call, |session| session.cut(&texts(&from), &texts(&to), false))
 }
 
 fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -308,7 +312,7 @@ fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let trouble = Trouble { loss, delay: Duration::ZERO };
     let what = format!("{} % packet loss", (loss * 1e6).round() / 1e4);
-    act(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -316,7 +320,7 @@ fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
     let delay = call.duration(2)?;
     let trouble = Trouble { loss: 0.0, delay: Duration::from_nanos(delay) };
     let what = format!("slow link (+{})", simulation::duration::text(delay));
-    act(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -326,14 +330,14 @@ fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
     let Some(number) = number.filter(|number| (1.0..=10_000.0).contains(number)) else {
         return Err(call.wrong("factor", "a number from 1 to 10000", factor).into());
     };
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = servers.iter().map(|name| session.slow_cpu(name, number)).collect();
         Ok(texts?.join("\n"))
     })
 }
 
 fn full_disk(call: &Call<'_>) -> Fallible<Dynamic> {
-    each(call, Session::full_disk)
+    begin(call, each(call, Session::full_disk)?)
 }
 
 /// A length of time with a sign. [ns]
@@ -353,7 +357,7 @@ fn offset(call: &Call<'_>) -> Fallible<i64> {
 
 fn clock_skew(call: &Call<'_>) -> Fallible<Dynamic> {
     let (processes, by) = (names(call, 0)?, offset(call)?);
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = processes.iter().map(|name| session.clock_skew(name, by)).collect();
         Ok(texts?.join("\n"))
     })
@@ -361,7 +365,7 @@ fn clock_skew(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn watch_delay(call: &Call<'_>) -> Fallible<Dynamic> {
     let (clients, delay) = (names(call, 0)?, Duration::from_nanos(call.duration(1)?));
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = clients.iter().map(|name| session.watch_delay(name, delay)).collect();
         Ok(texts?.join("\n"))
     })
@@ -377,7 +381,7 @@ fn watch_drop(call: &Call<'_>) -> Fallible<Dynamic> {
         None => DropWhen::Every(Duration::from_nanos(call.duration(1)?)),
     };
     if when == DropWhen::Every(Duration::ZERO) {
-        return Err(Problem::new("`watch_drop` cannot break watches every 0s").hint("heal() ends it").into());
+        return Err(Problem::new("`watch_drop` cannot break watches every 0s").hint("end it with fault.end()").into());
     }
     if let DropWhen::Every(period) = when {
         spec::periods::check("watch_drop", period, spec::periods::DISTURBANCE).map_err(Problem::new)?;
@@ -391,7 +395,7 @@ fn watch_drop(call: &Call<'_>) -> Fallible<Dynamic> {
             return Err(Problem::new(format!("`watch_drop` has no way `{how}` to end a watch")).hint(hint).into());
         }
     };
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> =
             clients.iter().map(|name| session.watch_drop(name, when, expired)).collect();
         Ok(texts?.join("\n"))
@@ -402,7 +406,7 @@ fn heal(call: &Call<'_>) -> Fallible<Dynamic> {
     act(call, |session| Ok(session.heal()))
 }
 
-/// Applies an action to the cluster and writes its description to the transcript.
+/// Applies an action that is no fault to the cluster, and writes its description to the transcript.
 pub(super) fn act(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<String, String>) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
     let text = does(host.session()?).map_err(|text| Problem::with_lines(&text))?;

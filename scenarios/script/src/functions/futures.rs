@@ -60,7 +60,8 @@ fn fork(call: &Call<'_>) -> Fallible<Dynamic> {
     let session = host.session()?;
     session.follow();
     let copy = session.clone();
-    host.asides.push(Aside::of(copy));
+    let aside = Aside::of(copy, host.faults.clone());
+    host.asides.push(aside);
     Ok(Dynamic::from(Future(host.asides.len() - 1)))
 }
 

@@ -4,6 +4,7 @@ use rhai::{Dynamic, ImmutableString};
 use simulation::spec;
 use wavetank_engine::registry::Trouble;
 
+use super::endings::begin;
 use super::faults::{act, names};
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;
@@ -159,7 +160,7 @@ fn down(call: &Call<'_>) -> Fallible<Dynamic> {
         _ => Trouble::Silent,
     };
     let target = target(call, 1)?;
-    act(call, |session| Ok(session.registry_fault(target.as_deref(), trouble)))
+    begin(call, |session| Ok(session.registry_fault(target.as_deref(), trouble)))
 }
 
 /// The registry or image: the first argument, if there are at least `from` arguments.
@@ -182,7 +183,7 @@ fn slow(call: &Call<'_>) -> Fallible<Dynamic> {
     let Some(bytes) = spec::kubelet::speed(&text) else {
         return Err(Problem::new(format!("a speed is text such as \"500 kB/s\" or \"5 MB/s\", not \"{text}\"")).into());
     };
-    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Slow(bytes))))
+    begin(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Slow(bytes))))
 }
 
 fn limited(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -191,12 +192,12 @@ fn limited(call: &Call<'_>) -> Fallible<Dynamic> {
     let Some(pulls) = arg.as_int().ok().and_then(|pulls| u32::try_from(pulls).ok()) else {
         return Err(call.wrong("number of pulls", "a whole number of at least 0", arg).into());
     };
-    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Limited(pulls))))
+    begin(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Limited(pulls))))
 }
 
 fn lacks(call: &Call<'_>) -> Fallible<Dynamic> {
     let target = target(call, 1)?;
-    act(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Lacks)))
+    begin(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Lacks)))
 }
 
 fn up(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -212,7 +213,7 @@ fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     let value = to_json(left).map_err(Problem::new)?;
     let left = spec::kubelet::pressure(&value).map_err(|text| Problem::with_lines(&text))?;
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.node_pressure(node, &left)).collect();
         Ok(texts?.join("\n"))
     })
@@ -229,7 +230,7 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn shutdown(call: &Call<'_>) -> Fallible<Dynamic> {
     let nodes = names(call, 0)?;
-    act(call, |session| {
+    begin(call, |session| {
         let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.shut_down(node)).collect();
         Ok(texts?.join("\n"))
     })
@@ -259,5 +260,5 @@ fn restore_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn remove_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let (node, name) = (call.text(0, "node")?, call.text(1, "pod")?);
-    act(call, |session| session.remove_static_pod(&node, &name))
+    begin(call, |session| session.remove_static_pod(&node, &name))
 }

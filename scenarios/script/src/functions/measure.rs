@@ -10,11 +10,12 @@ use crate::host::borrow;
 use crate::measured::{Figure, Measured};
 use crate::words::one_line;
 
-pub(super) const FUNCTIONS: &[Function] = &[Function {
-    name: "measure",
-    group: Group::Objects,
-    signatures: &["measure()", "measure(name, value)", "measure(name, value, unit)"],
-    summary: "With a name and a value, states a figure of this run: a number, a duration such as `now()` (counted in \
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "measure",
+        group: Group::Objects,
+        signatures: &["measure()", "measure(name, value)", "measure(name, value, unit)"],
+        summary: "With a name and a value, states a figure of this run: a number, a duration such as `now()` (counted in \
         seconds), `true` or `false`. `wavetank sweep` collects it over many seeds and settings. The unit is a text \
         such as `\"%\"`, or a map: \
         `#{ unit: \"%\", better: \"higher\" }` says that high values are good; without it low numbers and `true` are. \
@@ -26,17 +27,29 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         of the free capacity that no pod with the largest requests could use), `wait_p50`, `wait_p95`, \
         `wait_p99` (from creation to binding, in seconds; `()` if no pod was bound). `wavetank compare` shows \
         the same figures side by side.",
-    example: "let m = measure();\nexpect(m.pending == 0 && m.used_nodes <= 3, \"the pods are packed\");\n\
+        example: "let m = measure();\nexpect(m.pending == 0 && m.used_nodes <= 3, \"the pods are packed\");\n\
         measure(\"time to pack\", now());",
-    receiver: Receiver::Cluster,
-    arity: 0..=3,
-    run: measure,
-}];
+        receiver: Receiver::Cluster,
+        arity: 0..=3,
+        run: measure,
+    },
+    Function {
+        name: "placement",
+        group: Group::Objects,
+        signatures: &["placement()"],
+        summary: "Measures how the pods are distributed over the nodes now.",
+        example: "print(placement().used_nodes);",
+        receiver: Receiver::Cluster,
+        arity: 0..=0,
+        run: placement,
+    },
+];
 
 fn measure(call: &Call<'_>) -> Fallible<Dynamic> {
-    if !call.args.is_empty() {
-        return state(call);
-    }
+    if call.args.is_empty() { placement(call) } else { state(call) }
+}
+
+fn placement(call: &Call<'_>) -> Fallible<Dynamic> {
     let measures = measures::of(borrow(call.host).session()?);
     let count = |number: u64| Dynamic::from(number as i64);
     let wait = |percent| measures.wait(percent).map_or(Dynamic::UNIT, |wait| (wait as f64 / 1e9).into());

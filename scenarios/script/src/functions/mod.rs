@@ -8,6 +8,7 @@ mod checks;
 mod cluster;
 mod commands;
 mod controllers;
+mod endings;
 mod etcd;
 mod explain;
 mod faults;
@@ -64,6 +65,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         time::FUNCTIONS,
         load::FUNCTIONS,
         traffic::FUNCTIONS,
+        endings::FUNCTIONS,
         faults::FUNCTIONS,
         plans::FUNCTIONS,
         programs::FUNCTIONS,
@@ -107,6 +109,7 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     }
     values::register(engine);
     commands::register_fields(engine, host);
+    endings::register(engine, host);
     load::register_fields(engine, host);
     traffic::register_fields(engine, host);
     listing::register(engine, host);

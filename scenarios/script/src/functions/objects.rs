@@ -51,7 +51,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "One object, or `()` if it does not exist.",
         example: "let web = get(\"deployment\", \"web\");\nexpect(web != (), \"the deployment exists\");",
         receiver: Receiver::Cluster,
-        arity: 2..=3,
+        arity: 1..=3,
         run: get,
     },
 ];
@@ -66,15 +66,27 @@ fn nodes(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn list(call: &Call<'_>) -> Fallible<Dynamic> {
-    let kind = call.text(0, "kind")?;
-    let namespace = if call.args.len() > 1 { call.text(1, "namespace")? } else { "default".into() };
-    listed(call, &kind, &namespace)
+    let target = call.target("kind", 1)?.without_selector().map_err(Problem::from)?;
+    listed(call, &target.object, target.namespace())
 }
 
 fn get(call: &Call<'_>) -> Fallible<Dynamic> {
-    let (kind, name) = (call.text(0, "kind")?, call.text(1, "name")?);
-    let namespace = if call.args.len() > 2 { call.text(2, "namespace")? } else { "default".into() };
-    let found = look(call, &kind, |reading, session, kind| reading.object(session, kind, &namespace, &name))?;
+    // A name in an argument of its own is taken as it is: it may have a colon.
+    let has_name = call.args.len() == 1 || call.text(0, "kind")?.contains('/');
+    if has_name && call.args.len() > 2 {
+        return Err(super::wrong_count(call.function).into());
+    }
+    let target = if has_name { call.target("object", 1)? } else { call.target("kind", 2)? };
+    let target = target.without_selector().map_err(Problem::from)?;
+    let (kind, name) = match target.object.split_once('/') {
+        _ if !has_name => (target.object.as_str(), call.text(1, "name")?),
+        Some((kind, name)) => (kind, name.into()),
+        None => {
+            let problem = Problem::new(format!("`get` needs a kind and a name, not only \"{}\"", target.object));
+            return Err(problem.hint("write get(\"deployment/web\"), or list(\"deployments\") for all").into());
+        }
+    };
+    let found = look(call, kind, |reading, session, kind| reading.object(session, kind, target.namespace(), &name))?;
     Ok(found.map_or(Dynamic::UNIT, Dynamic::from))
 }
 

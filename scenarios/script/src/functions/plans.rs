@@ -2,6 +2,7 @@
 
 use rhai::Dynamic;
 use simulation::duration;
+use simulation::session::Started;
 use simulation::transcript::Kind;
 
 use super::{Call, Function, Group, Receiver};
@@ -62,10 +63,11 @@ fn during(call: &Call<'_>) -> Fallible<Dynamic> {
     let now = borrow(call.host).session()?.now();
     let last = call.args.len() - 1;
     let fault = call.closure(last)?;
+    let handle = borrow(call.host).add_fault(Started::default());
     if last == 1 {
         let length = call.duration(0)?;
-        drive::begin_for(call, &fault, now.saturating_add(length))?;
-        return Ok(Dynamic::UNIT);
+        drive::begin_for(call, &fault, now.saturating_add(length), handle)?;
+        return Ok(Dynamic::from(handle));
     }
     let (from, to) = (call.duration(0)?, call.duration(1)?);
     if from < now {
@@ -82,8 +84,8 @@ fn during(call: &Call<'_>) -> Fallible<Dynamic> {
         );
         return Err(Problem::new(text).hint(hint).into());
     }
-    borrow(call.host).plan(from, Plan::During { closure: fault, until: to, given_at: call.place() });
-    Ok(Dynamic::UNIT)
+    borrow(call.host).plan(from, Plan::During { closure: fault, until: to, given_at: call.place(), handle });
+    Ok(Dynamic::from(handle))
 }
 
 fn resilience(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -106,10 +108,11 @@ fn chaos(call: &Call<'_>) -> Fallible<Dynamic> {
     let now = host.session()?.now();
     let faults = wanted.draw(host.session()?).map_err(|text| Problem::with_lines(&text))?;
     let (count, until) = (faults.len(), wanted.until(now));
+    let handle = host.add_fault(Started::default());
     for (at, fault) in faults {
-        host.plan(at, Plan::Chaos(Box::new(fault)));
+        host.plan(at, Plan::Chaos(Box::new(fault), handle));
     }
     let text = format!("↯ chaos until {}: {count} fault{}", duration::text(until), if count == 1 { "" } else { "s" });
     host.say(Kind::Fault, &text)?;
-    Ok(Dynamic::UNIT)
+    Ok(Dynamic::from(handle))
 }

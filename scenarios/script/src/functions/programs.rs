@@ -4,7 +4,7 @@ use rhai::{Array, Dynamic};
 use simulation::session::Pods;
 use wavetank_engine::objects::Uid;
 
-use super::faults::act;
+use super::endings::begin;
 use super::{Call, Function, Group, Receiver};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -74,7 +74,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 fn health(call: &Call<'_>) -> Fallible<Dynamic> {
     let (pods, probe, outcome) = (pods(call)?, call.text(1, "probe")?, call.text(2, "outcome")?);
-    act(call, |session| session.health(&pods, &probe, &outcome))
+    begin(call, |session| session.health(&pods, &probe, &outcome))
 }
 
 fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -90,7 +90,7 @@ fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
 fn kill_container(call: &Call<'_>) -> Fallible<Dynamic> {
     let pods = pods(call)?;
     let container = if call.args.len() > 1 { Some(call.text(1, "container")?) } else { None };
-    act(call, |session| session.kill_container(&pods, container.as_deref()))
+    begin(call, |session| session.kill_container(&pods, container.as_deref()))
 }
 
 fn on_exec(call: &Call<'_>) -> Fallible<Dynamic> {

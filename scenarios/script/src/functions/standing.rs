@@ -57,6 +57,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         receiver: Receiver::Cluster,
         arity: 3..=3,
         run: |call| {
+            let call = &call.limit_first();
             let length = call.duration(0)?;
             state(call, Sort::Within(length))
         },

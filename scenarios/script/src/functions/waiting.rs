@@ -71,8 +71,7 @@ fn wait(call: &Call<'_>) -> Fallible<Dynamic> {
     let wanted =
         if call.args.len() > 1 { call.text(1, "state")? } else { return Err(super::wrong_count(call.function).into()) };
     let timeout = if call.args.len() > 2 { call.duration(2)? } else { DEFAULT_TIMEOUT };
-    let target = Target::read(&text)
-        .map_err(|problem| Problem::new(problem).hint("write \"deployment/web\" or \"pods -l app=web\""))?;
+    let target = Target::read(&text)?;
     let state = State::read(&wanted).map_err(Problem::new)?;
     let began = borrow(call.host).session()?.now();
     let deadline = began.saturating_add(timeout);
@@ -140,34 +139,22 @@ fn text_of(target: &Target) -> String {
 }
 
 impl Target {
-    fn read(text: &str) -> Result<Target, String> {
-        let mut target = Target { kind: String::new(), name: None, namespace: "default".into(), labels: Vec::new() };
-        let mut words = words::split(text)?.into_iter();
-        while let Some(word) = words.next() {
-            let (flag, attached) = match word.split_once('=') {
-                Some((flag, value)) if flag.starts_with("--") => (flag.to_string(), Some(value.to_string())),
-                _ => (word.clone(), None),
-            };
-            let mut value =
-                || attached.clone().or_else(|| words.next()).ok_or_else(|| format!("the flag {flag} needs a value"));
-            match flag.as_str() {
-                "-n" | "--namespace" => target.namespace = value()?,
-                "-l" | "--selector" => target.labels = labels(&value()?)?,
-                "-A" | "--all-namespaces" => target.namespace = "*".into(),
-                "--all" => {}
-                flag if flag.starts_with('-') => return Err(format!("`wait` has no flag {flag}")),
-                _ if target.kind.is_empty() => match word.split_once('/') {
-                    Some((kind, name)) => (target.kind, target.name) = (kind.to_lowercase(), Some(name.to_string())),
-                    None => target.kind = word.to_lowercase(),
-                },
-                _ if target.name.is_none() => target.name = Some(word),
-                _ => return Err(format!("`wait` takes one target; \"{word}\" is one too many")),
-            }
+    fn read(text: &str) -> Result<Target, Problem> {
+        let wrong = |text: String| Problem::new(text).hint("write \"deployment/web\" or \"pods -l app=web\"");
+        let words = words::split(text).map_err(wrong)?;
+        let named = simulation::target::Target::of_words(words.iter().map(String::as_str))?;
+        let (namespace, object) = (named.namespace().to_owned(), named.object.as_str());
+        // Labels alone select pods, as for `health`.
+        let (object, selector) = match named.selector.as_deref() {
+            None if object.contains('=') => ("pods", Some(object)),
+            selector => (if object.is_empty() { "pods" } else { object }, selector),
+        };
+        if let Some((_, rest)) = object.rsplit_once(' ') {
+            return Err(wrong(format!("`wait` takes one target; \"{rest}\" is one too many")));
         }
-        if target.kind.is_empty() {
-            return Err("`wait` needs a target".into());
-        }
-        Ok(target)
+        let (kind, name) = object.split_once('/').map_or((object, None), |(kind, name)| (kind, Some(name.to_owned())));
+        let labels = selector.map(labels).transpose().map_err(wrong)?.unwrap_or_default();
+        Ok(Target { kind: kind.to_lowercase(), name, namespace, labels })
     }
 
     fn find(&self, call: &Call<'_>) -> Fallible<Vec<Object>> {

@@ -6,6 +6,7 @@ use simulation::transcript::Kind;
 
 use super::commands::{result, run_to_end};
 use super::controllers::{described, register};
+use super::endings::begin_with;
 use super::{Call, Function, Group, Receiver};
 use crate::closures::Role;
 use crate::errors::{Fallible, Problem};
@@ -93,25 +94,18 @@ fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn webhook_down(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    act(call, |session| session.webhook_down(&name))
+    begin_with(call, "", |session| session.webhook_down(&name))
 }
 
 fn webhook_slow(call: &Call<'_>) -> Fallible<Dynamic> {
     let (name, latency) = (call.text(0, "name")?, call.duration(1)?);
-    act(call, |session| session.webhook_slow(&name, latency))
+    begin_with(call, "", |session| session.webhook_slow(&name, latency))
 }
 
 fn webhook_up(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    act(call, |session| session.webhook_up(&name))
-}
-
-fn act(
-    call: &Call<'_>,
-    what: impl FnOnce(&mut simulation::session::Session) -> Result<String, String>,
-) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
-    let text = what(host.session()?).map_err(|text| Problem::with_lines(&text))?;
+    let text = host.session()?.webhook_up(&name).map_err(|text| Problem::with_lines(&text))?;
     host.say(Kind::Fault, &text)?;
     Ok(Dynamic::UNIT)
 }

@@ -26,9 +26,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 }];
 
 fn why(call: &Call<'_>) -> Fallible<Dynamic> {
-    let object = call.text(0, "object")?;
+    let target = call.target("object", 2)?.single().map_err(Problem::from)?;
     let state = if call.args.len() > 1 { Some(call.text(1, "state")?) } else { None };
-    let namespace = if call.args.len() > 2 { Some(call.text(2, "namespace")?) } else { None };
     let mut host = borrow(call.host);
     let session = host.session()?;
     if session.world().setup().trace == TraceLevel::FingerprintOnly {
@@ -38,8 +37,8 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
     let mut log = Log::new(session.world().setup(), session.zero());
     let read = session.each_record(Wanted::All, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
-    let question =
-        Question { object: &object, namespace: namespace.as_deref(), state: state.as_deref(), ..Question::default() };
+    let (object, namespace) = (&target.object, target.namespace.as_deref());
+    let question = Question { object, namespace, state: state.as_deref(), ..Question::default() };
     let story = Story::of(&log, &question).map_err(|problem| match problem.split_once("\nhelp: ") {
         Some((problem, hint)) => Problem::new(problem).hint(hint),
         None => Problem::new(problem),

@@ -20,7 +20,7 @@ use simulation::duration;
 use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
-use simulation::session::{Exit, Nanos, ProcessId, Session};
+use simulation::session::{Exit, Nanos, ProcessId, Session, Started};
 use simulation::transcript::{Kind, Transcript};
 use wavetank_engine::FaultId;
 use wavetank_engine::custom::{MessageKind, ScriptMessage};
@@ -53,6 +53,10 @@ pub(super) struct Host {
     /// Plans by time; those of the same instant in the order in which they were made.
     pub schedule: BTreeMap<(Nanos, u64), Plan>,
     pub scheduled: u64,
+    /// What the handles of faults end in this copy of the cluster.
+    pub faults: BTreeMap<FaultHandle, Started>,
+    /// Number of handles in all copies.
+    handles: u64,
     /// Scheduled closures that are running now, one nested in the other.
     pub nested: usize,
     pub processes: BTreeMap<ProcessId, Process>,
@@ -91,6 +95,7 @@ pub(super) struct Aside {
     /// Whether functions concern this copy now, so that it has what belongs to the other one.
     pub is_active: bool,
     schedule: BTreeMap<(Nanos, u64), Plan>,
+    faults: BTreeMap<FaultHandle, Started>,
     processes: BTreeMap<ProcessId, Process>,
     jobs: Vec<ProcessId>,
     standing: Expectations,
@@ -102,12 +107,16 @@ pub(super) enum Plan {
     /// A closure given to `at`.
     At { closure: FnPtr, given_at: Place },
     /// A closure given to `during`, whose faults end at `until`.
-    During { closure: FnPtr, until: Nanos, given_at: Place },
+    During { closure: FnPtr, until: Nanos, given_at: Place, handle: FaultHandle },
     /// The end of these faults.
     End(Vec<FaultId>),
     /// A fault of `chaos`.
-    Chaos(Box<ChaosFault>),
+    Chaos(Box<ChaosFault>, FaultHandle),
 }
+
+/// A fault as a value of a script. Copies of the cluster number their faults alike, so it has a number of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct FaultHandle(u64);
 
 /// A chart that a script has drawn.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,9 +182,19 @@ pub(super) fn borrow(host: &Shared) -> MutexGuard<'_, Host> {
     lock(host)
 }
 
+impl Plan {
+    /// The handle of the fault that it starts.
+    pub fn fault(&self) -> Option<FaultHandle> {
+        match self {
+            Plan::During { handle, .. } | Plan::Chaos(_, handle) => Some(*handle),
+            Plan::At { .. } | Plan::End(_) => None,
+        }
+    }
+}
+
 impl Aside {
-    pub fn of(session: Session) -> Self {
-        Aside { session: Some(session), ..Aside::default() }
+    pub fn of(session: Session, faults: BTreeMap<FaultHandle, Started>) -> Self {
+        Aside { session: Some(session), faults, ..Aside::default() }
     }
 }
 
@@ -192,6 +211,8 @@ impl Host {
             standing: Expectations::default(),
             schedule: BTreeMap::new(),
             scheduled: 0,
+            faults: BTreeMap::new(),
+            handles: 0,
             nested: 0,
             processes: BTreeMap::new(),
             background: 0,
@@ -220,6 +241,7 @@ impl Host {
         aside.is_active = !aside.is_active;
         std::mem::swap(&mut self.session, &mut aside.session);
         std::mem::swap(&mut self.schedule, &mut aside.schedule);
+        std::mem::swap(&mut self.faults, &mut aside.faults);
         std::mem::swap(&mut self.processes, &mut aside.processes);
         std::mem::swap(&mut self.jobs, &mut aside.jobs);
         std::mem::swap(&mut self.standing, &mut aside.standing);
@@ -234,6 +256,19 @@ impl Host {
         }
         self.scheduled += 1;
         self.schedule.insert((at, self.scheduled), plan);
+    }
+
+    /// A new handle that ends what was started.
+    pub fn add_fault(&mut self, started: Started) -> FaultHandle {
+        self.handles += 1;
+        self.faults.insert(FaultHandle(self.handles), started);
+        FaultHandle(self.handles)
+    }
+
+    /// Schedules the end of faults, which their handle can bring forward.
+    pub fn plan_end(&mut self, at: Nanos, faults: Vec<FaultId>, handle: FaultHandle) {
+        self.faults.entry(handle).or_default().extend(&faults);
+        self.plan(at, Plan::End(faults));
     }
 
     /// The cluster; a problem if there is none yet.

@@ -12,7 +12,8 @@ use super::chains::{Spot, spot};
 use super::effects;
 
 /// Functions, and a field of processes, whose result changes only when time passes or the script acts.
-const READS: [&str; 9] = ["pods", "nodes", "list", "get", "now", "seconds", "metrics", "resilience", "running"];
+const READS: [&str; 10] =
+    ["pods", "nodes", "list", "get", "now", "seconds", "metrics", "placement", "resilience", "running"];
 
 /// Most calls from one place at one instant, in a loop that cannot change anything.
 const MAX_STUCK: u32 = 100;

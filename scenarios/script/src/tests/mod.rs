@@ -12,6 +12,7 @@ mod machine;
 mod measure;
 mod notice;
 mod program;
+mod spellings;
 mod standing;
 mod traffic;
 

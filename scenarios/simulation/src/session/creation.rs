@@ -124,6 +124,7 @@ impl Session {
             saved: SavedFiles::default(),
             exec_rules: Vec::new(),
             scopes: faults::Scopes::default(),
+            endings: super::endings::Endings::default(),
             follower: follower::Follower::default(),
             recorder: None,
             states: None,

@@ -10,6 +10,7 @@ use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
 
 use super::Session;
+use super::endings::Part;
 use super::places::NODE;
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
@@ -65,6 +66,7 @@ impl Session {
     pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
         let id = self.world.begin_fault(name, parts);
         self.follower.look(&self.world, self.zero);
+        self.endings.started(Part::Fault(id));
         if let Some(Some(scope)) = self.scopes.open.last_mut() {
             scope.push(id);
             self.scopes.owned.insert(id);

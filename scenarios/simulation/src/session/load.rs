@@ -16,14 +16,16 @@ use super::{Nanos, Session};
 use crate::hints;
 use crate::spec::load::LoadSpec;
 use crate::spec::{self};
+use crate::target::Target;
 
 impl Session {
-    /// Sets the resource demand of the pods of a target such as `deployment/web` or `shop:deployment/web`.
+    /// Sets the resource demand of the pods of a target such as `deployment/web` or `deployment/web -n shop`.
     ///
     /// # Errors
     /// When there is no such object, or no metrics server that could measure what is used.
     pub fn set_demand(&mut self, target: &str, demand: Demand) -> Result<(), String> {
-        let (namespace, object) = target.split_once(':').unwrap_or(("default", target));
+        let named = Target::parse(target)?.single()?;
+        let (namespace, object) = (named.namespace(), named.object.as_str());
         let (resource, name) = spec::demand::target(object)?;
         let kind = crate::kinds::kind_of(resource, &self.custom_kinds())?;
         let key = Key::new(namespace, name);

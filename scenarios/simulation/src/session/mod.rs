@@ -6,6 +6,7 @@
 mod callers;
 mod creation;
 mod dial;
+mod endings;
 mod etcd;
 mod etcd_callers;
 mod etcd_terms;
@@ -60,6 +61,7 @@ use wavetank_reports::player::history::History;
 pub use self::callers::CallId;
 use self::callers::{CALLERS, Callers};
 use self::dial::Job;
+pub use self::endings::Started;
 pub use self::etcd::Signal;
 use self::etcd_callers::EtcdCallers;
 use self::kubectl::Kubectl;
@@ -190,6 +192,7 @@ pub struct Session {
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,
     scopes: faults::Scopes,
+    endings: endings::Endings,
     follower: follower::Follower,
     recorder: Option<Box<Recorder>>,
     /// For the page of the run, if there will be one.

@@ -100,6 +100,7 @@ impl Session {
             read_static_pod(manifest).map_err(|why| format!("this is not the manifest of a static pod: {why}"))?;
         let file = format!("{}.yaml", pod.metadata.name.as_deref().unwrap_or_default());
         self.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
+        self.endings.removed.remove(&(index, file.as_str().into()));
         Ok(format!("static pod on {name}: {MANIFESTS}{file}"))
     }
 
@@ -110,6 +111,7 @@ impl Session {
     pub fn restore_static_pod(&mut self, node: &str, pod: &str) -> Result<String, String> {
         let (index, name) = self.node(node)?;
         let file: Name = format!("{pod}.yaml").into();
+        self.endings.removed.remove(&(index, file.clone()));
         match self.world.move_static_pod(index, &file, false) {
             true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
             false => Err(format!("no {file} was moved out of {MANIFESTS} on {name}")),
@@ -124,11 +126,21 @@ impl Session {
         let (index, name) = self.node(node)?;
         let file: Name = format!("{pod}.yaml").into();
         match self.world.set_static_pod(index, &file, None) {
-            true => Ok(format!("static pod removed from {name}: {MANIFESTS}{file}")),
+            true => {
+                self.endings.add_removal(index, file.clone());
+                Ok(format!("static pod removed from {name}: {MANIFESTS}{file}"))
+            }
             false => {
                 Err(format!("there is no {MANIFESTS}{file} on {name}\nput one there with static_pod(\"{name}\", …)"))
             }
         }
+    }
+
+    /// Takes back one call of [`Session::remove_static_pod`]; `None` if the manifest has been put back since.
+    pub(super) fn end_removal(&mut self, number: u64) -> Option<String> {
+        let ((node, file), _) = self.endings.removed.iter().find(|(_, removal)| **removal == number)?;
+        let (node, file) = (self.world.setup().nodes.get(*node as usize)?.name.clone(), file.clone());
+        self.restore_static_pod(&node, file.strip_suffix(".yaml")?).ok()
     }
 
     /// The index and name of a node; `node/worker-1` is `worker-1`.

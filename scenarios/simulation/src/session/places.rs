@@ -1,5 +1,5 @@
-//! Resolves the names that scripts use for processes and nodes: `etcd-0`, `kube-apiserver`, `worker-2`, and groups of
-//! them: `etcd`, `zone/a`, `all nodes`.
+//! Resolves the names that scripts use for processes and nodes: `etcd-0`, `kube-apiserver`, `kubelet/worker-2`,
+//! `node/worker-2`, and groups of them: `etcd`, `zone/a`, `all nodes`.
 
 use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::process::Process;
@@ -10,6 +10,8 @@ use crate::hints;
 
 /// Prefix of a node's kube-proxy.
 const PROXY: &str = "kube-proxy/";
+/// Prefix of a node's kubelet.
+const KUBELET: &str = "kubelet/";
 /// Prefix of a whole node.
 pub(super) const NODE: &str = "node/";
 /// Prefix of a zone: all nodes with this label `topology.kubernetes.io/zone`.
@@ -100,7 +102,7 @@ impl Session {
             let place = setup.nodes.iter().position(|spec| &*spec.name == node)? as u32;
             return self.world().proxies().any(|node| node == place).then_some(Endpoint::Proxy(place));
         }
-        let name = name.strip_prefix("kubelet/").or_else(|| name.strip_prefix(NODE)).unwrap_or(name);
+        let name = name.strip_prefix(KUBELET).or_else(|| name.strip_prefix(NODE)).unwrap_or(name);
         setup.nodes.iter().position(|node| &*node.name == name).map(|node| Endpoint::Kubelet(node as u32))
     }
 
@@ -112,8 +114,9 @@ impl Session {
         let zones: Vec<String> = self.zones().iter().map(|zone| format!("{ZONE}{zone}")).collect();
         let groups = zones.iter().map(String::as_str).chain([ALL_NODES]);
         let single = known.iter().map(String::as_str).chain(setup.nodes.iter().map(|node| &*node.name));
-        let hint = hints::did_you_mean(name.strip_prefix(NODE).unwrap_or(name), single.chain(groups));
-        known.extend(["the name of a node".to_owned(), format!("`{ETCD}`"), format!("`{ALL_NODES}`")]);
+        let bare = name.strip_prefix(NODE).or_else(|| name.strip_prefix(KUBELET)).unwrap_or(name);
+        let hint = hints::did_you_mean(bare, single.chain(groups));
+        known.extend([format!("{KUBELET}NODE"), format!("{NODE}NODE"), format!("`{ETCD}`"), format!("`{ALL_NODES}`")]);
         known.extend(zones.iter().map(|zone| format!("`{zone}`")));
         let mut text = format!("there is no `{name}`; there are {}\n{}", known.join(", "), hint.unwrap_or_default());
         if let Some(node) = name.strip_prefix(PROXY)

@@ -1,5 +1,6 @@
 //! What a script defines for the programs in containers: results of probes, output, results of commands.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use wavetank_engine::World;
@@ -11,13 +12,15 @@ use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, json};
 
 use super::Session;
+use super::endings::Part;
 use crate::kinds::kind_of;
+use crate::target::{Target, TargetError};
 
 /// A selection of pods.
 #[derive(Clone, Debug)]
 pub enum Pods {
     One(Uid),
-    /// As in kubectl's arguments: `web-1`, `deployment/web`, `app=web`, with `-n NAMESPACE`.
+    /// As in kubectl's arguments: `web-1`, `deployment/web`, `app=web`, with a namespace as in a [`Target`].
     Words {
         namespace: String,
         which: PodSelector,
@@ -36,6 +39,21 @@ pub enum PodSelector {
 /// Exit code after SIGKILL.
 const KILLED: i32 = 137;
 
+/// The result of probes without an override, in the transcript.
+const AS_ANNOTATED: &str = "as in their annotations";
+
+/// A call of [`Session::health`].
+#[derive(Clone, Debug)]
+pub(super) struct ProbeSetting {
+    pods: Vec<Pods>,
+    /// `None`: all probes.
+    which: Option<ProbeKind>,
+    word: Override,
+    /// The same for pods that are created later.
+    standings: Vec<StandingOverride>,
+    ended: bool,
+}
+
 /// The result of a command in some pods.
 #[derive(Clone, Debug)]
 pub(super) struct ExecRule {
@@ -51,22 +69,23 @@ impl Pods {
     /// # Errors
     /// Describes the first mistake.
     pub fn parse(text: &str) -> Result<Pods, String> {
-        let (which, namespace) = match text.split_once(" -n ") {
-            Some((which, namespace)) => (which.trim(), namespace.trim()),
-            None => (text.trim(), "default"),
+        let target = Target::parse(text)?.in_one_namespace()?;
+        let labels = |text: &str| -> Result<PodSelector, String> {
+            let selector = text.parse().map_err(|error| format!("`{text}` is not a label selector: {error}"))?;
+            Ok(PodSelector::Labels(Arc::new(selector)))
         };
-        let which = match which.split_once('/') {
-            Some((kind, name)) => match kind_of(kind, &[])? {
+        let object = target.object.as_str();
+        let which = match (&target.selector, object.split_once('/')) {
+            (Some(selector), _) if object.is_empty() || kind_of(object, &[]) == Ok(Kind::Pod) => labels(selector)?,
+            (Some(_), _) => return Err(TargetError::Selector.into()),
+            (None, _) if object.contains(['=', ' ']) => labels(object)?,
+            (None, Some((kind, name))) => match kind_of(kind, &[])? {
                 Kind::Pod => PodSelector::Name(name.to_owned()),
                 kind => PodSelector::Of(kind, name.to_owned()),
             },
-            None if which.contains('=') || which.contains(' ') => {
-                let selector = which.parse().map_err(|error| format!("`{which}` is not a label selector: {error}"))?;
-                PodSelector::Labels(Arc::new(selector))
-            }
-            None => PodSelector::Name(which.to_owned()),
+            (None, None) => PodSelector::Name(object.to_owned()),
         };
-        Ok(Pods::Words { namespace: namespace.to_owned(), which })
+        Ok(Pods::Words { namespace: target.namespace().to_owned(), which })
     }
 
     fn means(&self, pod: &Pod, owners: &[Arc<Object>]) -> bool {
@@ -164,19 +183,69 @@ impl Session {
         })?;
         let word = Override::Health { which, schedule: schedule.clone(), until_restart };
         let count = self.send_to_programs(pods, None, &word)?;
+        let mut standings = Vec::new();
         if !until_restart {
             let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.world)).collect();
             for (namespace, selector) in later {
                 let (namespace, since) = (namespace.as_str().into(), self.world.now());
                 let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
-                self.world.override_standing(standing);
+                self.world.override_standing(standing.clone());
+                standings.push(standing);
             }
         }
+        self.endings.started(Part::Probes(self.endings.probes.len()));
+        self.endings.probes.push(ProbeSetting { pods: pods.to_vec(), which, word, standings, ended: false });
         let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
-        let now = if text.is_empty() { "as in their annotations" } else { outcome.trim() };
+        let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
         let said = format!("{of} of {count}: {now}");
         self.note(&said);
         Ok(said)
+    }
+
+    /// Takes back one call of [`Session::health`] and keeps the later ones. `None` if it concerned no pod any more.
+    pub(super) fn end_health(&mut self, number: usize) -> Option<String> {
+        let (setting, later) = self.endings.probes.get_mut(number..)?.split_first_mut()?;
+        if std::mem::replace(&mut setting.ended, true) {
+            return None;
+        }
+        let (which, world) = (setting.which, &mut self.world);
+        let placed = |setting: &ProbeSetting, world: &World| -> BTreeSet<(u32, Uid)> {
+            setting.pods.iter().flat_map(|pods| pods.placed(world)).collect()
+        };
+        let mut pods = placed(setting, world);
+        for replacing in later.iter().filter(|other| other.which.is_none() || other.which == which) {
+            pods = &pods - &placed(replacing, world);
+        }
+        let send = |world: &mut World, pods: &BTreeSet<(u32, Uid)>, what: &Override| {
+            for (node, pod) in pods {
+                world.override_program(*node, ProgramOverride { pod: *pod, container: None, what: what.clone() });
+            }
+        };
+        let (schedule, since) = (Schedule::of(Vec::new()), world.now());
+        send(world, &pods, &Override::Health { which, schedule: schedule.clone(), until_restart: false });
+        for standing in &setting.standings {
+            world.override_standing(StandingOverride { since, schedule: schedule.clone(), ..standing.clone() });
+        }
+        // A kubelet removes overrides by their probes and not one by one, so later ones may have gone, too.
+        for other in later.iter().filter(|other| !other.ended) {
+            other.standings.iter().for_each(|standing| world.override_standing(standing.clone()));
+            if which.is_none() {
+                let both = &pods & &placed(other, world);
+                send(world, &both, &other.word);
+            }
+        }
+        if pods.is_empty() {
+            return None;
+        }
+        let of = match which {
+            None => "",
+            Some(ProbeKind::Startup) => "startup ",
+            Some(ProbeKind::Readiness) => "readiness ",
+            Some(ProbeKind::Liveness) => "liveness ",
+        };
+        let said = format!("{of}probes of {}: {AS_ANNOTATED}", counted(pods.len()));
+        self.note(&said);
+        Some(said)
     }
 
     /// Prints a text to the containers' logs.
@@ -221,6 +290,10 @@ impl Session {
                 ProgramOverride { pod: *pod, container: container.clone(), what: word.clone() },
             );
         }
-        Ok(if placed.len() == 1 { "1 pod".to_owned() } else { format!("{} pods", placed.len()) })
+        Ok(counted(placed.len()))
     }
+}
+
+fn counted(pods: usize) -> String {
+    if pods == 1 { "1 pod".to_owned() } else { format!("{pods} pods") }
 }

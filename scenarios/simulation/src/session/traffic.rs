@@ -13,6 +13,7 @@ use wavetank_engine::traffic::{Flow, FlowSpec, Loss};
 
 use super::{Nanos, Session};
 use crate::spec::traffic::TrafficSpec;
+use crate::target::Target;
 use crate::{duration, hints};
 
 /// A period in which requests were lost.
@@ -33,15 +34,17 @@ pub struct LossWindow {
 }
 
 impl Session {
-    /// Starts sending requests to a Service such as `service/web` or `shop:service/web`; returns the number of the
+    /// Starts sending requests to a Service such as `service/web` or `service/web -n shop`; returns the number of the
     /// flow.
     ///
     /// # Errors
     /// When there is no such Service or node, or requests cannot come to it in this way.
     pub fn start_traffic(&mut self, target: &str, spec: TrafficSpec) -> Result<usize, String> {
-        let (namespace, object) = target.split_once(':').unwrap_or(("default", target));
-        let wrong =
-            || format!("requests go to a Service like \"service/web\", or \"shop:service/web\", not to \"{target}\"");
+        let named = Target::parse(target)?.single()?;
+        let (namespace, object) = (named.namespace(), named.object.as_str());
+        let wrong = || {
+            format!("requests go to a Service like \"service/web\", or \"service/web -n shop\", not to \"{target}\"")
+        };
         let (resource, name) = object.split_once('/').ok_or_else(wrong)?;
         if crate::kinds::kind_of(resource, &[])? != Kind::Service {
             return Err(wrong());

@@ -1,0 +1,88 @@
+//! The handle that every fault returns, and its `end`.
+
+use rhai::{Dynamic, Engine};
+use simulation::session::{Session, Started};
+use simulation::transcript::Kind;
+
+use super::commands::stop;
+use super::load::LoadHandle;
+use super::traffic::TrafficHandle;
+use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::{FaultHandle, Shared, borrow};
+use crate::imports::lock;
+use crate::values::Handle;
+
+pub(super) const FUNCTIONS: &[Function] = &[Function {
+    name: "end",
+    group: Group::Faults,
+    signatures: &["fault.end()"],
+    summary: "Ends exactly the fault whose function has returned `fault`.",
+    example: "let fault = crash(\"etcd-0\");\nrun_for(\"30s\");\nfault.end();",
+    receiver: Receiver::Value,
+    arity: 1..=1,
+    run: end,
+}];
+
+/// Registers the handle. Scripts that have no use for it rely on a fault's result being `()`, so it prints like that,
+/// and in a script without `end(…)` it is equal to it.
+pub(super) fn register(engine: &mut Engine, host: &Shared) {
+    engine.register_type_with_name::<FaultHandle>("fault");
+    engine.register_fn("to_string", |_: FaultHandle| "");
+    engine.register_fn("to_debug", |_: FaultHandle| "()");
+    for (operator, equal) in [("==", true), ("!=", false)] {
+        let (left, right) = (host.clone(), host.clone());
+        engine.register_fn(operator, move |_: FaultHandle, (): ()| calls_end(&left) != equal);
+        engine.register_fn(operator, move |(): (), _: FaultHandle| calls_end(&right) != equal);
+        engine.register_fn(operator, move |a: FaultHandle, b: FaultHandle| (a == b) == equal);
+    }
+}
+
+/// Whether a file of the script has a call of `end`.
+fn calls_end(host: &Shared) -> bool {
+    let has_call = |text: &String| {
+        let is_word = |c: char| c.is_alphanumeric() || c == '_';
+        text.match_indices("end(").any(|(at, _)| !text[..at].ends_with(is_word))
+    };
+    borrow(host).program.as_ref().is_some_and(|program| lock(&program.texts).values().any(has_call))
+}
+
+/// Starts a fault, writes its description to the transcript after `sign`, and returns its handle.
+pub(super) fn begin_with(
+    call: &Call<'_>,
+    sign: &str,
+    does: impl FnOnce(&mut Session) -> Result<String, String>,
+) -> Fallible<Dynamic> {
+    let mut host = borrow(call.host);
+    let (text, started) = host.session()?.starting(does);
+    for line in text.map_err(|text| Problem::with_lines(&text))?.lines() {
+        host.say(Kind::Fault, &format!("{sign}{line}"))?;
+    }
+    Ok(Dynamic::from(host.add_fault(started)))
+}
+
+/// [`begin_with`] the usual sign.
+pub(super) fn begin(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<String, String>) -> Fallible<Dynamic> {
+    begin_with(call, "↯ ", does)
+}
+
+fn end(call: &Call<'_>) -> Fallible<Dynamic> {
+    let given = call.arg(0)?;
+    if given.is::<LoadHandle>() || given.is::<TrafficHandle>() || given.is::<Handle>() {
+        return stop(call);
+    }
+    let Some(handle) = given.clone().try_cast::<FaultHandle>() else {
+        let problem = call.wrong("value", "what a fault, load(…) or traffic(…) returned", given);
+        return Err(problem.hint("keep the result: let fault = crash(\"etcd-0\"); … fault.end();").into());
+    };
+    let mut host = borrow(call.host);
+    let Some(started) = host.faults.get_mut(&handle).map(std::mem::take::<Started>) else {
+        let problem = Problem::new("this fault was started in another copy of the cluster");
+        return Err(problem.hint("end it where it was started: in `other.run(…)`, or outside of it").into());
+    };
+    host.schedule.retain(|_, plan| plan.fault() != Some(handle));
+    for line in host.session()?.end_started(&started) {
+        host.say(Kind::Fault, &format!("↯ {line}"))?;
+    }
+    Ok(Dynamic::UNIT)
+}

@@ -1,0 +1,82 @@
+//! Ending exactly what one call has started, whatever has been started or repaired since.
+//!
+//! Unlike a scope of `faults`, this only watches: a call has the same effect whether or not it is ever ended.
+
+use std::collections::BTreeMap;
+
+use wavetank_engine::faults::FaultId;
+use wavetank_engine::objects::Name;
+
+use super::Session;
+use super::programs::ProbeSetting;
+
+/// What some calls have started. It is valid for their session, and for copies that are made afterwards.
+#[derive(Clone, Debug, Default)]
+pub struct Started(Vec<Part>);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Part {
+    Fault(FaultId),
+    /// An index of [`Endings::probes`].
+    Probes(usize),
+    /// The number of the removal of a static pod's manifest.
+    Removal(u64),
+}
+
+/// What can be ended although the engine does not count it as a fault.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Endings {
+    /// The parts so far, during [`Session::starting`].
+    watched: Option<Started>,
+    /// All calls of `health`, the oldest first.
+    pub probes: Vec<ProbeSetting>,
+    /// The manifests that are moved away, by node and file, with the number of the removal.
+    pub removed: BTreeMap<(u32, Name), u64>,
+    removals: u64,
+}
+
+impl Started {
+    /// Adds the faults of a scope.
+    pub fn extend(&mut self, faults: &[FaultId]) {
+        self.0.extend(faults.iter().copied().map(Part::Fault));
+    }
+}
+
+impl Endings {
+    pub fn started(&mut self, part: Part) {
+        if let Some(Started(parts)) = &mut self.watched {
+            parts.push(part);
+        }
+    }
+
+    /// A manifest was moved away.
+    pub fn add_removal(&mut self, node: u32, file: Name) {
+        self.removals += 1;
+        self.removed.insert((node, file), self.removals);
+        self.started(Part::Removal(self.removals));
+    }
+}
+
+impl Session {
+    /// Calls `act`, and returns its result with what it has started.
+    pub fn starting<T>(&mut self, act: impl FnOnce(&mut Session) -> T) -> (T, Started) {
+        self.endings.watched = Some(Started::default());
+        let result = act(self);
+        (result, self.endings.watched.take().unwrap_or_default())
+    }
+
+    /// Ends the parts that are still active, and returns lines for the transcript.
+    pub fn end_started(&mut self, Started(parts): &Started) -> Vec<String> {
+        let (mut faults, mut lines) = (Vec::new(), Vec::new());
+        for part in parts {
+            match *part {
+                Part::Fault(id) => faults.push(id),
+                Part::Probes(number) => lines.extend(self.end_health(number)),
+                Part::Removal(number) => lines.extend(self.end_removal(number)),
+            }
+        }
+        let names = self.end_faults(&faults);
+        lines.extend(names.iter().map(|name| self.end_text(name)));
+        lines
+    }
+}

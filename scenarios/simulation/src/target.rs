@@ -1,0 +1,171 @@
+//! The one way to name objects: `deployment/web -n shop`, `shop:deployment/web`, `pods -l app=web -A`.
+//!
+//! This reads the namespace and the labels. What the remaining words may be is up to the function that gets them.
+
+use std::fmt;
+
+/// The namespace that means all of them.
+pub const ALL_NAMESPACES: &str = "*";
+
+/// Objects as a script names them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Target {
+    /// The words without flags and namespace, such as `deployment/web`, `pods` or `app=web`.
+    pub object: String,
+    /// The namespace, if one is given; [`ALL_NAMESPACES`] for `-A`.
+    pub namespace: Option<String>,
+    /// The value of `-l`.
+    pub selector: Option<String>,
+}
+
+/// Why a text names no objects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TargetError {
+    Empty,
+    UnknownFlag(String),
+    /// A flag is the last word.
+    NoValue(String),
+    /// Two forms give different namespaces.
+    TwoNamespaces(String, String),
+    /// `-A`, where one namespace is needed.
+    AllNamespaces,
+    /// `-l`, where labels cannot select.
+    Selector,
+}
+
+impl Target {
+    /// Reads a text whose words are separated by white space.
+    pub fn parse(text: &str) -> Result<Target, TargetError> {
+        Target::of_words(text.split_whitespace())
+    }
+
+    /// Reads words. Of several flags for the namespace the last one counts, as in kubectl.
+    pub fn of_words<'a>(words: impl IntoIterator<Item = &'a str>) -> Result<Target, TargetError> {
+        let (mut target, mut plain, mut words) = (Target::default(), Vec::new(), words.into_iter());
+        while let Some(word) = words.next() {
+            if !word.starts_with('-') {
+                plain.push(word);
+                continue;
+            }
+            let (flag, attached) = word.split_once('=').map_or((word, None), |(flag, value)| (flag, Some(value)));
+            let mut value = || attached.or_else(|| words.next()).ok_or_else(|| TargetError::NoValue(flag.to_owned()));
+            match flag {
+                "-n" | "--namespace" => target.namespace = Some(value()?.to_owned()),
+                "-l" | "--selector" => target.selector = Some(value()?.to_owned()),
+                "-A" | "--all-namespaces" => target.namespace = Some(ALL_NAMESPACES.to_owned()),
+                "--all" => {}
+                _ => return Err(TargetError::UnknownFlag(flag.to_owned())),
+            }
+        }
+        // Names may have colons, as in `clusterrole/system:node`, so only what could be a namespace is one.
+        if let Some(first) = plain.first_mut()
+            && let Some((namespace, rest)) = first.split_once(':')
+            && (is_name(namespace) || namespace == ALL_NAMESPACES)
+        {
+            target = target.in_namespace(Some(namespace))?;
+            *first = rest;
+        }
+        target.object = match plain[..] {
+            [kind, name] if is_name(kind) && !name.contains([',', '=', '(']) => format!("{kind}/{name}"),
+            _ => plain.join(" "),
+        };
+        if target.object.is_empty() && target.selector.is_none() { Err(TargetError::Empty) } else { Ok(target) }
+    }
+
+    /// Adds a namespace that is given apart from the text, such as in a further argument.
+    pub fn in_namespace(mut self, namespace: Option<&str>) -> Result<Target, TargetError> {
+        let Some(other) = namespace else { return Ok(self) };
+        match self.namespace.replace(other.to_owned()) {
+            Some(own) if own != other => Err(TargetError::TwoNamespaces(own, other.to_owned())),
+            _ => Ok(self),
+        }
+    }
+
+    /// The same, if it is confined to one namespace.
+    pub fn in_one_namespace(self) -> Result<Target, TargetError> {
+        if self.namespace() == ALL_NAMESPACES { Err(TargetError::AllNamespaces) } else { Ok(self) }
+    }
+
+    /// The same, if it has no labels.
+    pub fn without_selector(self) -> Result<Target, TargetError> {
+        if self.selector.is_some() { Err(TargetError::Selector) } else { Ok(self) }
+    }
+
+    /// The same, if it names a single object.
+    pub fn single(self) -> Result<Target, TargetError> {
+        self.without_selector()?.in_one_namespace()
+    }
+
+    /// The namespace; `default` if none is given.
+    pub fn namespace(&self) -> &str {
+        self.namespace.as_deref().unwrap_or("default")
+    }
+}
+
+fn is_name(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '.')
+}
+
+/// A line with the error and one with a hint.
+impl fmt::Display for TargetError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const FORM: &str = "write it like \"deployment/web\" or \"deployment/web -n shop\"";
+        match self {
+            TargetError::Empty => write!(f, "the target names no object\n{FORM}"),
+            TargetError::UnknownFlag(flag) => write!(f, "a target has no flag {flag}\nits flags are -n, -A and -l"),
+            TargetError::NoValue(flag) => write!(f, "the flag {flag} needs a value\n{FORM}"),
+            TargetError::TwoNamespaces(one, other) => {
+                write!(f, "the target has two namespaces, `{one}` and `{other}`\ngive only one: {FORM}")
+            }
+            TargetError::AllNamespaces => write!(f, "this target must be in one namespace, not in all\n{FORM}"),
+            TargetError::Selector => write!(f, "labels (-l) cannot select this target\n{FORM}"),
+        }
+    }
+}
+
+impl std::error::Error for TargetError {}
+
+/// For the functions of `Session`, whose errors are texts.
+impl From<TargetError> for String {
+    fn from(error: TargetError) -> String {
+        error.to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_forms_name_the_same_object() {
+        let web = Target { object: "deployment/web".into(), namespace: Some("shop".into()), selector: None };
+        for text in [
+            "deployment/web -n shop",
+            "-n=shop  deployment web",
+            "deployment/web --namespace shop",
+            "deployment/web -n other --namespace=shop",
+            "shop:deployment/web",
+            "shop:deployment/web -n shop",
+        ] {
+            assert_eq!(Target::parse(text), Ok(web.clone()), "{text}");
+        }
+        assert_eq!(Target::parse("deployment/web").and_then(|target| target.in_namespace(Some("shop"))), Ok(web));
+    }
+
+    #[test]
+    fn names_and_selectors_keep_their_signs() {
+        for text in ["clusterrole/system:node", "app in (a, b)", "app=web, tier=db", "a, b"] {
+            assert_eq!(Target::parse(text), Ok(Target { object: text.into(), ..Target::default() }));
+        }
+        assert_eq!(Target::parse("clusterrole system:node"), Target::parse("clusterrole/system:node"));
+    }
+
+    #[test]
+    fn wrong_targets_are_errors() {
+        assert_eq!(Target::parse("a:pod/x -n b"), Err(TargetError::TwoNamespaces("b".into(), "a".into())));
+        assert_eq!(Target::parse("pod/x -n"), Err(TargetError::NoValue("-n".into())));
+        assert_eq!(Target::parse("pod/x -w"), Err(TargetError::UnknownFlag("-w".into())));
+        assert_eq!(Target::parse("shop:"), Err(TargetError::Empty));
+        assert_eq!(Target::parse("pod/x -A").and_then(Target::single), Err(TargetError::AllNamespaces));
+    }
+}
