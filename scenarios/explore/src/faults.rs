@@ -9,7 +9,7 @@ use simulation::session::Nanos;
 use super::reductions::replaced;
 use super::tokens::{Token, blocks, items, partner, statements};
 
-/// Functions that break something, with the one that repairs it.
+/// Functions that break something, with the one that repairs it by name. The `end` of its handle does so, too.
 const FAULTS: [(&str, &str); 27] = [
     ("crash", "restart"),
     ("terminate", "restart"),
@@ -63,6 +63,19 @@ pub(super) struct Fault {
     pub earlier: Vec<usize>,
 }
 
+impl Fault {
+    /// The statement `call` as an action at a time. A variable for its handle is declared outside of the closure.
+    pub fn scheduled(&self, tokens: &[Token], call: &str, time: &str) -> String {
+        match call.split_once('=').filter(|_| declares(tokens, &self.tokens)) {
+            Some((_, call)) => {
+                let name = &tokens[self.tokens.start + 1].text;
+                format!("let {name} = (); at(\"{time}\", || {{ {name} ={call}; }});")
+            }
+            None => format!("at(\"{time}\", || {call});"),
+        }
+    }
+}
+
 /// Whether the call of a function begins here: its name, followed by an opening bracket.
 pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
     tokens[at].is_word()
@@ -74,8 +87,37 @@ fn is_fault(name: &Token) -> bool {
     FAULTS.iter().any(|(fault, _)| name.is(fault))
 }
 
-fn is_repair(name: &Token) -> bool {
-    FAULTS.iter().any(|(_, repair)| name.is(repair))
+fn is_repair(tokens: &[Token], name: usize) -> bool {
+    FAULTS.iter().any(|(_, repair)| tokens[name].is(repair)) || ends_fault(tokens, name)
+}
+
+/// Where a call begins, with the cluster before it: at the `c` of `c.crash(…)`.
+fn call_start(tokens: &[Token], name: usize) -> usize {
+    if name >= 2 && tokens[name - 1].is(".") { name - 2 } else { name }
+}
+
+/// The variable that gets the result of a call: `f` in `let f = crash(…)` and `f = c.crash(…)`.
+fn variable(tokens: &[Token], name: usize) -> Option<&str> {
+    let [.., variable, sign] = &tokens[..call_start(tokens, name)] else { return None };
+    (sign.is("=") && variable.is_word()).then_some(&variable.text)
+}
+
+/// The variable on which `end` is called: `f` in `f.end()` and `end(f)`.
+fn ended(tokens: &[Token], name: usize) -> Option<&str> {
+    let start = call_start(tokens, name);
+    let variable = tokens.get(if start < name { start } else { name + 2 })?;
+    (tokens[name].is("end") && variable.is_word()).then_some(&variable.text)
+}
+
+/// The last call before a place whose result a variable gets.
+fn source(tokens: &[Token], name: &str, before: usize) -> Option<usize> {
+    (0..before).rev().find(|at| is_call(tokens, *at) && variable(tokens, *at) == Some(name))
+}
+
+/// Whether a call is the `end` of a fault, and not that of a load, traffic or a process.
+fn ends_fault(tokens: &[Token], name: usize) -> bool {
+    let source = ended(tokens, name).and_then(|variable| source(tokens, variable, name));
+    tokens[name].is("end") && !source.is_some_and(|at| ["load", "traffic", "start"].iter().any(|it| tokens[at].is(it)))
 }
 
 /// Whether a command that disturbs something begins here.
@@ -86,9 +128,9 @@ fn is_disturbance(tokens: &[Token], at: usize) -> bool {
 
 /// Whether a range contains a fault, a repair or a command that disturbs something.
 pub(super) fn disturbs(tokens: &[Token], range: Range<usize>) -> bool {
-    range.into_iter().any(|at| {
-        is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(&tokens[at]) || is_disturbance(tokens, at))
-    })
+    range
+        .into_iter()
+        .any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(tokens, at) || is_disturbance(tokens, at)))
 }
 
 /// The literal durations among the arguments of a call.
@@ -100,9 +142,14 @@ fn literals(tokens: &[Token], name: usize) -> Vec<Literal> {
     items(tokens, name + 1).into_iter().map_while(literal).collect()
 }
 
-/// The function that a statement calls and nothing else: `crash("x");`, `c.crash("x");`.
+/// Whether a statement begins like `let f =`.
+fn declares(tokens: &[Token], statement: &Range<usize>) -> bool {
+    matches!(&tokens[statement.clone()], [word, _, sign, _, ..] if word.is("let") && sign.is("="))
+}
+
+/// The function that a statement calls and nothing else: `crash("x");`, `let f = c.crash("x");`.
 fn only_call(tokens: &[Token], statement: &Range<usize>) -> Option<usize> {
-    let first = statement.start;
+    let first = statement.start + if declares(tokens, statement) { 3 } else { 0 };
     let name = if tokens.get(first + 1)?.is(".") { first + 2 } else { first };
     let end = if tokens[statement.end - 1].is(";") { statement.end - 1 } else { statement.end };
     (name < end && is_call(tokens, name) && partner(tokens, name + 1) + 1 == end).then_some(name)
@@ -143,7 +190,7 @@ pub(super) fn faults(tokens: &[Token]) -> Vec<Fault> {
 /// The tokens without the statements that break or repair something; commands stay.
 pub(super) fn without_faults(tokens: &[Token]) -> Vec<Token> {
     let harms = |range: &Range<usize>| {
-        range.clone().any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(&tokens[at])))
+        range.clone().any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(tokens, at)))
     };
     let found = faults(tokens).into_iter().map(|fault| fault.tokens).filter(harms);
     replaced(tokens, &found.map(|range| (range, Vec::new())).collect::<Vec<_>>())
@@ -160,7 +207,16 @@ pub(super) fn unrepaired(tokens: &[Token]) -> BTreeSet<String> {
         let Some((fault, repair)) = fault else { continue };
         let repairs =
             |later: &usize| tokens[*later].is(repair) && (first(*later).is_none() || first(*later) == first(name));
-        if !calls[number + 1..].iter().any(repairs) {
+        // A handle that is not in a variable of its own, such as one in a list, may be that of any such `end`.
+        let is_kept = call_start(tokens, name)
+            .checked_sub(1)
+            .is_some_and(|at| ["(", "[", ",", ":"].iter().any(|sign| tokens[at].is(sign)));
+        let ends = |later: &usize| {
+            let source = ended(tokens, *later).and_then(|variable| source(tokens, variable, *later));
+            let is_chained = partner(tokens, name + 1) + 2 == *later && tokens[*later - 1].is(".");
+            tokens[*later].is("end") && source.map_or(is_kept || is_chained, |source| source == name)
+        };
+        if !calls[number + 1..].iter().any(|later| repairs(later) || ends(later)) {
             found.insert(format!("{fault} {}", first(name).unwrap_or_default()));
         }
     }
@@ -201,5 +257,27 @@ mod tests {
         let count = |text: &str| unrepaired(&tokens(text)).len();
         assert_eq!(count("crash(\"a\"); restart(\"a\"); cut(\"a\", \"b\"); heal(); kill_container(\"x\");"), 0);
         assert_eq!(count("restart(\"a\"); crash(\"a\"); restart(\"b\"); hang(\"c\");"), 2);
+    }
+
+    #[test]
+    fn a_fault_is_repaired_by_the_end_of_its_handle() {
+        let count = |text: &str| unrepaired(&tokens(text)).len();
+        assert_eq!(count("let a = crash(\"a\"); let b = c.hang(\"b\"); at(\"9s\", || a.end()); end(b);"), 0);
+        assert_eq!(count("let all = [crash(\"a\")]; all.push(hang(\"b\")); for f in all { f.end(); }"), 0);
+        assert_eq!(count("let a = crash(\"a\"); let b = hang(\"b\"); b.end(); let a = cut(\"c\"); a.end();"), 1);
+    }
+
+    #[test]
+    fn ends_go_with_their_faults_and_that_of_traffic_stays() {
+        let all = tokens(
+            "let t = traffic(\"s\"); let f = crash(\"a\"); run_for(\"5s\"); f.end(); \
+            let d = during(\"1s\", \"2s\", || { hang(\"b\"); }); d.end(); t.end();",
+        );
+        let found = faults(&all);
+        assert!(found[1].pause.is_some() && found[2].times.len() == 2, "{found:?}");
+        let moved = found[0].scheduled(&all, "let f = crash(\"a\")", "+1s");
+        assert_eq!(moved, "let f = (); at(\"+1s\", || { f = crash(\"a\"); });");
+        let rest: String = without_faults(&all).iter().map(|token| &*token.text).collect();
+        assert_eq!(rest, "lett=traffic(\"s\");run_for(\"5s\");t.end();");
     }
 }

@@ -104,14 +104,14 @@ impl Source {
             && let Some((start, time)) = self.after_write(fault, rng)
         {
             let call = self.text[statement.clone()].trim_end_matches(';');
-            let text = format!(" at(\"{}\", || {call});", duration::text(time));
+            let text = format!(" {}", fault.scheduled(&self.tokens, call, &duration::text(time)));
             return vec![Edit { part: start..start, text }, Edit { part: statement, text: String::new() }];
         }
         let early = fault.earlier.len() as u64;
         if early > 0 && rng.below(2) == 0 {
             let before = self.tokens[fault.earlier[rng.below(early) as usize]].at;
             let call = self.text[statement.clone()].trim_end_matches(';');
-            let text = format!("at(\"+{}\", || {call}); ", duration::text(length));
+            let text = fault.scheduled(&self.tokens, call, &format!("+{}", duration::text(length))) + " ";
             return vec![Edit { part: before..before, text }, Edit { part: statement, text: String::new() }];
         }
         match &fault.pause {
