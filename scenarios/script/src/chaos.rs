@@ -11,16 +11,6 @@ use wavetank_engine::kernel::{Duration, Rng};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::Setup;
 
-/// The reference's text for `chaos`.
-pub(super) const SUMMARY: &str = "Starts random faults from now on: `KIND_mtbf` is the mean time from a \
-    repair to the next failure of each instance, `KIND_mttr` the mean time to its repair; both are exponentially \
-    distributed and depend on the run's seed (`seed: 7` gives other faults in the same run). The kinds, with the \
-    default of their `_mttr`, are `node` (a machine loses power; 10m), `kubelet` (it is killed; 1m), `etcd` (a \
-    member is killed; 1m), `apiserver`, `scheduler`, `controller_manager` (one is killed; 30s), `link` (a node \
-    is cut off from all API servers; 2m), `zone` (all nodes of a zone lose power; 15m) and `disk_slow` (the \
-    fsyncs of an etcd member take `disk_slow_fsync`, 100ms; 5m). No fault starts after `to`, counted from the \
-    start of the script; the default is an hour from now. Each fault ends like one of `during`.";
-
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {

@@ -76,7 +76,7 @@ pub fn take_over(setup: &mut Setup, saved: &Saved, placement: Placement) -> Resu
     objects.extend(addresses);
     setup.nodes = objects.iter().filter_map(|object| object.as_node()).map(node_spec).collect();
     if setup.nodes.is_empty() {
-        return Err("the saved cluster has no nodes; save them with `kubectl get all,nodes -A -o yaml`".to_owned());
+        return Err("the saved cluster has no nodes; `wavetank import --help` shows how to save them".to_owned());
     }
     if let Some(range) = saved.service_cidr {
         setup.services = ServiceNetwork { first: range.first, prefix: range.prefix };

@@ -16,11 +16,20 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     group: Group::Prose,
     signatures: &["chart()", "chart(#{…})"],
     summary: "Draws a chart of the run so far into the folder `files` of the run, and returns the file's name. The \
-        options are those of `wavetank chart`: `kind` (`timeline`, `cascade`, `waterfall`, `pods`, `replicas`, \
-        `nodes`, `queues`, `losses`, `series`), `title`, `from` and `to` (a time or the text of a mark), `lanes` (a \
-        list of names), `of` (`pod/NAME`, `deployment/NAME`), `namespace`, `by` (`node`, `workload`, `version`), `detail` (`low`, \
-        `normal`, `high`), `dark`, `size` (`slide`, `half-slide`, `page`, `column`), `file` (`NAME.svg`, `.png` or \
-        `.pdf`; without it the kind and `.svg`).",
+        options are those of `wavetank chart`:\n\n\
+        | key | value |\n\
+        |---|---|\n\
+        | `kind` | `timeline`, `cascade`, `waterfall`, `pods`, `replicas`, `nodes`, `queues`, `losses`, `series` |\n\
+        | `title` | a text |\n\
+        | `from`, `to` | a time, or the text of a mark |\n\
+        | `lanes` | a list of names |\n\
+        | `of` | a [target](#targets) such as `pod/NAME` or `deployment/NAME` |\n\
+        | `namespace` | its namespace |\n\
+        | `by` | `node`, `workload`, `version` |\n\
+        | `detail` | `low`, `normal`, `high` |\n\
+        | `dark` | `true` or `false` |\n\
+        | `size` | `slide`, `half-slide`, `page`, `column` |\n\
+        | `file` | `NAME.svg`, `.png` or `.pdf` (default: the kind and `.svg`) |",
     example: "chart(#{ kind: \"cascade\", of: \"deployment/web\", size: \"half-slide\" });",
     receiver: Receiver::Cluster,
     arity: 0..=1,

@@ -19,7 +19,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["expect(condition, message)"],
         summary: "States a condition that must hold now; the message describes it. If it does not hold, the \
             script continues, and the run ends with exit code 1. Returns whether it held.",
-        example: "expect(pods().filter(|p| p.ready).len() == 5, \"all five replicas are ready\");",
+        example: "expect(pods().filter(|p| p.ready).len() == 3, \"all three replicas are ready\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: expect,
@@ -27,7 +27,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "expect_within",
         group: Group::Checks,
-        signatures: &["expect_within(timeout, condition, message)"],
+        signatures: &["expect_within(timeout, condition, message)", "expect_within(condition, message, timeout)"],
         summary: "States a condition that must hold within a time, and lets virtual time pass until it does. The \
             condition is a closure; it is tested whenever an object changes. A condition that holds only because \
             a list is empty (`pods().all(…)` without pods) has checked nothing and does not count, here and in \

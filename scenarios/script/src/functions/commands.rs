@@ -18,18 +18,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Commands,
         signatures: &["kubectl(command)", "kubectl(command, stdin)"],
         summary: "Runs kubectl and waits for it to finish. The command is split into words as in a shell, quotes \
-            included; a leading `kubectl ` is optional. The second argument is standard input; a here-document \
-            in the command works as well. Verbs: get (also `--raw`), describe, events, logs, exec, attach, \
-            debug, cp, port-forward, proxy, diff, create \
-            with all its generators, apply, replace, patch, delete, run, expose, scale, autoscale, set, rollout, \
-            label, annotate, taint, cordon, uncordon, drain, wait, api-resources, api-versions, version, auth \
-            can-i, cluster-info, config current-context, config get-contexts. `top` needs a cluster \
-            with `metrics_server: true`. Returns `#{ code, stdout, stderr }`; a failed command does not stop the script. It \
-            is marked in the transcript and listed at the end of the run, unless the script expects the failure: \
-            it reads `code` or `stderr` of the result, as in `expect(kubectl(\"get pod old\").code == 1, \"it is \
-            gone\")`, or it has broken something that the command needs, such as the API server.",
-        example: "let answer = kubectl(\"get pods -l app=nginx\");\n\
-            expect(answer.code == 0, \"the API server answers\");",
+            included; a leading `kubectl ` is optional. The second argument is standard input; a here-document in \
+            the command works as well. `top` needs a cluster with `metrics_server: true`. Returns `#{ code, \
+            stdout, stderr }`.\n\n\
+            A failed command does not stop the script. It is marked in the transcript and listed at the end of the \
+            run, unless the script expects the failure: it reads `code` or `stderr` of the result, as in \
+            `expect(kubectl(\"get pod old\").code == 1, \"it is gone\")`, or it has broken something that the \
+            command needs, such as the API server.",
+        example: "let answer = kubectl(\"get deployment web\");\nexpect(answer.code == 0, \"the API server answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
         run: kubectl,
@@ -47,10 +43,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "kubectl_for",
         group: Group::Commands,
-        signatures: &["kubectl_for(duration, command)"],
+        signatures: &["kubectl_for(duration, command)", "kubectl_for(command, duration)"],
         summary: "Runs kubectl in the foreground for a time and then stops it as Ctrl-C does, for example to show \
             `get --watch`. Returns `#{ code, stdout, stderr }`.",
-        example: "kubectl_for(\"10s\", \"get pods -w\");",
+        example: "kubectl_for(\"10s\", \"get deployment web -w\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: kubectl_for,
@@ -62,7 +58,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Starts kubectl (or etcdctl, if the command begins with it) in the background and returns the \
             process. Its output appears in the transcript, marked with its number. A process has `.output`, \
             `.running` and `.code`, and `.wait()`, `.wait(timeout)` and `.stop()`.",
-        example: "let watch = start(\"get pods -w\");\nrun_for(\"10s\");\nwatch.stop();\n\
+        example: "let watch = start(\"get deployment web -w\");\n\
+            run_for(\"10s\");\n\
+            watch.stop();\n\
             expect(watch.output.contains(\"NAME\"), \"the watch has printed\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -72,8 +70,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "stop",
         group: Group::Commands,
         signatures: &["process.stop()", "load.stop()"],
-        summary: "Stops a process in the background, a load or traffic.",
-        example: "let watch = start(\"get events -w\");\nrun_for(\"5s\");\nwatch.stop();",
+        summary: "Stops a process in the background, a load or traffic. [`end`](#end) does the same.",
+        example: "let watch = start(\"get service web -w\");\nrun_for(\"5s\");\nwatch.stop();",
         receiver: Receiver::Value,
         arity: 1..=1,
         run: stop,

@@ -18,14 +18,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "controller",
         group: Group::Controllers,
         signatures: &["controller(name, #{ … })"],
-        summary: "Starts a custom controller: a process `controller/NAME` with its own informers, caches, work \
-            queue with back-off and connection, which can be crashed, hung and cut off like any other process. \
-            `reconcile` is called with the key of an object that has changed, with `cache`, the controller's \
-            view of the cluster, and with `api`, the API server. It moves the cluster towards the desired state, \
-            and need not know what has happened. If it throws an error, the key is retried after 5 ms, 10 ms … \
-            1000 s, which the transcript reports once; a mistake in it stops the script. `this` keeps data \
-            between reconciles until the process ends. Variables of the script are copied when the controller is \
-            created.",
+        summary: "Starts a custom controller: a process `controller/NAME` with its own informers, caches, work queue \
+            with back-off and connection, which can be crashed, hung and cut off like any other process. \
+            `reconcile` is called with the key of an object that has changed, with `cache`, the controller's view \
+            of the cluster, and with `api`, the API server. It moves the cluster towards the desired state, and \
+            need not know what has happened.\n\n\
+            If it throws an error, the key is retried after 5 ms, 10 ms … 1000 s, which the transcript reports \
+            once; an error in its code, such as an unknown field, stops the script. `this` keeps data between \
+            reconciles until the process exits. Variables of the script are copied when the controller is created.",
         example: "controller(\"auto-delete\", #{\n    watch: \"pods\",\n    reconcile: |key, cache, api| {\n        let pod = \
             cache.get(\"pods\", key);\n        if pod == () || pod.deleting { return; }\n        let left = 60 - age(pod);\n        \
             if left > 0 { return requeue_after(left); }\n        api.delete(\"pods\", key);\n    }\n});",

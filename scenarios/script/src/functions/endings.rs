@@ -17,8 +17,18 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "end",
     group: Group::Faults,
     signatures: &["fault.end()"],
-    summary: "Ends exactly the fault whose function has returned `fault`.",
-    example: "let fault = crash(\"etcd-0\");\nrun_for(\"30s\");\nfault.end();",
+    summary: "Ends exactly the fault whose function has returned the handle `fault`, and no other: a process that a \
+        second fault keeps down stays down. If the fault is already over (ended, repaired by name, or replaced by \
+        a later call for the same thing), nothing happens. It also stops a load, traffic, or a process in the \
+        background.\n\n\
+        The handle of `during` or `chaos` ends their active faults and cancels those that have not started. A \
+        fault that is active at a `fork` is ended separately in each copy; one that starts later can be ended only \
+        in its own.",
+    example: "let lag = slow_link(\"worker-1\", \"kube-apiserver\", \"80ms\");\n\
+        let outage = crash(\"etcd-0\");\n\
+        at(\"+10s\", || lag.end());\n\
+        run_for(\"30s\");\n\
+        outage.end();",
     receiver: Receiver::Value,
     arity: 1..=1,
     run: end,

@@ -18,18 +18,17 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcdctl",
         group: Group::Etcd,
         signatures: &["etcdctl(command)", "etcdctl(command, stdin)"],
-        summary: "Runs etcdctl and waits for it to finish. As for `kubectl`, the command is split into words as \
-            in a shell, a leading `etcdctl ` is optional, and the second argument is standard input (for `txn` \
-            and `put`). Without `--endpoints` it connects to 127.0.0.1:2379, the first member; the others listen \
-            on 3379, 4379 …, and `--cluster` finds them. There is no TLS. The output can be piped through text \
-            tools: `| grep`, `| wc -l`, `| head`, `| cut`, `| sort` and the like. `snapshot save` writes to a \
-            virtual file that `etcdutl` can read; nothing is written to the real disk. The keys are exactly \
-            those of a real API server. The values have the same header, `k8s\\0` with version and kind, but \
-            contain the object as JSON, where a real API server writes protobuf. Returns `#{ code, stdout, \
-            stderr }`.",
-        example: "etcdctl(\"get /registry --prefix --keys-only | head -4\");\n\
-            let status = etcdctl(\"endpoint status --cluster -w table\");\n\
-            expect(status.code == 0, \"every member answers\");",
+        summary: "Runs etcdctl and waits for it to finish. As for `kubectl`, the command is split into words as in a \
+            shell, a leading `etcdctl ` is optional, and the second argument is standard input (for `txn` and \
+            `put`). Without `--endpoints` it connects to 127.0.0.1:2379, the first member; the others listen on \
+            3379, 4379 …, and `--cluster` finds them. There is no TLS. Returns `#{ code, stdout, stderr }`.\n\n\
+            The output can be piped through text tools: `| grep`, `| wc -l`, `| head`, `| cut`, `| sort` and the \
+            like. `snapshot save` writes to a virtual file that `etcdutl` can read; nothing is written to the real \
+            disk. The keys are exactly those of a real API server. The values have the same header, `k8s\\0` with \
+            version and kind, but contain the object as JSON, where a real API server writes protobuf.",
+        example: "etcdctl(\"get /registry/deployments --prefix --keys-only | head -1\");\n\
+            let members = etcdctl(\"member list | wc -l\");\n\
+            expect(members.code == 0, \"etcd answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
         run: etcdctl,
@@ -37,12 +36,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "etcdctl_for",
         group: Group::Etcd,
-        signatures: &["etcdctl_for(duration, command)"],
+        signatures: &["etcdctl_for(duration, command)", "etcdctl_for(command, duration)"],
         summary: "Runs etcdctl in the foreground for a time and then stops it as Ctrl-C does, for example to show \
-            `watch`. The two arguments can be swapped. The output can be piped through `grep`, `cut` and `tr`, \
-            line by line. To run it in the background: `start(\"etcdctl watch …\")`. Returns `#{ code, stdout, \
-            stderr }`.",
-        example: "etcdctl_for(\"10s\", \"watch /registry/pods --prefix\");",
+            `watch`. The output can be piped through `grep`, `cut` and `tr`, line by line. To run it in the \
+            background: `start(\"etcdctl watch …\")`. Returns `#{ code, stdout, stderr }`.",
+        example: "at(\"+1s\", || etcdctl(\"put greeting hello\"));\netcdctl_for(\"10s\", \"watch greeting\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: etcdctl_for,
@@ -55,7 +53,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             members' data directories, `NAME.etcd` (`etcd-0.etcd`, `etcd-1.etcd` …; in a cluster with only etcd \
             `default.etcd`, or `m1.etcd` and so on). Commands: `snapshot status`, `snapshot restore`, `hashkv`, \
             `defrag`. Returns `#{ code, stdout, stderr }`.",
-        example: "etcdctl(\"snapshot save backup.db\");\netcdutl(\"snapshot status backup.db -w table\");",
+        example: "etcdctl(\"snapshot save backup.db | tail -1\");\netcdutl(\"snapshot status backup.db\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: etcdutl,
@@ -67,7 +65,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Starts an etcd member on a virtual data directory: one that `etcdutl snapshot restore` has \
             created, or the member's own. The member that it replaces must be down: `terminate(\"etcd-0\")`. \
             Which member that is follows from the order of the names in `--initial-cluster`.",
-        example: "terminate(\"etcd-0\");\netcdutl(\"snapshot restore backup.db --data-dir new\");\netcd_start(\"new\");",
+        example: "cluster(#{ only: \"etcd\" });\n\
+            etcdctl(\"snapshot save backup.db\");\n\
+            terminate(\"etcd-0\");\n\
+            etcdutl(\"snapshot restore backup.db --data-dir new\");\n\
+            etcd_start(\"new\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: etcd_start,
@@ -79,7 +81,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Starts an etcd member that `etcdctl member add` has added, with an empty data directory \
             `NAME.etcd`. Its client port is the one below its peer port. Members start in the order in which \
             they were added.",
-        example: "etcdctl(\"member add m4 --peer-urls=http://127.0.0.1:5380 --learner\");\n\
+        example: "cluster(#{ only: \"etcd\", etcd: 3 });\n\
+            run_for(\"10s\");\n\
+            etcdctl(\"member add m4 --peer-urls=http://127.0.0.1:5380 --learner | head -1\");\n\
             etcd_join(\"m4\", \"http://127.0.0.1:5380\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -89,11 +93,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "curl",
         group: Group::Etcd,
         signatures: &["curl(command)"],
-        summary: "Sends an HTTP request to an etcd member: `/metrics` (Prometheus text with etcd's own names; for \
-            the first member also on port 2381, as with kubeadm), `/health`, `/livez`, `/readyz`, `/version`. \
-            The output can be piped through text tools, as with `etcdctl`. Takes no virtual time. Returns `#{ \
-            code, stdout, stderr }`.",
-        example: "curl(\"-s http://127.0.0.1:2379/metrics | grep etcd_server_leader_changes\");",
+        summary: "Sends an HTTP request to a local port that `kubectl port-forward` forwards, or to an etcd member. \
+            A member serves `/metrics` (Prometheus text with etcd's own names; the first member also on port 2381, \
+            as with kubeadm), `/health`, `/livez`, `/readyz` and `/version`. The output can be piped through text \
+            tools, as with `etcdctl`. Takes no virtual time. Returns `#{ code, stdout, stderr }`. For other \
+            addresses and options, use `curl` in [`shell`](#shell).",
+        example: "curl(\"-s http://127.0.0.1:2379/metrics | grep ^etcd_server_leader_changes\");\n\
+            start(\"port-forward service/web 8080:80\");\n\
+            run_for(\"1s\");\n\
+            curl(\"-s localhost:8080 | grep title\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: curl,

@@ -13,19 +13,22 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "explain",
     group: Group::Objects,
-    signatures: &[
-        "explain(\"pod/NAME\")",
-        "explain(\"pod/NAME\", namespace)",
-        "explain(\"pod/NAME\", namespace, attempt)",
-    ],
-    summary: "Explains why the scheduler placed a pod on its node, or why it found none: prints which filters \
-        rejected which nodes, how the plugins scored the others (each score times its weight) and what \
-        preemption did, and returns all of it as a map: `node`, `message`, `attempt`, `attempts`, `woken` (what \
-        triggered the attempt), `cause`, `scheduler`, `nodes`, `evaluated`, `fitting`; `scores` (`node`, `total` \
-        and one number per plugin, best first), `rejected` (`plugin`, `reasons`, `count`, `nodes`), `nominated`, \
-        `victims`. The default is the last attempt. In clusters of more than 100 nodes, only the 20 best nodes \
-        and 20 nodes for each reason are named.",
-    example: "let why = explain(\"pod/web\");\nexpect(why.scores[0].total >= why.scores[1].total, \"the best node won\");",
+    signatures: &["explain(\"pod/NAME\")", "explain(\"pod/NAME\", attempt)"],
+    summary: "Explains why the scheduler placed a pod, the [target](#targets), on its node, or why it found none. It \
+        prints which filters rejected which nodes, how the plugins scored the others (each score times its weight) \
+        and what preemption did. The default is the last attempt. In clusters of more than 100 nodes, only the 20 \
+        best nodes and 20 nodes for each reason are named. Returns a map:\n\n\
+        | field | value |\n\
+        |---|---|\n\
+        | `node`, `message`, `scheduler` | the chosen node or `()`, the message, the scheduler's name |\n\
+        | `attempt`, `attempts` | the number of this attempt, and of all |\n\
+        | `woken`, `cause` | what triggered the attempt |\n\
+        | `nodes`, `evaluated`, `fitting` | numbers of nodes |\n\
+        | `scores` | a list, best first: `node`, `total` and one number per plugin |\n\
+        | `rejected` | a list: `plugin`, `reasons`, `count`, `nodes` |\n\
+        | `nominated`, `victims` | the result of preemption |",
+    example: "let decision = explain(`pod/${pods()[0].name}`);\n\
+        expect(decision.scores[0].total >= decision.scores[1].total, \"the best node won\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
     run: explain,

@@ -18,13 +18,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "crash",
         group: Group::Faults,
         signatures: &["crash(process)"],
-        summary: "Kills a process, or each of a list, with SIGKILL: `etcd-0`, `kube-apiserver`, `kube-scheduler`, \
-            `kube-controller-manager`, or a node's name for its kubelet, whose containers keep running; with \
-            several replicas `kube-apiserver-1` and so on. `node/worker-2` is the whole machine: it loses power, \
-            and its containers are gone; `zone/a` means all machines whose label `topology.kubernetes.io/zone` \
-            is `a`. Data that was not written to disk is lost. The process stays down until `restart`; in a cluster \
-            with `like`, its pod is in CrashLoopBackOff for that time.",
-        example: "crash(\"etcd-0\");\nrun_for(\"30s\");\nrestart(\"etcd-0\");",
+        summary: "Kills a [process](#processes-and-machines), or each of a list, with SIGKILL; a machine loses \
+            power, and its containers are gone. Data that was not written to disk is lost. It stays down until the \
+            fault ends; in a cluster with `like`, the pod of a process is in CrashLoopBackOff for that time.",
+        example: "let fault = crash(\"kubelet/worker-1\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: crash,
@@ -33,10 +30,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "terminate",
         group: Group::Faults,
         signatures: &["terminate(process)"],
-        summary: "Stops a process, or each of a list, with SIGTERM, so that it shuts down gracefully (the \
-            scheduler releases its lease, an etcd leader hands over), as when the manifest of its static pod is \
-            moved away, which is what happens in a cluster with `like`. It stays down until `restart`. \
-            `node/worker-2` is the whole machine, as with `shutdown`.",
+        summary: "Stops a process, or each of a list, with SIGTERM, so that it shuts down gracefully (the scheduler \
+            releases its lease, an etcd leader hands over), as when the manifest of its static pod is moved away, \
+            which is what happens in a cluster with `like`. It stays down until the fault ends. `node/worker-2` is \
+            the whole machine, as with `shutdown`.",
         example: "terminate(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -46,9 +43,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "restart",
         group: Group::Faults,
         signatures: &["restart(process)"],
-        summary: "Starts a process, or each of a list, that `crash` or `terminate` has stopped; `node/worker-2` \
-            boots a machine, `zone/a` all machines of a zone.",
-        example: "restart(\"kube-scheduler\");",
+        summary: "Starts a process, or each of a list, that `crash` or `terminate` has stopped, and ends all faults \
+            that keep it down; `node/worker-2` boots a machine, `zone/a` all machines of a zone.",
+        example: "terminate(\"kube-scheduler\");\nrun_for(\"10s\");\nrestart(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: restart,
@@ -58,10 +55,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Faults,
         signatures: &["hang(process)"],
         summary: "Suspends a process, or each of a list, as SIGSTOP does: it keeps its memory and its connections \
-            but handles nothing, not even its timers, until `resume`. Others notice only that it does not \
+            but handles nothing, not even its timers, until the fault ends. Others notice only that it does not \
             respond: a leader's lease expires, requests are not answered. In a cluster with `like`, the kubelet's \
             liveness probe restarts a hanging component after about two minutes.",
-        example: "hang(\"kube-scheduler\");\nrun_for(\"30s\");\nresume(\"kube-scheduler\");",
+        example: "let fault = hang(\"kube-scheduler\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: hang,
@@ -73,7 +70,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Lets a hanging process, or each of a list, continue: it handles everything that has arrived in \
             the meantime at once. A leader that has lost its lease notices this at its next attempt to renew it, \
             and exits ten seconds later.",
-        example: "resume(\"kube-scheduler\");",
+        example: "hang(\"kube-scheduler\");\nrun_for(\"5s\");\nresume(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: resume,
@@ -98,7 +95,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             median duration of an fsync; its spread stays as in the profile, and commits of the database slow \
             down in proportion. `bandwidth` is the number of bytes written per second, such as `\"20M\"`. \
             Missing keys are as in the profile.",
-        example: "disk(\"etcd-0\", \"45ms\");\nrun_for(\"1m\");\ndisk(\"etcd-0\", #{ fsync: \"2ms\", bandwidth: \"200M\" });",
+        example: "let slow = disk(\"etcd-0\", \"45ms\");\n\
+            run_for(\"10s\");\n\
+            slow.end();\n\
+            disk(\"etcd-1\", #{ fsync: \"20ms\", bandwidth: \"20M\" });",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: disk,
@@ -107,11 +107,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "partition",
         group: Group::Faults,
         signatures: &["partition(these, those)"],
-        summary: "Cuts every link between `these` and `those`, in both directions; each is a name or a list of \
-            names: `etcd-0`, `kube-apiserver`, `kube-scheduler`, `kube-controller-manager`, a node, or a group: \
-            `etcd`, `zone/a`, `all nodes`. Messages sent in the meantime arrive when the link works again, as \
-            with TCP, except between etcd members.",
-        example: "partition(\"etcd-0\", [\"etcd-1\", \"etcd-2\"]);\nrun_for(\"30s\");\nheal();",
+        summary: "Cuts every link between `these` and `those`, in both directions; each is a \
+            [name](#processes-and-machines) or a list of names. Messages sent in the meantime arrive when the link \
+            works again, as with TCP, except between etcd members.",
+        example: "let fault = partition(\"etcd-0\", [\"etcd-1\", \"etcd-2\"]);\nrun_for(\"10s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: partition,
@@ -152,13 +151,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "slow_cpu",
         group: Group::Faults,
         signatures: &["slow_cpu(process, factor)"],
-        summary: "Makes the work of a process, or of each of a list, take `factor` times as long as in the \
-            profile; 1 restores the profile. For an API server this concerns the steps of requests, so only \
-            clients connected to it have to wait. For any other process (a node's name is its kubelet) it \
-            concerns scheduling cycles, a controller's work before a request, container starts and so on. In \
-            addition, incoming messages are handled one after the other, with 0.1 ms × (factor - 1) for each: \
-            with tens of thousands of messages, a leader renews its lease so late that another replica takes \
-            over.",
+        summary: "Makes the work of a process, or of each of a list, take `factor` times as long as in the profile. \
+            For an API server this concerns the steps of requests, so only clients connected to it have to wait. \
+            For any other process it concerns scheduling cycles, a controller's work before a request, container \
+            starts and so on. In addition, incoming messages are handled one after the other, with 0.1 ms × \
+            (factor - 1) for each: with tens of thousands of messages, a leader renews its lease so late that \
+            another replica takes over.",
         example: "slow_cpu(\"kube-apiserver\", 20);\nslow_cpu(\"kube-scheduler\", 10);",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -170,8 +168,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["full_disk(member)"],
         summary: "Fills the disk of an etcd member, or of each of a list. The member does not notice at once: its \
             log has space reserved up to the next 64 MB, and its database reuses free pages. When either must \
-            grow, the process exits, and exits again after each restart, until `heal` or the end of a `during` \
-            frees the disk.",
+            grow, the process exits, and exits again after each restart, until the fault ends.",
         example: "full_disk(\"etcd-0\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -181,13 +178,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "clock_skew",
         group: Group::Faults,
         signatures: &["clock_skew(process, offset)"],
-        summary: "Sets the clock of a process, or of each of a list, wrong: `\"+90s\"` is fast, `\"-5m\"` slow, \
-            `\"0s\"` correct again. A node's name is its kubelet. The clock affects the times that the process \
-            writes (creationTimestamp by the API server, renewTime of leases, conditions), and its comparisons \
-            with times in objects (schedules of CronJobs, deadlines and TTLs of Jobs, minReadySeconds, the start \
-            of pods for the autoscaler). It does not affect durations: as with Go's monotonic clock, timers, \
-            back-offs, grace periods and leader election work as usual. etcd does not use the wall clock.",
-        example: "clock_skew(\"worker-1\", \"+90s\");",
+        summary: "Sets the clock of a process, or of each of a list, wrong: `\"+90s\"` is fast, `\"-5m\"` slow. The \
+            clock affects the times that the process writes (creationTimestamp by the API server, renewTime of \
+            leases, conditions), and its comparisons with times in objects (schedules of CronJobs, deadlines and \
+            TTLs of Jobs, minReadySeconds, the start of pods for the autoscaler). It does not affect durations: as \
+            with Go's monotonic clock, timers, back-offs, grace periods and leader election work as usual. etcd \
+            does not use the wall clock.",
+        example: "clock_skew(\"kubelet/worker-1\", \"+90s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: clock_skew,
@@ -197,8 +194,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Faults,
         signatures: &["watch_delay(client, delay)"],
         summary: "Delays all watch events of a client: its view of the cluster is correct, but old. Clients are \
-            `kube-scheduler`, `kube-controller-manager` and nodes; their requests and replies are not delayed. \
-            `\"0s\"` ends it.",
+            `kube-scheduler`, `kube-controller-manager` and kubelets; their requests and replies are not delayed.",
         example: "watch_delay(\"kube-scheduler\", \"2s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -212,7 +208,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
             a probability per delivery (`0.01`), which is then lost. `how` is `\"break\"`, after which the \
             client continues from its last revision, or `\"expire\"`: the watch ends with 410 `too old resource \
             version`, and the client lists everything again.",
-        example: "watch_drop(\"kube-controller-manager\", \"30s\");\nwatch_drop(\"worker-1\", 0.05, \"expire\");",
+        example: "watch_drop(\"kube-controller-manager\", \"30s\");\n\
+            watch_drop(\"kubelet/worker-1\", 0.05, \"expire\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
         run: watch_drop,
@@ -224,7 +221,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Restores all links and registries, the disks of all etcd members, the CPUs, clocks and watches \
             of all processes, and the resources of all nodes; this also ends such faults of `during` and \
             `chaos`. Processes that are down or hang stay as they are.",
-        example: "heal();",
+        example: "cut(\"worker-1\", \"kube-apiserver\");\ndisk(\"etcd-0\", \"45ms\");\nheal();",
         receiver: Receiver::Cluster,
         arity: 0..=0,
         run: heal,

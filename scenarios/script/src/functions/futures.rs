@@ -21,8 +21,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Copies the cluster as it is now, with everything that is under way, and returns the copy. Without \
             further actions both have the same future. `other.run(…)` acts in the copy, and `differences(other)` \
             compares the two.",
-        example: "let other = fork();\nother.run(|| crash(\"node/worker-1\"));\nrun_for(\"5m\");\nother.run(|| run_for(\"5m\"));\n\
-            print(differences(other).text);",
+        example: "let other = fork();\n\
+            other.run(|| { crash(\"node/worker-1\"); run_for(\"1m\"); print(get(\"node/worker-1\").ready); });\n\
+            print(get(\"node/worker-1\").ready);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
         run: fork,
@@ -42,13 +43,21 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "differences",
         group: Group::Cluster,
         signatures: &["differences(other)"],
-        summary: "Compares the cluster with a copy that `fork` returned: a map with `workloads` (each with `workload`, \
-            `below_desired` and `without_any` in seconds since the fork, `moved`, `from`, `to`), `pending` (pods without \
-            a node since the fork, and why), `blocked` (pods that a drain could not evict, with their budget), \
-            `settled_after` (seconds until all pods ran again; `()` if they do not), `nodes`, and `text`, the same as \
-            tables. A copy in which no time has passed stands for the cluster before the change.",
-        example: "let before = fork();\nkubectl(\"drain worker-1 --ignore-daemonsets\");\nrun_for(\"5m\");\n\
-            print(differences(before).text);",
+        summary: "Compares the cluster with a copy that `fork` returned. A copy in which no time has passed \
+            represents the cluster before the change. Returns a map:\n\n\
+            | field | value |\n\
+            |---|---|\n\
+            | `workloads` | a list, each with `workload`, `below_desired` and `without_any` in seconds since the \
+            fork, `moved`, `from`, `to` |\n\
+            | `pending` | pods without a node since the fork, and why |\n\
+            | `blocked` | pods that a drain could not evict, with their budget |\n\
+            | `settled_after` | seconds until all pods ran again; `()` if they do not |\n\
+            | `nodes` | the nodes |\n\
+            | `text` | all of this as tables |",
+        example: "let before = fork();\n\
+            kubectl(\"delete pod -l app=web --wait=false\");\n\
+            run_for(\"1m\");\n\
+            print(differences(before).workloads[0].below_desired);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: differences,

@@ -20,13 +20,17 @@ const LOAD: Function = Function {
     name: "load",
     group: Group::Faults,
     signatures: &["load(#{ … })"],
-    summary: "Starts a client that writes ConfigMaps through the API server until `.stop()`: `rate` writes \
-        per second (default 10) of `size` (default `\"16Ki\"`, at most 1Mi), in turn to `objects` ConfigMaps \
-        (default 100) named `name`-0, `name`-1 … (default `load`) in a `namespace` (default `default`), with at \
-        most `at_once` writes in flight (default 10). `.written`, `.failed`, `.first_failure` (seconds since the \
-        start of the script, or `()`), `.errors` (a map from text to number) and `.took(quantile)` (seconds, for \
-        0 to 1) report on it.",
-    example: "let noise = load(#{ rate: 20, size: \"256Ki\", objects: 50 });\nrun_for(\"1m\");\nnoise.stop();\n\
+    summary: "Starts a client that writes ConfigMaps through the API server until `.end()`. It returns a handle:\n\n\
+        | field or method | value |\n\
+        |---|---|\n\
+        | `written`, `failed` | numbers of writes |\n\
+        | `first_failure` | seconds since the start of the script, or `()` |\n\
+        | `errors` | a map from the text of an error to its count |\n\
+        | `took(quantile)` | a method of the handle: the duration of writes at a quantile from 0.0 to 1.0, in \
+        seconds |",
+    example: "let noise = load(#{ rate: 20, size: \"256Ki\", objects: 50 });\n\
+        run_for(\"5s\");\n\
+        noise.end();\n\
         print(`${noise.written} writes, 99 % within ${noise.took(0.99)} s`);",
     receiver: Receiver::Cluster,
     arity: 1..=1,
@@ -37,15 +41,12 @@ const DEMAND: Function = Function {
     name: "demand",
     group: Group::Faults,
     signatures: &["demand(target, cpu)", "demand(target, #{ … })"],
-    summary: "Sets the load on the pods of `target` from now on: `\"deployment/web\"`, another controller, or \
-        a single `\"pod/web-0\"`; in another namespace than `default` `\"shop:deployment/web\"`. `cpu` is what \
-        all ready pods need together, in equal shares, each capped by its limit; `cpu_per_pod` is what each \
-        running pod uses in addition; `memory` and `memory_per_pod` likewise. Each is a quantity, or a table of \
-        points `[time since the call, quantity]` with straight lines between them (`shape: \"steps\"`: steps), \
-        which starts over after `repeat`. A pod without a demand uses nothing; the demand of a pod overrides \
-        that of its controller. The kubelets sample the usage every 10 to 20 s, and the metrics server queries \
-        them every 15 s, so an autoscaler sees a change up to a minute late, and as an average. Requires \
-        `cluster(#{ metrics_server: true })`.",
+    summary: "Sets the CPU and memory use of the pods of a [target](#targets) from now on: `\"deployment/web\"`, \
+        another controller, or a single `\"pod/web-0\"`. A pod without a demand uses nothing; the demand of a pod \
+        overrides that of its controller. The kubelets sample the usage every 10 to 20 s, and the metrics server \
+        queries them every 15 s, so an autoscaler sees a change up to a minute late, and as an average. Requires \
+        `cluster(#{ metrics_server: true })`.\n\n\
+        Each amount is a quantity, or a table of points `[time since the call, quantity]`.",
     example: "demand(\"deployment/web\", \"300m\");\ndemand(\"deployment/web\", #{ cpu: [[\"0s\", \"200m\"], [\"2m\", \"1500m\"], [\"4m\", \"200m\"]], repeat: \"4m\" });",
     receiver: Receiver::Cluster,
     arity: 2..=2,

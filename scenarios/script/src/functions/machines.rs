@@ -15,11 +15,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_down",
         group: Group::Faults,
         signatures: &["registry_down()", "registry_down(what)", "registry_down(what, how)"],
-        summary: "Makes registries unreachable until `registry_up`: all of them, that of a host \
-            (`\"docker.io\"`), or for one image (`\"nginx:1.25\"`). `how` is `\"timeout\"` (default: a pull \
-            fails after 30 s with `i/o timeout`) or `\"refused\"` (at once, with `connection refused`). Images \
-            that are already on a node still start, unless their `imagePullPolicy` is `Always`.",
-        example: "registry_down();\nrun_for(\"2m\");\nregistry_up();\nregistry_down(\"docker.io\", \"refused\");",
+        summary: "Makes registries unreachable until the fault ends: all of them, that of a host (`\"docker.io\"`), \
+            or for one image (`\"nginx:1.25\"`). `how` is `\"timeout\"` (default: a pull fails after 30 s with \
+            `i/o timeout`) or `\"refused\"` (at once, with `connection refused`). Images that are already on a \
+            node still start, unless their `imagePullPolicy` is `Always`.",
+        example: "let fault = registry_down();\n\
+            run_for(\"1m\");\n\
+            fault.end();\n\
+            registry_down(\"docker.io\", \"refused\");",
         receiver: Receiver::Cluster,
         arity: 0..=2,
         run: down,
@@ -63,7 +66,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["registry_up()", "registry_up(what)"],
         summary: "Ends `registry_down`, `registry_slow`, `registry_limited` and `registry_lacks`, for all \
             registries or for the same `what`. `heal` does so as well.",
-        example: "registry_up(\"docker.io\");",
+        example: "registry_down(\"docker.io\");\nregistry_up(\"docker.io\");",
         receiver: Receiver::Cluster,
         arity: 0..=1,
         run: up,
@@ -72,14 +75,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "node_pressure",
         group: Group::Faults,
         signatures: &["node_pressure(node, #{ … })"],
-        summary: "Limits what a node, or each of a list, has left: `memory_available`, `nodefs_available`, \
-            `imagefs_available` as sizes or percentages, `pids` as a number or percentage. From then on the \
-            usage of its pods (and, on a disk, of images) is counted: a container uses the memory given in its \
-            pod's annotation `wavetank.dev/memory`, or else what it requests. Pods with this annotation can put \
-            a node under pressure without this function. The kubelet checks every 10 s; below a threshold it \
-            reports pressure, deletes unused images if the disk is short, and evicts pods, one at a time. The \
-            thresholds are the kubelet's defaults (100Mi; 10 % of nodefs, 15 % of imagefs; none for pids) or \
-            `eviction_hard` and `eviction_soft` of the cluster's `kubelet`.",
+        summary: "Limits the resources that a node, or each of a list, has left: sizes or percentages, for `pids` a \
+            number or percentage. From then on the usage of its pods (and, on a disk, of images) is counted: a \
+            container uses the memory given in its pod's annotation `wavetank.dev/memory`, or else what it \
+            requests. Pods with this annotation can put a node under pressure without this function.\n\n\
+            The kubelet checks every 10 s; below a threshold it reports pressure, deletes unused images if the \
+            disk is short, and evicts pods, one at a time. The thresholds are the kubelet's defaults (100Mi; 10 % \
+            of nodefs, 15 % of imagefs; none for pids) or `eviction_hard` and `eviction_soft` of the cluster's \
+            `kubelet`. After the fault has ended, the node still reports pressure for five minutes.",
         example: "node_pressure(\"worker-1\", #{ memory_available: \"50Mi\" });\nnode_pressure(\"worker-2\", #{ nodefs_available: \"5%\" });",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -91,7 +94,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["node_relief(node)"],
         summary: "Ends `node_pressure` on a node, or on each of a list. The node still reports pressure for five \
             minutes (`eviction_pressure_transition_period`).",
-        example: "node_relief(\"worker-1\");",
+        example: "node_pressure(\"worker-1\", #{ pids: \"2%\" });\nnode_relief(\"worker-1\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: relief,
@@ -100,11 +103,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "shutdown",
         group: Group::Faults,
         signatures: &["shutdown(node)"],
-        summary: "Shuts down a node (`worker-1` or `node/worker-1`), or each of a list; \
-            `restart(\"node/worker-1\")` boots it, as soon as it is off. If the cluster's `kubelet` has a \
-            `shutdown_grace_period`, the kubelet reports the node as not ready and stops its pods, critical ones \
-            last; otherwise the machine is off at once, as after `crash`.",
-        example: "shutdown(\"worker-1\");\nrun_for(\"1m\");\nrestart(\"node/worker-1\");",
+        summary: "Shuts down a machine, or each of a list; when the fault ends, it boots as soon as it is off. If \
+            the cluster's `kubelet` has a `shutdown_grace_period`, the kubelet reports the node as not ready and \
+            stops its pods, critical ones last; otherwise the machine is off at once, as after `crash`.",
+        example: "let fault = shutdown(\"node/worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: shutdown,
@@ -126,10 +128,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "remove_static_pod",
         group: Group::Faults,
         signatures: &["remove_static_pod(node, name)"],
-        summary: "Moves a manifest out of `/etc/kubernetes/manifests`: one that `static_pod` has added or, in a cluster \
-            with `like`, one of the control plane (`etcd`, `kube-apiserver`, `kube-controller-manager`, \
-            `kube-scheduler`). The kubelet stops the pod, and with it the component.",
-        example: "remove_static_pod(\"worker-1\", \"agent\");",
+        summary: "Moves a manifest out of `/etc/kubernetes/manifests`: one that `static_pod` has added or, in a \
+            cluster with `like`, one of the control plane (`etcd`, `kube-apiserver`, `kube-controller-manager`, \
+            `kube-scheduler`). The kubelet stops the pod, and with it the component, until the fault ends.",
+        example: "cluster(#{ like: \"kind\" });\n\
+            let fault = remove_static_pod(\"kind-control-plane\", \"kube-scheduler\");\n\
+            run_for(\"10s\");\n\
+            fault.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: remove_static_pod,
@@ -139,7 +144,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Faults,
         signatures: &["restore_static_pod(node, name)"],
         summary: "Moves a manifest back that `remove_static_pod` has moved away; the kubelet starts a new pod.",
-        example: "restore_static_pod(\"worker-1\", \"agent\");",
+        example: "cluster(#{ like: \"kind\" });\n\
+            remove_static_pod(\"kind-control-plane\", \"kube-scheduler\");\n\
+            restore_static_pod(\"kind-control-plane\", \"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: restore_static_pod,

@@ -14,21 +14,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "measure",
         group: Group::Objects,
-        signatures: &["measure()", "measure(name, value)", "measure(name, value, unit)"],
-        summary: "With a name and a value, states a figure of this run: a number, a duration such as `now()` (counted in \
-        seconds), `true` or `false`. `wavetank sweep` collects it over many seeds and settings. The unit is a text \
-        such as `\"%\"`, or a map: \
-        `#{ unit: \"%\", better: \"higher\" }` says that high values are good; without it low numbers and `true` are. \
-        Stated several times, the figure is a line over time, and its last value counts for the run.\n\n\
-        Without arguments, measures how the pods are distributed over the nodes now, and how long they waited for a \
-        node, as a map: `pods` and `pending` (with and without a node), `nodes`, `used_nodes`, `node_deviation`, \
-        `node_skew`, `zone_skew` (pods per node and zone; `()` with fewer than two zones), `cpu_used`, \
-        `memory_used` (mean over the used nodes, in percent), `cpu_stranded`, `memory_stranded` (the percentage \
-        of the free capacity that no pod with the largest requests could use), `wait_p50`, `wait_p95`, \
-        `wait_p99` (from creation to binding, in seconds; `()` if no pod was bound). `wavetank compare` shows \
-        the same figures side by side.",
-        example: "let m = measure();\nexpect(m.pending == 0 && m.used_nodes <= 3, \"the pods are packed\");\n\
-        measure(\"time to pack\", now());",
+        signatures: &["measure(name, value)", "measure(name, value, unit)"],
+        summary: "Records a figure of this run: a number, a duration such as `now()` (counted in seconds), `true` or \
+            `false`. `wavetank sweep` collects it over many seeds and settings. The unit is a text such as \
+            `\"%\"`, or a map: `#{ unit: \"%\", better: \"higher\" }` says that high values are good; without it \
+            low numbers and `true` are. Recorded several times, the figure is a line over time, and its last value \
+            counts for the run.",
+        example: "measure(\"ready pods\", pods().filter(|p| p.ready).len(), #{ better: \"higher\" });",
         receiver: Receiver::Cluster,
         arity: 0..=3,
         run: measure,
@@ -37,8 +29,19 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "placement",
         group: Group::Objects,
         signatures: &["placement()"],
-        summary: "Measures how the pods are distributed over the nodes now.",
-        example: "print(placement().used_nodes);",
+        summary: "Measures how the pods are distributed over the nodes now, and how long they waited for a node. \
+            `wavetank compare` shows the same figures side by side. Returns a map:\n\n\
+            | field | value |\n\
+            |---|---|\n\
+            | `pods`, `pending` | pods with and without a node |\n\
+            | `nodes`, `used_nodes` | all nodes, and those with pods |\n\
+            | `node_deviation`, `node_skew`, `zone_skew` | how unevenly the pods are spread over nodes and zones; \
+            `zone_skew` is `()` with fewer than two zones |\n\
+            | `cpu_used`, `memory_used` | mean over the used nodes, in percent |\n\
+            | `cpu_stranded`, `memory_stranded` | percentage of the free capacity that no pod with the largest \
+            requests could use |\n\
+            | `wait_p50`, `wait_p95`, `wait_p99` | seconds from creation to binding; `()` if no pod was bound |",
+        example: "let spread = placement();\nprint(`${spread.pods} pods on ${spread.used_nodes} nodes`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
         run: placement,

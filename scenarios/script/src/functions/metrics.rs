@@ -13,20 +13,29 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "metrics",
     group: Group::Etcd,
     signatures: &["metrics(\"etcd\")", "metrics(\"etcd\", window)", "metrics(\"apiserver\", window)"],
-    summary: "The metrics of the etcd members, as a map with an entry for each member, `etcd-0`, `etcd-1` …; \
-            it prints nothing. A member has `up` and `name`, and while it is up: `leader`, `has_leader`, \
-            `learner`, `db_size`, `db_size_in_use` and `quota` in bytes, `keys`, `revision`, `compact_revision`, \
-            `watchers`, `leader_changes`, `proposals_applied`, `proposals_committed`, `proposals_pending`, \
-            `proposals_failed`, `slow_applies`, `slow_reads`, `failed_reads`, `late_heartbeats`, `puts`, \
-            `deletes`, `ranges`, `txns`, `events`, `leases_granted`, `leases_revoked`, `wal_bytes`, `alarms` (a \
-            list of names), and the histograms `fsync`, `commit`, `apply` and `defrag`, each with `count`, \
-            `sum`, `p50`, `p90`, `p99` in seconds; quantiles are estimated from the buckets, as in Prometheus, \
-            and are `()` without observations. With a window such as `\"1m\"`, `fsync` and `commit` cover only \
-            that time, with finer quantiles. For the API servers together there are `reads` and `writes` (with \
-            `count`, `p50`, `p90`, `p99`), `watches` (number opened) and `errors` (429, and 500 or higher) \
-            within the window.",
-    example: "for member in metrics(\"etcd\").values() {\n    \
-            expect(member.fsync.p99 < 0.01, \"the disks are fast enough\");\n}",
+    summary: "Returns the metrics of the etcd members or of the API servers; it prints nothing. For `\"etcd\"` it is \
+        a map with an entry for each member, `etcd-0`, `etcd-1` …. A member that is down has only `up` and `name`.\n\n\
+        | field of a member | value |\n\
+        |---|---|\n\
+        | `name` | its name |\n\
+        | `up`, `leader`, `has_leader`, `learner` | `true` or `false` |\n\
+        | `db_size`, `db_size_in_use`, `quota`, `wal_bytes` | bytes |\n\
+        | `keys`, `revision`, `compact_revision`, `watchers`, `proposals_pending` | current values |\n\
+        | `leader_changes`, `proposals_applied`, `proposals_committed`, `proposals_failed` | counters of Raft |\n\
+        | `slow_applies`, `slow_reads`, `failed_reads`, `late_heartbeats` | counters of delays and failures |\n\
+        | `puts`, `deletes`, `ranges`, `txns`, `events`, `leases_granted`, `leases_revoked` | counters of \
+        operations |\n\
+        | `alarms` | a list of names |\n\
+        | `fsync`, `commit`, `apply`, `defrag` | histograms: `count`, and `sum`, `p50`, `p90`, `p99` in seconds |\n\n\
+        Quantiles are estimated from the buckets, as in Prometheus, and are `()` without observations. With a \
+        window such as `\"1m\"`, `fsync` and `commit` cover only that time, with finer quantiles. `\"apiserver\"` \
+        covers all API servers together within the window:\n\n\
+        | field | value |\n\
+        |---|---|\n\
+        | `reads`, `writes` | each with `count`, `p50`, `p90`, `p99` |\n\
+        | `watches` | number of watches opened |\n\
+        | `errors` | number of responses with status 429, or 500 and higher |",
+    example: "expect(metrics(\"etcd\").values().all(|member| member.fsync.p99 < 0.1), \"the disks are fast enough\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,
     run: metrics,

@@ -156,11 +156,7 @@ mod tests {
             let name = function.name;
             assert!(names.insert(name), "{name} is in two tables");
             assert!(!function.signatures.is_empty() && !function.summary.is_empty(), "{name} says nothing");
-            assert!(
-                function.summary.ends_with('.') || function.summary.ends_with("```"),
-                "{name}: {}",
-                function.summary
-            );
+            assert!(function.summary.ends_with(['.', '|']), "{name}: {}", function.summary);
             assert!(function.example.contains(name), "{name}: the example does not show it");
             for signature in function.signatures {
                 assert!(signature.contains(&format!("{name}(")), "{name}: {signature}");
@@ -169,15 +165,6 @@ mod tests {
                 let receiver = usize::from(signature.split_once('(').is_some_and(|(head, _)| head.contains('.')));
                 assert!(function.arity.contains(&(count + receiver)), "{name}: {signature} has {count} arguments");
             }
-        }
-    }
-
-    #[test]
-    fn every_example_is_a_script() {
-        let mut engine = Engine::new();
-        engine.set_strict_variables(false);
-        for function in all() {
-            engine.compile(function.example).unwrap_or_else(|error| panic!("{}: {error}", function.name));
         }
     }
 }

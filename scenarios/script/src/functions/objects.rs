@@ -37,9 +37,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "list",
         group: Group::Objects,
         signatures: &["list(kind)", "list(kind, namespace)"],
-        summary: "The objects of a kind, by any name that kubectl accepts: `\"deployments\"`, `\"rs\"`, \
-            `\"events\"`. The namespace is `default` if it is not given; `\"*\"` means all.",
-        example: "for event in list(\"events\") { print(event.reason); }",
+        summary: "The objects of a kind, by any name that kubectl accepts: `\"deployments\"`, `\"rs\"`, `\"events -n \
+            shop\"`, `\"pods -A\"`. The namespace is `default` if it is not given; `\"*\"` means all.",
+        example: "for service in list(\"services\") { print(service.name); }",
         receiver: Receiver::Cluster,
         arity: 1..=2,
         run: list,
@@ -47,9 +47,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "get",
         group: Group::Objects,
-        signatures: &["get(kind, name)", "get(kind, name, namespace)"],
-        summary: "One object, or `()` if it does not exist.",
-        example: "let web = get(\"deployment\", \"web\");\nexpect(web != (), \"the deployment exists\");",
+        signatures: &["get(\"KIND/NAME\")", "get(kind, name)"],
+        summary: "One object, or `()` if it does not exist. `\"KIND/NAME\"` is a [target](#targets).",
+        example: "let web = get(\"deployment/web\");\n\
+            expect(web != (), \"the deployment exists\");\n\
+            print(web.ready_replicas);",
         receiver: Receiver::Cluster,
         arity: 1..=3,
         run: get,

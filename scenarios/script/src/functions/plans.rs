@@ -16,14 +16,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "during",
         group: Group::Faults,
         signatures: &["during(from, to, fault)", "during(length, fault)"],
-        summary: "Breaks something for a limited time: the closure starts faults with the functions of this \
-            chapter at `from`, and exactly these faults are undone at `to`. Both times count from the start of \
-            the script, as for `at`. With a length instead, it starts now and lasts that long. Faults end \
-            independently of each other: a link that two faults have cut works again when both have ended, and a \
-            killed process starts again when no fault keeps it down. `heal`, `restart` and `resume` end them \
-            earlier.",
-        example: "during(\"30s\", \"2m\", || partition(\"worker-1\", \"kube-apiserver\"));\nduring(\"1m\", || { crash(\"etcd-0\"); \
-            slow_cpu(\"kube-scheduler\", 10); });\nrun_for(\"3m\");",
+        summary: "Breaks something for a limited time: the closure starts faults at `from`, and exactly these faults \
+            are undone at `to`. Both times count from the start of the script, as for `at`. With a length instead, \
+            it starts now and lasts that long. Faults end independently of each other: a link that two faults have \
+            cut works again when both have ended, and a killed process starts again when no fault keeps it down. \
+            `.end()` and the repairs by name end them earlier. `health` and `remove_static_pod` are not undone: \
+            use their handles.",
+        example: "during(\"30s\", \"50s\", || partition(\"worker-1\", \"kube-apiserver\"));\n\
+            during(\"40s\", || { crash(\"etcd-0\"); slow_cpu(\"kube-scheduler\", 10); });\n\
+            run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
         run: during,
@@ -32,9 +33,27 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "chaos",
         group: Group::Faults,
         signatures: &["chaos(#{ … })"],
-        summary: chaos::SUMMARY,
-        example: "chaos(#{ node_mtbf: \"2h\", node_mttr: \"10m\", apiserver_mtbf: \"1h\", link_mtbf: \"4h\", to: \"24h\" });\n\
-            run_until(\"24h\");",
+        summary: "Starts random faults from now on. The times between failures and to repairs are exponentially \
+            distributed and depend on the run's seed. Each fault ends like one of `during`.\n\n\
+            | key | meaning |\n\
+            |---|---|\n\
+            | `KIND_mtbf` | mean time from a repair to the next failure of each instance |\n\
+            | `KIND_mttr` | mean time to its repair |\n\
+            | `to` | no fault starts after this time, counted from the start of the script (default: an hour from \
+            now) |\n\
+            | `seed` | another number gives other faults in the same run |\n\
+            | `disk_slow_fsync` | duration of an fsync in a fault of the kind `disk_slow` (default 100ms) |\n\n\
+            | kind | fault | default of `_mttr` |\n\
+            |---|---|---|\n\
+            | `node` | a machine loses power | 10m |\n\
+            | `zone` | all nodes of a zone lose power | 15m |\n\
+            | `kubelet` | a kubelet is killed | 1m |\n\
+            | `etcd` | a member is killed | 1m |\n\
+            | `apiserver`, `scheduler`, `controller_manager` | a replica is killed | 30s |\n\
+            | `link` | a node is cut off from all API servers | 2m |\n\
+            | `disk_slow` | the disk of an etcd member is slow | 5m |",
+        example: "chaos(#{ node_mtbf: \"10m\", node_mttr: \"1m\", scheduler_mtbf: \"10m\", to: \"5m\" });\n\
+            run_until(\"8m\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: chaos,
@@ -43,16 +62,23 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "resilience",
         group: Group::Faults,
         signatures: &["resilience()"],
-        summary: "Reports what the faults so far have caused, as a map: `faults`, each with `fault`, `began`, \
-            `ended`, `detected_after`, `detected_by` (a node that is not ready, a pod marked unready, a new \
-            leader), `degraded` and `recovered_after` (all workloads have their desired pods again); \
-            `workloads`, each with `workload` (`deployment/web`), `below_desired` and `without_any` (durations), \
-            `lowest_available`, `desired`, `available`, `pods_created`, `pods_evicted`, `restarts`, `requests` \
-            and `requests_lost`; and `text`, the same as tables. Times are in seconds; unknown values are `()`. \
-            A pod is available while it is Ready and its machine has power. The report covers the time since the \
-            first fault; without a fault the lists are empty. `wavetank run --out` writes it to resilience.txt \
-            and .json, and draws resilience.svg and .png.",
-        example: "during(\"30s\", \"2m\", || crash(\"node/worker-1\"));\nrun_for(\"10m\");\nprint(resilience().text);",
+        summary: "Reports what the faults so far have caused, as a map. It covers the time since the first fault; \
+            without a fault the lists are empty. Times are in seconds, and unknown values are `()`. A pod is \
+            available while it is Ready and its machine has power. Every run with a fault writes the report to \
+            `resilience.txt` and `.json`, and draws `resilience.svg` and `.png`.\n\n\
+            | list | field | value |\n\
+            |---|---|---|\n\
+            | `faults` | `fault`, `began`, `ended` | its name and times |\n\
+            | `faults` | `detected_after`, `detected_by` | the first reaction: a node that is not ready, a pod \
+            marked unready, a new leader |\n\
+            | `faults` | `degraded`, `recovered_after` | its effect on workloads, and the time until all have \
+            their desired pods again |\n\
+            | `workloads` | `workload` | such as `deployment/web` |\n\
+            | `workloads` | `below_desired`, `without_any` | how long it had too few pods, and none |\n\
+            | `workloads` | `lowest_available`, `desired`, `available` | numbers of pods |\n\
+            | `workloads` | `pods_created`, `pods_evicted`, `restarts`, `requests`, `requests_lost` | counters |\n\n\
+            The field `text` has the same as tables.",
+        example: "during(\"30s\", \"2m\", || crash(\"node/worker-1\"));\nrun_for(\"3m\");\nprint(resilience().text);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
         run: resilience,

@@ -15,18 +15,27 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "health",
         group: Group::Faults,
         signatures: &["health(pods, probe, outcome)"],
-        summary: "Sets how the programs of some pods answer their probes from now on, without writing anything to \
-            the API. Select pods by name, by workload (`\"deployment/web\"`) or by labels (`\"app=web\"`), each \
-            with an optional ` -n NAMESPACE`, or pass a pod or a list that `pods()` has returned; a selection by \
-            workload or labels includes pods created later. The probe is `\"liveness\"`, `\"readiness\"`, \
-            `\"startup\"` or `\"all\"`. The outcome is `ok`, an HTTP status such as `500`, `refused`, `timeout`, \
-            `slow 3s` (the answer takes that long), `fail` or `fail TEXT` (a command with that output), or a \
-            schedule with times from now: `\"500, 30s: ok\"`. With `until restart` at the end, a restarted \
-            container follows its annotations again, as after a deadlock; `\"\"` removes the setting. The \
-            annotations `wavetank.dev/health`, and `wavetank.dev/liveness`, `/readiness`, `/startup` for one \
+        summary: "Sets how the programs of some pods answer their probes until the fault ends, without writing \
+            anything to the API. `pods` is a [target](#targets): a pod's name, a workload (`\"deployment/web\"`) \
+            or labels (`\"app=web\"`); or a pod or a list that `pods()` has returned. A workload or labels include \
+            pods created later. The probe is `\"liveness\"`, `\"readiness\"`, `\"startup\"` or `\"all\"`.\n\n\
+            | outcome | the probe |\n\
+            |---|---|\n\
+            | `ok` | succeeds |\n\
+            | `500` | gets this HTTP status |\n\
+            | `refused`, `timeout` | gets no connection, or no answer |\n\
+            | `slow 3s` | gets its answer after that time |\n\
+            | `fail`, `fail TEXT` | fails as a command with that output |\n\
+            | `500, 30s: ok` | follows a schedule, with times from now |\n\
+            | `500 until restart` | follows the annotations again when the container has restarted, as after a \
+            deadlock |\n\n\
+            The annotations `wavetank.dev/health`, and `wavetank.dev/liveness`, `/readiness`, `/startup` for one \
             kind of probe, each also with `.CONTAINER`, do the same for a pod; their times count from the \
             container's start.",
-        example: "health(\"deployment/web\", \"readiness\", \"500\");\nrun_for(\"1m\");\nhealth(pods()[0], \"liveness\", \"timeout until restart\");",
+        example: "let sick = health(\"deployment/web\", \"readiness\", \"500\");\n\
+            run_for(\"1m\");\n\
+            sick.end();\n\
+            health(pods()[0], \"liveness\", \"timeout until restart\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
         run: health,
@@ -38,7 +47,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Makes the programs of some pods, or of one container in each, print a text now, which `kubectl \
             logs` shows. Pods are selected as for `health`. Their regular output is set by the annotation \
             `wavetank.dev/log` (or `wavetank.dev/log.CONTAINER`), with one entry per line: `starting`, `5s: \
-            listening`, `every 10s: GET /`; without it, by the `echo` commands of the container's own script.",
+            listening`, `every 10s: GET /`; without it, the log has what the container's own script or its \
+            simulated server prints.",
         example: "prints(\"deployment/web\", \"panic: out of file descriptors\");\nkubectl(\"logs deployment/web --tail=1\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
@@ -48,11 +58,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "kill_container",
         group: Group::Faults,
         signatures: &["kill_container(pods)", "kill_container(pods, container)"],
-        summary: "Kills the containers of some pods, or one container in each, with SIGKILL; the kubelet restarts them \
-            as their restart policies say. Pods are selected as for `health`. In a cluster with `like`, a container \
-            of the control plane takes its component with it: the scheduler schedules nothing until the kubelet has \
-            started its container again.",
-        example: "kill_container(\"deployment/web\");\nkill_container(\"app=web -n shop\", \"proxy\");",
+        summary: "Kills the containers of some pods, or one container in each, with SIGKILL; the kubelet restarts \
+            them as their restart policies say, so `.end()` has nothing to do. Pods are selected as for `health`. \
+            In a cluster with `like`, a container of the control plane takes its component with it: the scheduler \
+            schedules nothing until the kubelet has started its container again.",
+        example: "kill_container(\"deployment/web\");\n\
+            run_for(\"20s\");\n\
+            kill_container(\"app=web -n default\", \"nginx\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
         run: kill_container,
@@ -61,10 +73,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "on_exec",
         group: Group::Faults,
         signatures: &["on_exec(pods, command, output)", "on_exec(pods, command, output, exit_code)"],
-        summary: "Sets the output and the exit code (default 0) of a command that `kubectl exec` runs in some \
-            pods, from now on. Pods are selected as for `health`, including those created later. The annotation \
-            `wavetank.dev/exec.COMMAND`, with the first word of the command, does the same for a pod; `echo`, \
-            `date`, `hostname`, `sleep` and similar commands work without it. Containers run no other commands.",
+        summary: "Sets the output and the exit code (default 0) of a command that `kubectl exec` runs in some pods, \
+            from now on. Pods are selected as for `health`, including those created later. The annotation \
+            `wavetank.dev/exec.COMMAND`, with the first word of the command, does the same for a pod. Use it for \
+            programs that are not simulated: a shell and its tools [run in containers](../guides/containers.md) \
+            without it.",
         example: "on_exec(\"deployment/web\", \"nginx -v\", \"nginx version: nginx/1.25.5\");\nkubectl(\"exec deployment/web -- nginx -v\");",
         receiver: Receiver::Cluster,
         arity: 3..=4,

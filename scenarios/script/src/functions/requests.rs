@@ -16,9 +16,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["request(#{ … })"],
         summary: "Sends an HTTP request to the API server, as a program outside the cluster does; it does not wait, \
             and prints nothing. `wavetank serve` records the requests of real clients in this form. The map has \
-            `id` (a number, for `hang_up`), `method`, `target` (path and query), and perhaps `type` (of the body), \
-            `program`, `user` (its name; the administrator by default) and `body`.",
-        example: "request(#{ id: 1, method: \"DELETE\", target: \"/api/v1/namespaces/default/pods/web-0\" });",
+            `id` (a number, for `hang_up`), `method`, `target` (path and query), and optionally `type` (of the \
+            body), `program`, `user` (its name; the administrator by default) and `body`.",
+        example: "request(#{ id: 1, method: \"DELETE\", target: \"/api/v1/namespaces/default/services/web\" });\n\
+            run_for(\"1s\");\n\
+            expect(get(\"service/web\") == (), \"the Service is gone\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: request,
@@ -27,12 +29,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "input",
         group: Group::Commands,
         signatures: &["input(id, text)", "input(id, text, #{ base64: true })", "input(id)"],
-        summary: "Sends input for the command of a request that goes on: `exec` or `attach` with a protocol such as \
-            `v5.channel.k8s.io` as its `type`. At a terminal it is what is typed, with `\\r` for Enter. Binary data is \
-            in Base64. Without text, the input ends.",
-        example: "let target = \"/api/v1/namespaces/default/pods/web-0/exec?command=cat&stdin=true&stdout=true\";\n\
+        summary: "Sends input for the command of a long-running request: `exec` or `attach` with a protocol such as \
+            `v5.channel.k8s.io` as its `type`. At a terminal it is what is typed, with `\\r` for Enter. Binary \
+            data is in Base64. Without text, the input ends.",
+        example: "let target = \
+            `/api/v1/namespaces/default/pods/${pods()[0].name}/exec?command=cat&stdin=true&stdout=true`;\n\
             request(#{ id: 3, method: \"GET\", target: target, type: \"v5.channel.k8s.io\" });\n\
-            input(3, \"hello\\n\");\ninput(3);",
+            input(3, \"hello\\n\");\n\
+            input(3);",
         receiver: Receiver::Cluster,
         arity: 1..=3,
         run: input,
@@ -41,7 +45,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "hang_up",
         group: Group::Commands,
         signatures: &["hang_up(id)"],
-        summary: "Ends a request that goes on, such as a watch: its client has closed the connection.",
+        summary: "Ends a long-running request, such as a watch: its client has closed the connection.",
         example: "request(#{ id: 2, method: \"GET\", target: \"/api/v1/pods?watch=true\" });\nrun_for(\"10s\");\nhang_up(2);",
         receiver: Receiver::Cluster,
         arity: 1..=1,

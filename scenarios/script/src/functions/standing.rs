@@ -18,7 +18,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "States a condition that must hold from now on until the script ends. The condition is a closure that \
             reads objects; it is tested whenever one of them changes, while the script lets time pass. The first time it \
             does not hold, the failure is reported with the change that broke it, and the script continues.",
-        example: "always(|| pods().len() <= 5, \"never more than five pods\");\nkubectl(\"rollout restart deployment web\");\n\
+        example: "always(|| get(\"deployment/web\").available_replicas >= 3, \"three pods are available\");\n\
+            kubectl(\"rollout restart deployment web\");\n\
             run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -29,7 +30,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Checks,
         signatures: &["never(condition, message)"],
         summary: "The opposite of `always`: a condition that must not hold at any time from now on until the script ends.",
-        example: "never(|| pods().some(|p| p.restarts > 0), \"no container restarts\");\nrun_for(\"10m\");",
+        example: "never(|| pods().some(|p| p.restarts > 0), \"no container restarts\");\nrun_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: |call| state(call, Sort::Never),
@@ -40,8 +41,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["eventually(condition, message)"],
         summary: "States a condition that must hold at some time before the script ends. Unlike `expect_within` it does \
             not wait; it is tested like the condition of `always`.",
-        example: "eventually(|| get(\"job\", \"backup\").status.succeeded == 1, \"the backup is done\");\ncrash(\"node/worker-1\");\n\
-            run_for(\"10m\");",
+        example: "kubectl(\"create job backup --image=busybox -- sleep 5\");\n\
+            eventually(|| get(\"job/backup\").status.succeeded == 1, \"the backup is done\");\n\
+            run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: |call| state(call, Sort::Eventually),
@@ -49,11 +51,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "within",
         group: Group::Checks,
-        signatures: &["within(time, condition, message)"],
+        signatures: &["within(time, condition, message)", "within(condition, message, time)"],
         summary: "States a condition that must hold at some time in the next `time`. Unlike `expect_within` it does not \
             wait, so the script can break something meanwhile.",
-        example: "within(\"30s\", || pods().filter(|p| p.ready).len() == 3, \"all pods are back\");\ncrash(\"node/worker-1\");\n\
-            run_for(\"1m\");",
+        example: "kubectl(\"scale deployment web --replicas=5\");\n\
+            within(\"30s\", || get(\"deployment/web\").ready_replicas == 5, \"five pods are ready\");\n\
+            crash(\"etcd-0\");\n\
+            run_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
         run: |call| {

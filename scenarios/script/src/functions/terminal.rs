@@ -20,12 +20,12 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "shell",
     group: Group::Commands,
     signatures: &["shell(command)", "shell(command, time)"],
-    summary: "Types a command at the learner's terminal, a bash on a machine beside the cluster, and waits until it is \
-        done, at most for `time`; then Ctrl-C ends it. Pipes, variables, loops and files work, and stay for later \
-        commands. `kubectl`, `etcdctl`, `curl`, `jq` and the usual text tools are there. The files of the script's \
-        folder are in the directory in which the terminal starts; what commands write stays in the simulation. After \
-        `kubectl exec -it web -- sh` commands go to the container until `exit`. Returns the exit `code`, `stdout` and \
-        `stderr`.",
+    summary: "Types a command at the learner's terminal, a bash on a machine beside the cluster, and waits until it \
+        is done, at most for `time`; then Ctrl-C stops it. Pipes, variables, loops and files work, and are kept \
+        for later commands. `kubectl`, `etcdctl`, `curl`, `jq` and the usual text tools are there. The files of \
+        the script's folder are in the directory in which the terminal starts; what commands write stays in the \
+        simulation. After `kubectl exec -it web -- sh` commands go to the container until `exit`. Returns the exit \
+        `code`, `stdout` and `stderr`.",
     example: "shell(\"NODE=$(kubectl get nodes -o name | head -1)\");\nshell(\"kubectl cordon $NODE\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,

@@ -38,7 +38,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Schedules an action: the closure runs at that virtual time, counted from the start of the \
             script, while the script waits in `run_for`, `wait`, `kubectl` or the like. `\"+200ms\"` counts from \
             now. If the action itself waits, the script waits with it.",
-        example: "at(\"10s\", || kubectl(\"delete pod web-0\"));\nrun_for(\"30s\");",
+        example: "at(\"10s\", || kubectl(\"scale deployment web --replicas=1\"));\nrun_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: at,
@@ -48,7 +48,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Time,
         signatures: &["now()"],
         summary: "Virtual time since the start of the script, as a duration such as \"1m2.5s\".",
-        example: "print(`it is ${now()}`);",
+        example: "run_until(\"90s\");\nprint(`it is ${now()}`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
         run: now,
@@ -58,7 +58,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Time,
         signatures: &["seconds()", "seconds(duration)"],
         summary: "Virtual time since the start of the script, or a duration, in seconds, for arithmetic.",
-        example: "let before = seconds();\nkubectl(\"get pods\");\nprint(`that took ${seconds() - before} s`);",
+        example: "run_until(\"90s\");\nprint(seconds() - seconds(\"1m\"));",
         receiver: Receiver::Cluster,
         arity: 0..=1,
         run: seconds,

@@ -22,23 +22,18 @@ const TRAFFIC: Function = Function {
     name: "traffic",
     group: Group::Faults,
     signatures: &["traffic(service)", "traffic(service, #{ … })"],
-    summary: "Sends requests to a Service, `\"service/web\"` or `\"shop:service/web\"`, from now on until \
-        `.stop()`. Each request is simulated: the kube-proxy rules of its node choose a pod, which answers, \
-        refuses or does not respond, depending on its state at that moment. The map's keys, all optional: `rps`, \
-        requests per second (default 10); `arrivals`, `\"poisson\"` (default) or `\"even\"`; `from`, a node or a \
-        list of nodes on which the clients run (default: every node), or `\"outside\"`, through the node ports \
-        of all nodes or of those in `via`; `port`, a name or number of the Service's ports (default: its first); \
-        `latency` one way (default 1ms) and `service_time` in the pod (default 30ms), each a duration, `#{ \
-        median: \"30ms\", p90: \"80ms\" }`, or `#{ mean: \"30ms\" }`; `concurrency`, requests that a pod handles \
-        at the same time (default 8), and `queue`, requests that can wait there (default 100); `timeout` of each \
-        attempt (default 1s); `retries` after the first attempt, without a delay (default 0); `keep_alive`, \
-        connections that the clients of a node keep open (`true` means 10; by default each request opens its \
-        own); `name` (default: the Service's). Nodes through which requests go get a kube-proxy if the cluster \
-        has none (`cluster(#{ kube_proxy: true })`), and the first request waits until it has written its rules. \
-        The annotations `wavetank.dev/listens-after` and `wavetank.dev/drains` define when a pod listens. \
-        `.sent`, `.served`, `.lost`, `.retried` and `.in_flight` are counters; `traffic_report` has the details.",
-    example: "let users = traffic(\"service/web\", #{ rps: 50, from: \"worker-1\", service_time: \"30ms\", retries: 1 });\n\
-        run_for(\"1m\");\nusers.stop();\nexpect(users.lost == 0, \"no request is lost\");",
+    summary: "Sends requests to a Service, the [target](#targets), from now on until `.end()`. Each request is \
+        simulated: the kube-proxy rules of its node choose a pod, which answers, refuses or does not respond, \
+        depending on its state at that moment. The annotations `wavetank.dev/listens-after` and \
+        `wavetank.dev/drains` define when a pod listens.\n\n\
+        Nodes through which requests go get a kube-proxy if the cluster has none (`cluster(#{ kube_proxy: true \
+        })`), and the first request waits until it has written its rules. The handle has the counters `sent`, \
+        `served`, `lost`, `retried` and `in_flight`; `traffic_report` has the details.",
+    example: "let users = traffic(\"service/web\", #{ rps: 50, from: \"worker-1\", service_time: \"30ms\", retries: \
+        2 });\n\
+        run_for(\"10s\");\n\
+        users.end();\n\
+        expect(users.lost == 0, \"no request is lost\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,
     run: traffic,
@@ -48,15 +43,26 @@ const TRAFFIC_REPORT: Function = Function {
     name: "traffic_report",
     group: Group::Objects,
     signatures: &["traffic_report(traffic)"],
-    summary: "Reports what has happened to the requests of `traffic` so far, as a map with `name`, `service`, \
-        `sent`, `served`, `lost`, `in_flight`, `retried` (attempts after the first), `by_cause` (a map of \
-        `refused`, `timeout`, `reset`, `overloaded`), `p50`, `p90`, `p99` (seconds from the first attempt to the \
-        answer, or `()`), `worst_gap` and `worst_gap_at` (the longest time between two answers and when it \
-        began, in seconds), and `windows`: for each period in which requests were lost `at`, `lasted` (seconds; \
-        `()` if it has not ended), `lost`, `by_cause`, `why` and `pod` of the first lost request, and `because`, \
-        its chain of causes. Windows come from the trace, so there are none with `trace: \"fingerprint\"`.",
-    example: "let users = traffic(\"service/web\");\nrun_for(\"1m\");\nlet seen = traffic_report(users);\n\
-        print(`${seen.lost} of ${seen.sent} lost, 99 % within ${seen.p99} s`);",
+    summary: "Reports what has happened to the requests of `traffic` so far, as a map:\n\n\
+        | field | value |\n\
+        |---|---|\n\
+        | `name`, `service` | the names of the traffic and of its Service |\n\
+        | `sent`, `served`, `lost`, `in_flight` | numbers of requests |\n\
+        | `retried` | attempts after the first |\n\
+        | `by_cause` | lost requests: a map of `refused`, `timeout`, `reset`, `overloaded` |\n\
+        | `p50`, `p90`, `p99` | seconds from the first attempt to the answer, or `()` |\n\
+        | `worst_gap`, `worst_gap_at` | the longest time between two answers and when it began, in seconds |\n\
+        | `windows` | the periods in which requests were lost; they come from the trace, so there are none with \
+        `trace: \"fingerprint\"` |\n\n\
+        | field of a window | value |\n\
+        |---|---|\n\
+        | `at`, `lasted` | its start and length in seconds; `lasted` is `()` if it has not ended |\n\
+        | `lost`, `by_cause` | its lost requests, as above |\n\
+        | `why`, `pod`, `because` | of the first lost request: its cause, its pod, and the chain of causes |",
+    example: "let users = traffic(\"service/web\");\n\
+        run_for(\"10s\");\n\
+        let seen = traffic_report(users);\n\
+        print(`${seen.lost} of ${seen.sent} lost`);",
     receiver: Receiver::Cluster,
     arity: 1..=1,
     run: traffic_report,

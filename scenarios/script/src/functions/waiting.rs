@@ -29,15 +29,18 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "wait",
     group: Group::Waiting,
     signatures: &["wait(target, state)", "wait(target, state, timeout)", "process.wait()", "process.wait(timeout)"],
-    summary: "Lets virtual time pass until the target is in a state, for at most 2 minutes or the timeout; \
-        then the script stops with an error that describes the actual state. It reads the stored objects and \
-        sends no request. The target is `kind/name` or a kind, which means all its objects and at least one; \
-        `-n`, `-A` and `-l key=value` restrict it as for kubectl. The state is a condition type \
-        (`\"Available\"`, `\"Ready\"`, `\"Complete\"`, `\"Ready=False\"`), a phase (`\"Running\"`, \
-        `\"Succeeded\"`), `\"created\"` or `\"deleted\"`. On a process, `wait` waits for its end and returns `#{ \
-        code, stdout, stderr }`.",
-    example: "wait(\"deployment/web\", \"Available\");\n\
-        wait(\"pods -l app=web -n shop\", \"Ready\", \"5m\");\nwait(\"pod/web-0\", \"deleted\");",
+    summary: "Lets virtual time pass until a [target](#targets) is in a state, for at most 2 minutes or the timeout; \
+        then the script stops with an error that describes the actual state. It reads the stored objects and sends \
+        no request. A kind without a name means all its objects, and at least one. On a process, `wait` waits for \
+        its exit and returns `#{ code, stdout, stderr }`.\n\n\
+        | state | examples |\n\
+        |---|---|\n\
+        | a condition | `\"Available\"`, `\"Ready\"`, `\"Complete\"`, `\"Ready=False\"` |\n\
+        | a phase | `\"Running\"`, `\"Succeeded\"` |\n\
+        | existence | `\"created\"`, `\"deleted\"` |",
+    example: "wait(\"pods -l app=web -n default\", \"Ready\", \"5m\");\n\
+        kubectl(\"delete service web\");\n\
+        wait(\"service/web\", \"deleted\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
     run: wait,

@@ -36,9 +36,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_down",
         group: Group::Faults,
         signatures: &["webhook_down(name)"],
-        summary: "Stops the server behind a webhook but keeps its configuration: connections are refused until \
-            `webhook_up`. With `failurePolicy: Fail`, all requests that it has to admit are rejected.",
-        example: "webhook_down(\"sidecar\");\nrun_for(\"1m\");\nwebhook_up(\"sidecar\");",
+        summary: "Stops the server behind a webhook but keeps its configuration: connections are refused until the \
+            fault ends. With `failurePolicy: Fail`, all requests that it has to admit are rejected.",
+        example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
+            let fault = webhook_down(\"gate\");\n\
+            run_for(\"1m\");\n\
+            fault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: webhook_down,
@@ -47,9 +50,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_slow",
         group: Group::Faults,
         signatures: &["webhook_slow(name, latency)"],
-        summary: "Makes the server behind a webhook take this long for each answer, until `webhook_up`. A call \
+        summary: "Makes the server behind a webhook take this long for each answer, until the fault ends. A call \
             fails when it takes longer than the timeout in the configuration.",
-        example: "webhook_slow(\"sidecar\", \"8s\");",
+        example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
+            webhook_slow(\"gate\", \"8s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
         run: webhook_slow,
@@ -59,7 +63,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Faults,
         signatures: &["webhook_up(name)"],
         summary: "Ends `webhook_down` and `webhook_slow`.",
-        example: "webhook_up(\"sidecar\");",
+        example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
+            webhook_down(\"gate\");\n\
+            webhook_up(\"gate\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
         run: webhook_up,

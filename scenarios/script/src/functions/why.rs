@@ -13,13 +13,19 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",
     group: Group::Objects,
-    signatures: &["why(\"KIND/NAME\")", "why(\"KIND/NAME\", state)", "why(\"KIND/NAME\", state, namespace)"],
-    summary: "Shows when and why an object reached a state, such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`: prints \
-        the steps that led to it, from the command on, with the time that each took. Without a state it is the latest \
-        one; of a Deployment, StatefulSet or DaemonSet the latest rollout. Returns a map: `object`, `namespace`, \
-        `state`, `at` and `took` in seconds, and `steps`, a list with `at`, `took`, `component`, `text` and `share` (of \
-        the whole time, in percent). `wavetank why` does the same for a finished run.",
-    example: "let story = why(\"deployment/web\");\nexpect(story.took < 10.0, \"the rollout was quick\");",
+    signatures: &["why(\"KIND/NAME\")", "why(\"KIND/NAME\", state)"],
+    summary: "Shows when and why an object, the [target](#targets), reached a state such as `\"Ready\"`, \
+        `\"Scheduled\"` or `\"Deleted\"`: prints the steps that led to it, from the command on, with the time that \
+        each took. Without a state it is the latest one; of a Deployment, StatefulSet or DaemonSet the latest \
+        rollout. Without a namespace it searches all. `wavetank why` does the same for a finished run. Returns a \
+        map:\n\n\
+        | field | value |\n\
+        |---|---|\n\
+        | `object`, `namespace`, `state` | what is explained |\n\
+        | `at`, `took` | when the state was reached, and how long that took, in seconds |\n\
+        | `steps` | a list: `at`, `took`, `component`, `text` and `share` (of the whole time, in percent) |",
+    example: "let story = why(`pod/${pods()[0].name}`, \"Scheduled\");\n\
+        expect(story.took < 1.0, \"the pod was scheduled quickly\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
     run: why,

@@ -41,8 +41,8 @@ pub const CLUSTER: &[Key] = &[
     key(
         "from",
         "\"dump.json\"",
-        "a file or folder in which a cluster was saved, for example with `kubectl get all,nodes -A -o yaml`, or a list of \
-            them; the script starts at the time of saving, see [Start from your cluster](../guides/import.md)",
+        "a file or folder with a saved cluster, or a list of them; the script starts at the time of saving. \
+            [Start from your cluster](../guides/import.md) shows how to save one",
     ),
     key(
         "placement",
@@ -324,7 +324,7 @@ pub const GROUP: &[Key] = &[
 
 /// Keys of the map given to `demand`.
 pub const DEMAND: &[Key] = &[
-    key("cpu", "\"1500m\"", "CPU that the workload's ready pods share"),
+    key("cpu", "\"1500m\"", "CPU that the ready pods share equally, each up to its limit"),
     key("cpu_per_pod", "\"20m\"", "CPU that each of its running pods uses in addition"),
     key("memory", "\"2Gi\"", "memory that its ready pods share"),
     key("memory_per_pod", "\"64Mi\"", "memory that each of its running pods uses in addition"),
@@ -334,29 +334,41 @@ pub const DEMAND: &[Key] = &[
 
 /// Keys of the map given to `load`.
 pub const LOAD: &[Key] = &[
-    key("rate", "20", "writes per second"),
-    key("size", "\"256Ki\"", "size of each object"),
-    key("objects", "50", "number of objects, written in turn"),
-    key("name", "\"noise\"", "their name, followed by a number"),
-    key("namespace", "\"shop\"", "their namespace"),
-    key("at_once", "5", "most writes in flight"),
+    key("rate", "20", "writes per second (default 10)"),
+    key("size", "\"256Ki\"", "size of each ConfigMap (default 16Ki, at most 1Mi)"),
+    key("objects", "50", "number of ConfigMaps, written in turn (default 100)"),
+    key("name", "\"noise\"", "their name, followed by `-0`, `-1` … (default `load`)"),
+    key("namespace", "\"shop\"", "their namespace (default `default`)"),
+    key("at_once", "5", "maximum number of writes in flight (default 10)"),
 ];
 
 /// Keys of the map given to `traffic`.
 pub const TRAFFIC: &[Key] = &[
-    key("rps", "50", "requests per second"),
-    key("arrivals", "\"even\"", "how they are spread over time"),
-    key("from", "\"worker-1\"", "nodes of the clients"),
-    key("via", "\"worker-1\"", "nodes whose node ports are used from outside"),
-    key("port", "80", "port of the Service"),
-    key("latency", "\"2ms\"", "between client and pod, one way"),
-    key("service_time", "#{ median: \"30ms\", p90: \"80ms\" }", "in the pod"),
-    key("concurrency", "8", "requests that a pod handles at the same time"),
-    key("queue", "100", "requests that can wait in a pod"),
-    key("timeout", "\"1s\"", "of each attempt"),
-    key("retries", "1", "attempts after the first"),
-    key("keep_alive", "true", "whether connections are reused"),
-    key("name", "\"users\"", "its name"),
+    key("rps", "50", "requests per second (default 10)"),
+    key("arrivals", "\"even\"", "how they are spread over time: `\"poisson\"` (default) or `\"even\"`"),
+    key(
+        "from",
+        "\"worker-1\"",
+        "the node or nodes of the clients (default: all), or `\"outside\"`: through node ports",
+    ),
+    key("via", "\"worker-1\"", "nodes whose node ports are used from outside (default: all)"),
+    key("port", "80", "name or number of a port of the Service (default: its first)"),
+    key("latency", "\"2ms\"", "between client and pod, one way (default 1ms); written like `service_time`"),
+    key(
+        "service_time",
+        "#{ median: \"30ms\", p90: \"80ms\" }",
+        "time in the pod (default 30ms): a duration, `median` and `p90`, or `mean`",
+    ),
+    key("concurrency", "8", "requests that a pod handles at the same time (default 8)"),
+    key("queue", "100", "requests that can wait in a pod (default 100)"),
+    key("timeout", "\"1s\"", "time limit of each attempt (default 1s)"),
+    key("retries", "1", "attempts after the first, without a delay (default 0)"),
+    key(
+        "keep_alive",
+        "true",
+        "connections that the clients of a node keep open; `true` means 10 (default: one for each request)",
+    ),
+    key("name", "\"users\"", "its name (default: that of the Service)"),
 ];
 
 /// Keys of an entry of `nodes`.
@@ -556,8 +568,12 @@ pub(super) fn field<'a>(timing: &'a mut KubeletTiming, key: &str) -> Option<Fiel
 
 /// A single table in Markdown.
 pub fn table(keys: &[Key]) -> String {
-    let mut out =
-        String::from("\nThe map's keys besides its functions:\n\n| key | example | meaning |\n|---|---|---|\n");
+    titled("The map's keys besides its functions:", keys)
+}
+
+/// A table in Markdown after a sentence.
+pub fn titled(title: &str, keys: &[Key]) -> String {
+    let mut out = format!("\n{title}\n\n| key | example | meaning |\n|---|---|---|\n");
     rows(&mut out, keys);
     out
 }

@@ -1,0 +1,221 @@
+//! The script reference, written from the same tables as the registration of the functions.
+//!
+//! The texts that belong to no function are the Markdown files beside this one. `printed.txt` has what the examples
+//! print; `example_tests` runs them and compares.
+
+#[cfg(test)]
+mod example_tests;
+
+use std::fmt::Write;
+
+use simulation::spec::keys::{self, Key};
+
+use crate::functions::{self, Function, Group};
+use crate::{closures, limits, object};
+
+const INTRODUCTION: &str = include_str!("introduction.md");
+const OLDER_SPELLINGS: &str = include_str!("older-spellings.md");
+/// For each example that prints something, a line `=== NAME` and its output.
+const PRINTED: &str = include_str!("printed.txt");
+
+/// A heading of the reference with its functions.
+struct Chapter {
+    title: &'static str,
+    /// What holds for all of its functions; may be empty.
+    text: &'static str,
+    /// It has the functions of this group that no chapter names.
+    group: Option<Group>,
+    /// And these, separated by spaces.
+    names: &'static str,
+}
+
+const fn of_group(title: &'static str, group: Group) -> Chapter {
+    Chapter { title, text: "", group: Some(group), names: "" }
+}
+
+const fn named(title: &'static str, names: &'static str) -> Chapter {
+    Chapter { title, text: "", group: None, names }
+}
+
+const CHAPTERS: [Chapter; 18] = [
+    of_group("The cluster and settings", Group::Cluster),
+    of_group("kubectl and the shell", Group::Commands),
+    of_group("etcd", Group::Etcd),
+    of_group("Virtual time", Group::Time),
+    of_group("Waiting for a state", Group::Waiting),
+    of_group("Reading objects", Group::Objects),
+    named("Explanations and figures", "why explain measure placement"),
+    of_group("Expectations", Group::Checks),
+    named("Load and traffic", "traffic traffic_report demand load"),
+    Chapter { text: include_str!("faults.md"), ..named("Faults", "end during chaos resilience") },
+    named("Processes and nodes", "crash terminate hang slow_cpu clock_skew shutdown node_pressure add_node"),
+    named("Network and disks", "partition cut packet_loss slow_link watch_delay watch_drop disk full_disk"),
+    named("Containers and static pods", "health kill_container prints on_exec static_pod remove_static_pod"),
+    of_group("Failing registries and webhooks", Group::Faults),
+    Chapter {
+        text: "These end faults by what they affect, whichever call has started them.\n",
+        ..named("Repairs by name", "heal restart resume registry_up node_relief webhook_up restore_static_pod")
+    },
+    of_group("Custom controllers, scheduler plugins and webhooks", Group::Controllers),
+    of_group("Text for the reader", Group::Prose),
+    Chapter {
+        text: "`wavetank serve` records what real clients do as calls of these functions.\n",
+        ..named("Appendix: functions of recordings", "request input hang_up")
+    },
+];
+
+impl Chapter {
+    fn functions(&self) -> impl Iterator<Item = &'static Function> {
+        let is_named = |name: &str| CHAPTERS.iter().any(|chapter| chapter.names.split(' ').any(|it| it == name));
+        let rest = functions::all().filter(move |it| Some(it.group) == self.group && !is_named(it.name));
+        rest.chain(self.names.split(' ').filter_map(|name| functions::all().find(|it| it.name == name)))
+    }
+
+    fn markdown(&self) -> String {
+        let gap = if self.text.is_empty() { "" } else { "\n" };
+        let functions: String = self.functions().map(entry).collect();
+        let after = match self.group {
+            Some(Group::Controllers) => inside(),
+            Some(Group::Objects) => shortcuts(),
+            _ => String::new(),
+        };
+        format!("\n## {}\n{gap}{}{functions}{after}", self.title, self.text)
+    }
+}
+
+/// The reference as Markdown.
+pub fn markdown() -> String {
+    let [chapters @ .., appendix] = CHAPTERS.map(|chapter| chapter.markdown());
+    format!("{INTRODUCTION}{}{}{}{appendix}\n{OLDER_SPELLINGS}", contents(), chapters.concat(), bounds())
+}
+
+/// Every function with a link to its entry.
+fn contents() -> String {
+    let mut out = String::from("\n## Contents\n\n| topic | functions |\n|---|---|\n");
+    for chapter in &CHAPTERS {
+        let links: Vec<String> = chapter.functions().map(|function| format!("[`{0}`](#{0})", function.name)).collect();
+        // Writing to a string cannot fail.
+        let _ = writeln!(out, "| {} | {} |", chapter.title, links.join(", "));
+    }
+    out
+}
+
+fn entry(function: &Function) -> String {
+    let Function { name, summary, example, .. } = function;
+    let signatures: Vec<String> = function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
+    let output = printed(name).map(|lines| format!("\n```text\n{lines}```\n")).unwrap_or_default();
+    format!(
+        "\n### {name}\n\n{}\n\n{summary}\n\n```rhai\n{example}\n```\n{output}{}",
+        signatures.join(", "),
+        tables(name)
+    )
+}
+
+/// What the example of a function prints.
+fn printed(name: &str) -> Option<&'static str> {
+    PRINTED.split("=== ").find_map(|part| part.strip_prefix(name)?.strip_prefix('\n'))
+}
+
+/// The tables of a function that come from the code which reads its arguments.
+fn tables(name: &str) -> String {
+    let options = |keys: &[Key]| keys::titled("The map's keys, all optional:", keys);
+    match name {
+        "cluster" => keys::reference(),
+        "kubectl" => verbs(),
+        "traffic" => options(keys::TRAFFIC),
+        "demand" => options(keys::DEMAND),
+        "load" => options(keys::LOAD),
+        "node_pressure" => options(keys::PRESSURE),
+        "controller" => keys::table(keys::CONTROLLER),
+        "scheduler_plugin" => keys::table(keys::PLUGIN),
+        "webhook" => {
+            let mut out =
+                keys::table(keys::WEBHOOK) + "\nWhat `admit` may return:\n\n| result | meaning |\n|---|---|\n";
+            for (answer, meaning) in closures::webhook::ANSWERS {
+                let _ = writeln!(out, "| `{answer}` | {meaning} |");
+            }
+            out
+        }
+        _ => String::new(),
+    }
+}
+
+fn verbs() -> String {
+    let listed = |words: Vec<&str>| format!("`{}`", words.join("`, `"));
+    let verbs = kubectl::verbs();
+    let all = listed(verbs.keys().copied().collect());
+    let mut out = format!("\nThe verbs are {all}.\n\n| verb | subcommands |\n|---|---|\n");
+    for (verb, subcommands) in verbs.iter().filter(|(_, subcommands)| !subcommands.is_empty()) {
+        let _ = writeln!(out, "| `{verb}` | {} |", listed(subcommands.iter().map(String::as_str).collect()));
+    }
+    out
+}
+
+fn inside() -> String {
+    let mut out = String::from(
+        "\n### Inside a reconcile\n\nA reconcile can call only these functions, those of the language and those the script defines. If the API \
+         server rejects a request, the call throws an error: in `try { … } catch (e) { … }` it has `e.code`, `e.reason` and `e.message`. \
+         A key is text such as `\"default/web\"`, with `key.name`, `key.namespace` and `key.kind`; the object itself is accepted as a key, \
+         too.\n\n| call | what it does |\n|---|---|\n",
+    );
+    for function in closures::inside::TABLE {
+        let _ = writeln!(out, "| `{}` | {} |", function.signature, function.summary);
+    }
+    out += "\n### Pods and nodes in a scheduler plugin\n\n| object | field | value |\n|---|---|---|\n";
+    for (of, fields) in closures::plugin::FIELDS {
+        for (name, meaning) in fields {
+            let _ = writeln!(out, "| {of} | `{name}` | {meaning} |");
+        }
+    }
+    out
+}
+
+fn shortcuts() -> String {
+    let mut out = String::from(
+        "\n### Fields of an object\n\nAn object has the fields of its JSON (`metadata`, `spec`, `status` …) and these \
+         shortcuts. A field that is missing in the JSON is `()`. `to_map()` returns the whole object as a map.\n\n\
+         | object | field | value |\n|---|---|---|\n",
+    );
+    for (of, fields) in object::SHORTCUTS {
+        for (name, meaning) in fields {
+            let _ = writeln!(out, "| {of} | `{name}` | {meaning} |");
+        }
+    }
+    out
+}
+
+fn bounds() -> String {
+    let mut out = String::from(
+        "\n## Limits\n\nA script that exceeds a limit is stopped with an error that names it. Raise a limit with `--limit \
+         NAME=NUMBER`; virtual time ends at `--until` (default 1h).\n\n| limit | default | what it limits |\n|---|---|---|\n",
+    );
+    for (name, default, meaning) in limits::NAMES {
+        let _ = writeln!(out, "| `{name}` | {} | {meaning} |", simulation::number::with_commas(default));
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_function_has_one_entry() {
+        let text = markdown();
+        for function in functions::all() {
+            assert_eq!(text.matches(&format!("### {}\n", function.name)).count(), 1, "{}", function.name);
+        }
+        for name in CHAPTERS.iter().flat_map(|chapter| chapter.names.split_whitespace()) {
+            assert!(functions::all().any(|function| function.name == name), "there is no function {name}");
+        }
+        assert!(text.contains("| pods | `ready` |") && text.contains("| `operations` | 100,000,000 |"));
+    }
+
+    #[test]
+    fn paragraphs_are_short() {
+        let text = markdown();
+        let prose = text.split("```").step_by(2).flat_map(|outside| outside.split("\n\n"));
+        let prose = prose.filter(|part| !part.starts_with(['|', '*']));
+        assert_eq!(prose.filter(|part| part.chars().count() > 600).collect::<Vec<_>>(), [""; 0]);
+    }
+}
