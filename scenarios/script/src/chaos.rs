@@ -42,8 +42,8 @@ const KINDS: [(Kind, &str, Nanos); 9] = [
 const LENGTH: Nanos = 3_600 * S;
 /// The shortest time that is drawn. [ns]
 const SHORTEST: Nanos = 1_000_000;
-/// Most faults of one call.
-const MOST: usize = 100_000;
+/// Maximum number of faults of one call.
+const MAX_FAULTS: usize = 100_000;
 
 /// The arguments of `chaos`.
 #[derive(Clone, Debug)]
@@ -140,9 +140,9 @@ impl Wanted {
                     let over = at.saturating_add(time(*mttr, address("repair")));
                     faults
                         .push((at, ChaosFault { kind: *kind, target: target.clone(), until: over, fsync: self.fsync }));
-                    if faults.len() > MOST {
+                    if faults.len() > MAX_FAULTS {
                         return Err(format!(
-                            "`chaos` would start more than {MOST} faults\nuse a longer _mtbf or an earlier `to`"
+                            "`chaos` would start more than {MAX_FAULTS} faults\nuse a longer _mtbf or an earlier `to`"
                         ));
                     }
                     (at, counter) = (over, counter + 1);

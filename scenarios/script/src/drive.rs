@@ -18,7 +18,7 @@ use crate::{standing, work};
 
 /// A second of virtual time. [ns]
 const SECOND: Nanos = 1_000_000_000;
-/// Most scheduled closures that may wait, one nested in the other.
+/// Maximum number of scheduled closures that may wait, one nested in the other.
 const MAX_NESTED: usize = 24;
 
 /// Lets virtual time pass until `target`.

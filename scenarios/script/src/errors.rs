@@ -95,7 +95,7 @@ impl fmt::Display for Place {
 /// Texts of the script and what it imports, by file name.
 pub type Sources = BTreeMap<String, String>;
 
-/// A mistake, ready to be shown.
+/// An error, ready to be shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
     /// What is wrong.

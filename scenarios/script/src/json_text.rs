@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_rhai_reads_is_still_read_and_the_rest_is_a_mistake() {
+    fn what_only_rhai_reads_is_still_read_and_the_rest_is_an_error() {
         assert_eq!(engine().eval::<i64>("parse_json(`{\"a\": 7,}`).a").unwrap(), 7);
         let error = *engine().eval::<Dynamic>("parse_json(`{\"a\": `)").unwrap_err();
         let EvalAltResult::ErrorRuntime(problem, _) = error else { panic!("{error}") };

@@ -14,11 +14,11 @@ pub struct Limits {
     pub calls: usize,
     /// Longest string. [bytes]
     pub string: usize,
-    /// Most elements in an array, nested ones included. Rhai counts them after each change, so an array that grows
+    /// Maximum length of an array, nested elements included. Rhai counts them after each change, so an array that grows
     /// without end costs the square of this; the pods of the biggest cluster must fit.
     pub array: usize,
-    /// Most entries in a map, nested ones included. Rhai measures a map when it is given to a function; one that only
-    /// grows by `m[key] = value` is held by the bound on operations.
+    /// Maximum size of a map, nested entries included. Rhai measures a map when it is given to a function; one that
+    /// only grows by `m[key] = value` is held by the bound on operations.
     pub map: usize,
     /// Size of the transcript. [bytes]
     pub output: usize,

@@ -33,7 +33,7 @@ use crate::{standing, words};
 
 /// What a run has produced.
 pub struct Run {
-    /// The transcript, up to the end or to the mistake.
+    /// The transcript, up to the end or to the error.
     pub transcript: Transcript,
     /// The cluster as the script left it, if it made one.
     pub session: Option<Session>,
@@ -41,7 +41,7 @@ pub struct Run {
     pub checks: Checks,
     /// The commands, in the order in which they were typed.
     pub commands: Vec<Typed>,
-    /// Mistakes that stopped the script or kept it from starting.
+    /// Errors that stopped the script or kept it from starting.
     pub reports: Vec<Report>,
     /// Warnings for the script's author.
     pub warnings: Vec<String>,
@@ -60,7 +60,7 @@ pub struct Run {
 }
 
 impl Run {
-    /// The program's exit code: 0 all is well, 1 an expectation failed, 2 the script has a mistake.
+    /// The program's exit code: 0 all is well, 1 an expectation failed, 2 the script has an error.
     pub fn exit_code(&self) -> u8 {
         match (self.reports.is_empty(), self.checks.failed.is_empty()) {
             (false, _) => 2,
@@ -162,8 +162,8 @@ fn execute(
     };
     let sources = imports::lock(texts).clone();
     let mut report = explain(&error, &script.name, &sources, names);
-    if let Some(mistake) = borrow(host).mistake.take() {
-        report = mistake;
+    if let Some(inner) = borrow(host).closure_error.take() {
+        report = inner;
     }
     point_at_cluster_key(&mut report, names, &sources);
     let mut host = borrow(host);
@@ -234,7 +234,7 @@ fn count_operations(engine: &mut Engine, limit: u64, interrupt: Interrupt) {
         }
         let problem = Problem::new(format!("the script has used up its {} operations", with_commas(limit)));
         let hint =
-            format!("a loop may never end; raise the bound with --limit operations={}", limit.saturating_mul(10));
+            format!("a loop may never end; raise the limit with --limit operations={}", limit.saturating_mul(10));
         Some(Dynamic::from(problem.hint(hint)))
     });
 }

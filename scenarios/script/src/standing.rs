@@ -22,8 +22,8 @@ use crate::work;
 
 /// Conditions that depend on more than stored objects are also tested at this interval. [ns]
 const SECOND: Nanos = 1_000_000_000;
-/// Most causes that are followed from a change to the request that made it.
-const MOST_CAUSES: usize = 12;
+/// Maximum number of causes that are followed from a change to the request that made it.
+const MAX_CAUSES: usize = 12;
 
 /// Adds an expectation and tests it for the first time.
 pub(super) fn state(call: &Call<'_>, mut standing: Standing) -> Fallible<()> {
@@ -177,7 +177,7 @@ fn cause(session: &Session, watch: &Watch) -> Option<String> {
     let is_it =
         |what: &What| matches!(what, What::Etcd(EtcdNote::Applied { revision, .. }) if *revision == event.revision);
     let applied = session.world().trace().records().iter().rev().find(|record| is_it(&record.note.what));
-    let causes = applied.and_then(|record| session.causes(record, MOST_CAUSES).ok()).unwrap_or_default();
+    let causes = applied.and_then(|record| session.causes(record, MAX_CAUSES).ok()).unwrap_or_default();
     let client = causes.iter().find_map(|record| match &record.note.what {
         What::Request { from, .. } => Some(jsonl::agent_name(session.world().setup(), *from)),
         _ => None,

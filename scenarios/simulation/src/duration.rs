@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mistakes_say_what_to_write() {
+    fn errors_say_what_to_write() {
         assert_eq!(
             parse("15").unwrap_err(),
             "\"15\" is not a duration: the unit is missing after 15 (write \"15s\" for seconds)"

@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_there_is() {
+    fn errors_say_what_there_is() {
         let wrong = |pod: &str, namespace| read(pod).of(pod, namespace).unwrap_err();
         assert!(wrong("web-1", None).contains("namespaces a, b"));
         assert!(wrong("web", None).contains("there are a/web-1, b/web-1"), "{}", wrong("web", None));

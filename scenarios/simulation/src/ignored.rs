@@ -4,7 +4,7 @@
 //! them with the Kubernetes schema and with the engine's source. Fields that are only read outside the cluster are left
 //! out.
 //!
-//! A path leads through objects by name, `[]` stands for each element of a list, `*` for each field.
+//! A path leads through objects by name, `[]` means each element of a list, `*` each field.
 
 use std::collections::BTreeSet;
 

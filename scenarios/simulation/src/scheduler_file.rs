@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_name_file_and_field() {
+    fn errors_name_file_and_field() {
         let folder = std::env::temp_dir();
         let wrong = |value: Value| from_script("scheduler", &value, &UserFiles::real().folder(&folder)).unwrap_err();
         assert!(wrong(json!("none.yaml")).contains("cannot read the file \"none.yaml\": no such file"));

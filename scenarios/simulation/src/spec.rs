@@ -516,7 +516,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_named_with_what_would_be_right() {
+    fn an_error_is_named_with_what_would_be_right() {
         let wrong = |spec: Value| of(spec).err().unwrap_or_default();
         assert!(wrong(json!({"nodse": 3})).contains("`nodse`"), "{}", wrong(json!({"nodse": 3})));
         assert!(wrong(json!({"nodse": 3})).contains("nodes"));

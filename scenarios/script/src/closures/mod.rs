@@ -197,7 +197,7 @@ impl Closures {
         Mistake { message: problem.message.into(), place, hint: problem.hint.unwrap_or_default().into(), bug }
     }
 
-    /// The mistake of a result of the wrong type.
+    /// The error of a result of the wrong type.
     fn misfit(&self, role: Role, name: &str, problem: Problem) -> Mistake {
         let given_at = self.functions.get(&(role, name.to_owned())).map(|registered| registered.given_at.clone());
         self.at(problem, &given_at.unwrap_or(Place { file: String::new(), line: 0, column: 0 }), true)
@@ -223,7 +223,7 @@ impl Closures {
             }
             let text = format!("one run has used up its {} operations", with_commas(limit));
             let hint =
-                format!("a loop may never end; raise the bound with --limit reconcile={}", limit.saturating_mul(10));
+                format!("a loop may never end; raise the limit with --limit reconcile={}", limit.saturating_mul(10));
             Some(Dynamic::from(Problem::new(text).hint(hint)))
         });
         Runner { engine, slot, operations }

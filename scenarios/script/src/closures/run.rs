@@ -15,7 +15,7 @@ use wavetank_engine::scripted::{Again, Caches, End, Logged, Ran, Reconcile, Said
 use crate::errors::{Fallible, Problem};
 
 /// Requests of one reconcile.
-const MOST_REQUESTS: usize = 1_000;
+const MAX_REQUESTS: usize = 1_000;
 
 /// The state behind `api`, `cache` and the other functions. It is empty for plugins and webhooks.
 pub(crate) struct Run {
@@ -168,9 +168,9 @@ impl Run {
                 return Ok(outcome);
             }
             Some(_) => {}
-            None if self.requests >= MOST_REQUESTS => {
+            None if self.requests >= MAX_REQUESTS => {
                 self.cursor -= 1;
-                let text = format!("one reconcile has made {} requests", with_commas(MOST_REQUESTS as u64));
+                let text = format!("one reconcile has made {} requests", with_commas(MAX_REQUESTS as u64));
                 return Err(Problem::new(text)
                     .hint("a loop may never end; otherwise do the rest later: return requeue_after(\"1s\")")
                     .fatal());

@@ -1,4 +1,4 @@
-//! Custom controllers and plugins from scripts: behaviour, failures, reports of mistakes.
+//! Custom controllers and plugins from scripts: behaviour, failures, reports of errors.
 
 use crate::{Options, Run, Script, Unwatched, run};
 
@@ -15,8 +15,8 @@ pub(crate) fn well(text: &str) -> String {
     run.transcript.text().to_owned()
 }
 
-/// The one mistake that stops a script.
-fn mistake(text: &str) -> String {
+/// The one error that stops a script.
+fn error_of(text: &str) -> String {
     let reports = script(text).reports;
     assert_eq!(reports.len(), 1, "{reports:?}");
     reports[0].render(false)
@@ -133,32 +133,32 @@ fn a_refusal_can_be_caught() {
 }
 
 #[test]
-fn mistakes_stop_the_script_and_are_told_with_line_and_hint() {
+fn errors_stop_the_script_and_are_told_with_line_and_hint() {
     let rest = "kubectl(\"create configmap target\");\nrun_for(\"2s\");";
-    let unknown = mistake(&with("", "let x = 1;\ncache.gte(\"pods\", key);", rest));
+    let unknown = error_of(&with("", "let x = 1;\ncache.gte(\"pods\", key);", rest));
     assert!(unknown.contains("unknown function `gte`") && unknown.contains("x.rhai:5"), "{unknown}");
-    let outside = mistake(&with("", "kubectl(\"get pods\");", rest));
+    let outside = error_of(&with("", "kubectl(\"get pods\");", rest));
     assert!(
         outside.contains("`kubectl` cannot be called in a function") && outside.contains("api.create"),
         "{outside}"
     );
-    let endless = mistake(&with("", "let n = 0; loop { n += 1; }", rest));
+    let endless = error_of(&with("", "let n = 0; loop { n += 1; }", rest));
     assert!(endless.contains("one run has used up its 10,000,000 operations"), "{endless}");
-    let at_once = mistake(&with("", "return requeue_after(\"0s\");", rest));
+    let at_once = error_of(&with("", "return requeue_after(\"0s\");", rest));
     assert!(at_once.contains("would be reconciled forever"), "{at_once}");
-    let no_cache = mistake(&with("", "cache.get(\"pods\", key);", rest));
+    let no_cache = error_of(&with("", "cache.get(\"pods\", key);", rest));
     assert!(no_cache.contains("no cache of pods") && no_cache.contains("reads: [\"pods\"]"), "{no_cache}");
-    let captured = mistake(&format!("let n = 0;\n{}", with("", "n += 1;", rest)));
+    let captured = error_of(&format!("let n = 0;\n{}", with("", "n += 1;", rest)));
     assert!(captured.contains("a variable from outside") && captured.contains("this.count"), "{captured}");
-    let cluster = mistake(&with("", "c.pods();", rest));
+    let cluster = error_of(&with("", "c.pods();", rest));
     assert!(cluster.contains("uses the cluster"), "{cluster}");
-    let nothing = mistake("cluster();\ncontroller(\"x\", #{ watch: \"pods\" });");
+    let nothing = error_of("cluster();\ncontroller(\"x\", #{ watch: \"pods\" });");
     assert!(nothing.contains("has no `reconcile`"), "{nothing}");
-    let parameters = mistake("cluster();\ncontroller(\"x\", #{ watch: \"pods\", reconcile: |key| { } });");
+    let parameters = error_of("cluster();\ncontroller(\"x\", #{ watch: \"pods\", reconcile: |key| { } });");
     assert!(parameters.contains("has 1 parameter, but is called with key, cache, api"), "{parameters}");
-    let asks = mistake(&with("qps: 0,", "loop { api.get(\"pods\", key); }", &rest.replace("2s", "1m")));
+    let asks = error_of(&with("qps: 0,", "loop { api.get(\"pods\", key); }", &rest.replace("2s", "1m")));
     assert!(asks.contains("one reconcile has made 1,000 requests"), "{asks}");
-    let alone = mistake("cluster();\nrequeue_after(\"1s\");");
+    let alone = error_of("cluster();\nrequeue_after(\"1s\");");
     assert!(alone.contains("can only be called in a reconcile"), "{alone}");
 }
 
@@ -233,11 +233,11 @@ fn a_plugin_that_fails_is_the_pod_s_error_and_its_author_s() {
     let run = script(&script_of("throw \"no idea\""));
     let text = run.transcript.text();
     assert!(text.contains("plugin \"bad\" failed with: no idea (x.rhai:3)"), "{text}");
-    let few = mistake(&script_of("[1]"));
+    let few = error_of(&script_of("[1]"));
     assert!(few.contains("array of length 1, but there are 2 nodes"), "{few}");
-    let high = mistake(&script_of("nodes.map(|n| 101)"));
+    let high = error_of(&script_of("nodes.map(|n| 101)"));
     assert!(high.contains("invalid score 101"), "{high}");
-    let field = mistake(&script_of("nodes.map(|n| n.nmae)"));
+    let field = error_of(&script_of("nodes.map(|n| n.nmae)"));
     assert!(field.contains("has no field `nmae`") && field.contains("did you mean `name`?"), "{field}");
 }
 

@@ -10,7 +10,7 @@ use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Shared, borrow};
 
-/// A load in a script's hand.
+/// A load as a value of a script.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LoadHandle(pub usize);
 

@@ -12,7 +12,7 @@ use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Shared, borrow};
 
-/// A stream of requests in a script's hand.
+/// A stream of requests as a value of a script.
 #[derive(Clone, Copy, Debug)]
 pub(in super::super) struct TrafficHandle(pub usize);
 

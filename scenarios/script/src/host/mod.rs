@@ -67,8 +67,8 @@ pub(super) struct Host {
     /// The compiled script, for `closures`: its functions that the cluster runs.
     pub program: Option<Program>,
     pub closures: Option<Closures>,
-    /// A mistake in one of them, which ends the script.
-    pub mistake: Option<Report>,
+    /// An error in one of them, which ends the script.
+    pub closure_error: Option<Report>,
     pub warnings: Vec<String>,
     pub charts: Vec<Chart>,
     pub noticing: Noticing,
@@ -147,7 +147,7 @@ pub struct FailedCheck {
     pub message: String,
     /// What was expected.
     pub expected: String,
-    /// Where the expectation stands in the script.
+    /// Where the expectation is in the script.
     pub place: Place,
     /// For `always`, `never`, `eventually` and `within`: when the script stated it. [ns]
     pub since: Option<Nanos>,
@@ -220,7 +220,7 @@ impl Host {
             asked: BTreeSet::new(),
             program: None,
             closures: None,
-            mistake: None,
+            closure_error: None,
             warnings: Vec::new(),
             charts: Vec::new(),
             noticing: Noticing::default(),
@@ -312,7 +312,7 @@ impl Host {
     fn too_much_output(&self) -> Problem {
         let limit = self.options.limits.output as u64;
         Problem::new(format!("the transcript has grown beyond {} bytes", with_commas(limit)))
-            .hint(format!("print less, or raise the bound with --limit output={}", limit.saturating_mul(2)))
+            .hint(format!("print less, or raise the limit with --limit output={}", limit.saturating_mul(2)))
     }
 
     /// Collects the output of processes and reports progress to the watcher; returns whether anything was printed.
@@ -377,33 +377,33 @@ impl Host {
         Ok(())
     }
 
-    /// Shows output and errors of a function that the cluster runs. A mistake in it ends the script.
+    /// Shows output and errors of a function that the cluster runs. An error in it ends the script.
     fn show_message(&mut self, message: ScriptMessage) -> Fallible<()> {
         let zero = self.session.as_ref().map_or(Instant::START, Session::zero);
         let (at, by) = (message.at.since(zero).as_nanos(), message.by);
-        let (about, mistake) = match message.what {
+        let (about, error) = match message.what {
             MessageKind::Line(line) => return self.say_at(at, Kind::Output, &format!("[{by}] {line}")),
-            MessageKind::Failed(about, mistake) => (about, mistake),
+            MessageKind::Failed(about, error) => (about, error),
         };
         let doing = if about.is_empty() { String::new() } else { format!(" at {about}") };
         let place = Place {
-            file: mistake.place.file.to_string(),
-            line: mistake.place.line as usize,
-            column: mistake.place.column as usize,
+            file: error.place.file.to_string(),
+            line: error.place.line as usize,
+            column: error.place.column as usize,
         };
-        let text = format!("{by}{doing}: {} ({}:{})", mistake.message, place.file, place.line);
-        if !mistake.bug {
+        let text = format!("{by}{doing}: {} ({}:{})", error.message, place.file, place.line);
+        if !error.bug {
             self.warnings.push(format!("{text}; it is retried with back-off, and reported only once"));
             return self.say_at(at, Kind::Output, &format!("{text}; it will be retried"));
         }
         let problem = Problem {
-            message: mistake.message.to_string(),
-            hint: Some(mistake.hint.to_string()).filter(|hint| !hint.is_empty()),
+            message: error.message.to_string(),
+            hint: Some(error.hint.to_string()).filter(|hint| !hint.is_empty()),
         };
         let sources = self.program.as_ref().map(|program| lock(&program.texts).clone()).unwrap_or_default();
         let mut report = Report::at(problem.clone(), place, &sources);
         report.trail.push(format!("in {by}{doing}, run by the cluster at {}", duration::text(at)));
-        self.mistake = Some(report);
+        self.closure_error = Some(report);
         Err(problem.fatal())
     }
 

@@ -1,7 +1,7 @@
 //! Commands that failed unexpectedly.
 //!
 //! A failure is expected if the script checks the result (see `checked_results`), or if the script has broken something
-//! and the error is one of an unhealthy server. An unknown flag or a wrong name is a mistake even then.
+//! and the error is one of an unhealthy server. An unknown flag or a wrong name is an error even then.
 
 use simulation::session::{Exit, Nanos};
 
@@ -55,7 +55,7 @@ pub(crate) fn empty_namespace(stderr: &str) -> Option<&str> {
     stderr.lines().find_map(|line| line.strip_prefix("No resources found in ")?.strip_suffix(" namespace."))
 }
 
-/// Whether an error comes from a server that is down, slow or without storage, not from a mistake in the command.
+/// Whether an error comes from a server that is down, slow or without storage, not from an error in the command.
 pub(crate) fn is_of_an_outage(stderr: &str) -> bool {
     const SIGNS: [&str; 12] = [
         "The connection to the server",

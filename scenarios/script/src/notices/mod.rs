@@ -20,7 +20,7 @@ pub use self::failed::FailedCommand;
 /// The folder, among the files of a run, of those that commands have written.
 pub const SAVED: &str = "files";
 
-/// Most lines of a kind in a summary.
+/// Maximum number of lines of a kind in a summary.
 pub(crate) const SHOWN: usize = 10;
 
 /// The notices in a run's summary.

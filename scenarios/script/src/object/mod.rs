@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_field_is_a_mistake_with_a_hint() {
+    fn an_unknown_field_is_an_error_with_a_hint() {
         let problem = pod().field("raedy").unwrap_err();
         assert_eq!(problem.message, "this object has no field `raedy`");
         assert_eq!(problem.hint.as_deref(), Some("did you mean `ready`?"));

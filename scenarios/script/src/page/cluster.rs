@@ -5,9 +5,9 @@ use page::{Page, Place};
 
 /// Number of workers, unless the page names more.
 const WORKERS: usize = 2;
-/// Most nodes that a page names.
-const MOST_NODES: usize = 20;
-/// Verbs after which `node NAME` stands, and those that take only nodes.
+/// Maximum number of nodes that a page names.
+const MAX_NODES: usize = 20;
+/// Verbs that `node NAME` follows, and those that take only nodes.
 const OF_OBJECTS: [&str; 7] = ["annotate", "describe", "edit", "get", "label", "taint", "top"];
 const OF_NODES: [&str; 3] = ["cordon", "drain", "uncordon"];
 /// Flags with a value as a word of its own.
@@ -20,7 +20,7 @@ pub(super) fn like_the_learners(page: &Page) -> String {
         for name in command.text.lines().flat_map(named_nodes) {
             // A mistyped name in `kubectl debug node/NAME` would start a pod on a node that should not exist.
             let exists = !command.text.contains(" debug ") || is_shown(page, &name);
-            if exists && !names.contains(&name) && names.len() < MOST_NODES {
+            if exists && !names.contains(&name) && names.len() < MAX_NODES {
                 names.push(name);
             }
         }

@@ -8,7 +8,7 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::edits::{opened, written};
 
-/// Most lines between a manifest without a name and the command that uses it.
+/// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
 
 impl Following {
@@ -92,7 +92,7 @@ impl Following {
         Some((line, content(example, text)?))
     }
 
-    /// A file of the project that the path stands for in a clone of its repository.
+    /// A file of the project that the path means in a clone of its repository.
     fn elsewhere(&self, path: &str) -> Option<String> {
         let path = path.trim_start_matches(['~', '.', '/']);
         let tail = format!("/{path}");

@@ -67,7 +67,7 @@ pub(super) struct Following {
     /// The terminal for commands that name none.
     pub terminal: TerminalId,
     pub named: BTreeMap<String, TerminalId>,
-    /// Commands that go on in terminals of their own.
+    /// Commands that keep running in terminals of their own.
     pub open: Vec<Open>,
     /// Level of the latest heading.
     pub level: u8,
@@ -88,7 +88,7 @@ pub(super) struct Following {
     pub project: Vec<String>,
 }
 
-/// A command that goes on.
+/// A command that keeps running.
 pub(super) struct Open {
     pub process: ProcessId,
     /// Its number on the page.
@@ -103,7 +103,7 @@ pub(super) struct Compiled {
     pub source: String,
 }
 
-/// Reads a page; its mistakes are reported like those of scripts.
+/// Reads a page; its errors are reported like those of scripts.
 pub(super) fn compile(script: &Script, sources: &Sources) -> Result<Compiled, Vec<Report>> {
     let page = Page::parse(&script.text).map_err(|mistakes| {
         let report = |mistake: page::Mistake| {

@@ -33,7 +33,7 @@ use wavetank_engine::objects::Kind;
 
 use crate::object::Object;
 
-/// Most single objects that are cached.
+/// Maximum number of single objects that are cached.
 const MAX_OBJECTS: usize = 10_000;
 
 /// The cache of a run.

@@ -1,6 +1,6 @@
 //! Whole scripts: expectations over nothing, loops that wait without time, lists that give the same answers as arrays.
 
-use crate::tests::{mistake, transcript};
+use crate::tests::{error_of, transcript};
 
 const NONE: &str =
     "cluster(#{ nodes: 1 });\nkubectl(\"create deployment web --image=nginx:does-not-exist --replicas=3\");\n";
@@ -76,7 +76,7 @@ fn a_loop_that_waits_without_time_is_stopped() {
         "let job = start(\"get pods -w\"); while job.running { }",
         "let tries = 0; while pods().len() < 5 { tries += 1; }",
     ] {
-        let report = mistake(&format!("{NONE}{waiting}"));
+        let report = error_of(&format!("{NONE}{waiting}"));
         let name = ["seconds", "running"].into_iter().find(|name| waiting.contains(name)).unwrap_or("pods");
         assert!(
             report.contains(&format!("virtual time stands still in this loop: `{name}` has returned the same")),
@@ -116,11 +116,11 @@ fn a_listing_answers_like_an_array() {
 }
 
 #[test]
-fn a_mistake_in_a_predicate_is_reported_as_that_of_an_array() {
+fn an_error_in_a_predicate_is_reported_as_that_of_an_array() {
     let report =
-        |list: &str| mistake(&format!("cluster();\n{list}.filter(|n| n.raedy).len();")).replace("all", "nodes()");
+        |list: &str| error_of(&format!("cluster();\n{list}.filter(|n| n.raedy).len();")).replace("all", "nodes()");
     let (listing, array) =
-        (report("nodes()"), mistake("cluster(); let all = nodes();\nall.filter(|n| n.raedy).len();"));
+        (report("nodes()"), error_of("cluster(); let all = nodes();\nall.filter(|n| n.raedy).len();"));
     assert!(
         listing.contains("this object has no field `raedy`") && listing.contains("did you mean `ready`?"),
         "{listing}"

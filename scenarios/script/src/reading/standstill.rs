@@ -15,7 +15,7 @@ use super::effects;
 const READS: [&str; 10] =
     ["pods", "nodes", "list", "get", "now", "seconds", "metrics", "placement", "resilience", "running"];
 
-/// Most calls from one place at one instant, in a loop that cannot change anything.
+/// Maximum number of calls from one place at one instant, in a loop that cannot change anything.
 const MAX_STUCK: u32 = 100;
 /// The same for other loops, in which a variable may count the iterations.
 const MAX_CALLS: u32 = 100_000;
@@ -27,7 +27,7 @@ pub(crate) struct Standstill {
     calls: BTreeMap<(String, Spot), u32>,
 }
 
-/// The loop in which a call stands.
+/// The loop that contains a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Enclosing {
     /// A `for` loop, which ends.

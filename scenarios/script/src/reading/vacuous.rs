@@ -16,9 +16,9 @@ use super::text::Text;
 
 /// First tag of values that come from lists; scripts may set small ones themselves.
 const FIRST_TAG: i32 = 0x5a00_0000;
-/// Most lists with a name.
+/// Maximum number of lists with a name.
 const MAX_NAMES: usize = 10_000;
-/// Most nested calls that are analysed.
+/// Maximum number of nested calls that are analysed.
 const MAX_DEPTH: usize = 16;
 
 /// A list of objects, as a message names it.

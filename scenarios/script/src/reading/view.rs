@@ -14,7 +14,7 @@ use crate::work;
 /// A view shared by listings, verdicts and the host.
 pub(crate) type SharedView = Arc<Mutex<View>>;
 
-/// Most predicates cached for a view.
+/// Maximum number of predicates cached for a view.
 const MAX_PREDICATES: usize = 64;
 /// Least length of the log; larger views log as many changes as they have members.
 const MIN_LOG: usize = 1_000;

@@ -5,7 +5,7 @@ use crate::work::{self, Work};
 
 const PODS: &str = "cluster(#{ nodes: 10 }); kubectl(\"create deployment web --image=nginx --replicas=N\");";
 
-/// The work of a script; `N` in it stands for the number of objects.
+/// The work of a script; `N` in it means the number of objects.
 fn work(text: &str, count: usize) -> Work {
     work::take();
     let shown = transcript(&text.replace('N', &count.to_string()));

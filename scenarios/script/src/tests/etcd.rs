@@ -1,6 +1,6 @@
 //! etcdctl, etcdutl, curl and metrics from scripts.
 
-use super::{mistake, transcript};
+use super::{error_of, transcript};
 use crate::closures::tests::well;
 
 /// The output of a script over etcd alone, without stamps.
@@ -35,7 +35,7 @@ fn output_may_go_through_text_tools() {
         ("etcd_start(\"nowhere\");", "there is no data directory `nowhere`; there are default.etcd"),
         ("etcd_join(\"m2\", \"http://127.0.0.1:3380\");", "was added"),
     ] {
-        let text = mistake(&format!("cluster(#{{ only: \"etcd\" }});\n{script}"));
+        let text = error_of(&format!("cluster(#{{ only: \"etcd\" }});\n{script}"));
         assert!(text.contains(part), "{script}\n{text}");
     }
 }

@@ -1,6 +1,6 @@
 //! `during`, `chaos` and `resilience` from scripts.
 
-use super::{mistake, transcript};
+use super::{error_of, transcript};
 
 fn shown(text: &str) -> String {
     transcript(&format!("cluster(#{{ nodes: 2, etcd: 3 }});\n{text}"))
@@ -63,7 +63,7 @@ fn faults_that_make_no_sense_are_answered() {
             "no link to itself",
         ),
     ] {
-        let text = mistake(&format!("cluster(#{{ nodes: 2, etcd: 3 }});\n{script}"));
+        let text = error_of(&format!("cluster(#{{ nodes: 2, etcd: 3 }});\n{script}"));
         assert!(text.contains(part), "{script}\n{text}");
     }
 }

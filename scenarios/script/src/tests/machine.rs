@@ -1,6 +1,6 @@
 //! Registries, pressure, shutdown and static pods from scripts.
 
-use super::{mistake, transcript};
+use super::{error_of, transcript};
 
 #[test]
 fn registries_break_and_mend_by_host_and_image() {
@@ -33,7 +33,7 @@ fn registries_break_and_mend_by_host_and_image() {
         ("static_pod(\"worker-1\", \"kind: Pod\")", "not the manifest of a static pod"),
         ("remove_static_pod(\"worker-1\", \"a\")", "there is no /etc/kubernetes/manifests/a.yaml"),
     ] {
-        let text = mistake(&format!("cluster(#{{ nodes: 1 }});\n{call};"));
+        let text = error_of(&format!("cluster(#{{ nodes: 1 }});\n{call};"));
         assert!(text.contains(part), "{call}\n{text}");
     }
 }

@@ -1,4 +1,4 @@
-//! Whole scripts through the host: what they print, what they may do, how mistakes are reported.
+//! Whole scripts through the host: what they print, what they may do, how errors are reported.
 
 mod api;
 mod chart;
@@ -29,7 +29,7 @@ pub(super) fn plain(text: &str) -> Run {
     run_with(text, |_| {})
 }
 
-/// The transcript of a script that has no mistake.
+/// The transcript of a script that has no error.
 pub(super) fn transcript(text: &str) -> String {
     let run = plain(text);
     assert_eq!(report(&run), "");
@@ -40,8 +40,8 @@ fn report(run: &Run) -> String {
     run.reports.iter().map(|report| report.render(false)).collect()
 }
 
-/// The report of a script that is stopped by a mistake.
-pub(super) fn mistake(text: &str) -> String {
+/// The report of a script that is stopped by an error.
+pub(super) fn error_of(text: &str) -> String {
     let run = plain(text);
     assert_eq!(run.exit_code(), 2, "{}", run.transcript.text());
     report(&run)
@@ -299,7 +299,7 @@ error: unknown function `scale`
 }
 
 #[test]
-fn a_mistake_inside_calls_shows_the_way_there() {
+fn an_error_inside_calls_shows_the_way_there() {
     let expected = "\
 error: this object has no field `raedy`
   ╭─ x.rhai:4:25
@@ -314,11 +314,11 @@ error: this object has no field `raedy`
         "{WEB}fn ready() {{\n    pods().filter(|p| p.raedy).len()\n}}\nexpect_within(\"3s\", || ready() == 2, \
             \"ready\");"
     );
-    assert_eq!(mistake(&script), expected);
+    assert_eq!(error_of(&script), expected);
 }
 
 #[test]
-fn what_came_before_a_mistake_is_kept() {
+fn what_came_before_an_error_is_kept() {
     let run = plain("cluster();\nrun_for(\"2s\");\nmark(\"here\");\nwait(\"deployment/web\", \"Available\", \"1s\");");
     let expected = "\
 [  2.000s] ── here ──
@@ -331,7 +331,7 @@ deployment/web in namespace default   x.rhai:4:1
 }
 
 #[test]
-fn mistakes_are_answered_in_plain_words() {
+fn errors_are_answered_in_plain_words() {
     let cases = [
         ("run_for(\"1s\");", "there is no cluster yet", "create one first"),
         ("cluster();\ncluster();", "this script already has a cluster, created at x.rhai:1:1", "one cluster"),
@@ -386,7 +386,7 @@ fn mistakes_are_answered_in_plain_words() {
         ("cluster(#{ nodes: 3, kubelet: #{ sandbox: 500 } });", "x.rhai:1:34", "not 500"),
     ];
     for (script, message, way_out) in cases {
-        let text = mistake(script);
+        let text = error_of(script);
         assert!(text.contains(message) && text.contains(way_out), "{script}\n{text}");
     }
 }
@@ -428,12 +428,12 @@ fn a_runaway_script_is_stopped_with_the_bound_and_how_to_raise_it() {
 
 #[test]
 fn deep_nesting_fits_the_stack() {
-    let text = mistake("fn f(n) { [n].map(|x| f(x + 1)) } f(1);");
+    let text = error_of("fn f(n) { [n].map(|x| f(x + 1)) } f(1);");
     assert!(text.contains("too deeply"), "{text}");
 }
 
 #[test]
-fn a_caught_mistake_can_be_read() {
+fn a_caught_error_can_be_read() {
     let text = transcript("try { run_for(\"1s\"); } catch (e) { print(`${e} (${e.hint})`); }");
     assert_eq!(text, "[  0.000s] there is no cluster yet (create one first: let c = cluster(#{ nodes: 3 });)\n");
 }

@@ -46,7 +46,7 @@ fn a_failure_that_the_script_looks_at_is_expected() {
 }
 
 #[test]
-fn what_a_fault_of_the_script_causes_is_expected_and_a_mistake_meanwhile_is_not() {
+fn what_a_fault_of_the_script_causes_is_expected_and_an_error_meanwhile_is_not() {
     let run = script(
         "crash(\"kube-apiserver\");\nkubectl(\"get pods\");\nkubectl(\"get pods --namespce=x\");\nrestart(\"kube-apiserver\");",
     );

@@ -1,6 +1,6 @@
 //! Programs in containers from scripts: probes, `kubectl logs`, `kubectl exec`.
 
-use super::{mistake, transcript};
+use super::{error_of, transcript};
 
 /// The output of a script on a small cluster with a pod `talker` that has run for a while, without stamps and the
 /// simulator's own lines.
@@ -122,7 +122,7 @@ expect(pods().filter(|p| p.ready).len() == 2, \"now both are\");",
 }
 
 #[test]
-fn mistakes_are_answered() {
+fn errors_are_answered() {
     for (script, part) in [
         ("health(\"talker\", \"all\", \"fine\");", "`fine` is not a probe result"),
         ("health(\"talker\", \"life\", \"ok\");", "there is no probe `life`"),
@@ -131,7 +131,7 @@ fn mistakes_are_answered() {
         ("prints([], \"x\");", "an empty list of pods"),
         ("on_exec(\"talker\", \"ls\", \"x\", 999);", "a number from 0 to 255"),
     ] {
-        let text = mistake(&format!("cluster(#{{ nodes: 1 }});\n{script}"));
+        let text = error_of(&format!("cluster(#{{ nodes: 1 }});\n{script}"));
         assert!(text.contains(part), "{script}\n{text}");
     }
 }

@@ -1,6 +1,6 @@
 //! Old and new spellings of targets, ends of faults and time limits do the same.
 
-use super::{mistake, plain, transcript};
+use super::{error_of, plain, transcript};
 
 const SHOP: &str = r#"cluster(#{ nodes: 2, etcd: 3, metrics_server: true });
     kubectl("create namespace shop");
@@ -102,7 +102,7 @@ fn wrong_targets_and_handles_are_explained() {
         (r#"within(|| true, "x", 5)"#, "needs a duration"),
         (r#"kubectl_for("get pods -w", 5)"#, "needs a duration"),
     ] {
-        let report = mistake(&format!("cluster(#{{ nodes: 1 }});\n{call};"));
+        let report = error_of(&format!("cluster(#{{ nodes: 1 }});\n{call};"));
         assert!(report.contains(expected), "{report}");
     }
 }

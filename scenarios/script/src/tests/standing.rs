@@ -1,6 +1,6 @@
 //! `always`, `never`, `eventually` and `within`.
 
-use super::{mistake, plain, transcript};
+use super::{error_of, plain, transcript};
 
 /// The lines with results of expectations, without their times.
 fn results(text: &str) -> Vec<String> {
@@ -121,7 +121,7 @@ fn functions_of_the_script_with_these_names_go_on_working() {
 }
 
 #[test]
-fn mistakes_name_the_way_out() {
+fn errors_name_the_way_out() {
     let cases = [
         ("always(pods().len() < 3, \"a\");", "evaluated before the call", "with two bars"),
         (
@@ -139,8 +139,8 @@ fn mistakes_name_the_way_out() {
         ("always(|p| true, \"a\");", "parameter", "╰─"),
     ];
     for (text, problem, hint) in cases {
-        let report = mistake(&format!("cluster(#{{ nodes: 1 }});\n{text}"));
+        let report = error_of(&format!("cluster(#{{ nodes: 1 }});\n{text}"));
         assert!(report.contains(problem) && report.contains(hint), "{text}\n{report}");
     }
-    assert!(mistake("always(|| true, \"a\");").contains("there is no cluster yet"));
+    assert!(error_of("always(|| true, \"a\");").contains("there is no cluster yet"));
 }

@@ -1,6 +1,6 @@
 //! Traffic from scripts.
 
-use super::{mistake, transcript};
+use super::{error_of, transcript};
 
 /// A cluster with a Service of two pods.
 const WEB: &str = "cluster(#{ nodes: 2, etcd: 1 });\n\
@@ -42,12 +42,12 @@ fn a_kube_proxy_is_a_process_like_others() {
          restart(\"kube-proxy/worker-1\");",
     );
     assert!(text.contains("kube-proxy/worker-1 is killed") && text.contains("is started"), "{text}");
-    let text = mistake("cluster(#{ nodes: 1, etcd: 1 });\ncrash(\"kube-proxy/worker-1\");");
+    let text = error_of("cluster(#{ nodes: 1, etcd: 1 });\ncrash(\"kube-proxy/worker-1\");");
     assert!(text.contains("kube_proxy: true"), "{text}");
 }
 
 #[test]
-fn mistakes_of_traffic_are_told() {
+fn errors_of_traffic_are_told() {
     for (script, part) in [
         ("traffic(\"service/wbe\");", "did you mean"),
         ("traffic(\"service/web\", #{ rsp: 5 });", "rps"),
@@ -55,7 +55,7 @@ fn mistakes_of_traffic_are_told() {
         ("traffic(\"service/web\", #{ from: \"outside\" });", "NodePort"),
         ("traffic_report(5);", "what traffic(…) returned"),
     ] {
-        let text = mistake(&format!("{WEB}{script}"));
+        let text = error_of(&format!("{WEB}{script}"));
         assert!(text.contains(part), "{script}\n{text}");
     }
 }

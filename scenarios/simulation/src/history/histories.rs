@@ -33,7 +33,7 @@ pub struct History {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Subject {
     pub kind: String,
-    /// `default/web-…`; empty if it stands for all objects of the kind.
+    /// `default/web-…`; empty if it means all objects of the kind.
     pub name: String,
 }
 

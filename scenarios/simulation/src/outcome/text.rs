@@ -78,7 +78,7 @@ fn summary(all: &Ranges) -> String {
     if before == after { settled } else { format!("{settled} Nodes that accept pods: {before} before, {after} after.") }
 }
 
-/// Most pods that are named.
+/// Maximum number of pods that are named.
 const NAMED: usize = 3;
 
 fn listed(pods: &[String]) -> String {

@@ -7,7 +7,7 @@ use wavetank_reports::series::{Hue, Line, Panel, Point, Unit};
 use crate::duration;
 
 /// Limit on the points of a line.
-const MOST: usize = 240;
+const MAX_BUCKETS: usize = 240;
 
 /// The panels of all flows; empty if nothing was sent.
 pub(super) fn panels(flows: &[Flow], zero: Instant, end: u64) -> Vec<Panel> {
@@ -70,10 +70,10 @@ pub(super) fn panels(flows: &[Flow], zero: Instant, end: u64) -> Vec<Panel> {
     ]
 }
 
-/// The history of a flow, merged into at most [`MOST`] buckets.
+/// The history of a flow, merged into at most [`MAX_BUCKETS`] buckets.
 fn joined(flow: &Flow) -> (Duration, Vec<Bucket>) {
     let buckets = flow.history.buckets();
-    let each = buckets.len().div_ceil(MOST).max(1);
+    let each = buckets.len().div_ceil(MAX_BUCKETS).max(1);
     let join = |part: &[Bucket]| {
         let mut whole = Bucket::default();
         for bucket in part {

@@ -80,7 +80,7 @@ struct Caller {
     dial: Option<Box<Dial>>,
     /// The log that is followed.
     log: Option<LogStream>,
-    /// The command that goes on.
+    /// The command that keeps running.
     command: Option<Box<Running>>,
     /// Input that came before the command had started.
     early: Vec<Option<Vec<u8>>>,
@@ -144,7 +144,7 @@ impl Session {
         std::mem::take(&mut self.callers.answers).into_iter().map(|(id, sent)| (id, answer(sent))).collect()
     }
 
-    /// Ends a request that goes on.
+    /// Ends a request that keeps running.
     pub fn hang_up(&mut self, id: CallId) {
         let Some(number) = self.callers.open.iter().find(|(_, caller)| caller.id == id).map(|(number, _)| *number)
         else {

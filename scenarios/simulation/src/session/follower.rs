@@ -288,14 +288,14 @@ impl Follower {
     }
 
     fn signal(&mut self, at: Nanos, about: About, text: String) {
-        if self.signals.len() < MOST_SIGNALS {
+        if self.signals.len() < MAX_SIGNALS {
             self.signals.push(Signal { at, about, text });
         }
     }
 }
 
 /// Limit on stored signals: a chaos run of several days has many.
-const MOST_SIGNALS: usize = 200_000;
+const MAX_SIGNALS: usize = 200_000;
 
 impl Followed {
     fn step(&mut self, at: Nanos) {

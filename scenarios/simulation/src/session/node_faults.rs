@@ -164,7 +164,7 @@ fn registry(whose: Option<&str>, scope: &Scope) -> String {
 
 const MANIFESTS: &str = "/etc/kubernetes/manifests/";
 
-/// The scope that a name stands for: a host such as `ghcr.io` or `localhost:5000`, else an image.
+/// The scope that a name means: a host such as `ghcr.io` or `localhost:5000`, else an image.
 fn scope(name: Option<&str>) -> Scope {
     let Some(name) = name else { return Scope::All };
     let host = name.split(':').next().unwrap_or_default();

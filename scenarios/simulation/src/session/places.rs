@@ -48,14 +48,14 @@ impl Session {
         if group.is_empty() { Err(self.unknown(name)) } else { Ok(group) }
     }
 
-    /// The processes of a name or group; a node's name stands for its kubelet.
+    /// The processes of a name or group; a node's name means its kubelet.
     pub(super) fn processes_of(&self, name: &str) -> Result<Vec<Process>, String> {
         let found = self.endpoints(name)?;
         let processes: Vec<Process> = found.into_iter().filter_map(Process::at).collect();
         if processes.is_empty() { Err(format!("`{name}` is not a process")) } else { Ok(processes) }
     }
 
-    /// The nodes of a name that stands for whole nodes (`node/worker-1`, `zone/a`); `None` for other names.
+    /// The nodes of a name that means whole nodes (`node/worker-1`, `zone/a`); `None` for other names.
     pub(super) fn machines(&self, name: &str) -> Option<Result<Vec<u32>, String>> {
         let node = name.strip_prefix(NODE);
         if node.is_none() && !name.starts_with(ZONE) {

@@ -67,7 +67,7 @@ impl Pods {
     /// Parses a selection.
     ///
     /// # Errors
-    /// Describes the first mistake.
+    /// Describes the first error.
     pub fn parse(text: &str) -> Result<Pods, String> {
         let target = Target::parse(text)?.in_one_namespace()?;
         let labels = |text: &str| -> Result<PodSelector, String> {

@@ -25,7 +25,7 @@ pub struct Bookmark(Option<KeyEvent<EtcdValue>>);
 pub struct Prefix(Arc<str>);
 
 impl Prefix {
-    /// Objects of a kind in a namespace; `*` stands for all namespaces. Cluster-scoped objects match every namespace.
+    /// Objects of a kind in a namespace; `*` means all namespaces. Cluster-scoped objects match every namespace.
     pub fn of(kind: Kind, namespace: &str) -> Prefix {
         let mut prefix = kind.key_prefix();
         if kind.namespaced() && namespace != "*" {

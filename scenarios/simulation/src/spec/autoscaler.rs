@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_named() {
+    fn an_error_is_named() {
         for (value, part) in [
             (json!("yes"), "`autoscaler` is true"),
             (json!({"maxx": 3}), "`maxx`"),

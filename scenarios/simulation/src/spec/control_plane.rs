@@ -125,7 +125,7 @@ fn processes(programs: &[Program]) -> Result<Vec<SchedulerSpec>, String> {
     }
     match all.len() <= usize::from(MOST_REPLICAS) {
         true => Ok(all),
-        false => Err(format!("`schedulers` asks for {} processes; {MOST_REPLICAS} is the most", all.len())),
+        false => Err(format!("`schedulers` asks for {} processes; the maximum is {MOST_REPLICAS}", all.len())),
     }
 }
 
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named_with_what_would_be_right() {
+    fn errors_are_named_with_what_would_be_right() {
         let wrong = |spec: Value| of(spec).err().unwrap_or_default();
         let mine = |more: Value| {
             let mut mine = json!({"name": "mine", "configuration": {"profiles": [{"schedulerName": "mine"}]}});

@@ -145,8 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_name_the_key_and_what_would_be_right() {
-        let error = |map| of(map).expect_err("a mistake");
+    fn errors_name_the_key_and_what_would_be_right() {
+        let error = |map| of(map).expect_err("an error");
         assert!(error(json!({})).contains("watch: \"pods\""));
         assert!(error(json!({"watch": "pod", "wrokers": 2})).contains("did you mean `workers`?"));
         assert!(error(json!({"watch": "pdos"})).contains("pods"));

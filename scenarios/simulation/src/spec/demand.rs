@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_would_be_right() {
+    fn errors_say_what_would_be_right() {
         for (value, part) in [
             (json!(true), "a demand is a CPU quantity like"),
             (json!({"cpus": "1"}), "the keys are cpu"),

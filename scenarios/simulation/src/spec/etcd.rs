@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_would_be_right() {
+    fn errors_say_what_would_be_right() {
         for (value, part) in [
             (json!(2), "1, 3, 5 or 7"),
             (json!("three"), "#{ members: 3 }"),

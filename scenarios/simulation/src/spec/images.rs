@@ -9,8 +9,8 @@ use crate::files::Folder;
 use crate::spec::keys::{self, Key};
 use crate::{duration, hints};
 
-/// A mistake: the image and the key at which it is, for the line, and what is wrong.
-struct Mistake {
+/// An error: the image and the key at which it is, for the line, and what is wrong.
+struct ImageError {
     image: String,
     key: String,
     text: String,
@@ -32,17 +32,17 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, String> {
             })?;
             (format!("`images`: {path}"), text)
         }
-        Value::Object(map) => return all(map).map_err(|mistake| format!("`images`: {}", mistake.text)),
+        Value::Object(map) => return all(map).map_err(|error| format!("`images`: {}", error.text)),
         other => return Err(format!("`images` is a file, a text or a map of images, not {other}")),
     };
     let document = images::read_yaml(&text).map_err(|error| format!("{place}: {error}"))?;
     let Value::Object(map) = &document else {
         return Err(format!("{place}: a map of images is expected, such as `shop/api: {{ports: [8080]}}`"));
     };
-    all(map).map_err(|mistake| format!("{place}: line {}: {}", mistake.line(&text), mistake.text))
+    all(map).map_err(|error| format!("{place}: line {}: {}", error.line(&text), error.text))
 }
 
-impl Mistake {
+impl ImageError {
     /// The first line below the image's name that has the key; that of the name if there is none.
     fn line(&self, text: &str) -> usize {
         let unquoted = |line: &str| line.replace(['"', '\''], "");
@@ -58,21 +58,21 @@ impl Mistake {
     }
 }
 
-fn all(map: &Map<String, Value>) -> Result<Images, Mistake> {
+fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
     let mut entries = Vec::new();
     for (name, value) in map {
         entries.push(entry(name, value)?);
     }
     let mut images = Images::default();
-    images.add(entries).map_err(|(image, text)| Mistake { image, key: "like".to_owned(), text })?;
+    images.add(entries).map_err(|(image, text)| ImageError { image, key: "like".to_owned(), text })?;
     Ok(images)
 }
 
 /// Keys that describe a server of the image's own.
 const SERVER: [&str; 4] = ["pages", "log", "starts", "stop"];
 
-fn entry(name: &str, value: &Value) -> Result<Image, Mistake> {
-    let wrong = |key: &str, text: String| Mistake { image: name.to_owned(), key: key.to_owned(), text };
+fn entry(name: &str, value: &Value) -> Result<Image, ImageError> {
+    let wrong = |key: &str, text: String| ImageError { image: name.to_owned(), key: key.to_owned(), text };
     let Value::Object(map) = value else {
         return Err(wrong("", format!("`{name}` is a map like #{{ ports: [8080] }}, not {value}")));
     };
@@ -263,7 +263,7 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
     }
 
     #[test]
-    fn a_mistake_has_its_line_and_the_nearest_key() {
+    fn an_error_has_its_line_and_the_nearest_key() {
         let wrong = |from: &str, to: &str| of(json!(SHOP.replace(from, to))).err().unwrap_or_default();
         let text = wrong("ports:", "prots:");
         assert!(text.starts_with("`images`: line 4: image `shop/api` has no key `prots`"), "{text}");

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_would_be_right() {
+    fn errors_say_what_would_be_right() {
         let wrong = |value: Value| of(value).err().unwrap_or_default();
         assert!(wrong(json!({"eviction_hard": {"memory": "5%"}})).contains("memory.available"));
         assert!(wrong(json!({"eviction_soft": {"memory.available": "5%"}})).contains("500Mi for 90s"));

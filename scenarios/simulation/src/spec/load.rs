@@ -43,7 +43,7 @@ pub fn load(value: &Value) -> Result<LoadSpec, String> {
         Some(size) => quantity_bytes("size", size)?,
     };
     if size > MAX_SIZE {
-        return Err(format!("`size` is at most 1Mi, the most a ConfigMap holds, not {size} bytes"));
+        return Err(format!("`size` is at most 1Mi, the maximum size of a ConfigMap, not {size} bytes"));
     }
     let positive = |key: &str, default: u64| match number(map, key)? {
         Some(0) => Err(format!("`{key}` is at least 1")),
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_would_be_right() {
+    fn errors_say_what_would_be_right() {
         for (value, part) in [
             (json!({"rate": 0}), "above 0"),
             (json!({"size": "2Mi"}), "at most 1Mi"),

@@ -8,11 +8,11 @@ use super::{keys, known, number, text, time};
 use crate::duration;
 
 /// A higher rate is taken for a typing error: each request is simulated. [1/s]
-const MOST_RATE: f64 = 100_000.0;
+const MAX_RATE: f64 = 100_000.0;
 /// Limit on the workers of a pod.
-const MOST_CONCURRENCY: u64 = 1_000;
+const MAX_CONCURRENCY: u64 = 1_000;
 /// Limit on the connections that the clients of a node keep open.
-const MOST_CONNECTIONS: u64 = 1_000;
+const MAX_CONNECTIONS: u64 = 1_000;
 /// Default number of connections that the clients of a node keep open.
 const CONNECTIONS: u32 = 10;
 
@@ -53,8 +53,8 @@ pub fn traffic(value: &Value) -> Result<TrafficSpec, String> {
     known("traffic(…)", map, keys::TRAFFIC)?;
     let rate = match map.get("rps") {
         None => 10.0,
-        Some(rate) => rate.as_f64().filter(|rate| *rate > 0.0 && *rate <= MOST_RATE).ok_or_else(|| {
-            format!("`rps` is a number of requests a second above 0 and up to {MOST_RATE}, not {rate}")
+        Some(rate) => rate.as_f64().filter(|rate| *rate > 0.0 && *rate <= MAX_RATE).ok_or_else(|| {
+            format!("`rps` is a number of requests a second above 0 and up to {MAX_RATE}, not {rate}")
         })?,
     };
     let from = names(map, "from")?;
@@ -84,7 +84,7 @@ pub fn traffic(value: &Value) -> Result<TrafficSpec, String> {
         },
         link: latency(map, "latency", 1.0)?,
         service_time: latency(map, "service_time", 30.0)?,
-        concurrency: bounded("concurrency", 8, 1, MOST_CONCURRENCY)?,
+        concurrency: bounded("concurrency", 8, 1, MAX_CONCURRENCY)?,
         queue: bounded("queue", 100, 0, 1_000_000)?,
         timeout: match map.get("timeout") {
             None => Duration::from_secs(1),
@@ -97,7 +97,7 @@ pub fn traffic(value: &Value) -> Result<TrafficSpec, String> {
         keep_alive: match map.get("keep_alive") {
             None | Some(Value::Bool(false)) => 0,
             Some(Value::Bool(true)) => CONNECTIONS,
-            Some(_) => bounded("keep_alive", 0, 1, MOST_CONNECTIONS)?,
+            Some(_) => bounded("keep_alive", 0, 1, MAX_CONNECTIONS)?,
         },
     })
 }
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_would_be_right() {
+    fn errors_say_what_would_be_right() {
         for (value, part) in [
             (json!(5), "rps: 50"),
             (json!({"rps": 0}), "above 0"),

@@ -146,9 +146,9 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_name_the_key() {
-        assert!(of(json!({"kind": "judging"})).expect_err("a mistake").contains("validating"));
-        assert!(of(json!({"timeout": "90s"})).expect_err("a mistake").contains("1s to 30s"));
-        assert!(of(json!({"failurepolicy": "Fail"})).expect_err("a mistake").contains("failure_policy"));
+    fn errors_name_the_key() {
+        assert!(of(json!({"kind": "judging"})).expect_err("an error").contains("validating"));
+        assert!(of(json!({"timeout": "90s"})).expect_err("an error").contains("1s to 30s"));
+        assert!(of(json!({"failurepolicy": "Fail"})).expect_err("an error").contains("failure_policy"));
     }
 }

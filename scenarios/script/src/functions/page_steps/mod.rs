@@ -22,7 +22,7 @@ use crate::page::{Following, Open, Outcome};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 const PATIENCE: Nanos = 900_000_000_000;
-/// How long a command that goes on has the reader's attention. [ns]
+/// How long a command that keeps running has the reader's attention. [ns]
 const LOOK: Nanos = 10_000_000_000;
 /// Time for what a command prints in the background. [ns]
 const SECOND: Nanos = 1_000_000_000;

@@ -21,7 +21,7 @@ const FIRST: u64 = 1 << 62;
 /// Largest part of an output that is sent. [bytes]
 const PART: usize = 64 << 10;
 /// Output that may wait to be taken. [bytes]
-const MOST_PRINTED: usize = 64 << 20;
+const MAX_PRINTED: usize = 64 << 20;
 
 #[derive(Clone)]
 pub(super) struct Running {
@@ -74,11 +74,11 @@ pub(super) fn output(at: i64, errors: bool, data: &[u8]) -> Answer {
 impl Callers {
     /// Keeps output for a client. One that is too far behind loses the connection.
     fn print(&mut self, id: CallId, errors: bool, data: &[u8]) {
-        if !self.heard || self.printed > MOST_PRINTED {
+        if !self.heard || self.printed > MAX_PRINTED {
             return;
         }
         self.printed += data.len();
-        if self.printed > MOST_PRINTED {
+        if self.printed > MAX_PRINTED {
             return self.answers.push((id, Sent::Answer(Box::new(Answer::Broken { at: 0 }))));
         }
         for part in data.chunks(PART) {

@@ -46,7 +46,7 @@ pub fn translated(request: &Request) -> Result<To, Status> {
     })
 }
 
-/// A range in the form `[key, range_end)`, in which a zero byte stands for the end of all keys.
+/// A range in the form `[key, range_end)`, in which a zero byte means the end of all keys.
 fn keys(key: &[u8], end: &[u8]) -> Keys {
     let from = || key.to_vec();
     match end {

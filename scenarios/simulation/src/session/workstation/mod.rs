@@ -349,7 +349,7 @@ impl Session {
         }
     }
 
-    /// Ends a command after which `prompt` stands at the terminal. The first one of a program that the command has
+    /// Ends a command after which `prompt` appears at the terminal. The first one of a program that the command has
     /// opened in a container is part of its output.
     fn finish_typed(&mut self, at: TerminalId, command: ProcessId, prompt: &Prompt) {
         let opened = self.is_remote(at);

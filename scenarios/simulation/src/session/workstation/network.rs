@@ -16,7 +16,7 @@ const API_PORTS: [u16; 2] = [6443, 8443];
 /// The address of saved web pages, from the range for documentation.
 const SAVED: &str = "203.0.113.1";
 
-/// What a host name stands for.
+/// What a host name means.
 enum Place {
     Here,
     At(Ipv4Addr),

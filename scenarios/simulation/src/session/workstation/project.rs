@@ -7,10 +7,10 @@ use disk::{Entry, Links};
 
 use crate::files::UserFiles;
 
-/// Most files that are read, nearest to the folder first.
-const MOST_FILES: usize = 5_000;
-/// Most bytes of all of them.
-const MOST_BYTES: u64 = 64 << 20;
+/// Maximum number of files that are read, nearest to the folder first.
+const MAX_FILES: usize = 5_000;
+/// Maximum number of bytes of all of them.
+const MAX_BYTES: u64 = 64 << 20;
 /// Largest file.
 const LARGEST: u64 = 8 << 20;
 /// Folders that hold what is made from others.
@@ -53,7 +53,7 @@ impl Project {
                     }
                 } else if let Entry::File { bytes: size, executable } = entry {
                     bytes += size;
-                    if project.files.len() >= MOST_FILES || bytes > MOST_BYTES || size > LARGEST {
+                    if project.files.len() >= MAX_FILES || bytes > MAX_BYTES || size > LARGEST {
                         project.cut = true;
                         bytes -= size;
                         continue;

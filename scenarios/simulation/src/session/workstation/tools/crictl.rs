@@ -151,7 +151,7 @@ fn separate(args: &[String]) -> Vec<String> {
     args.iter().flat_map(letters).collect()
 }
 
-/// The regular expression by which an option filters; one that is wrong stands for its own text.
+/// The regular expression by which an option filters; an invalid one matches its own text.
 fn pattern(line: &Line, option: &str) -> Option<Regex> {
     let text = line.value(&[option])?;
     Regex::new(text).or_else(|_| Regex::new(&regex::escape(text))).ok()

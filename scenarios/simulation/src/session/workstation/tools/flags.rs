@@ -8,7 +8,7 @@ use super::{Done, Line};
 
 /// A program with its commands.
 ///
-/// A flag is written as `name/n=`: with a letter, if it has one, and `=` if it takes a value. Behind `?` stands what it
+/// A flag is written as `name/n=`: with a letter, if it has one, and `=` if it takes a value. After `?` comes what it
 /// means without one.
 pub(super) struct Program {
     pub name: &'static str,
@@ -16,8 +16,8 @@ pub(super) struct Program {
     pub global: &'static str,
     /// Commands with their own flags.
     pub commands: &'static [(&'static str, &'static str)],
-    /// What stands around the message about a wrong flag, in which `{command}` is filled in, and the exit code.
-    pub mistake: (&'static str, &'static str, i32),
+    /// What is printed around the message about a wrong flag, in which `{command}` is filled in, and the exit code.
+    pub error: (&'static str, &'static str, i32),
 }
 
 impl Program {
@@ -38,7 +38,7 @@ impl Program {
         let known = || own.split(' ').chain(self.global.split(' ')).chain(["help/h"]).filter(|flag| !flag.is_empty());
         let find = |written: pflag::Written<'_>| known().map(flag).find(|it| written.is(it.name, it.short));
         let line = pflag::Line::parse(args, &find).map_err(|why| {
-            let (before, behind, code) = self.mistake;
+            let (before, behind, code) = self.error;
             Done::failed(
                 format!("{before}{why}{behind}").replace("{command}", &format!("{} {command}", self.name)),
                 code,
@@ -84,7 +84,7 @@ pub(super) const KIND: Program = Program {
         ("load image-archive", "name/n= nodes="),
         ("version", ""),
     ],
-    mistake: ("ERROR: ", "\n", 1),
+    error: ("ERROR: ", "\n", 1),
 };
 
 /// `kubeadm` v1.36: the reference of its commands.
@@ -133,7 +133,7 @@ pub(super) const KUBEADM: Program = Program {
             "certificate-renewal config= dry-run etcd-upgrade ignore-preflight-errors= patches= skip-phases=",
         ),
     ],
-    mistake: ("error: ", "\nTo see the stack trace of this error execute with --v=5 or higher\n", 1),
+    error: ("error: ", "\nTo see the stack trace of this error execute with --v=5 or higher\n", 1),
 };
 
 /// `minikube` v1.38: cmd/minikube/cmd.
@@ -175,7 +175,7 @@ pub(super) const MINIKUBE: Program = Program {
         ("update-context", ""),
         ("version", "output/o= short components"),
     ],
-    mistake: ("Error: ", "\nSee '{command} --help' for usage.\n", 14),
+    error: ("Error: ", "\nSee '{command} --help' for usage.\n", 14),
 };
 
 #[cfg(test)]
