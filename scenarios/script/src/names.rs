@@ -123,7 +123,7 @@ impl Names {
         let added = self.vocabulary.host().chain(self.vocabulary.inside.iter().copied());
         added
             .map(|name| -> &str { name })
-            .chain(["allow", "deny", "patch"])
+            .chain(["allow", "deny", "patch", "took"])
             .chain(BUILTINS.split_whitespace())
             .chain(self.defined.iter().map(String::as_str))
     }
