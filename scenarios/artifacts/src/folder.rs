@@ -10,21 +10,12 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::manifest::{Digesting, Entry, Manifest, folders};
+use super::manifest::{Digesting, Entry, Manifest, Source, folders};
 use super::place::Place;
 use super::unlisted;
 
 /// Prefix of the temporary subfolders.
 const STAGING: &str = ".wavetank-";
-
-/// A command that writes files.
-#[derive(Clone, Copy, Debug)]
-pub struct Source {
-    /// File name of its manifest.
-    pub manifest: &'static str,
-    /// Names of its files, to recognise those of versions without a manifest.
-    pub files: &'static [&'static str],
-}
 
 /// A folder into which files are being written.
 pub struct Output {

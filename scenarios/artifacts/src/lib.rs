@@ -27,7 +27,8 @@ use std::io::{self, ErrorKind};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-pub use folder::{Output, Source, Written};
+pub use folder::{Output, Written};
+pub use manifest::Source;
 pub use place::{Place, relative};
 use script::{Run, SAVED};
 

@@ -8,6 +8,15 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+/// A command that writes files.
+#[derive(Clone, Copy, Debug)]
+pub struct Source {
+    /// File name of its manifest.
+    pub manifest: &'static str,
+    /// Names of its files, to recognise those of versions without a manifest.
+    pub files: &'static [&'static str],
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub version: String,

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 
 use script::Script;
 
-use super::folder::Source;
-use super::manifest::Manifest;
+use super::manifest::{Manifest, Source};
 use super::unlisted;
 
 /// Parent of the folders that are chosen automatically.

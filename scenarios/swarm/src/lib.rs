@@ -10,6 +10,8 @@ mod admission;
 pub mod cluster;
 mod containers;
 pub mod draw;
+mod failure;
+mod fault;
 pub mod faults;
 pub mod invariants;
 pub mod operations;
@@ -20,6 +22,7 @@ pub mod run;
 pub mod settled;
 mod shells;
 pub mod shrink;
+mod step;
 pub mod workloads;
 
 use simulation::session::Nanos;

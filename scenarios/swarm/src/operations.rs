@@ -12,7 +12,7 @@ use simulation::session::Nanos;
 use super::admission::REFUSED;
 use super::cluster::{self, Shape};
 use super::draw::Draw;
-use super::plan::{Action, Group, Kind};
+use super::step::{Action, Group, Kind, applied, typed};
 use super::workloads::{self, DEPLOYMENTS, SETS};
 
 const fn operation(
@@ -118,16 +118,6 @@ pub(super) const KINDS: &[Kind] = &[
         ]
     }),
 ];
-
-/// A kubectl command.
-pub(super) fn typed(line: String) -> Action {
-    Action::Type { line, stdin: None }
-}
-
-/// `kubectl apply` with this manifest.
-pub(super) fn applied(manifest: &serde_json::Value) -> Action {
-    Action::Type { line: "apply -f -".to_owned(), stdin: Some(manifest.to_string()) }
-}
 
 fn one(line: String) -> Vec<(Nanos, Action)> {
     vec![(0, typed(line))]

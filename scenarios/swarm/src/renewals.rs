@@ -15,7 +15,7 @@ use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::objects::Object;
 
 use super::Plan;
-use super::run::{Failure, writes};
+use super::failure::Failure;
 
 /// What the report counts.
 pub const COMPARED: &str = "a history the same with every renewal";
@@ -60,8 +60,8 @@ pub(super) fn are_short(plan: &Plan) -> bool {
     plan.cluster["etcd"]["members"] == 1 && plan.cluster["api_servers"] == 1
 }
 
-/// Runs the plan both ways. The error is the first write that differs.
-pub(super) fn compare(plan: &Plan) -> Result<(), Failure> {
+/// Runs the plan both ways, with `writes`. The error is the first write that differs.
+pub(super) fn compare(plan: &Plan, writes: fn(Session, &Plan) -> Writes) -> Result<(), Failure> {
     let failure = |at, object: &str, text| Failure {
         invariant: "renewals in one step change no history".to_owned(),
         at,

@@ -12,7 +12,8 @@ use wavetank_engine::process::Process;
 use wavetank_engine::traffic::Tally;
 
 use super::admission::{Programs, REFUSED};
-use super::faults::Fault;
+pub use super::failure::Failure;
+use super::fault::Fault;
 use super::invariants::sometimes::Sometimes;
 use super::invariants::{Broken, Watcher};
 use super::plan::{Action, Plan, Step};
@@ -36,19 +37,6 @@ pub struct Outcome {
     pub fingerprint: u64,
 }
 
-/// A violated invariant, and when it was detected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
-    pub invariant: String,
-    /// [ns since the script's time zero]
-    pub at: Nanos,
-    /// ID of the last trace record at that time.
-    pub record: u64,
-    pub object: String,
-    /// Description of the violation.
-    pub text: String,
-}
-
 const SECOND: Nanos = 1_000_000_000;
 /// Limit for recovery. The longest back-offs and tolerations last five minutes, and one may follow another. [ns]
 pub const RECOVERY_TIMEOUT: Nanos = 1_500 * SECOND;
@@ -70,7 +58,7 @@ pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
         let plan = Plan::draw(seed, options.length, &options.choice);
         let (mut outcome, session) = carry_out(seed, &plan);
         if options.renewals && outcome.failure.is_none() && renewals::are_short(&plan) {
-            match renewals::compare(&plan) {
+            match renewals::compare(&plan, writes) {
                 Ok(()) => outcome.sometimes.count(renewals::COMPARED),
                 Err(failure) => outcome.failure = Some(failure),
             }
@@ -131,7 +119,7 @@ fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
 }
 
 /// Runs a plan for its writes.
-pub(super) fn writes(session: Session, plan: &Plan) -> Writes {
+fn writes(session: Session, plan: &Plan) -> Writes {
     let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };
     // Invariants are reported by the run with the seed's own latencies.
     let _ = run.all(plan);

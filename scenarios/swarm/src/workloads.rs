@@ -6,9 +6,8 @@ use simulation::session::Nanos;
 use super::cluster::Shape;
 use super::containers::{self, MEMORY, RUN};
 use super::draw::Draw;
-use super::operations::{applied, typed};
-use super::plan::{Action, Group, Kind};
 use super::shells;
+use super::step::{Action, Group, Kind, applied, typed};
 
 /// Number of names for Deployments: `web-0`, …
 pub(super) const DEPLOYMENTS: u64 = 3;
