@@ -10,7 +10,7 @@ use wavetank_engine::trace::packed::Wanted;
 use wavetank_engine::trace::{What, jsonl};
 
 /// Writes after the first ones are not looked at.
-const MOST_WRITES: usize = 10_000;
+const MAX_WRITES: usize = 10_000;
 
 /// What an attempt has shown.
 #[derive(Clone, Debug, Default)]
@@ -19,11 +19,11 @@ pub(super) struct Attempt {
     pub failed: Vec<FailedCheck>,
     /// How many results of expectations there were.
     pub results: u64,
-    /// The mistake that ended the script early, and where.
+    /// The error that ended the script early, and where.
     pub mistake: Option<(String, Place)>,
-    /// Whether the mistake is a panic of the simulator.
+    /// Whether the error is a panic of the simulator.
     pub crashed: bool,
-    /// All mistakes, as they are shown to the script's author.
+    /// All errors, as they are shown to the script's author.
     pub reports: String,
     /// End of virtual time. [ns]
     pub end: u64,
@@ -40,14 +40,14 @@ pub struct Write {
     pub client: String,
 }
 
-/// The writes of a run, without renewals of leases and events; at most `MOST_WRITES` of them.
+/// The writes of a run, without renewals of leases and events; at most `MAX_WRITES` of them.
 fn writes(session: &Session) -> Vec<Write> {
     let mut found = Vec::new();
     let setup = session.world().setup();
     let read = session.each_record(Wanted::All, |record| {
         let What::Request { from, verb, .. } = &record.note.what else { return };
         let minor = matches!(record.note.object, Some((Kind::Lease | Kind::Event, _)));
-        if !matches!(verb, Verb::Get | Verb::List | Verb::Watch) && !minor && found.len() < MOST_WRITES {
+        if !matches!(verb, Verb::Get | Verb::List | Verb::Watch) && !minor && found.len() < MAX_WRITES {
             let at = record.at.since(session.zero()).as_nanos();
             found.push(Write { at, client: jsonl::agent_name(setup, *from) });
         }

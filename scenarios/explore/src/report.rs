@@ -19,8 +19,8 @@ pub struct Finding {
     pub smallest_file: Option<PathBuf>,
 }
 
-/// Most kinds of mistakes that are listed.
-const MOST_MISTAKES: usize = 5;
+/// Maximum number of kinds of errors that are listed.
+const MAX_ERRORS: usize = 5;
 
 fn times(count: u64, what: &str) -> String {
     format!("{count} {what}{}", if count == 1 { "" } else { "s" })
@@ -35,7 +35,7 @@ pub fn text(search: &Search, findings: &[Finding], flags: &str) -> String {
         1 => "1 expectation broke\n".to_owned(),
         count => format!("{count} expectations broke\n"),
     };
-    for stopped in search.stopped.iter().take(MOST_MISTAKES) {
+    for stopped in search.stopped.iter().take(MAX_ERRORS) {
         let Stopped { message, place, attempts, first } = stopped;
         out += &format!("{} ended early, first attempt {first}: {message}   {place}\n", times(*attempts, "attempt"));
     }
@@ -51,7 +51,11 @@ fn one(finding: &Finding, attempts: u64, flags: &str) -> String {
     let run = |file: &Path| format!("wavetank run {}{flags}", file.display());
     let mut out = format!("✗ {expected}   {place}\n");
     let often = if broken.attempts == attempts { "all".to_owned() } else { broken.attempts.to_string() };
-    out += &format!("  broke in {often} of {attempts} attempts, first in attempt {first} at {}", moment(failure.at));
+    out += &format!(
+        "  broke in {often} of {}, first in attempt {first} at {}",
+        times(attempts, "attempt"),
+        moment(failure.at)
+    );
     out += &format!("{}\n", failure.message.strip_prefix(expected.as_str()).unwrap_or_default());
     if let Some(file) = found_file {
         out += &format!("  that attempt  {}\n", run(file));

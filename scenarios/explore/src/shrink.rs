@@ -24,14 +24,14 @@ use super::search::{Broken, Prepared};
 use super::tokens::{Spot, Token, blocks, partner, statements, tokens};
 use super::variants::Source;
 
-/// Most scripts that are tried.
-const MOST_SCRIPTS: u32 = 3_000;
+/// Maximum number of scripts that are tried.
+const MAX_SCRIPTS: u32 = 3_000;
 /// Variants among which one must hold, for [`Control::Elsewhere`].
 const VARIANTS: u64 = 8;
 /// Scripts that are tried at the same time. The number does not depend on the threads.
 const BATCH: usize = 8;
 /// Operations that a smaller script may execute: removing a statement can make a loop endless.
-const MOST_OPERATIONS: u64 = 5_000_000;
+const MAX_OPERATIONS: u64 = 5_000_000;
 /// Virtual time that a smaller script may take longer than the failing one. [ns]
 const SPARE_TIME: Nanos = 60_000_000_000;
 
@@ -103,7 +103,7 @@ pub fn shrink(prepared: &Prepared, broken: &Broken, going_on: &mut dyn FnMut(u32
     };
     let (_, attempt) = shrinker.run(&found);
     shrinker.options.until = options.until.min(attempt.end.saturating_add(SPARE_TIME));
-    shrinker.options.limits.operations = options.limits.operations.min(MOST_OPERATIONS);
+    shrinker.options.limits.operations = options.limits.operations.min(MAX_OPERATIONS);
     // So that the expectation does not depend on the variable that holds the cluster.
     found = without_cluster_handle(&found).filter(|script| shrinker.failure(script).is_some()).unwrap_or(found);
     shrinker.kept = with_functions(&found, innermost(&found, target));
@@ -260,7 +260,7 @@ impl Shrinker<'_> {
                 proposed.filter(|(_, script)| self.is_allowed(script, &best.0)).collect();
             for batch in proposed.chunks(BATCH) {
                 let interrupted = self.options.interrupt.signal().is_some();
-                if interrupted || self.scripts >= MOST_SCRIPTS || !going_on(self.scripts, lines) {
+                if interrupted || self.scripts >= MAX_SCRIPTS || !going_on(self.scripts, lines) {
                     return false;
                 }
                 self.scripts += batch.len() as u32;

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use crate::SAVE_COMMAND;
+
 /// Things that were not taken, for one reason.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LeftOut {
@@ -32,7 +34,6 @@ impl LeftOuts {
         let names: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
         let mut others = self.0.keys().filter(|(what, _)| what != "file");
         let other = others.next().map(|(what, reason)| format!(", only {what}: {reason}")).unwrap_or_default();
-        let advice = "save them with kubectl get all,nodes -A -o yaml";
-        format!("{}: no Kubernetes objects found{other}; {advice}", names.join(", "))
+        format!("{}: no Kubernetes objects found{other}; save them with `{SAVE_COMMAND}`", names.join(", "))
     }
 }

@@ -14,7 +14,7 @@ use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};
 
 use super::run::clock;
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Measure how fast this machine simulates clusters
 #[derive(Debug, Args)]
@@ -135,12 +135,12 @@ pub(super) fn bench(args: &BenchArgs) -> u8 {
         match figures {
             Ok(figures) => measured.push(figures),
             Err(problem) if args.alone => {
-                complain(&problem);
-                return MISTAKE;
+                write_stderr(&problem);
+                return ERROR;
             }
             Err(problem) => {
-                complain(&format!("error: {} cannot be measured: {problem}", workload.name));
-                code = MISTAKE;
+                write_stderr(&format!("error: {} cannot be measured: {problem}", workload.name));
+                code = ERROR;
             }
         }
     }

@@ -15,7 +15,7 @@ use wavetank_reports::export::{markdown, transcript};
 
 use super::page::{has_nothing_to_run, updated};
 use super::run::CommonArgs;
-use super::{FINE, MISTAKE, complain, print, terminal};
+use super::{ERROR, FINE, print, terminal, write_stderr};
 
 /// Make a small web site of a folder of pages and scripts
 #[derive(Debug, Args)]
@@ -48,8 +48,8 @@ pub(super) fn book(args: &BookArgs) -> u8 {
     match written(args) {
         Ok(code) => code,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }
@@ -64,7 +64,7 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     for source in &sources {
         let (chapter, worst) = chapter(args, source)?;
         code = code.max(worst);
-        print(&format!("{:<14}{}\n", if worst == FINE { "done" } else { "with mistakes" }, source.display()));
+        print(&format!("{:<14}{}\n", if worst == FINE { "done" } else { "with errors" }, source.display()));
         site.chapters.push(chapter);
     }
     let mut output = Output::open(&place, BOOK)?;
@@ -102,7 +102,7 @@ fn chapter(args: &BookArgs, path: &Path) -> Result<(Chapter, u8), String> {
     }
     let options = args.common.options(script.is_page())?;
     let run = script::run(&script, &options, Box::new(Unwatched));
-    run.reports.iter().for_each(|report| complain(&report.render(false)));
+    run.reports.iter().for_each(|report| write_stderr(&report.render(false)));
     let text = match &run.page {
         Some(page) => pictures::with_charts(&updated(page, &script.text)?, &script.text, &run.charts),
         None => {
@@ -119,7 +119,7 @@ fn chapter(args: &BookArgs, path: &Path) -> Result<(Chapter, u8), String> {
 
 /// Prints the warnings about missing pictures.
 fn found((pictures, warnings): (Vec<Picture>, Vec<String>)) -> Vec<Picture> {
-    warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     pictures
 }
 

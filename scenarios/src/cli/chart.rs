@@ -10,7 +10,7 @@ use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, write_whole};
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Draw a chart of a run for a slide or a page
 #[derive(Debug, Args)]
@@ -20,13 +20,13 @@ Kinds:
   cascade    causes and effects, from a command to a running pod
   waterfall  the same steps on a time axis
   pods       the state of each pod, by node, workload or version
-  replicas   wanted, existing and ready pods of each workload
+  replicas   desired, existing and ready pods of each workload
   nodes      what pods request of each node: CPU and memory, or their number
   queues     what waits, and how much
   losses     requests that were lost
   series     measured quantities of etcd, the API server and traffic
 
-On a slide of 13.33 inches, no letter is smaller than 14 points.
+On a slide of 13.33 inches, all text is at least 14 pt.
 
 Examples:
   wavetank chart my-lab
@@ -46,7 +46,7 @@ pub(super) struct ChartArgs {
     /// First moment: a time such as 12s, or the text of a mark [default: the first command, mark or fault]
     #[arg(long, value_name = "TIME|MARK")]
     from: Option<String>,
-    /// Last moment [default: when everything has come to rest]
+    /// Last moment [default: when the cluster is idle]
     #[arg(long, value_name = "TIME|MARK")]
     to: Option<String>,
     /// Components, pods, nodes or panels to show, by part of their names; for nodes also cpu, memory, pods
@@ -67,7 +67,7 @@ pub(super) struct ChartArgs {
     /// Light text on a dark background
     #[arg(long)]
     dark: bool,
-    /// Where the chart will stand: slide, half-slide, page or column
+    /// Where the chart will appear: slide, half-slide, page or column
     #[arg(long, value_name = "PLACE", default_value = "slide", value_parser = chart_request::size)]
     size: Size,
     /// File to write: .svg, .png or .pdf; may be repeated [default: KIND.svg in the folder of the run]
@@ -86,8 +86,8 @@ pub(super) fn chart(args: &ChartArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }
@@ -126,7 +126,7 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
     if files.iter().any(|(_, picture)| *picture != Picture::Svg) {
         let mut missing = MissingGlyphs::default();
         scene.find_missing_glyphs(&mut missing);
-        missing.sentences().iter().for_each(|warning| complain(&format!("warning: {warning}")));
+        missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     }
     Ok(format!("{out}description   {}\n", scene.description))
 }

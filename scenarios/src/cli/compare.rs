@@ -12,7 +12,8 @@ use wavetank_reports::comparison::{Comparison, Variant};
 use wavetank_reports::font::MissingGlyphs;
 
 use super::run::CommonArgs;
-use super::{MISTAKE, assignment, complain, print, terminal};
+use super::wording::counted;
+use super::{ERROR, assignment, print, terminal, write_stderr};
 use crate::scheduler_file::from_file;
 
 /// Compare a script under several configurations
@@ -55,7 +56,7 @@ pub(super) struct CompareArgs {
 struct Seeds(Vec<u64>);
 
 /// Largest number of seeds; more is taken for a typing error.
-const MOST_SEEDS: u64 = 1_000;
+const MAX_SEEDS: u64 = 1_000;
 /// The files written.
 const COMPARE: Source = Source {
     manifest: "wavetank-compare.json",
@@ -70,8 +71,8 @@ fn seeds(text: &str) -> Result<Seeds, String> {
     let seeds = match text.split_once("..") {
         Some((first, last)) => {
             let (first, last) = (number(first)?, number(last.trim_start_matches('='))?);
-            if last < first || last - first >= MOST_SEEDS {
-                return Err(format!("the range {text} has no seed, or more than {MOST_SEEDS}"));
+            if last < first || last - first >= MAX_SEEDS {
+                return Err(format!("the range {text} has no seed, or more than {MAX_SEEDS}"));
             }
             (first..=last).collect()
         }
@@ -83,8 +84,8 @@ fn seeds(text: &str) -> Result<Seeds, String> {
 /// Runs the command; returns the exit code.
 pub(super) fn compare(args: &CompareArgs) -> u8 {
     compared(args).unwrap_or_else(|problem| {
-        complain(&format!("error: {problem}"));
-        MISTAKE
+        write_stderr(&format!("error: {problem}"));
+        ERROR
     })
 }
 
@@ -95,7 +96,7 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
     let theme = Drawings::with_fonts(&args.font)?.theme;
     let variants = variants(args)?;
     let mut comparison = Comparison {
-        title: format!("{} under {} configurations", script.stem(), variants.len()),
+        title: format!("{} under {}", script.stem(), counted(variants.len(), "configuration")),
         variants: Vec::new(),
     };
     for (name, options) in variants {
@@ -113,7 +114,10 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
             let Some(session) = &run.session else {
                 return Err(format!("the script {} starts no cluster, so there is nothing to compare", script.name));
             };
-            run.checks.failed.iter().for_each(|check| complain(&format!("with {}: ✗ {}", variant.name, check.message)));
+            run.checks
+                .failed
+                .iter()
+                .for_each(|check| write_stderr(&format!("with {}: ✗ {}", variant.name, check.message)));
             variant.runs.push((session.world().setup().seed.0, measures::of(session)));
         }
         comparison.variants.push(variant);
@@ -121,7 +125,7 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
     print(&comparison.text());
     let mut missing_glyphs = MissingGlyphs::default();
     comparison.scene(&theme).find_missing_glyphs(&mut missing_glyphs);
-    missing_glyphs.sentences().iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    missing_glyphs.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let written = write(&comparison, &place, &theme)?;
     print(&written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>());
     Ok(terminal::report(&written))

@@ -7,7 +7,7 @@ use clap::Args;
 use serve::ORDERS;
 use tempfile::NamedTempFile;
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Break, pause or speed up the cluster of `wavetank serve`
 #[derive(Debug, Args)]
@@ -33,8 +33,8 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
     let file = match args.order.as_slice() {
         [save, file] if save == "save" => Some(Path::new(file)),
         [save, _, _, ..] if save == "save" => {
-            complain("error: `save` takes one file; put a name with blanks in quotes");
-            return MISTAKE;
+            write_stderr("error: `save` takes one file; put a name with blanks in quotes");
+            return ERROR;
         }
         _ => None,
     };
@@ -49,8 +49,8 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

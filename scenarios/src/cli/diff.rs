@@ -1,4 +1,4 @@
-//! `wavetank diff RUN1 RUN2`: where two runs part and why, their outcomes in a table, and both in one chart.
+//! `wavetank diff RUN1 RUN2`: where two runs diverge and why, their outcomes in a table, and both in one chart.
 
 use std::path::PathBuf;
 
@@ -10,13 +10,13 @@ use wavetank_reports::timeline::{self, Lane, LaneGroup, PodGroups};
 use wavetank_reports::{Theme, Timeline, from_trace, write_whole};
 
 use super::why::{is_bitmap, log_of};
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
-/// Compare two runs: where they part first, and why
+/// Compare two runs: where they diverge, and why
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Objects are matched by their owner and their order, because generated names differ between seeds. Reported are the first difference \
-in what happened to an object, the largest delay, and the outcomes.
+Objects are matched by their owner and their order, because generated names differ between seeds. The report has the first \
+difference in what happened to an object, the largest delay, and the outcomes.
 
 Examples:
   wavetank run my-lab.rhai --seed 1 --out seed-1
@@ -49,8 +49,8 @@ pub(super) fn diff(args: &DiffArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

@@ -10,7 +10,7 @@ use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 use wavetank_reports::{Theme, write_whole};
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Explain why a pod is on its node
 #[derive(Debug, Args)]
@@ -61,8 +61,8 @@ pub(super) fn explain(args: &ExplainArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

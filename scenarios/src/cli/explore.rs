@@ -17,7 +17,8 @@ use sweep::named_files::named_files;
 use super::run::{clock, horizon, seed};
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
-use super::{CRASHED, FAILED, FINE, MISTAKE, assignment, complain, print, signals};
+use super::wording::counted;
+use super::{CRASHED, ERROR, FAILED, FINE, assignment, print, signals, write_stderr};
 
 /// Find out when an expectation of a script breaks, and the smallest script in which it does
 #[derive(Debug, Args)]
@@ -27,7 +28,7 @@ For each rule that breaks (always, never, eventually, within), it then removes e
 loops, faults, nodes, time. In a script without such rules, expect and expect_within count, and faults stay where they are.
 
 Each attempt is a script. The first that fails is written to found.rhai, the smallest one to smallest.rhai; `wavetank run` repeats them. \
-The same command gives the same result, on any number of processors, unless --for ends it.
+The same command gives the same result, on any number of cores, unless --for ends it.
 
 Examples:
   wavetank explore my-lab.rhai
@@ -37,7 +38,7 @@ Examples:
 Exit codes:
   0  every expectation held in every attempt
   1  an expectation broke
-  2  the command or the script has a mistake, or a file could not be written
+  2  the command or the script has an error, or a file could not be written
   3  the simulator crashed in an attempt, which is written to crashed.rhai")]
 pub(super) struct ExploreArgs {
     /// The script
@@ -49,7 +50,7 @@ pub(super) struct ExploreArgs {
     /// Time to spend, shrinking included
     #[arg(long = "for", value_name = "TIME", value_parser = time)]
     limit_time: Option<Duration>,
-    /// Number of attempts to run in parallel [default: number of processors]
+    /// Number of attempts to run in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// Seed of the search: other attempts
@@ -88,8 +89,8 @@ enum Report {
 
 /// Attempts if neither their number nor a time is given.
 const RUNS: u64 = 200;
-/// Most expectations for which the smallest script is looked for.
-const MOST_FINDINGS: usize = 5;
+/// Maximum number of expectations for which the smallest script is looked for.
+const MAX_FINDINGS: usize = 5;
 /// The files written.
 const EXPLORE: Source = Source { manifest: "wavetank-explore.json", files: &["found.rhai", "smallest.rhai", CRASH] };
 const CRASH: &str = "crashed.rhai";
@@ -107,15 +108,15 @@ pub(super) fn explore(args: &ExploreArgs) -> u8 {
     let (script, options, place, pool) = match prepared {
         Ok(prepared) => prepared,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            return MISTAKE;
+            write_stderr(&format!("error: {problem}"));
+            return ERROR;
         }
     };
     // Panics are reported with their attempt, not when they happen.
     std::panic::set_hook(Box::new(|_| {}));
     pool.install(|| explored(args, &script, &options, &place)).unwrap_or_else(|problem| {
-        complain(problem.trim_end());
-        MISTAKE
+        write_stderr(problem.trim_end());
+        ERROR
     })
 }
 
@@ -165,11 +166,15 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
         let mut going_on = |scripts: u32, lines: usize| {
             let rest = args.limit_time.map(left);
             let time = rest.map(|rest| format!(", at most {} left", seconds(rest))).unwrap_or_default();
-            bar.set_message(format!("shrinking: {lines} lines after {scripts} scripts{time}"));
+            bar.set_message(format!(
+                "shrinking: {} after {}{time}",
+                counted(lines, "line"),
+                counted(scripts, "script")
+            ));
             bar.tick();
             rest.is_none_or(|rest| !rest.is_zero())
         };
-        let wanted = !args.no_shrink && findings.len() < MOST_FINDINGS;
+        let wanted = !args.no_shrink && findings.len() < MAX_FINDINGS;
         let smallest = if wanted { shrink(&prepared, broken, &mut going_on) } else { None };
         findings.push(Finding { broken: broken.clone(), smallest, found_file: None, smallest_file: None });
     }
@@ -188,7 +193,7 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
 }
 
 fn message(search: &Search, left: Duration) -> String {
-    format!("{} attempts, {} broken, {} left", search.attempts, search.broken.len(), seconds(left))
+    format!("{}, {} broken, {} left", counted(search.attempts, "attempt"), search.broken.len(), seconds(left))
 }
 
 fn seconds(time: Duration) -> String {

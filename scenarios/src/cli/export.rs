@@ -15,7 +15,7 @@ use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 use wavetank_reports::export::{asciinema, counts};
 use wavetank_reports::{canvas, fill_whole, write_whole};
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Write a run in the format of another tool
 #[derive(Debug, Args)]
@@ -66,8 +66,8 @@ pub(super) fn export(args: &ExportArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

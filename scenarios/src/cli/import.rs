@@ -5,29 +5,29 @@ use std::fmt::Write;
 use std::path::PathBuf;
 
 use clap::Args;
-use import::Saved;
+use import::{SAVE_COMMAND, Saved};
 use wavetank_engine::objects::calendar;
 use wavetank_reports::write_whole;
 use what_if as question;
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 use crate::saved_cluster;
 
 /// Show what a saved cluster contains, or write a script that starts from it
 #[derive(Debug, Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
 Save a cluster with:
-  kubectl get all,nodes,cm,sa,pvc,pv,sc,priorityclasses,pdb,hpa,controllerrevisions -A -o yaml > cluster.yaml
+  {SAVE_COMMAND}
 
 Examples:
   wavetank import cluster.yaml
   wavetank import cluster.yaml --script lab.rhai
-  wavetank what-if --from cluster.yaml drain worker-2")]
+  wavetank what-if --from cluster.yaml drain worker-2"))]
 pub(super) struct ImportArgs {
     /// Files or folders: lists of kubectl, a cluster-info dump, a must-gather, a snapshot of kwokctl
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Name every object that was supposed
+    /// Name every object that is missing and assumed
     #[arg(long, short)]
     verbose: bool,
     /// Write a script that starts from this cluster
@@ -40,8 +40,8 @@ pub(super) fn import(args: &ImportArgs) -> u8 {
     match imported(args) {
         Ok(()) => FINE,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }
@@ -83,7 +83,7 @@ fn summary(saved: &Saved, verbose: bool) -> String {
     let all: Vec<String> = counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     let _ = writeln!(out, "objects  {}", all.join(", "));
     if !saved.supposed.is_empty() {
-        let _ = writeln!(out, "\nMissing and supposed ({}):", saved.supposed.len());
+        let _ = writeln!(out, "\nMissing and assumed ({}):", saved.supposed.len());
         let mut kinds: BTreeMap<&str, Vec<&import::Supposed>> = BTreeMap::new();
         saved.supposed.iter().for_each(|one| kinds.entry(&one.kind).or_default().push(one));
         for (kind, all) in kinds {

@@ -6,7 +6,7 @@ use clap::{Command, CommandFactory};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
 
-use super::{Cli, FINE, MISTAKE, complain, print};
+use super::{Cli, ERROR, FINE, print, write_stderr};
 
 /// Runs the command; returns the exit code.
 pub(super) fn manual() -> u8 {
@@ -16,8 +16,8 @@ pub(super) fn manual() -> u8 {
             FINE
         }
         Err(error) => {
-            complain(&format!("error: {error}"));
-            MISTAKE
+            write_stderr(&format!("error: {error}"));
+            ERROR
         }
     }
 }

@@ -10,12 +10,12 @@ use sweep::report::Report;
 use sweep::results::{FOLDER, Results};
 
 use super::sweep::{ChartOptions, finish};
-use super::{MISTAKE, complain};
+use super::{ERROR, write_stderr};
 
 /// Put the parts of a sweep together, and name the runs that are missing
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The parts may lie in one folder, which several machines have shared, or in several. The files are the same, byte for byte, as those of \
+The parts may be in one folder, which several machines have shared, or in several. The files are the same, byte for byte, as those of \
 one machine that has made all runs. Missing seeds are named such that --seeds takes them.
 
 Examples:
@@ -25,7 +25,7 @@ Examples:
 Exit codes:
   0  all runs are there, and all expectations held
   1  an expectation failed in some run
-  2  the command or the script has a mistake, or output could not be written
+  2  the command or the script has an error, or output could not be written
   3  the simulator crashed in some run
   4  runs are missing")]
 pub(super) struct MergeArgs {
@@ -42,8 +42,8 @@ pub(super) struct MergeArgs {
 /// Runs the command; returns the exit code.
 pub(super) fn merge(args: &MergeArgs) -> u8 {
     merged(args).unwrap_or_else(|problem| {
-        complain(&format!("error: {problem}"));
-        MISTAKE
+        write_stderr(&format!("error: {problem}"));
+        ERROR
     })
 }
 
@@ -65,7 +65,7 @@ fn merged(args: &MergeArgs) -> Result<u8, String> {
             format!("the results in {path} {why}: they cannot be merged with those in {first}")
         })?;
     }
-    results.warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    results.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let out = args.out.as_deref().or(match folders.as_slice() {
         [only] => Some(only.as_path()),
         _ => None,

@@ -1,8 +1,8 @@
 //! The command line: a file for each command.
 //!
-//! Exit codes: 0 success; 1 an expectation failed or a snapshot differs; 2 the command or the script has a mistake, or
+//! Exit codes: 0 success; 1 an expectation failed or a snapshot differs; 2 the command or the script has an error, or
 //! some output could not be written; 3 the simulator crashed in a run of a sweep; 4 runs of a sweep are missing; 130 and
-//! 143 the run was ended early by Ctrl-C or SIGTERM.
+//! 143 the run was interrupted by Ctrl-C or SIGTERM.
 
 mod bench;
 mod book;
@@ -31,11 +31,12 @@ mod test;
 mod threads;
 mod what_if;
 mod why;
+mod wording;
 
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use terminal::{complain, print};
+use terminal::{print, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster, driven by scripts
 ///
@@ -63,7 +64,7 @@ Examples:
   wavetank what-if --from cluster.yaml drain worker-2   on a copy of your cluster
   wavetank serve -- kubectl get nodes            a real kubectl on a simulated cluster
   wavetank test scripts/                        compare all scripts with their snapshots
-  wavetank sweep my-lab.rhai --seeds 1..200     how much of a result is luck?
+  wavetank sweep my-lab.rhai --seeds 1..200     how much of a result is chance?
   wavetank explore my-lab.rhai                  which seeds and fault times break an expectation?
   wavetank swarm --seeds 1..200                 random clusters with random faults
   wavetank reference | less                     every function a script can call
@@ -71,10 +72,10 @@ Examples:
 Exit codes:
   0  success
   1  an expectation failed, or a snapshot differs
-  2  the command or the script has a mistake, or output could not be written
+  2  the command or the script has an error, or output could not be written
   3  the simulator crashed in a run of a sweep
   4  runs of a sweep are missing
-  130, 143  the run was ended early by Ctrl-C or SIGTERM";
+  130, 143  the run was interrupted by Ctrl-C or SIGTERM";
 
 #[derive(Debug, Subcommand)]
 enum Command {
@@ -84,7 +85,7 @@ enum Command {
     Explain(explain::ExplainArgs),
     /// Show when and why an object reached a state, step by step
     Why(why::WhyArgs),
-    /// Compare two runs: where they part first, and why
+    /// Compare two runs: where they diverge, and why
     Diff(diff::DiffArgs),
     /// Write a run for another tool: Markdown, asciinema, audit log, Perfetto, CSV
     Export(export::ExportArgs),
@@ -98,7 +99,7 @@ enum Command {
     Chart(chart::ChartArgs),
     /// Compare a script under several scheduler configurations or settings
     Compare(compare::CompareArgs),
-    /// Run a script with many seeds and settings, and say what the results are worth
+    /// Run a script with many seeds and settings, and report medians and confidence intervals
     Sweep(sweep::SweepArgs),
     /// Put the parts of a sweep together, and name the runs that are missing
     Merge(merge::MergeArgs),
@@ -128,8 +129,8 @@ enum Command {
 const FINE: u8 = 0;
 /// An expectation failed, or a snapshot differs.
 const FAILED: u8 = 1;
-/// The command or the script has a mistake, or some output could not be written.
-const MISTAKE: u8 = 2;
+/// The command or the script has an error, or some output could not be written.
+const ERROR: u8 = 2;
 /// The simulator has crashed in one of many runs.
 const CRASHED: u8 = 3;
 
@@ -140,13 +141,13 @@ pub fn main() -> ExitCode {
         Err(answer) => {
             // Help and version come this way as well; their code is 0.
             terminal::note_failure(answer.print());
-            u8::try_from(answer.exit_code()).unwrap_or(MISTAKE)
+            u8::try_from(answer.exit_code()).unwrap_or(ERROR)
         }
     };
     match terminal::unwritten() {
-        Some(problem) if code <= MISTAKE => {
-            complain(&format!("error: cannot write to standard output: {problem}"));
-            ExitCode::from(MISTAKE)
+        Some(problem) if code <= ERROR => {
+            write_stderr(&format!("error: cannot write to standard output: {problem}"));
+            ExitCode::from(ERROR)
         }
         _ => ExitCode::from(code),
     }

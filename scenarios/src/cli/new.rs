@@ -10,7 +10,7 @@ use clap::{Arg, Args, Command};
 use simulation::hints::closest;
 use wavetank_scripts::{ALL, PAGES, Script};
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Write a script to start from
 #[derive(Debug, Args)]
@@ -102,8 +102,8 @@ pub(super) fn new(args: &NewArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

@@ -13,8 +13,8 @@ use simulation::duration;
 use simulation::session::{Nanos, Overrides};
 
 use super::summary::summary;
-use super::terminal::{self, Terminal, coloured, complain, print};
-use super::{FINE, MISTAKE, assignment, page, signals};
+use super::terminal::{self, Terminal, coloured, print, write_stderr};
+use super::{ERROR, FINE, assignment, page, signals};
 
 /// Run a script, or the commands of a Markdown page
 #[derive(Debug, Args)]
@@ -134,7 +134,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
         return Err(format!("{option} is for Markdown pages (*.md), not for the script {}", args.script.display()));
     }
     if script.is_page() && page::has_nothing_to_run(&script.text) {
-        let what = "commands stand in blocks such as ```sh, or behind a `$ `";
+        let what = "commands are in blocks such as ```sh, or follow a `$ `";
         return Err(format!("the page {} has no commands: {what}", args.script.display()));
     }
     let place = Place::of_script(&script, args.out.as_deref(), "");
@@ -171,8 +171,8 @@ pub(super) fn run(args: &RunArgs) -> u8 {
     let prepared = match prepare(args) {
         Ok(prepared) => prepared,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            return MISTAKE;
+            write_stderr(&format!("error: {problem}"));
+            return ERROR;
         }
     };
     let terminal = Terminal::new(args.quiet);
@@ -183,15 +183,15 @@ pub(super) fn run(args: &RunArgs) -> u8 {
     let took = elapsed();
     terminal.clear();
     let coloured_errors = coloured(&std::io::stderr());
-    run.reports.iter().for_each(|report| complain(&report.render(coloured_errors)));
-    run.warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured_errors)));
+    run.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let interrupted = prepared.options.interrupt.signal().is_some();
     match (&run.session, run.transcript.text()) {
         (None, _) if !run.reports.is_empty() => run.exit_code(),
         (None, "") if !interrupted => {
             let problem = "it makes no cluster and prints nothing; `wavetank new NAME` writes a script to start from";
-            complain(&format!("error: the script {} does nothing: {problem}", args.script.display()));
-            MISTAKE
+            write_stderr(&format!("error: the script {} does nothing: {problem}", args.script.display()));
+            ERROR
         }
         _ => keep(&run, took, args, &prepared),
     }
@@ -202,14 +202,14 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     let Prepared { script, options, place, drawings } = prepared;
     let signal = options.interrupt.signal();
     if signal.is_some() {
-        complain("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
+        write_stderr("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
     }
     let mut written = artifacts::write(place, &args.format, run, script.stem(), drawings)
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });
     if let Some(page) = &run.page {
         page::write(page, &args.script, args.report.as_deref(), args.update && signal.is_none(), &mut written);
     }
-    drawings.warnings().iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    drawings.warnings().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     print(&summary(run, took, &written.files));
     match terminal::report(&written) {
         FINE => signal.map_or(run.exit_code(), signals::exit_code),

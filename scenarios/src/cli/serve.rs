@@ -20,18 +20,18 @@ use wavetank_engine::objects::calendar;
 use self::credentials::Credentials;
 use super::run::clock;
 use super::terminal::{Terminal, coloured};
-use super::{FINE, MISTAKE, assignment, complain, print, signals};
+use super::{ERROR, FINE, assignment, print, signals, write_stderr};
 
 /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries, etcdctl
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The server listens on this machine only, unless --address says otherwise, and answers only clients with the credentials of its kubeconfig, which are new with each start. \
-Virtual time follows the clock.
+Virtual time runs at real speed.
 
 Examples:
   wavetank serve                                        three workers; writes wavetank.kubeconfig
   wavetank serve my-lab.rhai --speed 10x                the cluster as the script leaves it, ten times as fast
-  wavetank serve -- ./test.sh                           runs a command with KUBECONFIG set; ends with its exit code
+  wavetank serve -- ./test.sh                           runs a command with KUBECONFIG set; exits with its code
   wavetank serve --record session.rhai                  records all requests; `wavetank run session.rhai` repeats them")]
 pub(super) struct ServeArgs {
     /// Script, or Markdown page, that makes the cluster [default: a cluster like kind's, with three workers]
@@ -49,7 +49,7 @@ pub(super) struct ServeArgs {
     /// Port of etcd on this machine [default: any free one]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     etcd_port: u16,
-    /// Virtual time per time: 1x, 10x, 0.5x, or max
+    /// Speed of virtual time: 1x, 10x, 0.5x, or max
     #[arg(long, value_name = "FACTOR", default_value = "1x")]
     speed: Speed,
     /// Record the session as a script that repeats it
@@ -64,7 +64,7 @@ pub(super) struct ServeArgs {
     /// Value for a setting of the script; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
-    /// Command to run with KUBECONFIG and etcdctl's variables set; its end is the end of the cluster
+    /// Command to run with KUBECONFIG and etcdctl's variables set; the cluster stops when it exits
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }
@@ -86,8 +86,8 @@ const QUICK: Duration = Duration::from_secs(5);
 /// Runs the command; returns the exit code.
 pub(super) fn serve(args: &ServeArgs) -> u8 {
     served(args).unwrap_or_else(|problem| {
-        complain(&format!("error: {problem}"));
-        MISTAKE
+        write_stderr(&format!("error: {problem}"));
+        ERROR
     })
 }
 
@@ -109,7 +109,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     (options.overrides.seed, options.overrides.profile) = (args.seed, args.profile.clone());
     options.settings.clone_from(&args.set);
     options.overrides.for_page = true;
-    let Some((run, date)) = started(&script, &options)? else { return Ok(MISTAKE) };
+    let Some((run, date)) = started(&script, &options)? else { return Ok(ERROR) };
 
     let here = reachable(args.address);
     let access = Access::new(here)?;
@@ -119,7 +119,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     server.address.set_ip(here);
     server.etcd.set_ip(here);
     if !args.address.is_loopback() {
-        complain(&format!("note: other machines can connect at {}; they need the credentials", args.address));
+        write_stderr(&format!("note: other machines can connect at {}; they need the credentials", args.address));
     }
     let credentials = Credentials::write(args.kubeconfig.as_deref(), !args.command.is_empty(), &access, &server)?;
     let setting = Setting { seed: args.seed, profile: args.profile.clone(), date: Some(date), set: args.set.clone() };
@@ -132,12 +132,12 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         Some((program, rest)) => {
             let mut command = command::Running::start(program, rest, &credentials)?;
             live.run(&messages, || command.ended(&interrupt).is_some());
-            command.ended(&interrupt).unwrap_or(MISTAKE)
+            command.ended(&interrupt).unwrap_or(ERROR)
         }
         None => {
             print(&format!(
                 "The cluster is at https://{}. In another terminal:\n\n  {}\n  kubectl get nodes\n\nFor etcdctl:\n\n  {}\n  \
-                 {}\n\nIts page, with its faults as buttons; the link works once:\n\n  {}\n\nCtrl-C ends it.\n",
+                 {}\n\nIts page, with its faults as buttons; the link works once:\n\n  {}\n\nCtrl-C stops it.\n",
                 server.address,
                 export(&credentials.kubeconfig()),
                 export(&credentials.etcdctl()[..2]),
@@ -158,7 +158,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
 }
 
 /// The run of the script, whose calendar shows the present time, and the date with which it began. `None` if the
-/// script has a mistake, which is then reported.
+/// script has an error, which is then reported.
 fn started(script: &Script, options: &Options) -> Result<Option<(Run, String)>, String> {
     let now = unix_seconds();
     let mut date = calendar::rfc3339(now);
@@ -168,7 +168,7 @@ fn started(script: &Script, options: &Options) -> Result<Option<(Run, String)>, 
         let watch = clock();
         let terminal = Terminal::new(true);
         let run = script::run(script, &options, Box::new(terminal));
-        run.reports.iter().for_each(|report| complain(&report.render(coloured(&std::io::stderr()))));
+        run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
         if !run.reports.is_empty() {
             return Ok(None);
         }
@@ -223,7 +223,7 @@ impl Part {
     fn finish(self) -> Result<(), String> {
         let moved = std::fs::rename(&self.part, &self.path);
         moved.map_err(|error| format!("cannot write {}: {error}", self.path.display()))?;
-        complain(&format!("note: `wavetank run {}` repeats the session", shell_word(&self.path)));
+        write_stderr(&format!("note: `wavetank run {}` repeats the session", shell_word(&self.path)));
         Ok(())
     }
 }

@@ -13,7 +13,8 @@ use swarm::{Choice, Options, Outcome, Plan, Summary, run, run_kept, shrink};
 
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
-use super::{FAILED, FINE, MISTAKE, complain, print};
+use super::wording::counted;
+use super::{ERROR, FAILED, FINE, print, write_stderr};
 
 /// Run random clusters with random workloads and faults, and check invariants
 #[derive(Debug, Args)]
@@ -42,7 +43,7 @@ pub(super) struct SwarmArgs {
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// Number of seeds to run in parallel [default: number of processors]
+    /// Number of seeds to run in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// Virtual time with operations and faults
@@ -106,18 +107,18 @@ pub(super) fn swarm(args: &SwarmArgs) -> u8 {
     if let Some(name) = options.choice.unknown() {
         let known: Vec<&str> = swarm::plan::kinds().map(|kind| kind.name).collect();
         let hint = simulation::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();
-        complain(&format!("error: there is no kind `{name}`; there are {}\n{hint}", known.join(", ")));
-        return MISTAKE;
+        write_stderr(&format!("error: there is no kind `{name}`; there are {}\n{hint}", known.join(", ")));
+        return ERROR;
     }
     if let Some(Err(problem)) = args.out.as_deref().map(check_folder) {
-        complain(&format!("error: {problem}"));
-        return MISTAKE;
+        write_stderr(&format!("error: {problem}"));
+        return ERROR;
     }
     let pool = match pool(args.jobs) {
         Ok(pool) => pool,
         Err(error) => {
-            complain(&format!("error: {error}"));
-            return MISTAKE;
+            write_stderr(&format!("error: {error}"));
+            return ERROR;
         }
     };
     quiet_panics();
@@ -174,7 +175,7 @@ fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut 
         }
     } else if args.verbose && text {
         print(&format!(
-            "ok   seed {}: {} events, well after {}, fingerprint {:016x}\n",
+            "ok   seed {}: {} events, recovered after {}, fingerprint {:016x}\n",
             outcome.seed,
             outcome.events,
             duration::text(outcome.recovery),
@@ -185,8 +186,8 @@ fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut 
         let small = shrink::shrink(outcome, options, |_| true);
         if text {
             print(&format!(
-                "     after {} runs: {}\n     {}\n",
-                small.runs,
+                "     after {}: {}\n     {}\n",
+                counted(small.runs, "run"),
                 small.steps.join(", "),
                 replay(outcome.seed, &small.options)
             ));
@@ -209,8 +210,8 @@ fn keep(seed: u64, options: &Options, folder: &Path) -> u8 {
     let mut output = match Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM) {
         Ok(output) => output,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            return MISTAKE;
+            write_stderr(&format!("error: {problem}"));
+            return ERROR;
         }
     };
     output.add("plan.txt", |out| out.write_all(text.as_bytes()));

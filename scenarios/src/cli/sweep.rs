@@ -29,16 +29,17 @@ use wavetank_reports::Theme;
 use super::run::{CommonArgs, clock};
 use super::terminal::{self, coloured, progress};
 use super::threads::{jobs, pool};
-use super::{FINE, MISTAKE, complain, print, signals};
+use super::wording::counted;
+use super::{ERROR, FINE, print, signals, write_stderr};
 use crate::scheduler_file::from_file;
 
-/// Run a script with many seeds and settings, and say what the results are worth
+/// Run a script with many seeds and settings, and report medians and confidence intervals
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each combination of the settings runs with each seed, on all cores. Figures are those that the script states with measure(\"name\", value), \
 and the standard ones of `wavetank compare`.
 
-A finished run is stored at once. The same command goes on where an interrupted sweep stopped, and more seeds or values only add runs. \
+A finished run is stored at once. The same command resumes where an interrupted sweep stopped, and more seeds or values only add runs. \
 Results of another version of the script are refused, never mixed in.
 
 --set and --vary mean the same here: a comma separates values, and `\\,` is a comma within one. `profile` is the latency profile \
@@ -55,7 +56,7 @@ Examples:
 Exit codes:
   0  all runs are there, and all expectations held
   1  an expectation failed in some run
-  2  the command or the script has a mistake, or results could not be written
+  2  the command or the script has an error, or results could not be written
   3  the simulator crashed in some run; the others are not affected
   4  runs are missing after --wait")]
 pub(super) struct SweepArgs {
@@ -77,16 +78,16 @@ pub(super) struct SweepArgs {
     /// Run only this part of the sweep: 2/8 is the second of eight
     #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
     shard: Option<Shard>,
-    /// Number of runs at the same time [default: number of processors]
+    /// Number of runs at the same time [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
-    /// Go on where an earlier sweep stopped; this is the default
+    /// Resume where an earlier sweep stopped; this is the default
     #[arg(long)]
     resume: bool,
-    /// Repeat runs that crashed, were stopped by a mistake, or had a failed expectation
+    /// Repeat runs that crashed, were stopped by an error, or had a failed expectation
     #[arg(long)]
     retry_failed: bool,
-    /// Delete earlier results in the folder and begin anew
+    /// Delete earlier results in the folder and start again
     #[arg(long, conflicts_with_all = ["resume", "retry_failed", "shard", "dry_run"])]
     restart: bool,
     /// Output folder [default: out/<name of the script>-sweep]
@@ -122,10 +123,10 @@ impl ChartOptions {
 const SEEDS: &str = "1..100";
 /// Width of the charts. Narrower than those of a run: they stand in reports and on pages. [px]
 const WIDTH: u32 = 1_100;
-/// Limit on configurations; more are taken for a mistake.
-const MOST_CONFIGURATIONS: usize = 100_000;
+/// Limit on configurations; more are taken for a typing error.
+const MAX_CONFIGURATIONS: usize = 100_000;
 /// Limit on runs, for each of which a sweep needs some memory.
-const MOST_RUNS: usize = 10_000_000;
+const MAX_RUNS: usize = 10_000_000;
 /// Time between two lines of progress where no bar can be shown.
 const REPORTED: Duration = Duration::from_secs(30);
 
@@ -144,8 +145,8 @@ struct Prepared {
 /// Runs the command; returns the exit code.
 pub(super) fn sweep(args: &SweepArgs) -> u8 {
     swept(args).unwrap_or_else(|problem| {
-        complain(&format!("error: {problem}"));
-        MISTAKE
+        write_stderr(&format!("error: {problem}"));
+        ERROR
     })
 }
 
@@ -184,8 +185,8 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         grid.push(Setting { name: SCHEDULER.to_owned(), values });
     }
     let grid = Grid(grid);
-    if grid.len() > MOST_CONFIGURATIONS {
-        return Err(format!("{} combinations of settings are more than {MOST_CONFIGURATIONS}", grid.len()));
+    if grid.len() > MAX_CONFIGURATIONS {
+        return Err(format!("{} combinations of settings are more than {MAX_CONFIGURATIONS}", grid.len()));
     }
     let seeds = match (&args.seeds, args.common.seed()) {
         (Some(seeds), _) => seeds.clone(),
@@ -193,11 +194,11 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         (None, None) => Seeds::parse(SEEDS)?,
     };
     let runs = grid.len().saturating_mul(seeds.as_slice().len());
-    if runs > MOST_RUNS {
-        return Err(format!("{runs} runs are more than {MOST_RUNS}; take fewer seeds or values"));
+    if runs > MAX_RUNS {
+        return Err(format!("{runs} runs are more than {MAX_RUNS}; take fewer seeds or values"));
     }
     if let (Some(_), [seed @ (2..)]) = (&args.seeds, seeds.as_slice()) {
-        complain(&format!("note: this runs seed {seed} only; {seed} seeds are --seeds 1..{seed}"));
+        write_stderr(&format!("note: this runs seed {seed} only; {seed} seeds are --seeds 1..{seed}"));
     }
     options.parsed = Parsed::of(&script);
     let has_profile = options.parsed.as_ref().is_some_and(|parsed| parsed.has_setting(PROFILE));
@@ -287,13 +288,15 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
         }
     }
     if open.len() < all.len() {
-        complain(&format!("{} of {} runs are finished already", all.len() - open.len(), all.len()));
+        let finished = all.len() - open.len();
+        let verb = if finished == 1 { "is" } else { "are" };
+        write_stderr(&format!("{finished} of {} {verb} finished already", counted(all.len(), "run")));
     }
     let is_new = results.is_empty();
     drop(found);
     drop(results);
     let pool = pool(args.jobs)?;
-    // Before other machines run a new sweep, one run is made here: most mistakes show in it.
+    // Before other machines run a new sweep, one run is made here: most errors show in it.
     let handed = if args.cluster.are_used() {
         open.split_off(args.cluster.runs_here(is_new).min(open.len()))
     } else {
@@ -306,14 +309,14 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
         Err(Stopped::Unwritable(problem)) => return Err(problem),
         Err(Stopped::Mistake(reports)) => {
             let coloured = coloured(&std::io::stderr());
-            reports.iter().for_each(|report| complain(&report.render(coloured)));
-            return Ok(MISTAKE);
+            reports.iter().for_each(|report| write_stderr(&report.render(coloured)));
+            return Ok(ERROR);
         }
         Ok(()) => {}
     }
     if let Some(signal) = prepared.options.interrupt.signal() {
-        complain(&format!(
-            "interrupted: all finished runs are kept. The same command goes on from here; `wavetank merge {}` reports on \
+        write_stderr(&format!(
+            "interrupted: all finished runs are kept. The same command resumes from here; `wavetank merge {}` reports on \
              them now",
             prepared.folder.display()
         ));
@@ -322,12 +325,12 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     if !handed.is_empty() {
         match hand_over(args, &prepared, handed.len())? {
             Handed::Over => return Ok(FINE),
-            Handed::Interrupted => return Ok(prepared.options.interrupt.signal().map_or(MISTAKE, signals::exit_code)),
+            Handed::Interrupted => return Ok(prepared.options.interrupt.signal().map_or(ERROR, signals::exit_code)),
             Handed::Back => {}
         }
     }
     let results = Results::read(&folders)?;
-    results.warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    results.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     match args.shard {
         Some(shard) => Ok(shard_done(&prepared, shard, &all, &results)),
         None => {
@@ -350,7 +353,7 @@ fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: usize) -> Result<Hande
         options: SweepArgs::augment_args(clap::Command::new("sweep")),
         interrupt: &prepared.options.interrupt,
         print,
-        print_progress: complain,
+        print_progress: write_stderr,
     })
 }
 
@@ -378,7 +381,7 @@ fn work(prepared: &Prepared, open: &[Task], is_new: bool) -> Result<(), Stopped>
                 let left = took.as_secs_f64() / finished as f64 * (open.len() as u64 - finished) as f64;
                 let left = duration::text(left.ceil() as u64 * 1_000_000_000);
                 let wrong = wrong.load(Ordering::Relaxed);
-                complain(&format!("{finished} of {} runs, {wrong} went wrong, about {left} left", open.len()));
+                write_stderr(&format!("{finished} of {} runs, {wrong} went wrong, about {left} left", open.len()));
             }
         },
     );
@@ -394,9 +397,8 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
     let worst = wrong.iter().copied().max().unwrap_or_default();
     let wrong = wrong.iter().filter(|ending| **ending != FINE).count();
     print(&format!(
-        "shard {shard}: {} {} in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
-        tasks.len(),
-        if tasks.len() == 1 { "run" } else { "runs" },
+        "shard {shard}: {} in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
+        counted(tasks.len(), "run"),
         prepared.folder.join(FOLDER).display(),
         prepared.folder.display()
     ));
@@ -407,7 +409,7 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
 pub(super) fn finish(report: &Report, place: &Place, theme: &Theme) -> Result<u8, String> {
     print(&text(report));
     let (written, warnings) = report.write(place, theme)?;
-    warnings.iter().for_each(|warning| complain(&format!("warning: {warning}")));
+    warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     print(&format!(
         "\n{}",
         written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>()

@@ -12,7 +12,7 @@ use simulation::number::with_commas;
 use simulation::session::Nanos;
 use simulation::transcript::Line;
 
-use super::{FINE, MISTAKE};
+use super::{ERROR, FINE};
 
 /// The first error while writing to standard output.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
@@ -37,16 +37,16 @@ pub(super) fn unwritten() -> Option<&'static str> {
     UNWRITTEN.get().map(String::as_str)
 }
 
-/// Prints an error to standard error.
-pub(super) fn complain(text: &str) {
+/// Prints an error, a warning or a note to standard error, as whole lines.
+pub(super) fn write_stderr(text: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", text.trim_end_matches('\n'));
 }
 
 /// Prints notes and errors about written files to standard error; returns the exit code.
 pub(super) fn report(written: &Written) -> u8 {
-    written.notes.iter().for_each(|note| complain(&format!("note: {note}")));
-    written.problems.iter().for_each(|problem| complain(&format!("error: {problem}")));
-    if written.problems.is_empty() { FINE } else { MISTAKE }
+    written.notes.iter().for_each(|note| write_stderr(&format!("note: {note}")));
+    written.problems.iter().for_each(|problem| write_stderr(&format!("error: {problem}")));
+    if written.problems.is_empty() { FINE } else { ERROR }
 }
 
 /// Whether colours and a progress bar can be shown: on a terminal that supports them, unless `NO_COLOR` is set

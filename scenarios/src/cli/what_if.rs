@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use clap::Args;
-use import::Saved;
+use import::{SAVE_COMMAND, Saved};
 use rayon::prelude::*;
 use script::{Options, PAGE_HORIZON, Script, Typed, Unwatched, run};
 use serde_json::{Value, json};
@@ -18,7 +18,8 @@ use what_if as question;
 use what_if::Question;
 
 use super::why::is_bitmap;
-use super::{FINE, MISTAKE, complain, print};
+use super::wording::counted;
+use super::{ERROR, FINE, print, write_stderr};
 use crate::saved_cluster;
 use crate::scheduler_file::from_file;
 
@@ -86,8 +87,10 @@ fn help() -> String {
     let questions: String = question::EXAMPLES.lines().map(|line| format!("  {line}\n")).collect();
     format!(
         "Questions (POOL is a node, the beginning of node names, or a label selector such as pool=web):\n{questions}
+Save a cluster with:
+  {SAVE_COMMAND}
+
 Examples:
-  kubectl get all,nodes,pdb,cm,pvc,pv,sc -A -o yaml > cluster.yaml
   wavetank what-if --from cluster.yaml drain worker-2
   wavetank what-if --from cluster.yaml --print lose zone/b for 10m > zone.rhai"
     )
@@ -142,8 +145,8 @@ pub(super) fn what_if(args: &WhatIfArgs) -> u8 {
     match answered(args) {
         Ok(()) => FINE,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }
@@ -164,7 +167,7 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
     let text = question::script(&question, &spec, &question::names_from(&folder, &question.files)?);
     if args.print {
         if folder != Path::new("") && folder != Path::new(".") {
-            complain(&format!("note: save the script in {}, from where it reads its files", folder.display()));
+            write_stderr(&format!("note: save the script in {}, from where it reads its files", folder.display()));
         }
         print(&text);
         return Ok(());
@@ -201,7 +204,9 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
     let seeds = if args.seeds == 1 { "one seed".to_owned() } else { format!("{} seeds", args.seeds) };
     print(&format!("What if: {}   ({seeds})\n\n{}", question.text, text::ranges(&ranges)));
     match missing {
-        Some(count) => print(&format!("\n{count} more nodes like the largest would take all waiting pods.\n")),
+        Some(count) => {
+            print(&format!("\n{} like the largest would take all waiting pods.\n", counted(count, "more node")))
+        }
         None if outcomes.first().is_some_and(lacks_room) => {
             print("\nMore nodes like the largest would not take all waiting pods.\n");
         }
@@ -209,7 +214,7 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
     }
     match cost {
         Some((before, after)) => print(&format!("\nCost per hour: {before:.2} before, {after:.2} after.\n")),
-        None if !args.price.is_empty() => complain("warning: no node has an instance type with a price"),
+        None if !args.price.is_empty() => write_stderr("warning: no node has an instance type with a price"),
         None => {}
     }
     print("\nAssumed:\n");
@@ -225,7 +230,7 @@ fn with_nodes(saved: &Saved, nodes: u64) -> Saved {
 
 fn draw(chart: Option<Chart>, question: &str, path: &Path) -> Result<(), String> {
     let Some(chart) = chart else {
-        complain("warning: no workload lost pods, so there is no chart");
+        write_stderr("warning: no workload lost pods, so there is no chart");
         return Ok(());
     };
     let chart = Chart { title: format!("What if: {question}"), ..chart };
@@ -246,7 +251,8 @@ fn assumed(question: &Question, saved: &Saved) -> Vec<String> {
     }
     if !saved.supposed.is_empty() {
         let count = saved.supposed.len();
-        lines.push(format!("{count} objects that the files lack: `wavetank import` lists them"));
+        let them = if count == 1 { "it" } else { "them" };
+        lines.push(format!("{} that the files lack: `wavetank import` lists {them}", counted(count, "object")));
     }
     lines
 }
@@ -285,13 +291,13 @@ const DEFAULT_NODES: u64 = 3;
 /// Pixels of a bitmap per unit of the drawing.
 const SCALE: f64 = 2.0;
 /// Limit on the number of nodes that are tried.
-const MOST_NODES: usize = 64;
+const MAX_NODES: usize = 64;
 
 /// How many more nodes like the largest one are needed until no pod waits, if they help.
 fn nodes_needed(mut session: Session) -> Option<usize> {
     let like = session.largest_worker()?;
     let before = session.waiting_pods();
-    for count in 1..=MOST_NODES {
+    for count in 1..=MAX_NODES {
         session.add_node(&json!({"name": format!("more-{count}"), "like": like})).ok()?;
         session.run_until(session.now() + 30_000_000_000);
         let waiting = session.waiting_pods();

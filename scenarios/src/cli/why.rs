@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 use wavetank_reports::story::{self, Log, Question, Story};
 use wavetank_reports::{Theme, write_whole};
 
-use super::{FINE, MISTAKE, complain, print};
+use super::{ERROR, FINE, print, write_stderr};
 
 /// Show when and why an object reached a state
 #[derive(Debug, Args)]
@@ -82,8 +82,8 @@ pub(super) fn why(args: &WhyArgs) -> u8 {
             FINE
         }
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
     }
 }

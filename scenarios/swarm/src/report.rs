@@ -61,8 +61,9 @@ impl Summary {
         }
         let failed = self.failures.len();
         out += &format!(
-            "\n{} seeds, {failed} failed, {} events",
+            "\n{} {}, {failed} failed, {} events",
             self.seeds,
+            if self.seeds == 1 { "seed" } else { "seeds" },
             simulation::number::with_commas(self.events)
         );
         if self.slowest.0 > 0 {

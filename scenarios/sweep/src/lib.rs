@@ -32,4 +32,5 @@ pub mod run;
 pub mod seeds;
 pub mod statistics;
 pub mod table;
+mod wording;
 pub mod work;

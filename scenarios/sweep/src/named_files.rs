@@ -11,8 +11,8 @@ use artifacts::files::{path_in, read_in};
 const LEADS: [&str; 8] = [" -f", " -k", "--filename", "--kustomize", "--from-file", "apply(", "from:", "import "];
 /// What ends a name that has blanks in it.
 const ENDS: [char; 5] = ['"', '\'', '`', '\\', '\n'];
-/// Most files that are taken from folders.
-const MOST_FILES: usize = 10_000;
+/// Maximum number of files that are taken from folders.
+const MAX_FILES: usize = 10_000;
 
 /// Their paths within `folder`, the one of the script.
 pub fn named_files(folder: &Path, text: &str) -> BTreeSet<String> {
@@ -67,7 +67,7 @@ fn add(folder: &Path, name: &str, is_path: bool, found: &mut BTreeSet<String>) {
     for entry in entries.iter().filter(|entry| !entry.starts_with('.')) {
         let is_manifest = [".yaml", ".yml", ".json"].iter().any(|ending| entry.ends_with(ending));
         match name {
-            _ if found.len() >= MOST_FILES => return,
+            _ if found.len() >= MAX_FILES => return,
             // The script's own folder has its output, too.
             "" | "." if is_manifest => add(folder, entry, false, found),
             "" | "." => {}

@@ -33,7 +33,7 @@ pub enum Ending {
     Held,
     /// These expectations did not.
     Failed(Vec<String>),
-    /// A mistake in the script stopped it.
+    /// An error in the script stopped it.
     Stopped(String),
     /// The simulator panicked.
     Crashed(String),

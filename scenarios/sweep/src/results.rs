@@ -16,6 +16,7 @@ use super::header::{FORMAT, Header};
 #[cfg(doc)]
 use super::record::Ending;
 use super::record::Record;
+use crate::wording::counted;
 
 /// Folder of the results files within the folder of the sweep.
 pub const FOLDER: &str = "results";
@@ -144,9 +145,10 @@ impl Results {
         if let Some((seed, one, other)) = twice.first() {
             let path = |source: &usize| results.sources[*source].path.display();
             results.warnings.push(format!(
-                "{} runs have different results in different files, such as seed {seed} in {} and {}; the programs that \
+                "{} {} different results in different files, such as seed {seed} in {} and {}; the programs that \
                  made them are not the same",
-                twice.len(),
+                counted(twice.len(), "run"),
+                if twice.len() == 1 { "has" } else { "have" },
                 path(one),
                 path(other)
             ));

@@ -40,7 +40,7 @@ fn description(panic: &PanicHookInfo<'_>) -> String {
     format!("{text}{}", place.unwrap_or_default())
 }
 
-/// Runs a task. `None` if the run was interrupted. Mistakes of the script come with their reports.
+/// Runs a task. `None` if the run was interrupted. Errors of the script come with their reports.
 pub fn run(
     script: &Script,
     options: impl FnOnce() -> Options,

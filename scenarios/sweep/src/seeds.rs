@@ -65,6 +65,11 @@ pub fn text(ascending: &[u64]) -> String {
     ranges.into_iter().map(part).collect::<Vec<_>>().join(",")
 }
 
+/// The same with a noun: `seed 3`, `seeds 3-5`.
+pub(crate) fn named(ascending: &[u64]) -> String {
+    format!("{} {}", if ascending.len() == 1 { "seed" } else { "seeds" }, text(ascending))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -12,7 +12,7 @@ use super::record::Record;
 use super::results::Log;
 use super::run::{Task, run};
 
-/// Runs at the beginning of a sweep, one of which must be free of mistakes.
+/// Runs at the beginning of a sweep, one of which must be free of errors.
 const FIRST: usize = 5;
 
 /// What there is to do.
@@ -22,7 +22,7 @@ pub struct Work<'a> {
     /// Folder of the sweep.
     pub folder: &'a Path,
     pub tasks: &'a [Task],
-    /// Whether the folder has no results yet. Then a mistake in all of the first runs ends the sweep: most likely the
+    /// Whether the folder has no results yet. Then an error in all of the first runs ends the sweep: most likely the
     /// others have it, too. A shard goes on, because its first runs are not those of the sweep.
     pub is_new: bool,
     pub interrupt: Interrupt,
@@ -31,17 +31,17 @@ pub struct Work<'a> {
 /// Why a sweep ends before its last run.
 #[derive(Debug)]
 pub enum Stopped {
-    /// The script has a mistake; nothing was stored.
+    /// The script has an error; nothing was stored.
     Mistake(Vec<Report>),
     /// Results cannot be stored; a sentence.
     Unwritable(String),
 }
 
-/// The results that wait for one of the first runs without a mistake, and the file for all others.
+/// The results that wait for one of the first runs without an error, and the file for all others.
 struct Store<'a> {
     work: &'a Work<'a>,
     waits: bool,
-    /// The mistakes of the first runs, by their place.
+    /// The errors of the first runs, by their place.
     mistakes: BTreeMap<usize, Vec<Report>>,
     waiting: Vec<Record>,
     log: Option<Log>,
@@ -49,7 +49,7 @@ struct Store<'a> {
 }
 
 impl Store<'_> {
-    /// Takes the mistakes of one of the first runs.
+    /// Takes the errors of one of the first runs.
     fn judge(&mut self, place: usize, reports: Vec<Report>) {
         self.waits = !reports.is_empty();
         self.mistakes.insert(place, reports);

@@ -134,7 +134,7 @@ fn help_names_every_command_and_the_exit_codes() {
         assert!(help.stdout.lines().any(|line| line.trim_start().starts_with(&format!("{command} "))), "{command}");
         folder.run(&format!("{command} --help")).ends(0).says(&format!("Usage: wavetank {command}"));
     }
-    help.says("an expectation failed").says("has a mistake");
+    help.says("an expectation failed").says("has an error");
     folder.run("").ends(2).complains("Usage: wavetank <COMMAND>");
     folder.run("rnu x.rhai").ends(2).complains("unrecognized subcommand 'rnu'");
     folder.run("--version").ends(0).says("wavetank ");

@@ -235,7 +235,7 @@ fn what_goes_wrong_has_a_message_a_command_and_an_exit_code() {
     failed.says("failed expectation: n is small\n  n=2, seeds 1,3-5\n  wavetank run lab.rhai --seed 1 --set n=2");
     folder.run("wavetank").ends(2);
     folder.run("run lab.rhai --seed 1 --set n=2").ends(1);
-    folder.run("sweep lab.rhai --set n=1,3 --seeds 1..2 --out a").ends(2).says("stopped by a mistake: ").says("big");
+    folder.run("sweep lab.rhai --set n=1,3 --seeds 1..2 --out a").ends(2).says("stopped by an error: ").says("big");
     // The first runs have the mistake, so most likely all have it.
     folder.run("sweep lab.rhai --set n=3 --seeds 1..50 --out b").ends(2).says("big");
     assert!(!folder.0.join("b/results").exists());

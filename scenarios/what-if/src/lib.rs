@@ -7,7 +7,7 @@ mod saved_cluster_tests;
 
 use std::path::{Component, Path, PathBuf};
 
-use import::Saved;
+use import::{SAVE_COMMAND, Saved};
 use serde_json::Value;
 use simulation::duration;
 use wavetank_engine::objects::selector::Selector;
@@ -29,7 +29,7 @@ const SETTLE: &str = "10m";
 /// Time in which a machine boots after an upgrade.
 const REBOOT: &str = "3m";
 /// More new nodes are taken for a typing error.
-const MOST_NEW: u64 = 1_000;
+const MAX_NEW: u64 = 1_000;
 
 /// A question as part of a script.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -163,7 +163,7 @@ fn pool_of(pool: &str, saved: &Saved) -> Result<Vec<String>, String> {
     let found: Vec<String> =
         nodes(saved).filter(|(name, labels)| fits(name, labels)).map(|(name, _)| name.to_owned()).collect();
     if nodes(saved).next().is_none() {
-        return Err("the files have no nodes; save them with `kubectl get all,nodes -A -o yaml`".to_owned());
+        return Err(format!("the files have no nodes; save them with `{SAVE_COMMAND}`"));
     }
     if found.is_empty() {
         let names: Vec<&str> = nodes(saved).map(|(name, _)| name).take(5).collect();
@@ -273,8 +273,8 @@ fn upgrade(pool: &[String], most: &str) -> Result<Question, String> {
 }
 
 fn add(count: &str, like: &str, saved: &Saved) -> Result<Question, String> {
-    let count = count.parse::<u64>().ok().filter(|count| (1..=MOST_NEW).contains(count));
-    let count = count.ok_or_else(|| format!("a number of nodes up to {MOST_NEW} comes after `add`"))?;
+    let count = count.parse::<u64>().ok().filter(|count| (1..=MAX_NEW).contains(count));
+    let count = count.ok_or_else(|| format!("a number of nodes up to {MAX_NEW} comes after `add`"))?;
     let pool = pool_of(like, saved)?;
     let like = literal(&pool[0]);
     Ok(Question {

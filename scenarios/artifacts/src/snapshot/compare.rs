@@ -52,17 +52,22 @@ impl Difference {
         let mut out: Vec<String> = self.made.clone();
         out.extend(self.facts.iter().take(FACTS).cloned());
         if self.facts.len() > FACTS {
-            out.push(format!("… and {} more differences", self.facts.len() - FACTS));
+            out.push(format!("… and {}", more(self.facts.len() - FACTS, "difference")));
         }
         if !self.lines.is_empty() {
             out.push(String::new());
         }
         out.extend(self.lines.iter().take(SHOWN).map(|line| painted(line, coloured)));
         if self.lines.len() > SHOWN {
-            out.push(format!("… {} more lines", self.lines.len() - SHOWN));
+            out.push(format!("… {}", more(self.lines.len() - SHOWN, "line")));
         }
         out.join("\n") + "\n"
     }
+}
+
+/// `1 more line`, `2 more lines`
+fn more(count: usize, noun: &str) -> String {
+    format!("{count} more {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 fn painted(line: &str, coloured: bool) -> String {

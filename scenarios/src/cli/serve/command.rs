@@ -6,7 +6,7 @@ use std::process::{Child, Command};
 use script::Interrupt;
 
 use super::credentials::Credentials;
-use crate::cli::{FINE, MISTAKE, signals};
+use crate::cli::{ERROR, FINE, signals};
 
 pub(super) struct Running {
     child: Child,
@@ -38,7 +38,7 @@ impl Running {
         if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
             return Some(signals::exit_code(usize::try_from(signal).unwrap_or(0)));
         }
-        match status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(MISTAKE) {
+        match status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(ERROR) {
             FINE => Some(signal.map_or(FINE, signals::exit_code)),
             code => Some(code),
         }

@@ -18,14 +18,14 @@ pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, Str
             Ok(_) => TestCaseStatus::success(),
             Err(failure) => {
                 let kind = match failure {
-                    Failure::Mistake(_) => NonSuccessKind::Error,
+                    Failure::Error(_) => NonSuccessKind::Error,
                     Failure::Expectation(_) | Failure::Differs(_) => NonSuccessKind::Failure,
                 };
                 let text = plain(&failure.text(false));
                 let mut status = TestCaseStatus::non_success(kind);
                 let first = match failure {
                     Failure::Differs(difference) => difference.facts.first().map(String::as_str),
-                    Failure::Mistake(text) | Failure::Expectation(text) => text.lines().next(),
+                    Failure::Error(text) | Failure::Expectation(text) => text.lines().next(),
                 };
                 status.set_message(plain(first.unwrap_or_default())).set_description(text);
                 status
@@ -59,7 +59,7 @@ mod tests {
         let outcomes = [
             outcome("scripts/good.rhai", Ok(Verdict::Passed)),
             outcome("a&b.rhai", Err(Failure::Expectation("✗ 1 < 2 \u{1b}[31m& \"x\"\u{0}\u{ffff} ]]>\n".into()))),
-            outcome("scripts/broken.rhai", Err(Failure::Mistake("error: no\n".into()))),
+            outcome("scripts/broken.rhai", Err(Failure::Error("error: no\n".into()))),
         ];
         let xml = report(&outcomes, Duration::from_secs(3)).unwrap();
         assert!(

@@ -16,7 +16,7 @@ use wavetank_reports::write_whole;
 
 use super::run::{CommonArgs, clock};
 use super::terminal::coloured;
-use super::{FAILED, FINE, MISTAKE, assignment, complain, print};
+use super::{ERROR, FAILED, FINE, assignment, print, write_stderr};
 
 /// Compare scripts with their snapshots, and Markdown pages with the outputs they show
 #[derive(Debug, Args)]
@@ -39,7 +39,7 @@ Examples:
 Exit codes:
   0  all scripts match their snapshots
   1  an expectation failed, a snapshot differs or is missing, or a snapshot has no script
-  2  the command or a script has a mistake")]
+  2  the command or a script has an error")]
 pub(super) struct TestArgs {
     /// Scripts and Markdown pages, or folders with them
     #[arg(value_name = "DIR", required = true)]
@@ -90,8 +90,8 @@ enum Verdict {
 /// Why a script failed.
 #[derive(Debug, PartialEq, Eq)]
 enum Failure {
-    /// The script, its snapshot's file or the command has a mistake.
-    Mistake(String),
+    /// The script, its snapshot's file or the command has an error.
+    Error(String),
     /// Expectations failed.
     Expectation(String),
     /// The result differs from the snapshot, or there is no snapshot.
@@ -101,7 +101,7 @@ enum Failure {
 impl Failure {
     fn text(&self, coloured: bool) -> String {
         match self {
-            Failure::Mistake(text) | Failure::Expectation(text) => text.clone(),
+            Failure::Error(text) | Failure::Expectation(text) => text.clone(),
             Failure::Differs(difference) => {
                 difference.text(coloured) + "if the new result is right, keep it with --update\n"
             }
@@ -116,13 +116,13 @@ pub(super) fn test(args: &TestArgs) -> u8 {
     let (of_scripts, of_pages, found) = match prepared {
         Ok(prepared) => prepared,
         Err(problem) => {
-            complain(&format!("error: {problem}"));
-            return MISTAKE;
+            write_stderr(&format!("error: {problem}"));
+            return ERROR;
         }
     };
     // A report on standard output must not be mixed with other text.
     let alone = args.report.is_some() && args.out.is_none();
-    let say = |text: &str| if alone { complain(text) } else { print(text) };
+    let say = |text: &str| if alone { write_stderr(text) } else { print(text) };
     let coloured = if alone { coloured(&std::io::stderr()) } else { coloured(&std::io::stdout()) };
     let total = clock();
     let mut outcomes = Vec::new();
@@ -143,8 +143,8 @@ pub(super) fn test(args: &TestArgs) -> u8 {
     say(&summary(&outcomes));
     match args.report.map(|ReportFormat::Junit| report(&outcomes, total(), args.out.as_deref())) {
         Some(Err(problem)) => {
-            complain(&format!("error: {problem}"));
-            MISTAKE
+            write_stderr(&format!("error: {problem}"));
+            ERROR
         }
         _ => exit_code(&outcomes),
     }
@@ -182,7 +182,7 @@ fn report(outcomes: &[Outcome], took: Duration, out: Option<&Path>) -> Result<()
 
 fn exit_code(outcomes: &[Outcome]) -> u8 {
     let failures = outcomes.iter().filter_map(|outcome| outcome.result.as_ref().err());
-    let code = |failure: &Failure| if matches!(failure, Failure::Mistake(_)) { MISTAKE } else { FAILED };
+    let code = |failure: &Failure| if matches!(failure, Failure::Error(_)) { ERROR } else { FAILED };
     failures.map(code).max().unwrap_or(FINE)
 }
 
@@ -211,7 +211,7 @@ fn summary(outcomes: &[Outcome]) -> String {
 
 /// Runs a script and compares the result with its snapshot.
 fn check(path: &Path, options: &Options, update: bool, coloured: bool) -> Result<Verdict, Failure> {
-    let script = Script::read(path).map_err(Failure::Mistake)?;
+    let script = Script::read(path).map_err(Failure::Error)?;
     if script.is_page() {
         return page::check(&script, path, options, update, coloured);
     }
@@ -222,12 +222,12 @@ fn check(path: &Path, options: &Options, update: bool, coloured: bool) -> Result
         Ok(stored) => stored,
         // An unreadable snapshot, for example after a merge conflict, is replaced.
         Err(_) if update => None,
-        Err(problem) => return Err(Failure::Mistake(format!("{problem}\n"))),
+        Err(problem) => return Err(Failure::Error(format!("{problem}\n"))),
     };
     if update {
         return match stored.is_some_and(|stored| stored.text == now.text()) {
             true => Ok(Verdict::Passed),
-            false => now.write(path).map(|()| Verdict::Updated).map_err(|problem| Failure::Mistake(problem + "\n")),
+            false => now.write(path).map(|()| Verdict::Updated).map_err(|problem| Failure::Error(problem + "\n")),
         };
     }
     let Some(stored) = stored else {
@@ -245,7 +245,7 @@ fn check(path: &Path, options: &Options, update: bool, coloured: bool) -> Result
 /// Checks that the script ran to its end and met every expectation; only then is its snapshot written.
 fn healthy(run: &Run, coloured: bool) -> Result<(), Failure> {
     if !run.reports.is_empty() {
-        return Err(Failure::Mistake(run.reports.iter().map(|report| report.render(coloured)).collect()));
+        return Err(Failure::Error(run.reports.iter().map(|report| report.render(coloured)).collect()));
     }
     if run.checks.failed.is_empty() {
         return Ok(());
@@ -335,11 +335,11 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_counts_more_than_a_difference() {
+    fn an_error_counts_more_than_a_difference() {
         let outcome = |result| Outcome { path: "a.rhai".into(), took: Duration::ZERO, result };
         let failed = || outcome(Err(Failure::Expectation(String::new())));
         assert_eq!(exit_code(&[outcome(Ok(Verdict::Passed))]), FINE);
         assert_eq!(exit_code(&[failed(), outcome(Ok(Verdict::Passed))]), FAILED);
-        assert_eq!(exit_code(&[outcome(Err(Failure::Mistake(String::new()))), failed()]), MISTAKE);
+        assert_eq!(exit_code(&[outcome(Err(Failure::Error(String::new()))), failed()]), ERROR);
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn check(
     healthy(&run, coloured)?;
     let Some(run) = run.page else { return Ok(Verdict::Passed) };
     if update {
-        let updated = write_outputs(&run, path).map_err(|problem| Failure::Mistake(problem + "\n"))?;
+        let updated = write_outputs(&run, path).map_err(|problem| Failure::Error(problem + "\n"))?;
         return Ok(if updated { Verdict::Updated } else { Verdict::Passed });
     }
     match differences(&run) {

@@ -1,7 +1,7 @@
 //! A sweep on Kubernetes: an Indexed Job runs the parts.
 //!
 //! The script and the files it reads are in a ConfigMap, the results on a volume, from which a script copies them. A
-//! part that has ended with a failed expectation or a mistake is not repeated. One that was killed is, and evicted pods
+//! part that has ended with a failed expectation or an error is not repeated. One that was killed is, and evicted pods
 //! do not count as failures.
 
 use std::path::Path;
@@ -13,6 +13,7 @@ use super::packed::{self, Packed};
 use super::programs::{Waited, refused, run, start, wait};
 use super::words::{quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
+use crate::wording::counted;
 
 /// Folder for the manifest and the script, within that of the results.
 const FOLDER: &str = "kubernetes";
@@ -24,7 +25,7 @@ const RESULTS: &str = "/results";
 const RUN: &str = "wavetank-sweep.sh";
 /// How often a part is started again after it was killed, such as for lack of memory.
 const RETRIES: u32 = 3;
-/// Exit codes that would be the same again: a failed expectation, a mistake, a crash in the simulator.
+/// Exit codes that would be the same again: a failed expectation, an error, a crash in the simulator.
 const FINAL: [u8; 3] = [1, 2, 3];
 
 /// What the user says about the cluster.
@@ -81,10 +82,10 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     }
     let kubectl = kubectl(&cluster);
     let submitted = format!(
-        "submitted  job {name} with {} parts\n\
+        "submitted  job {name} with {}\n\
          watch      {kubectl} get job {name} --watch\n\
          stop       kubectl delete -f {file}\n",
-        job.tasks,
+        counted(job.tasks, "part"),
         name = job.name,
     );
     if !args.wait {

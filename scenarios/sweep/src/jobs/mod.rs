@@ -39,7 +39,7 @@ pub struct ClusterArgs {
     /// Write the batch scripts or manifests, but do not submit them
     #[arg(long, requires = "on")]
     dry_run: bool,
-    /// Wait until all parts have ended, and make the report here
+    /// Wait until all parts have finished, and make the report here
     #[arg(long, requires = "on", conflicts_with = "dry_run")]
     wait: bool,
     /// Slurm: an option of sbatch, such as --partition=long, as in a line with #SBATCH; may be repeated
@@ -111,7 +111,7 @@ struct Job {
     folder: String,
     tasks: usize,
     parallelism: Option<usize>,
-    /// Processors of a part, and its runs at the same time.
+    /// Cores of a part, and its runs at the same time.
     cores: usize,
     /// [s]
     time_limit: Option<u64>,
@@ -195,7 +195,7 @@ fn write(sweep: &Sweep<'_>, path: &Path, text: &str) -> Result<(), String> {
 
 /// After a signal during the wait for the parts. `command` stops them.
 fn stopped(sweep: &Sweep<'_>, command: &str) -> Handed {
-    (sweep.print_progress)(&format!("interrupted: the parts go on; `{command}` stops them"));
+    (sweep.print_progress)(&format!("interrupted: the parts keep running; `{command}` stops them"));
     Handed::Interrupted
 }
 

@@ -14,7 +14,7 @@ use crate::inputs;
 /// Where the ConfigMap is mounted.
 pub(super) const FOLDER: &str = "/sweep";
 /// Limit on the content – constant; Kubernetes: MaxSecretSize. [bytes]
-const MOST: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 /// Limit on a file that is read, so that the error can name its size. [bytes]
 const READ: u64 = 1 << 30;
 
@@ -65,7 +65,7 @@ impl Packed {
     /// The error is a sentence.
     pub(super) fn content(self) -> Result<Content, String> {
         let size: usize = self.files.iter().map(|(_, content)| content.len()).sum();
-        if size > MOST {
+        if size > MAX_BYTES {
             let largest = self.files.iter().max_by_key(|(_, content)| content.len());
             let largest = largest.map(|(path, content)| format!("{path} has {}", content.len())).unwrap_or_default();
             return Err(format!(

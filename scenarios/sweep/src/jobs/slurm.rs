@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 use super::programs::{Waited, printed, refused, start, wait};
 use super::words::{quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
+use crate::wording::counted;
 
 /// Folder for scripts and log files, within that of the results.
 const FOLDER: &str = "slurm";
@@ -151,7 +152,7 @@ fn job_id(printed: &str) -> &str {
 fn submitted(job: &Job, array: &str, merge: Option<&str>, folder: &Path) -> String {
     let jobs: Vec<&str> = [array].into_iter().chain(merge).collect();
     let then = merge.map(|merge| format!("; then job {merge} makes the report")).unwrap_or_default();
-    let mut text = format!("submitted  job {array} with {} parts{then}\n", job.tasks);
+    let mut text = format!("submitted  job {array} with {}{then}\n", counted(job.tasks, "part"));
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:<11}{value}");
     };

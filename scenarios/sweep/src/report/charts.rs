@@ -11,6 +11,7 @@ use super::text::title;
 use crate::analysis::{Spread, Summary};
 use crate::bands::Quantiles;
 use crate::table::Configuration;
+use crate::wording::counted;
 
 /// Limit on the panels of a chart; the tables have everything.
 const PANELS: usize = 12;
@@ -24,7 +25,7 @@ pub fn figures(report: &Report) -> Option<spread::Chart> {
     let panel = |summary: &Summary| {
         let rows = report.table.configurations.iter().zip(&summary.spreads).take(ROWS);
         let is_share = summary.is_share();
-        let detail = if is_share { "share of runs; bar: where the true share lies" } else { "" };
+        let detail = if is_share { "share of runs; bar: where the true share is" } else { "" };
         spread::Panel {
             title: title(summary),
             detail: detail.to_owned(),
@@ -64,10 +65,10 @@ fn row(report: &Report, configuration: &Configuration, spread: &Spread) -> Optio
 
 fn heading(report: &Report) -> String {
     let name = report.header.script.rsplit(['/', '\\']).next().unwrap_or_default();
-    let runs = report.table.runs().count();
+    let runs = counted(report.table.runs().count(), "run");
     match report.table.configurations.len() {
-        1 => format!("{name}: {runs} runs"),
-        configurations => format!("{name}: {runs} runs of {configurations} configurations"),
+        1 => format!("{name}: {runs}"),
+        configurations => format!("{name}: {runs} of {configurations} configurations"),
     }
 }
 

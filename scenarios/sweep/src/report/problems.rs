@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::Report;
 use super::text::value;
 use crate::analysis::Summary;
+use crate::wording::counted;
 use crate::{replay, seeds};
 
 /// Limit on the messages that are listed.
@@ -36,10 +37,10 @@ pub fn problems(report: &Report) -> String {
             // An expectation may fail several times in a run.
             let mut seeds = seeds.clone();
             seeds.dedup();
-            out += &format!("  {label}seeds {}\n", seeds::text(&seeds));
+            out += &format!("  {label}{}\n", seeds::named(&seeds));
         }
         if places.len() > PLACES {
-            out += &format!("  … and {} more configurations\n", places.len() - PLACES);
+            out += &format!("  … and {}\n", counted(places.len() - PLACES, "more configuration"));
         }
         if let Some((number, seeds)) = places.first_key_value() {
             let settings = &report.table.configurations[*number].settings;
@@ -55,7 +56,7 @@ pub fn problems(report: &Report) -> String {
 fn what_happened(exit_code: u8) -> &'static str {
     match exit_code {
         3 => "the simulator crashed",
-        2 => "stopped by a mistake",
+        2 => "stopped by an error",
         _ => "failed expectation",
     }
 }

@@ -12,6 +12,7 @@ use crate::analysis::{Spread, Summary};
 use crate::record::Ending;
 use crate::seeds;
 use crate::table::Configuration;
+use crate::wording::counted;
 
 /// Limit on the rows of a table; `figures.csv` has all.
 const ROWS: usize = 40;
@@ -38,13 +39,12 @@ pub fn text(report: &Report) -> String {
 fn heading(report: &Report) -> String {
     let table = &report.table;
     let count = |code: u8| table.runs().filter(|(_, run)| run.end.exit_code() == code).count();
-    let (script, runs) = (&report.header.script, table.runs().count());
+    let (script, runs) = (&report.header.script, counted(table.runs().count(), "run"));
     let mut out = match table.configurations.len() {
-        1 if runs == 1 => format!("{script}: 1 run"),
-        1 => format!("{script}: {runs} runs"),
-        configurations => format!("{script}: {runs} runs of {configurations} configurations"),
+        1 => format!("{script}: {runs}"),
+        configurations => format!("{script}: {runs} of {configurations} configurations"),
     };
-    for (code, what) in [(1, "with a failed expectation"), (2, "stopped by a mistake"), (3, "crashed")] {
+    for (code, what) in [(1, "with a failed expectation"), (2, "stopped by an error"), (3, "crashed")] {
         if count(code) > 0 {
             out += &format!(", {} {what}", count(code));
         }
@@ -54,10 +54,10 @@ fn heading(report: &Report) -> String {
 
 fn missing(report: &Report) -> String {
     let line = |configuration: &Configuration| {
-        let seeds = seeds::text(&configuration.missing);
+        let seeds = seeds::named(&configuration.missing);
         match report.table.label(configuration) {
-            label if label.is_empty() => format!("missing: seeds {seeds}\n"),
-            label => format!("missing: {label}, seeds {seeds}\n"),
+            label if label.is_empty() => format!("missing: {seeds}\n"),
+            label => format!("missing: {label}, {seeds}\n"),
         }
     };
     report.table.configurations.iter().filter(|one| !one.missing.is_empty()).map(line).collect()
@@ -192,9 +192,9 @@ fn precision(report: &Report) -> String {
     let of = label.filter(|label| !label.is_empty()).map_or(String::new(), |label| format!(" with {label}"));
     let known = match (loosest.between.0, loosest.between.1) {
         (Some(low), Some(high)) if loosest.statistic == "share" => {
-            format!("is only known to lie between {} and {}", percent(low), percent(high))
+            format!("is only known to be between {} and {}", percent(low), percent(high))
         }
-        (Some(low), Some(high)) => format!("is only known to lie between {} and {}", number(low), number(high)),
+        (Some(low), Some(high)) => format!("is only known to be between {} and {}", number(low), number(high)),
         _ => "is not known from so few runs".to_owned(),
     };
     format!(
