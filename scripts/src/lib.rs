@@ -1,8 +1,9 @@
-//! The scripts and pages that come with wavetank, embedded so that an installed program has them without the sources.
+//! The scripts, pages and saved clusters that come with wavetank, embedded so that an installed program has them
+//! without the sources.
 //!
 //! They are in the folders beside this one. Each is a single file, with its manifests in its text.
 
-/// A script or page that comes with the program.
+/// A script, page or saved cluster that comes with the program.
 #[derive(Debug)]
 pub struct Script {
     /// Folder and file name, for scripts without the extension: `lab/01-controller-loop`, `lab/4-scheduler.md`.
@@ -63,14 +64,26 @@ pub const PAGES: &[Script] = embedded!["":
     "lab/7-clean-up.md",
 ];
 
+/// A saved cluster, for trying `wavetank what-if` without a cluster of one's own.
+pub const SAMPLE_CLUSTER: Script = Script { name: "sample-cluster", text: include_str!("../clusters/shop.yaml") };
+
 impl Script {
+    /// The extension of a copy: `rhai`, `md` or `yaml`.
+    pub fn extension(&self) -> &'static str {
+        match self.name {
+            name if name == SAMPLE_CLUSTER.name => "yaml",
+            name if name.ends_with(".md") => "md",
+            _ => "rhai",
+        }
+    }
+
     /// What the script shows: the first sentence of the comment at its top. For a page, the question it answers.
     pub fn summary(&self) -> &'static str {
         if self.name.ends_with(".md") {
             let question = |line: &'static str| line.strip_prefix("**")?.strip_suffix("**");
             return self.text.lines().find_map(question).unwrap_or_default();
         }
-        let line = self.text.lines().next().unwrap_or_default().trim_start_matches("//").trim();
+        let line = self.text.lines().next().unwrap_or_default().trim_start_matches(['/', '#']).trim();
         let end = [". ", "? ", "! "].iter().filter_map(|end| line.find(end)).min();
         end.map_or(line, |end| &line[..=end])
     }

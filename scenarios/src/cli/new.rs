@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use simulation::hints::closest;
-use wavetank_scripts::{ALL, PAGES, Script};
+use wavetank_scripts::{ALL, PAGES, SAMPLE_CLUSTER, Script};
 
 use super::{ERROR, FINE, print, write_stderr};
 
@@ -19,15 +19,16 @@ Examples:
   wavetank new my-lab && wavetank run my-lab.rhai
   wavetank new --list                               the scripts that come with wavetank
   wavetank new my-lab --from lab/01-controller-loop
-  wavetank new my-page --from lab/2-controllers.md")]
+  wavetank new my-page --from lab/2-controllers.md
+  wavetank new shop --from sample-cluster")]
 pub(super) struct NewArgs {
-    /// Name of the new script; `.rhai` is added, or `.md` for a page. Existing files are never overwritten
+    /// Name of the new file; `.rhai` is added, `.md` for a page, `.yaml` for a cluster. Nothing is overwritten
     #[arg(value_name = "NAME", required_unless_present = "list")]
     name: Option<PathBuf>,
-    /// Copy a script or page that comes with wavetank; --list names them
+    /// Copy a script, page or saved cluster that comes with wavetank; --list names them
     #[arg(long, value_name = "SCRIPT", value_parser = Bundled, hide_possible_values = true)]
     from: Option<&'static Script>,
-    /// List the pages and scripts that come with wavetank
+    /// List the pages, scripts and saved clusters that come with wavetank
     #[arg(long, exclusive = true)]
     list: bool,
 }
@@ -50,7 +51,7 @@ impl TypedValueParser for Bundled {
 
 /// The pages and scripts that come with the program.
 fn all() -> impl Iterator<Item = &'static Script> {
-    PAGES.iter().chain(ALL)
+    PAGES.iter().chain(ALL).chain([&SAMPLE_CLUSTER])
 }
 
 /// The script of that name; the error suggests what may have been meant.
@@ -98,13 +99,25 @@ pub(super) fn new(args: &NewArgs) -> u8 {
     };
     match create(name, args.from) {
         Ok(path) => {
-            print(&format!("wrote {}\nrun it with: wavetank run {}\n", path.display(), shell_word(&path)));
+            print(&format!("wrote {}\n{}", path.display(), next_steps(args.from, &shell_word(&path))));
             FINE
         }
         Err(problem) => {
             write_stderr(&format!("error: {problem}"));
             ERROR
         }
+    }
+}
+
+/// What to try with the new `file`.
+fn next_steps(from: Option<&Script>, file: &str) -> String {
+    if from.is_some_and(|from| from.name == SAMPLE_CLUSTER.name) {
+        format!(
+            "see what it contains: wavetank import {file}\n\
+             ask a question:       wavetank what-if --from {file} drain worker-2\n"
+        )
+    } else {
+        format!("run it with: wavetank run {file}\n")
     }
 }
 
@@ -129,7 +142,7 @@ fn text(from: Option<&Script>, file: &str) -> String {
 /// Writes the script; the error is a sentence.
 fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
     let stem = name.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    let ending = if from.is_some_and(|script| script.name.ends_with(".md")) { "md" } else { "rhai" };
+    let ending = from.map_or("rhai", Script::extension);
     let stem = stem.strip_suffix(&format!(".{ending}")).unwrap_or(&stem).to_string();
     if stem.is_empty() || stem.contains(char::is_control) {
         return Err(format!("{name:?} is not a name for a script"));

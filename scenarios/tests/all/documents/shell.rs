@@ -11,11 +11,6 @@ use tempfile::TempDir;
 const PATIENCE: Duration = Duration::from_secs(300);
 const POLL: Duration = Duration::from_millis(5);
 
-/// Stands in for `wavetank new NAME --from sample-cluster`.
-const SAMPLE_CLUSTER: &str = r#"wavetank() {
-    if [ "$1 ${3-} ${4-}" = "new --from sample-cluster" ]; then cp "$SAMPLE" "$2.yaml"; else command wavetank "$@"; fi
-}"#;
-
 pub struct Shell {
     /// Holds `bin/` with the program, `home/` in which commands run, and the latest `output`.
     folder: TempDir,
@@ -58,12 +53,11 @@ impl Shell {
         let log = self.folder.path().join("output");
         let output = File::create(&log).expect("a writable folder");
         let child = Command::new("bash")
-            .args(["-e", "-o", "pipefail", "-c", &format!("{SAMPLE_CLUSTER}\n{commands}")])
+            .args(["-e", "-o", "pipefail", "-c", commands])
             .current_dir(self.path(""))
             .env_clear()
             .env("PATH", std::env::join_paths(path).expect("a valid search path"))
             .env("HOME", self.path(""))
-            .env("SAMPLE", super::root().join("scripts/clusters/shop.yaml"))
             .stdin(Stdio::null())
             .stdout(output.try_clone().expect("a second handle"))
             .stderr(output)
