@@ -215,10 +215,22 @@ fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, String> {
     }
 }
 
+fn runs_in(out: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(out).into_iter().flatten().filter_map(Result::ok);
+    entries.map(|entry| entry.path()).filter(|path| path.join(TRACE).is_file()).collect()
+}
+
+/// The folders of the runs in `out/`, the latest last: by the time at which their traces were written, then by name.
+/// The time of a folder would also change with each chart that is drawn into it.
+pub fn runs() -> Vec<PathBuf> {
+    let mut runs = runs_in(Path::new(OUT));
+    runs.sort_by_cached_key(|run| (run.join(TRACE).metadata().and_then(|trace| trace.modified()).ok(), run.clone()));
+    runs
+}
+
 /// `how` ends the advice to choose one of several.
 fn only_run(out: &Path, how: &str) -> Result<PathBuf, String> {
-    let entries = std::fs::read_dir(out).into_iter().flatten().filter_map(Result::ok);
-    let mut runs: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(|path| path.join(TRACE).is_file()).collect();
+    let mut runs = runs_in(out);
     runs.sort();
     match &runs[..] {
         [only] => Ok(only.join(TRACE)),

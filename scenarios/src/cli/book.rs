@@ -1,4 +1,4 @@
-//! `wavetank book FOLDER -o DIR`: a static site of a folder of pages and scripts, which works offline and without
+//! `wavetank book FOLDER --out DIR`: a static site of a folder of pages and scripts, which works offline and without
 //! JavaScript.
 
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use wavetank_reports::Theme;
 use wavetank_reports::export::{markdown, transcript};
 
 use super::page::{has_nothing_to_run, updated};
-use super::run::CommonArgs;
+use super::run::{CommonArgs, profile};
 use super::{ERROR, FINE, print, terminal, write_stderr};
 
 /// Make a small web site of a folder of pages and scripts
@@ -24,18 +24,21 @@ Each page and script is run. It gets a page with its text, its commands with the
 for, or else a timeline at its end. What follows a paragraph that begins with \"Predict\" is hidden until the reader opens it.
 
 Examples:
-  wavetank book scripts/lab -o site            then open site/index.html
-  wavetank book my-course -o site --title \"Kubernetes under the hood\"")]
+  wavetank book scripts/lab --out site         then open site/index.html
+  wavetank book my-course --out site --title \"Kubernetes under the hood\"")]
 pub(super) struct BookArgs {
     /// Folder with pages (*.md) and scripts (*.rhai)
     #[arg(value_name = "FOLDER")]
     folder: PathBuf,
     /// Folder of the site; files of an earlier one are replaced, all others are kept
-    #[arg(long, short = 'o', value_name = "DIR")]
+    #[arg(long, short_alias = 'o', value_name = "DIR")]
     out: PathBuf,
     /// Title of the site [default: the name of the folder]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
+    /// Latency profile, instead of the scripts': laptop, production or slow-disk
+    #[arg(long, value_name = "NAME", value_parser = profile)]
+    profile: Option<String>,
     #[command(flatten)]
     common: CommonArgs,
 }
@@ -100,7 +103,8 @@ fn chapter(args: &BookArgs, path: &Path) -> Result<(Chapter, u8), String> {
         let pictures = found(pictures::find(&text, folder, &name, None));
         return Ok((Chapter::new(name, text, Vec::new(), pictures), FINE));
     }
-    let options = args.common.options(script.is_page())?;
+    let mut options = args.common.options(script.is_page())?;
+    options.overrides.profile.clone_from(&args.profile);
     let run = script::run(&script, &options, Box::new(Unwatched));
     run.reports.iter().for_each(|report| write_stderr(&report.render(false)));
     let text = match &run.page {

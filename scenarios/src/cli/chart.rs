@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use artifacts::charts::Drawings;
-use artifacts::stored::Stored;
 use clap::Args;
 use simulation::chart_request::{self, Grouping, Picture, Request};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, write_whole};
 
+use super::object::Object;
+use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
 /// Draw a chart of a run for a slide or a page
@@ -29,14 +30,16 @@ Kinds:
 On a slide of 13.33 inches, all text is at least 14 pt.
 
 Examples:
-  wavetank chart my-lab
-  wavetank chart my-lab --kind cascade -o cascade.pdf
-  wavetank chart my-lab --kind pods --by version --from \"the update\" --size half-slide -o update.svg
-  wavetank chart my-lab --of pod/web-0 --dark -o web-0.png")]
+  wavetank chart
+  wavetank chart --run my-lab --kind cascade -o cascade.pdf
+  wavetank chart --kind pods --by version --from \"the update\" --size half-slide -o update.svg
+  wavetank chart --of pod/web-0 --dark -o web-0.png")]
 pub(super) struct ChartArgs {
-    /// The run: its folder, or its name in out/ [default: the only one in out/]
-    #[arg(value_name = "RUN")]
-    run: Option<PathBuf>,
+    #[command(flatten)]
+    run: WhichRun,
+    /// Older spelling of --run
+    #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
+    older_run: Option<PathBuf>,
     /// What to draw [default: timeline, or cascade with --of]
     #[arg(long, short, value_name = "KIND", value_parser = chart_request::kind)]
     kind: Option<Kind>,
@@ -52,7 +55,7 @@ pub(super) struct ChartArgs {
     /// Components, pods, nodes or panels to show, by part of their names; for nodes also cpu, memory, pods
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     lanes: Vec<String>,
-    /// Only one object and what belongs to it: pod/web-0 or deployment/web
+    /// Only one object and what belongs to it: pod/web-0, deployment/web or shop:deployment/web
     #[arg(long, value_name = "KIND/NAME")]
     of: Option<String>,
     /// Namespace of the object; needed only if several namespaces have an object of that name
@@ -96,15 +99,16 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
     let formats = args.output.iter().map(|path| Picture::of(&path.to_string_lossy()));
     let formats = formats.collect::<Result<Vec<Picture>, String>>()?;
     let theme = Drawings::with_fonts(&args.font)?.theme;
-    let run = Stored::open(args.run.as_deref())?;
+    let object = args.of.as_deref().map(|of| Object::parse(of, args.namespace.as_deref())).transpose()?;
+    let run = args.run.open(args.older_run.as_deref())?;
     let request = Request {
         kind: args.kind,
         title: args.title.clone(),
         from: args.from.clone(),
         to: args.to.clone(),
         lanes: args.lanes.clone(),
-        of: args.of.clone(),
-        namespace: args.namespace.clone(),
+        of: object.as_ref().map(|object| object.name.clone()),
+        namespace: object.and_then(|object| object.namespace),
         by: args.by.map(|by| by.0),
         detail: args.detail,
         dark: args.dark,

@@ -7,13 +7,15 @@ use artifacts::{Output, Place, Source, Written};
 use clap::Args;
 use script::{Options, Script, Unwatched};
 use simulation::measures;
+use sweep::seeds::{SeedList, SeedsError};
 use wavetank_reports::Theme;
 use wavetank_reports::comparison::{Comparison, Variant};
 use wavetank_reports::font::MissingGlyphs;
 
-use super::run::CommonArgs;
+use super::run::{CommonArgs, profile};
+use super::seeds::note_single;
 use super::wording::counted;
-use super::{ERROR, assignment, print, terminal, write_stderr};
+use super::{ERROR, assignment, print, print_json, terminal, write_stderr};
 use crate::scheduler_file::from_file;
 
 /// Compare a script under several configurations
@@ -36,12 +38,18 @@ pub(super) struct CompareArgs {
     /// Values of a setting of the script to compare; combined with each --scheduler
     #[arg(long, value_name = "NAME=VALUE,…", value_parser = assignment)]
     vary: Option<(String, String)>,
-    /// Seeds for each configuration: 1..5 or 1,2,7 [default: the script's]
+    /// Seeds for each configuration: 1..5 or 1,3-5,7. A number alone is that seed [default: the script's]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
-    seeds: Option<Seeds>,
+    seeds: Option<SeedList>,
     /// Value for a setting of the script; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
+    /// Latency profile, instead of the script's: laptop, production or slow-disk
+    #[arg(long, value_name = "NAME", value_parser = profile)]
+    profile: Option<String>,
+    /// Print the comparison as JSON
+    #[arg(long)]
+    json: bool,
     /// Output folder [default: out/<name of the script>-compared]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -51,9 +59,6 @@ pub(super) struct CompareArgs {
     #[command(flatten)]
     common: CommonArgs,
 }
-
-#[derive(Clone, Debug, PartialEq)]
-struct Seeds(Vec<u64>);
 
 /// Largest number of seeds; more is taken for a typing error.
 const MAX_SEEDS: u64 = 1_000;
@@ -65,20 +70,10 @@ const COMPARE: Source = Source {
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
-fn seeds(text: &str) -> Result<Seeds, String> {
-    let wrong = || format!("{text:?} is neither a range like 1..5 nor a list like 1,2,7");
-    let number = |text: &str| text.trim().parse::<u64>().map_err(|_| wrong());
-    let seeds = match text.split_once("..") {
-        Some((first, last)) => {
-            let (first, last) = (number(first)?, number(last.trim_start_matches('='))?);
-            if last < first || last - first >= MAX_SEEDS {
-                return Err(format!("the range {text} has no seed, or more than {MAX_SEEDS}"));
-            }
-            (first..=last).collect()
-        }
-        None => text.split(',').map(number).collect::<Result<Vec<_>, _>>()?,
-    };
-    Ok(Seeds(seeds))
+fn seeds(text: &str) -> Result<SeedList, SeedsError> {
+    let list: SeedList = text.parse()?;
+    // A list of single seeds is no typing error, however long it is.
+    list.at_most(MAX_SEEDS.max(text.split(',').count() as u64))
 }
 
 /// Runs the command; returns the exit code.
@@ -95,14 +90,16 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
     place.check()?;
     let theme = Drawings::with_fonts(&args.font)?.theme;
     let variants = variants(args)?;
+    if let Some(seed) = args.seeds.as_ref().and_then(SeedList::bare_number) {
+        note_single(seed);
+    }
     let mut comparison = Comparison {
         title: format!("{} under {}", script.stem(), counted(variants.len(), "configuration")),
         variants: Vec::new(),
     };
     for (name, options) in variants {
         let mut variant = Variant { name, runs: Vec::new() };
-        let seeds =
-            args.seeds.as_ref().map_or(vec![None], |Seeds(seeds)| seeds.iter().map(|seed| Some(*seed)).collect());
+        let seeds = args.seeds.as_ref().map_or(vec![None], |seeds| seeds.iter().map(Some).collect());
         for seed in seeds {
             let mut options = options.clone();
             options.overrides.seed = seed.or(options.overrides.seed);
@@ -122,12 +119,18 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
         }
         comparison.variants.push(variant);
     }
-    print(&comparison.text());
+    if args.json {
+        print_json(&serde_json::to_value(&comparison).map_err(|error| error.to_string())?);
+    } else {
+        print(&comparison.text());
+    }
     let mut missing_glyphs = MissingGlyphs::default();
     comparison.scene(&theme).find_missing_glyphs(&mut missing_glyphs);
     missing_glyphs.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let written = write(&comparison, &place, &theme)?;
-    print(&written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>());
+    if !args.json {
+        print(&written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>());
+    }
     Ok(terminal::report(&written))
 }
 
@@ -135,6 +138,7 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
 fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, String> {
     let mut plain = args.common.options(false)?;
     plain.settings.clone_from(&args.set);
+    plain.overrides.profile.clone_from(&args.profile);
     let mut bases = Vec::new();
     for path in &args.scheduler {
         let mut options = plain.clone();
@@ -192,8 +196,8 @@ mod tests {
 
     #[test]
     fn seeds_are_a_range_or_a_list() {
-        assert_eq!(seeds("1..3"), Ok(Seeds(vec![1, 2, 3])));
-        assert_eq!(seeds("7, 2"), Ok(Seeds(vec![7, 2])));
+        let all = |text| seeds(text).map(|list| list.iter().collect::<Vec<_>>());
+        assert_eq!((all("1..3"), all("7, 2"), all("7")), (Ok(vec![1, 2, 3]), Ok(vec![7, 2]), Ok(vec![7])));
         assert!(seeds("3..1").is_err() && seeds("x").is_err() && seeds("0..18446744073709551615").is_err());
     }
 }

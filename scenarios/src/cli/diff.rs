@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
-use artifacts::stored::Stored;
+use artifacts::stored::{self, Stored};
 use clap::Args;
+use serde_json::json;
 use wavetank_engine::kernel::Instant;
 use wavetank_reports::story::Differences;
 use wavetank_reports::timeline::{self, Lane, LaneGroup, PodGroups};
 use wavetank_reports::{Theme, Timeline, from_trace, write_whole};
 
 use super::why::{is_bitmap, log_of};
-use super::{ERROR, FINE, print, write_stderr};
+use super::{ERROR, FINE, print, print_json, write_stderr};
 
 /// Compare two runs: where they diverge, and why
 #[derive(Debug, Args)]
@@ -22,20 +23,24 @@ Examples:
   wavetank run my-lab.rhai --seed 1 --out seed-1
   wavetank run my-lab.rhai --seed 2 --out seed-2
   wavetank diff seed-1 seed-2
-  wavetank diff seed-1 seed-2 -o both.svg")]
+  wavetank diff seed-1 seed-2 -o both.svg
+  wavetank diff                     the two latest runs in out/")]
 pub(super) struct DiffArgs {
-    /// Folder of the first run
+    /// The first run: its folder, or its name in out/ [default: the one before the latest in out/]
     #[arg(value_name = "RUN1")]
-    one: PathBuf,
-    /// Folder of the second run
+    one: Option<PathBuf>,
+    /// The second run [default: the latest in out/, apart from RUN1]
     #[arg(value_name = "RUN2")]
-    two: PathBuf,
+    two: Option<PathBuf>,
     /// Draw both runs on one time axis into this file, .svg or .png
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
     /// Use dark colours for the chart
     #[arg(long)]
     dark: bool,
+    /// Print the differences as JSON
+    #[arg(long)]
+    json: bool,
 }
 
 /// Pixels of the PNG per unit of the SVG.
@@ -44,10 +49,7 @@ const SCALE: f64 = 2.0;
 /// Runs the command; returns the exit code.
 pub(super) fn diff(args: &DiffArgs) -> u8 {
     match compared(args) {
-        Ok(text) => {
-            print(&text);
-            FINE
-        }
+        Ok(()) => FINE,
         Err(problem) => {
             write_stderr(&format!("error: {problem}"));
             ERROR
@@ -55,12 +57,33 @@ pub(super) fn diff(args: &DiffArgs) -> u8 {
     }
 }
 
-fn compared(args: &DiffArgs) -> Result<String, String> {
-    let runs = [Stored::open(Some(&args.one))?, Stored::open(Some(&args.two))?];
+/// The runs that are named, and the latest ones in the place of those that are not.
+fn open(args: &DiffArgs) -> Result<[Stored; 2], String> {
+    let open = |run: &PathBuf| Stored::open(Some(run));
+    if let (Some(one), Some(two)) = (&args.one, &args.two) {
+        return Ok([open(one)?, open(two)?]);
+    }
+    let named = args.one.as_ref().map(open).transpose()?;
+    let folder = named.as_ref().and_then(|run| run.folder().canonicalize().ok());
+    let mut others = stored::runs();
+    others.retain(|run| run.canonicalize().ok() != folder);
+    let runs = match (named, others.as_slice()) {
+        (Some(one), [.., two]) => [one, open(two)?],
+        (None, [.., one, two]) => [open(one)?, open(two)?],
+        _ => return Err("there are no two runs in out/ to compare\nhelp: name both: `wavetank diff RUN1 RUN2`".into()),
+    };
+    let [one, two] = runs.each_ref().map(|run| run.folder().display());
+    write_stderr(&format!("note: comparing {one} with {two}; `wavetank diff RUN1 RUN2` names others"));
+    Ok(runs)
+}
+
+fn compared(args: &DiffArgs) -> Result<(), String> {
+    let runs = open(args)?;
     let names = names(&runs);
     let names = [names[0].as_str(), names[1].as_str()];
     let logs = [log_of(&runs[0])?, log_of(&runs[1])?];
-    let mut text = Differences::of([&logs[0], &logs[1]], names).text(names);
+    let differences = Differences::of([&logs[0], &logs[1]], names);
+    let mut text = differences.text(names);
     if let Some(path) = &args.file {
         let chart = together([timeline_of(&runs[0])?, timeline_of(&runs[1])?], names);
         let theme = if args.dark { Theme::dark() } else { Theme::light() };
@@ -72,7 +95,16 @@ fn compared(args: &DiffArgs) -> Result<String, String> {
         write_whole(path, drawn).map_err(|error| error.to_string())?;
         text += &format!("\nwritten       {}\n", path.display());
     }
-    Ok(text)
+    if args.json {
+        let figures = differences.rows.iter().map(|row| json!({"name": row.name, "values": row.values}));
+        print_json(&json!({
+            "runs": names, "first_difference": differences.first, "largest_delay": differences.delay,
+            "figures": figures.collect::<Vec<_>>(),
+        }));
+    } else {
+        print(&text);
+    }
+    Ok(())
 }
 
 /// The names of the folders, or their paths if these are the same.

@@ -2,14 +2,16 @@
 
 use std::fs::File;
 use std::io::BufReader;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use artifacts::stored::Stored;
 use clap::Args;
 use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 use wavetank_reports::{Theme, write_whole};
 
+use super::object::Object;
+use super::which_run::WhichRun;
+use super::why::{is_bitmap, is_picture};
 use super::{ERROR, FINE, print, write_stderr};
 
 /// Explain why a pod is on its node
@@ -21,10 +23,10 @@ are named and the rest is counted. This needs the trace of the run, which `wavet
 
 Examples:
   wavetank explain pod/web-0
-  wavetank explain pod/web-0 -n shop --attempt 1 --out out/my-lab
-  wavetank explain pod/web-0 --svg why.svg --png why.png")]
+  wavetank explain pod/web-0 -n shop --attempt 1 --run my-lab
+  wavetank explain pod/web-0 -o why.svg -o why.png")]
 pub(super) struct ExplainArgs {
-    /// The pod: pod/NAME or NAME
+    /// The pod: pod/NAME or NAME; with its namespace, shop:pod/NAME
     #[arg(value_name = "POD")]
     pod: String,
     /// Namespace of the pod; needed only if several namespaces have a pod of that name
@@ -33,14 +35,19 @@ pub(super) struct ExplainArgs {
     /// Number of the attempt, from 1 [default: the last one]
     #[arg(long, value_name = "N")]
     attempt: Option<u32>,
-    /// Output folder of the run [default: the only one in out/]
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
-    /// Write a heatmap of the attempt to this file
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
+    run: WhichRun,
+    /// Older spelling of --run
+    #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
+    older_run: Option<PathBuf>,
+    /// Draw a heatmap of the attempt into this file, .svg or .png; may be repeated
+    #[arg(long, short, value_name = "FILE", value_parser = picture)]
+    output: Vec<PathBuf>,
+    /// Older spelling of --output; the file is an SVG whatever its name
+    #[arg(long, value_name = "FILE", hide = true)]
     svg: Option<PathBuf>,
-    /// The same heatmap as PNG
-    #[arg(long, value_name = "FILE")]
+    /// The same for a PNG
+    #[arg(long, value_name = "FILE", hide = true)]
     png: Option<PathBuf>,
     /// Use dark colours for the heatmap
     #[arg(long)]
@@ -52,6 +59,10 @@ pub(super) struct ExplainArgs {
 
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
+
+fn picture(text: &str) -> Result<PathBuf, &'static str> {
+    Some(PathBuf::from(text)).filter(|path| is_picture(path)).ok_or("the name must end in .svg or .png")
+}
 
 /// Runs the command; returns the exit code.
 pub(super) fn explain(args: &ExplainArgs) -> u8 {
@@ -68,13 +79,15 @@ pub(super) fn explain(args: &ExplainArgs) -> u8 {
 }
 
 fn explained(args: &ExplainArgs) -> Result<String, String> {
-    let name = pod_name(&args.pod)?;
-    let run = Stored::open_out(args.out.as_deref())?;
+    let object = Object::parse(&args.pod, args.namespace.as_deref())?;
+    let name = pod_name(&object.name)?;
+    let run = args.run.open(args.older_run.as_deref())?;
     let (trace, place) = (run.trace(), run.trace().display());
     let open = || File::open(trace).map(BufReader::new).map_err(|error| format!("cannot read {place}: {error}"));
     let failed = |problem| format!("{place}: {problem}");
     let decisions = Decisions::read(open()?, name).map_err(failed)?;
-    let pod = decisions.of(&args.pod, args.namespace.as_deref()).map_err(|problem| format!("{place}: {problem}"))?;
+    let pod =
+        decisions.of(&object.name, object.namespace.as_deref()).map_err(|problem| format!("{place}: {problem}"))?;
     let mut causes = decisions.causes(pod);
     while causes.read(open()?).map_err(|problem| format!("{place}: {problem}"))? {}
     let attempts = decisions.attempts(pod, &causes);
@@ -106,15 +119,14 @@ fn chosen<'a>(attempts: &'a [Explanation], wanted: Option<u32>, pod: &str) -> Re
 
 fn draw(args: &ExplainArgs, why: &Explanation) -> Result<Vec<PathBuf>, String> {
     let theme = if args.dark { Theme::dark() } else { Theme::light() };
+    let named = args.output.iter().map(|path| (path, is_bitmap(path)));
+    let older = args.svg.iter().map(|path| (path, false)).chain(args.png.iter().map(|path| (path, true)));
     let mut written = Vec::new();
-    let mut write = |path: &Path, bytes: Vec<u8>| {
-        write_whole(path, bytes).map_err(|error| error.to_string()).map(|()| written.push(path.to_path_buf()))
-    };
-    if let Some(path) = &args.svg {
-        write(path, heatmap::svg(why, &theme).map_err(|error| error.to_string())?.into_bytes())?;
-    }
-    if let Some(path) = &args.png {
-        write(path, heatmap::png(why, &theme, SCALE).map_err(|error| error.to_string())?)?;
+    for (path, is_png) in named.chain(older) {
+        let drawn =
+            if is_png { heatmap::png(why, &theme, SCALE) } else { heatmap::svg(why, &theme).map(String::into_bytes) };
+        drawn.and_then(|bytes| write_whole(path, bytes)).map_err(|error| error.to_string())?;
+        written.push(path.clone());
     }
     Ok(written)
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use artifacts::{Output, Place, Source, files};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use explore::report::{self, Finding};
 use explore::{self, Search, search, shrink};
 use indicatif::ProgressBar;
@@ -14,11 +14,12 @@ use simulation::duration;
 use simulation::session::Nanos;
 use sweep::named_files::named_files;
 
+use super::json_flag::JsonFlag;
 use super::run::{clock, horizon, seed};
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
 use super::wording::counted;
-use super::{CRASHED, ERROR, FAILED, FINE, assignment, print, signals, write_stderr};
+use super::{CRASHED, ERROR, FAILED, FINE, assignment, print, print_json, signals, write_stderr};
 
 /// Find out when an expectation of a script breaks, and the smallest script in which it does
 #[derive(Debug, Args)]
@@ -28,12 +29,12 @@ For each rule that breaks (always, never, eventually, within), it then removes e
 loops, faults, nodes, time. In a script without such rules, expect and expect_within count, and faults stay where they are.
 
 Each attempt is a script. The first that fails is written to found.rhai, the smallest one to smallest.rhai; `wavetank run` repeats them. \
-The same command gives the same result, on any number of cores, unless --for ends it.
+The same command gives the same result, on any number of cores, unless --wall-time stops it.
 
 Examples:
   wavetank explore my-lab.rhai
   wavetank explore my-lab.rhai --runs 5000
-  wavetank explore my-lab.rhai --for 10m --report json
+  wavetank explore my-lab.rhai --wall-time 10m --json
 
 Exit codes:
   0  every expectation held in every attempt
@@ -44,11 +45,11 @@ pub(super) struct ExploreArgs {
     /// The script
     #[arg(value_name = "SCRIPT")]
     script: PathBuf,
-    /// Number of attempts [default: 200, with --for as many as there is time for]
+    /// Number of attempts [default: 200, with --wall-time as many as there is time for]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     runs: Option<u64>,
-    /// Time to spend, shrinking included
-    #[arg(long = "for", value_name = "TIME", value_parser = time)]
+    /// Real time to spend, shrinking included
+    #[arg(long = "wall-time", alias = "for", value_name = "TIME", value_parser = time)]
     limit_time: Option<Duration>,
     /// Number of attempts to run in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
@@ -71,20 +72,11 @@ pub(super) struct ExploreArgs {
     /// Raise a limit for scripts, such as operations=1000000000; may be repeated
     #[arg(long, value_name = "NAME=NUMBER")]
     limit: Vec<String>,
-    /// Format of the report
-    #[arg(long, value_enum, default_value = "text")]
-    report: Report,
+    #[command(flatten)]
+    json: JsonFlag,
     /// Output folder [default: out/<name of the script>-explored]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Report {
-    /// What broke, and the smallest scripts
-    Text,
-    /// JSON
-    Json,
 }
 
 /// Attempts if neither their number nor a time is given.
@@ -180,9 +172,10 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
     }
     bar.finish_and_clear();
     let files = write(&mut findings, found.crashed.as_deref(), script, place)?;
-    match args.report {
-        Report::Text => print(&report::text(&found, &findings, &flags(args))),
-        Report::Json => print(&format!("{:#}\n", report::json(&script.name, &found, &findings))),
+    if args.json.is_set() {
+        print_json(&report::json(&script.name, &found, &findings));
+    } else {
+        print(&report::text(&found, &findings, &flags(args)));
     }
     let code = match (&found.crashed, findings.is_empty()) {
         (Some(_), _) => CRASHED,

@@ -1,4 +1,4 @@
-//! `wavetank export RUN --as FORMAT`: a finished run in the format of another tool.
+//! `wavetank export --as FORMAT`: a finished run in the format of another tool.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -15,6 +15,7 @@ use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 use wavetank_reports::export::{asciinema, counts};
 use wavetank_reports::{canvas, fill_whole, write_whole};
 
+use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
 /// Write a run in the format of another tool
@@ -22,13 +23,15 @@ use super::{ERROR, FINE, print, write_stderr};
 #[command(after_help = "\
 Examples:
   wavetank export --as perfetto          then open the file in https://ui.perfetto.dev
-  wavetank export out/my-lab --as markdown -o docs/my-lab.md
-  wavetank export out/my-lab --as asciinema && asciinema play out/my-lab/session.cast
-  wavetank export out/my-lab --as audit -o - | jq -r .user.username | sort | uniq -c")]
+  wavetank export --run my-lab --as markdown -o docs/my-lab.md
+  wavetank export --run my-lab --as asciinema && asciinema play out/my-lab/session.cast
+  wavetank export --as audit -o - | jq -r .user.username | sort | uniq -c")]
 pub(super) struct ExportArgs {
-    /// Folder of the run [default: the only one in out/]
-    #[arg(value_name = "RUN")]
-    run: Option<PathBuf>,
+    #[command(flatten)]
+    run: WhichRun,
+    /// Older spelling of --run
+    #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
+    older_run: Option<PathBuf>,
     /// The format
     #[arg(long = "as", value_enum, value_name = "FORMAT")]
     format: Format,
@@ -73,7 +76,7 @@ pub(super) fn export(args: &ExportArgs) -> u8 {
 }
 
 fn written(args: &ExportArgs) -> Result<Vec<PathBuf>, String> {
-    let run = Stored::open(args.run.as_deref())?;
+    let run = args.run.open(args.older_run.as_deref())?;
     let name = match args.format {
         Format::Markdown => format!("{}.md", run.name()),
         Format::Asciinema => "session.cast".to_owned(),

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use import::{SAVE_COMMAND, Saved};
+use serde_json::{Value, json};
 use wavetank_engine::objects::calendar;
 use wavetank_reports::write_whole;
 use what_if as question;
 
-use super::{ERROR, FINE, print, write_stderr};
+use super::{ERROR, FINE, print, print_json, write_stderr};
 use crate::saved_cluster;
 
 /// Show what a saved cluster contains, or write a script that starts from it
@@ -21,8 +22,8 @@ Save a cluster with:
 
 Examples:
   wavetank import cluster.yaml
-  wavetank import cluster.yaml --script lab.rhai
-  wavetank what-if --from cluster.yaml drain worker-2"))]
+  wavetank import cluster.yaml -o lab.rhai
+  wavetank what-if --cluster cluster.yaml drain worker-2"))]
 pub(super) struct ImportArgs {
     /// Files or folders: lists of kubectl, a cluster-info dump, a must-gather, a snapshot of kwokctl
     #[arg(value_name = "FILE", required = true)]
@@ -31,8 +32,11 @@ pub(super) struct ImportArgs {
     #[arg(long, short)]
     verbose: bool,
     /// Write a script that starts from this cluster
-    #[arg(long, value_name = "FILE")]
-    script: Option<PathBuf>,
+    #[arg(long, short, alias = "script", value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Print the contents as JSON
+    #[arg(long)]
+    json: bool,
 }
 
 /// Runs the command; returns the exit code.
@@ -48,37 +52,69 @@ pub(super) fn import(args: &ImportArgs) -> u8 {
 
 fn imported(args: &ImportArgs) -> Result<(), String> {
     let saved = saved_cluster::read(&args.files)?;
-    print(&summary(&saved, args.verbose));
-    let Some(path) = &args.script else { return Ok(()) };
+    if !args.json {
+        print(&summary(&saved, args.verbose));
+    }
+    if let Some(path) = &args.output {
+        write_script(path, &args.files)?;
+    }
+    match &args.output {
+        _ if args.json => print_json(&summary_json(&saved)),
+        Some(path) => print(&format!("written  {}\n", path.display())),
+        None => {}
+    }
+    Ok(())
+}
+
+fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), String> {
     if path.exists() {
         return Err(format!("{} exists already", path.display()));
     }
-    let folder = path.parent().unwrap_or(std::path::Path::new(""));
-    let names = question::names_from(folder, &args.files)?;
+    let names = question::names_from(path.parent().unwrap_or(Path::new("")), files)?;
     let text = format!(
         "cluster(#{{ from: {} }});\n\nkubectl(\"get nodes\");\nkubectl(\"get pods -A\");\n",
         question::list(&names)
     );
-    write_whole(path, text.as_bytes()).map_err(|error| format!("{}: {error}", path.display()))?;
-    print(&format!("written  {}\n", path.display()));
-    Ok(())
+    write_whole(path, text.as_bytes()).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+/// The number of objects of each kind.
+fn counts(saved: &Saved) -> BTreeMap<&str, usize> {
+    let mut counts = BTreeMap::new();
+    for object in saved.objects.iter().chain(&saved.manifests) {
+        *counts.entry(object["kind"].as_str().unwrap_or_default()).or_default() += 1;
+    }
+    counts
+}
+
+/// When the cluster was saved, if the files say so.
+fn saved_at(saved: &Saved) -> Option<String> {
+    saved.time.map(|time| calendar::rfc3339(time.div_euclid(1_000_000_000)))
+}
+
+fn summary_json(saved: &Saved) -> Value {
+    let assumed = saved
+        .supposed
+        .iter()
+        .map(|one| json!({"kind": one.kind, "namespace": one.namespace, "name": one.name, "reason": one.reason}));
+    let left_out = saved.left_out.iter().map(|one| json!({"what": one.what, "count": one.count, "reason": one.reason}));
+    json!({
+        "cluster": saved.name, "version": saved.version, "saved": saved_at(saved), "objects": counts(saved),
+        "assumed": assumed.collect::<Vec<_>>(), "left_out": left_out.collect::<Vec<_>>(),
+    })
 }
 
 /// What a saved cluster contains.
 fn summary(saved: &Saved, verbose: bool) -> String {
     let mut out = String::new();
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for object in saved.objects.iter().chain(&saved.manifests) {
-        *counts.entry(object["kind"].as_str().unwrap_or_default()).or_default() += 1;
-    }
-    let mut counts: Vec<(&str, usize)> = counts.into_iter().collect();
+    let mut counts: Vec<(&str, usize)> = counts(saved).into_iter().collect();
     counts.sort_by_key(|(kind, count)| (*kind != "Node", *kind != "Pod", std::cmp::Reverse(*count), *kind));
     let about = [("cluster", &saved.name), ("version", &saved.version)];
     for (name, value) in about.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?))) {
         let _ = writeln!(out, "{name:9}{value}");
     }
-    if let Some(time) = saved.time {
-        let _ = writeln!(out, "saved    {}", calendar::rfc3339(time.div_euclid(1_000_000_000)));
+    if let Some(time) = saved_at(saved) {
+        let _ = writeln!(out, "saved    {time}");
     }
     let all: Vec<String> = counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     let _ = writeln!(out, "objects  {}", all.join(", "));

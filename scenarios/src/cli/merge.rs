@@ -35,6 +35,9 @@ pub(super) struct MergeArgs {
     /// Output folder [default: DIR, or out/<name of the script>-sweep if there are several]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Print the report as JSON, as in sweep.json
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     charts: ChartOptions,
 }
@@ -71,7 +74,7 @@ fn merged(args: &MergeArgs) -> Result<u8, String> {
         _ => None,
     });
     out.map_or(Ok(()), check_folder)?;
-    finish(&Report::new(&headers, &results)?, &Place::of_script(&script(first), out, "-sweep"), &theme)
+    finish(&Report::new(&headers, &results)?, &Place::of_script(&script(first), out, "-sweep"), &theme, args.json)
 }
 
 /// The folder of a sweep, also if the one with its results files is named.

@@ -15,12 +15,15 @@ mod explain;
 mod explore;
 mod export;
 mod import;
+mod json_flag;
 mod manual;
 mod merge;
 mod new;
+mod object;
 mod page;
 mod reference;
 mod run;
+mod seeds;
 mod serve;
 mod signals;
 mod summary;
@@ -30,13 +33,14 @@ mod terminal;
 mod test;
 mod threads;
 mod what_if;
+mod which_run;
 mod why;
 mod wording;
 
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use terminal::{print, write_stderr};
+use terminal::{print, print_json, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster, driven by scripts
 ///
@@ -53,21 +57,21 @@ struct Cli {
 
 const EXAMPLES: &str = "\
 Examples:
-  wavetank new my-lab                           write a short script, my-lab.rhai
-  wavetank new my-lab --from lab/04-scheduler   start from a script that comes with wavetank
-  wavetank run my-lab.rhai                      run it; files go to out/my-lab/
-  wavetank run lab.md                           type the commands of a Markdown page
-  wavetank run my-lab.rhai --seed 7             run it with other random numbers
-  wavetank explain pod/web-0 --out out/my-lab   why is this pod on its node?
-  wavetank why deployment/web --out out/my-lab  when and why were its pods ready?
-  wavetank chart my-lab --kind cascade          from a command to a running pod, as a slide
-  wavetank what-if --from cluster.yaml drain worker-2   on a copy of your cluster
-  wavetank serve -- kubectl get nodes            a real kubectl on a simulated cluster
-  wavetank test scripts/                        compare all scripts with their snapshots
-  wavetank sweep my-lab.rhai --seeds 1..200     how much of a result is chance?
-  wavetank explore my-lab.rhai                  which seeds and fault times break an expectation?
-  wavetank swarm --seeds 1..200                 random clusters with random faults
-  wavetank reference | less                     every function a script can call
+  wavetank new my-lab                               write a short script, my-lab.rhai
+  wavetank new my-lab --template lab/04-scheduler   start from a script that comes with wavetank
+  wavetank run my-lab.rhai                          run it; files go to out/my-lab/
+  wavetank run lab.md                               run the commands of a Markdown page
+  wavetank run my-lab.rhai --seed 7                 run it with other random numbers
+  wavetank explain pod/web-0                        why is this pod on its node, in the latest run?
+  wavetank why deployment/web --run my-lab          when and why were its pods ready?
+  wavetank chart --kind cascade                     from a command to a running pod, as a slide
+  wavetank what-if --cluster c.yaml drain worker-2  on a copy of your cluster
+  wavetank serve -- kubectl get nodes               a real kubectl on a simulated cluster
+  wavetank test scripts/                            compare all scripts with their snapshots
+  wavetank sweep my-lab.rhai --seeds 1..200         how much of a result is chance?
+  wavetank explore my-lab.rhai                      which timing breaks an expectation?
+  wavetank swarm --seeds 1..200                     random clusters with random faults
+  wavetank reference | less                         every function a script can call
 
 Exit codes:
   0  success

@@ -18,15 +18,15 @@ use super::{ERROR, FINE, print, write_stderr};
 Examples:
   wavetank new my-lab && wavetank run my-lab.rhai
   wavetank new --list                               the scripts that come with wavetank
-  wavetank new my-lab --from lab/01-controller-loop
-  wavetank new my-page --from lab/2-controllers.md
-  wavetank new shop --from sample-cluster")]
+  wavetank new my-lab --template lab/01-controller-loop
+  wavetank new my-page --template lab/2-controllers.md
+  wavetank new shop --template sample-cluster")]
 pub(super) struct NewArgs {
     /// Name of the new file; `.rhai` is added, `.md` for a page, `.yaml` for a cluster. Nothing is overwritten
     #[arg(value_name = "NAME", required_unless_present = "list")]
     name: Option<PathBuf>,
     /// Copy a script, page or saved cluster that comes with wavetank; --list names them
-    #[arg(long, value_name = "SCRIPT", value_parser = Bundled, hide_possible_values = true)]
+    #[arg(long = "template", alias = "from", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
     from: Option<&'static Script>,
     /// List the pages, scripts and saved clusters that come with wavetank
     #[arg(long, exclusive = true)]
@@ -114,7 +114,7 @@ fn next_steps(from: Option<&Script>, file: &str) -> String {
     if from.is_some_and(|from| from.name == SAMPLE_CLUSTER.name) {
         format!(
             "see what it contains: wavetank import {file}\n\
-             ask a question:       wavetank what-if --from {file} drain worker-2\n"
+             ask a question:       wavetank what-if --cluster {file} drain worker-2\n"
         )
     } else {
         format!("run it with: wavetank run {file}\n")

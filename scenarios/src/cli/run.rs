@@ -12,8 +12,8 @@ use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script};
 use simulation::duration;
 use simulation::session::{Nanos, Overrides};
 
-use super::summary::summary;
-use super::terminal::{self, Terminal, coloured, print, write_stderr};
+use super::summary::{summary, summary_json};
+use super::terminal::{self, Terminal, coloured, print, print_json, write_stderr};
 use super::{ERROR, FINE, assignment, page, signals};
 
 /// Run a script, or the commands of a Markdown page
@@ -51,8 +51,11 @@ pub(super) struct RunArgs {
     /// Write the outputs into the page, below their commands
     #[arg(long)]
     update: bool,
-    /// Write what became of each command of a page: a JSON list
-    #[arg(long, value_name = "FILE")]
+    /// For a page: write the result of each command into this file, as a JSON list
+    #[arg(long, short, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Older spelling of --output
+    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
     report: Option<PathBuf>,
     /// Folder with saved web pages, HOST/PATH in it, besides `_urls` next to the script; may be repeated
     #[arg(long, value_name = "DIR")]
@@ -60,6 +63,9 @@ pub(super) struct RunArgs {
     /// Do not print the transcript
     #[arg(long, short)]
     quiet: bool,
+    /// Print the summary as JSON, without the transcript
+    #[arg(long)]
+    json: bool,
 }
 
 /// Arguments that `run`, `compare` and `test` share.
@@ -112,6 +118,11 @@ pub(super) fn seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("a whole number from 0 to {} is needed", u64::MAX))
 }
 
+/// Checks the name of a latency profile before the first of many runs.
+pub(super) fn profile(name: &str) -> Result<String, String> {
+    simulation::spec::profile_named(name).map(|_| name.to_owned()).map_err(|problem| problem.trim_end().to_owned())
+}
+
 pub(super) fn horizon(text: &str) -> Result<Nanos, String> {
     match duration::parse(text)? {
         0 => Err("a script needs some time; write it like \"10m\"".into()),
@@ -129,9 +140,14 @@ struct Prepared {
 
 fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     let script = Script::read(&args.script)?;
-    if !script.is_page() && (args.update || args.report.is_some()) {
-        let option = if args.update { "--update" } else { "--report" };
-        return Err(format!("{option} is for Markdown pages (*.md), not for the script {}", args.script.display()));
+    let for_pages = [
+        (args.update, "--update", ""),
+        (args.report.is_some(), "--report", ""),
+        (args.output.is_some(), "--output", "\nhelp: --out DIR names the folder for the files of a run"),
+    ];
+    if let Some((_, option, help)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
+        let path = args.script.display();
+        return Err(format!("{option} is for Markdown pages (*.md), not for the script {path}{help}"));
     }
     if script.is_page() && page::has_nothing_to_run(&script.text) {
         let what = "commands are in blocks such as ```sh, or follow a `$ `";
@@ -175,7 +191,7 @@ pub(super) fn run(args: &RunArgs) -> u8 {
             return ERROR;
         }
     };
-    let terminal = Terminal::new(args.quiet);
+    let terminal = Terminal::new(args.quiet || args.json);
     let elapsed = clock();
     let run = script::run(&prepared.script, &prepared.options, Box::new(terminal.clone()));
     // The program ends after this: the system frees a large cluster's memory faster than it can be dropped.
@@ -207,10 +223,15 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     let mut written = artifacts::write(place, &args.format, run, script.stem(), drawings)
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });
     if let Some(page) = &run.page {
-        page::write(page, &args.script, args.report.as_deref(), args.update && signal.is_none(), &mut written);
+        let report = args.output.as_deref().or(args.report.as_deref());
+        page::write(page, &args.script, report, args.update && signal.is_none(), &mut written);
     }
     drawings.warnings().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
-    print(&summary(run, took, &written.files));
+    if args.json {
+        print_json(&summary_json(run, took, &written.files));
+    } else {
+        print(&summary(run, took, &written.files));
+    }
     match terminal::report(&written) {
         FINE => signal.map_or(run.exit_code(), signals::exit_code),
         code => code,

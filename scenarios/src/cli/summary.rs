@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use script::{PageRun, Run};
+use serde_json::{Value, json};
 use simulation::duration;
 use simulation::number::with_commas;
 
@@ -29,6 +30,26 @@ pub(super) fn summary(run: &Run, took: Duration, files: &[PathBuf]) -> String {
     lines.extend(listed("written", files.iter().map(|path| path.display().to_string())));
     let text = lines.iter().map(|(name, value)| format!("{name:<14}{value}").trim_end().to_owned() + "\n");
     format!("\n{}", text.collect::<String>())
+}
+
+/// The same for `--json`, with nothing left out. Virtual times are in nanoseconds.
+pub(super) fn summary_json(run: &Run, took: Duration, files: &[PathBuf]) -> Value {
+    let statistics = run.session.as_ref().map(|session| session.statistics());
+    let statistics = statistics.as_ref();
+    let failed = run.checks.failed.iter().map(|one| json!({"message": one.message, "at": one.at, "place": one.place}));
+    let errors = run.reports.iter().map(|report| json!({"message": report.message, "place": report.place}));
+    json!({
+        "expectations": {"held": run.checks.passed, "failed": failed.collect::<Vec<_>>()},
+        "errors": errors.collect::<Vec<_>>(),
+        "warnings": run.warnings,
+        "notices": run.notices,
+        "commands": run.page.as_ref().map(|page| page.outcomes.values().collect::<Vec<_>>()),
+        "virtual_time": statistics.map(|all| all.virtual_end),
+        "events": statistics.map(|all| all.events),
+        "wall_seconds": took.as_secs_f64(),
+        "fingerprint": statistics.map(|all| format!("{:016x}", all.fingerprint)),
+        "written": files.iter().map(|path| path.display().to_string()).collect::<Vec<_>>(),
+    })
 }
 
 /// Failed expectations, and everything that makes a passed run worth less than it seems.

@@ -3,24 +3,26 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::{Output, Place, Source, TRACE, check_folder};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use indicatif::ProgressBar;
 use rayon::prelude::*;
 use simulation::duration;
 use simulation::session::Nanos;
 use swarm::report::{failure, replay};
 use swarm::{Choice, Options, Outcome, Plan, Summary, run, run_kept, shrink};
+use sweep::seeds::{SeedList, SeedsError};
 
+use super::json_flag::JsonFlag;
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
 use super::wording::counted;
-use super::{ERROR, FAILED, FINE, print, write_stderr};
+use super::{ERROR, FAILED, FINE, print, print_json, write_stderr};
 
 /// Run random clusters with random workloads and faults, and check invariants
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each seed determines a cluster, its workloads, operations and faults; each kind is on or off. Nodes, zones, links, disks, \
-registries, webhooks and containers fail, among others. When the time given by --for is over, all faults are repaired, and the run \
+registries, webhooks and containers fail, among others. After --virtual-time, all faults are repaired, and the run \
 continues until the cluster is idle.
 
 Checked during the run: no pod runs twice, rollouts keep maxSurge and maxUnavailable, evictions respect disruption budgets, no node is \
@@ -35,11 +37,11 @@ Examples:
   wavetank swarm --seeds 1..200
   wavetank swarm --seed 4711 --out out/4711       repeat it; write its plan and trace
   wavetank swarm --seed 4711 --shrink             remove steps that the failure does not need
-  wavetank swarm --seeds 1..50 --for 10m --only deployment,drain,budget,power")]
+  wavetank swarm --seeds 1..50 --virtual-time 10m --only deployment,drain,budget,power")]
 pub(super) struct SwarmArgs {
-    /// Seeds to run, such as 1..200 (both included)
-    #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "1..20")]
-    seeds: (u64, u64),
+    /// Seeds to run: 1..200 or 1,3-5,7
+    #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "1..20")]
+    seeds: SeedList,
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
     seed: Option<u64>,
@@ -47,7 +49,7 @@ pub(super) struct SwarmArgs {
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// Virtual time with operations and faults
-    #[arg(long = "for", value_name = "TIME", default_value = "3m", value_parser = length)]
+    #[arg(long = "virtual-time", alias = "for", value_name = "TIME", default_value = "3m", value_parser = length)]
     length: Nanos,
     /// Use only these kinds of workloads, operations and faults, and all of them
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
@@ -61,9 +63,8 @@ pub(super) struct SwarmArgs {
     /// Also check that lease renewals in one step leave the same history as with each step simulated
     #[arg(long)]
     compare_renewals: bool,
-    /// Format of the report
-    #[arg(long, value_enum, default_value = "text")]
-    report: Report,
+    #[command(flatten)]
+    json: JsonFlag,
     /// Print a line for each seed
     #[arg(long, short)]
     verbose: bool,
@@ -72,25 +73,17 @@ pub(super) struct SwarmArgs {
     out: Option<PathBuf>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Report {
-    /// Tables
-    Text,
-    /// JSON
-    Json,
-}
-
 /// The files written for a seed.
 const SWARM: Source = Source { manifest: "wavetank-swarm.json", files: &["plan.txt", TRACE] };
 /// Seeds per thread between two reports.
-const BATCH: u64 = 8;
+const BATCH: usize = 8;
 
-fn seeds(text: &str) -> Result<(u64, u64), String> {
-    let wrong = || format!("{text:?} is no range like 1..200");
-    let (first, last) = text.split_once("..").ok_or_else(wrong)?;
-    let number = |text: &str| text.trim().parse::<u64>().map_err(|_| wrong());
-    let (first, last) = (number(first)?, number(last.trim_start_matches('='))?);
-    if last < first { Err(format!("the range {text} has no seed")) } else { Ok((first, last)) }
+fn seeds(text: &str) -> Result<SeedList, SeedsError> {
+    let list: SeedList = text.parse()?;
+    match list.bare_number() {
+        Some(number) => Err(SeedsError::Ambiguous(number)),
+        None => Ok(list.distinct()),
+    }
 }
 
 fn length(text: &str) -> Result<Nanos, String> {
@@ -131,16 +124,19 @@ fn quiet_panics() {
 }
 
 fn several(args: &SwarmArgs, options: &Options) -> u8 {
-    let (first, last) = args.seed.map_or(args.seeds, |seed| (seed, seed));
-    let bar = ProgressBar::new((last - first).saturating_add(1));
+    let seeds = args.seed.map_or_else(|| args.seeds.clone(), |seed| (seed..=seed).into());
+    let bar = ProgressBar::new(seeds.count());
     let bar = progress(bar, "{bar:30} {pos}/{len} seeds, {msg} {eta}");
     let mut summary = Summary::default();
-    let mut from = first;
+    let mut rest = seeds.iter();
     let mut files = FINE;
     loop {
         // Reported in the order of the seeds, batch by batch, so that an interrupted run has shown its failures.
-        let until = from.saturating_add(BATCH * rayon::current_num_threads() as u64 - 1).min(last);
-        let outcomes: Vec<Outcome> = (from..=until)
+        let batch: Vec<u64> = rest.by_ref().take(BATCH * rayon::current_num_threads()).collect();
+        if batch.is_empty() {
+            break;
+        }
+        let outcomes: Vec<Outcome> = batch
             .into_par_iter()
             .map(|seed| {
                 let outcome = run(seed, options);
@@ -153,22 +149,19 @@ fn several(args: &SwarmArgs, options: &Options) -> u8 {
             files = files.max(bar.suspend(|| report(outcome, args, options, &mut summary)));
         }
         bar.set_message(format!("{} failed", summary.failures.len()));
-        if until == last {
-            break;
-        }
-        from = until + 1;
     }
     bar.finish_and_clear();
-    match args.report {
-        Report::Text => print(&summary.text()),
-        Report::Json => print(&format!("{:#}\n", summary.json(options))),
+    if args.json.is_set() {
+        print_json(&summary.json(options));
+    } else {
+        print(&summary.text());
     }
     files.max(if summary.failures.is_empty() { FINE } else { FAILED })
 }
 
 /// Reports a seed and writes its files if requested; returns the exit code for the files.
 fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut Summary) -> u8 {
-    let text = args.report == Report::Text;
+    let text = !args.json.is_set();
     if let Some(failed) = &outcome.failure {
         if text {
             print(&failure(outcome.seed, failed, options));
@@ -227,7 +220,8 @@ mod tests {
 
     #[test]
     fn a_range_has_a_seed() {
-        assert_eq!((seeds("3..7"), seeds("3..=3")), (Ok((3, 7)), Ok((3, 3))));
+        let count = |text| seeds(text).map(|list| list.count());
+        assert_eq!((count("3..7"), count("3..=3"), count("2,1,2")), (Ok(5), Ok(1), Ok(2)));
         assert!(seeds("7..3").is_err() && seeds("7").is_err() && seeds("a..b").is_err());
         assert_eq!(length("3m"), Ok(swarm::LENGTH));
     }

@@ -10,6 +10,7 @@ use artifacts::{Output, Place, files};
 use clap::Args;
 use indicatif::ProgressBar;
 use script::{Options, Parsed, Script};
+use serde_json::json;
 use simulation::duration;
 use sweep::grid::{Grid, PROFILE, SCHEDULER, Setting};
 use sweep::header::{FORMAT, Header, SchedulerFile};
@@ -26,11 +27,12 @@ use sweep::work::{Stopped, Work};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_reports::Theme;
 
-use super::run::{CommonArgs, clock};
+use super::run::{CommonArgs, clock, profile};
+use super::seeds::note_single;
 use super::terminal::{self, coloured, progress};
 use super::threads::{jobs, pool};
 use super::wording::counted;
-use super::{ERROR, FINE, print, signals, write_stderr};
+use super::{ERROR, FINE, print, print_json, signals, write_stderr};
 use crate::scheduler_file::from_file;
 
 /// Run a script with many seeds and settings, and report medians and confidence intervals
@@ -42,14 +44,14 @@ and the standard ones of `wavetank compare`.
 A finished run is stored at once. The same command resumes where an interrupted sweep stopped, and more seeds or values only add runs. \
 Results of another version of the script are refused, never mixed in.
 
---set and --vary mean the same here: a comma separates values, and `\\,` is a comma within one. `profile` is the latency profile \
-(laptop, production or slow-disk), unless the script has a setting of that name.
+--set and --vary mean the same here: a comma separates values, and `\\,` is a comma within one. --set profile=… is the same \
+as --profile, unless the script has a setting of that name.
 
 With --shard, several machines share the work: each runs its part, in one shared folder or in folders of their own, and \
 `wavetank merge` makes the report.
 
 Examples:
-  wavetank sweep my-lab.rhai --set replicas=1,10,100 --vary profile=laptop,production --seeds 1..200
+  wavetank sweep my-lab.rhai --set replicas=1,10,100 --profile laptop,production --seeds 1..200
   wavetank sweep my-lab.rhai --scheduler spread.yaml --scheduler pack.yaml
   wavetank sweep my-lab.rhai --seeds 1..10000 --shard 2/8 --out results
 
@@ -69,10 +71,13 @@ pub(super) struct SweepArgs {
     /// The same as --set
     #[arg(long, value_name = "NAME=A,B,…", value_parser = Setting::parse)]
     vary: Vec<Setting>,
+    /// One or more latency profiles, instead of the script's: laptop, production or slow-disk
+    #[arg(long, value_name = "A,B,…", value_parser = profiles)]
+    profile: Option<Setting>,
     /// KubeSchedulerConfiguration to compare, instead of the script's; repeat it for each
     #[arg(long, value_name = "FILE")]
     scheduler: Vec<PathBuf>,
-    /// Seeds for each combination: 1..200 or 1,3-5,7 [default: 1..100]
+    /// Seeds for each combination: 1..200 or 1,3-5,7. A number alone is that seed [default: 1..100]
     #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse, conflicts_with = "seed")]
     seeds: Option<Seeds>,
     /// Run only this part of the sweep: 2/8 is the second of eight
@@ -93,6 +98,9 @@ pub(super) struct SweepArgs {
     /// Output folder [default: out/<name of the script>-sweep]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Print the report as JSON, as in sweep.json
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     charts: ChartOptions,
     #[command(flatten)]
@@ -142,6 +150,12 @@ struct Prepared {
     theme: Theme,
 }
 
+fn profiles(text: &str) -> Result<Setting, String> {
+    let setting = Setting::parse(&format!("{PROFILE}={text}"))?;
+    setting.values.iter().try_for_each(|name| profile(name).map(drop))?;
+    Ok(setting)
+}
+
 /// Runs the command; returns the exit code.
 pub(super) fn sweep(args: &SweepArgs) -> u8 {
     swept(args).unwrap_or_else(|problem| {
@@ -157,8 +171,19 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
     let theme = args.charts.theme()?;
     let mut options = args.common.options(script.is_page())?;
     options.interrupt = signals::catch()?;
+    options.parsed = Parsed::of(&script);
+    let has_profile = options.parsed.as_ref().is_some_and(|parsed| parsed.has_setting(PROFILE));
+    let mut arguments = args.common.repeated();
+    // The column `profile` of the results belongs to a setting of that name, so the latency profile cannot vary then.
+    if let Some(profiles) = args.profile.as_ref().filter(|_| has_profile) {
+        let [name] = profiles.values.as_slice() else {
+            return Err("--profile takes one name here, because the script has a setting named profile".to_owned());
+        };
+        options.overrides.profile = Some(name.clone());
+        arguments.extend(["--profile".to_owned(), name.clone()]);
+    }
     let mut grid: Vec<Setting> = Vec::new();
-    for setting in args.set.iter().chain(&args.vary) {
+    for setting in args.set.iter().chain(&args.vary).chain(args.profile.iter().filter(|_| !has_profile)) {
         if grid.iter().any(|other| other.name == setting.name) {
             let name = &setting.name;
             return Err(format!("{name} is given twice; write all values together: --set {name}=A,B,C"));
@@ -197,17 +222,15 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
     if runs > MAX_RUNS {
         return Err(format!("{runs} runs are more than {MAX_RUNS}; take fewer seeds or values"));
     }
-    if let (Some(_), [seed @ (2..)]) = (&args.seeds, seeds.as_slice()) {
-        write_stderr(&format!("note: this runs seed {seed} only; {seed} seeds are --seeds 1..{seed}"));
+    if let (Some(_), [seed]) = (&args.seeds, seeds.as_slice()) {
+        note_single(*seed);
     }
-    options.parsed = Parsed::of(&script);
-    let has_profile = options.parsed.as_ref().is_some_and(|parsed| parsed.has_setting(PROFILE));
     let header = Header {
         sweep: FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         script: args.script.display().to_string(),
         sha256: inputs::digest(&script),
-        arguments: args.common.repeated(),
+        arguments,
         schedulers: files,
         profile_is_latency: grid.names().any(|name| name == PROFILE) && !has_profile,
         grid,
@@ -264,6 +287,9 @@ impl Prepared {
 
 fn swept(args: &SweepArgs) -> Result<u8, String> {
     args.cluster.check()?;
+    if args.json && args.cluster.returns_early() {
+        return Err("--json prints the report, so with --on it needs --wait".to_owned());
+    }
     let prepared = prepare(args)?;
     let folders = [prepared.folder.clone()];
     if args.restart {
@@ -332,10 +358,10 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     let results = Results::read(&folders)?;
     results.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     match args.shard {
-        Some(shard) => Ok(shard_done(&prepared, shard, &all, &results)),
+        Some(shard) => Ok(shard_done(&prepared, shard, &all, &results, args.json)),
         None => {
             let report = Report::new(&[&prepared.header], &results)?;
-            finish(&report, &prepared.place, &prepared.theme)
+            finish(&report, &prepared.place, &prepared.theme, args.json)
         }
     }
 }
@@ -352,7 +378,7 @@ fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: usize) -> Result<Hande
         jobs: args.jobs,
         options: SweepArgs::augment_args(clap::Command::new("sweep")),
         interrupt: &prepared.options.interrupt,
-        print,
+        print: if args.json { write_stderr } else { print },
         print_progress: write_stderr,
     })
 }
@@ -390,12 +416,17 @@ fn work(prepared: &Prepared, open: &[Task], is_new: bool) -> Result<(), Stopped>
 }
 
 /// Says how the runs of a shard went.
-fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Results) -> u8 {
+fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Results, json: bool) -> u8 {
     let found = results.finder(&prepared.header.grid);
     let endings = tasks.iter().filter_map(|task| found(task.configuration, task.seed));
     let wrong: Vec<u8> = endings.map(|found| found.exit_code).collect();
     let worst = wrong.iter().copied().max().unwrap_or_default();
     let wrong = wrong.iter().filter(|ending| **ending != FINE).count();
+    if json {
+        let folder = prepared.folder.display().to_string();
+        print_json(&json!({"shard": shard.to_string(), "runs": tasks.len(), "went_wrong": wrong, "folder": folder}));
+        return worst;
+    }
     print(&format!(
         "shard {shard}: {} in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
         counted(tasks.len(), "run"),
@@ -406,13 +437,13 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
 }
 
 /// Prints and writes the report; returns the exit code.
-pub(super) fn finish(report: &Report, place: &Place, theme: &Theme) -> Result<u8, String> {
-    print(&text(report));
+pub(super) fn finish(report: &Report, place: &Place, theme: &Theme, json: bool) -> Result<u8, String> {
+    print(&if json { String::from_utf8_lossy(&report.json()?).into_owned() } else { text(report) });
     let (written, warnings) = report.write(place, theme)?;
     warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
-    print(&format!(
-        "\n{}",
-        written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>()
-    ));
+    if !json {
+        let files: String = written.files.iter().map(|path| format!("written  {}\n", path.display())).collect();
+        print(&format!("\n{files}"));
+    }
     Ok(terminal::report(&written).max(report.exit_code()))
 }

@@ -23,6 +23,11 @@ pub(super) fn print(text: &str) {
     note_failure(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
 }
 
+/// Prints the result of a command with `--json`. Nothing else may then go to standard output.
+pub(super) fn print_json(value: &serde_json::Value) {
+    print(&format!("{value:#}\n"));
+}
+
 /// Keeps an error of standard output until the end of the program. A closed pipe, as with `| head`, is not an error.
 pub(super) fn note_failure(printed: std::io::Result<()>) {
     if let Err(error) = printed

@@ -12,14 +12,17 @@ use serde_json::{Value, json};
 use simulation::outcome::range::Ranges;
 use simulation::outcome::{Outcome, text};
 use simulation::session::{Overrides, Session, Start};
+use sweep::seeds::{SeedList, SeedsError};
 use wavetank_reports::series::{self, Chart};
 use wavetank_reports::{Theme, write_whole};
 use what_if as question;
 use what_if::Question;
 
+use super::object::{Object, ObjectError};
+use super::seeds::note_count;
 use super::why::is_bitmap;
 use super::wording::counted;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{ERROR, FINE, print, print_json, write_stderr};
 use crate::saved_cluster;
 use crate::scheduler_file::from_file;
 
@@ -28,11 +31,14 @@ use crate::scheduler_file::from_file;
 #[command(after_help = help())]
 pub(super) struct WhatIfArgs {
     /// File or folder with the saved cluster; may be repeated
-    #[arg(long, value_name = "FILE", required = true)]
+    #[arg(long = "cluster", alias = "from", value_name = "FILE", required = true)]
     from: Vec<PathBuf>,
-    /// Number of seeds; the answer is a range over them
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1000))]
-    seeds: u64,
+    /// Seeds to run: 1..20 or 1,3-5,7; the answer is a range over them. A number alone is a count: 5 is 1..5
+    #[arg(long, value_name = "SEEDS", default_value = "1..20", value_parser = seeds)]
+    seeds: SeedList,
+    /// Run a single seed
+    #[arg(long, value_name = "N", conflicts_with = "seeds")]
+    seed: Option<u64>,
     /// Your KubeSchedulerConfiguration
     #[arg(long, value_name = "FILE")]
     scheduler: Option<PathBuf>,
@@ -60,7 +66,7 @@ pub(super) struct WhatIfArgs {
     /// With `apply`: the manifests
     #[arg(long, short = 'f', value_name = "FILE")]
     filename: Option<String>,
-    /// With `scale`: the namespace, if several have a workload of this name
+    /// With `scale`: the namespace, if several have a workload of this name; or write shop:deployment/web
     #[arg(long, short, value_name = "NAME")]
     namespace: Option<String>,
     /// The question, see below
@@ -70,16 +76,44 @@ pub(super) struct WhatIfArgs {
 
 impl WhatIfArgs {
     /// The question with its options. One argument may hold the whole of it.
-    fn words(&self) -> Vec<String> {
-        let mut words = match self.question.as_slice() {
+    fn words(&self) -> Result<Vec<String>, ObjectError> {
+        let mut words: Vec<String> = match self.question.as_slice() {
             [whole] => whole.split_whitespace().map(str::to_owned).collect(),
             words => words.to_vec(),
         };
-        let options = [("--max-unavailable", &self.max_unavailable), ("-f", &self.filename), ("-n", &self.namespace)];
+        let mut namespace = self.namespace.clone();
+        if let [verb, workload, ..] = words.as_mut_slice()
+            && verb == "scale"
+        {
+            let object = Object::parse(workload, namespace.as_deref())?;
+            (*workload, namespace) = (object.name, object.namespace);
+        }
+        let options = [("--max-unavailable", &self.max_unavailable), ("-f", &self.filename), ("-n", &namespace)];
         for (name, value) in options.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {
             words.extend([name.to_owned(), value]);
         }
-        words
+        Ok(words)
+    }
+
+    /// The seeds to run, at least one.
+    fn seeds(&self) -> Vec<u64> {
+        match (self.seed, self.seeds.bare_number()) {
+            (Some(seed), _) => vec![seed],
+            (None, Some(count)) => {
+                note_count(count);
+                (1..=count).collect()
+            }
+            (None, None) => self.seeds.iter().collect(),
+        }
+    }
+}
+
+fn seeds(text: &str) -> Result<SeedList, SeedsError> {
+    let list: SeedList = text.parse()?;
+    match list.bare_number() {
+        Some(0) => Err(SeedsError::EmptyRange("1..0".to_owned())),
+        Some(count) => SeedList::from(1..=count).at_most(MAX_SEEDS).map(|_| list),
+        None => list.distinct().at_most(MAX_SEEDS),
     }
 }
 
@@ -91,8 +125,8 @@ Save a cluster with:
   {SAVE_COMMAND}
 
 Examples:
-  wavetank what-if --from cluster.yaml drain worker-2
-  wavetank what-if --from cluster.yaml --print lose zone/b for 10m > zone.rhai"
+  wavetank what-if --cluster cluster.yaml drain worker-2
+  wavetank what-if --cluster cluster.yaml --print lose zone/b for 10m > zone.rhai"
     )
 }
 
@@ -157,8 +191,8 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
         return Err("`--nodes` is for manifests; the saved cluster has its own nodes".to_owned());
     }
     let question = match saved.objects.is_empty() {
-        true => question::read(&args.words(), &with_nodes(&saved, args.nodes.unwrap_or(DEFAULT_NODES)))?,
-        false => question::read(&args.words(), &saved)?,
+        true => question::read(&args.words()?, &with_nodes(&saved, args.nodes.unwrap_or(DEFAULT_NODES)))?,
+        false => question::read(&args.words()?, &saved)?,
     };
     let files: Vec<PathBuf> = args.from.iter().chain(&question.files).cloned().collect();
     let folder = question::common_folder(&files)?;
@@ -178,7 +212,8 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
     let session = Mutex::new(Session::create(&spec, &overrides)?);
     let start = Some(Arc::new(Start { spec, session }));
     let overrides = |seed| Overrides { seed: Some(seed), start: start.clone(), ..overrides.clone() };
-    let runs = (1..=args.seeds).into_par_iter().map(|seed| answer(&script, overrides(seed), seed == 1));
+    let seeds = args.seeds();
+    let runs = seeds.par_iter().map(|seed| answer(&script, overrides(*seed), *seed == seeds[0]));
     let runs: Vec<Result<Answer, String>> = super::threads::pool(None)?.install(|| runs.collect());
     let (mut outcomes, mut missing, mut chart) = (Vec::new(), None, None);
     for run in runs {
@@ -198,10 +233,10 @@ fn answered(args: &WhatIfArgs) -> Result<(), String> {
             "question": question.text, "answer": ranges, "assumed": assumed(&question, &saved),
             "more_nodes_needed": missing, "cost_per_hour": cost.map(|(before, after)| json!([before, after])),
         });
-        print(&format!("{answer:#}\n"));
+        print_json(&answer);
         return Ok(());
     }
-    let seeds = if args.seeds == 1 { "one seed".to_owned() } else { format!("{} seeds", args.seeds) };
+    let seeds = if seeds.len() == 1 { "one seed".to_owned() } else { format!("{} seeds", seeds.len()) };
     print(&format!("What if: {}   ({seeds})\n\n{}", question.text, text::ranges(&ranges)));
     match missing {
         Some(count) => {
@@ -290,6 +325,8 @@ fn lacks_room(outcome: &Outcome) -> bool {
 const DEFAULT_NODES: u64 = 3;
 /// Pixels of a bitmap per unit of the drawing.
 const SCALE: f64 = 2.0;
+/// More seeds are taken for a typing error.
+const MAX_SEEDS: u64 = 1_000;
 /// Limit on the number of nodes that are tried.
 const MAX_NODES: usize = 64;
 

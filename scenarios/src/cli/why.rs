@@ -7,6 +7,8 @@ use clap::{Args, ValueEnum};
 use wavetank_reports::story::{self, Log, Question, Story};
 use wavetank_reports::{Theme, write_whole};
 
+use super::object::Object;
+use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
 /// Show when and why an object reached a state
@@ -17,7 +19,7 @@ whole time. Without a state it is the latest one; of a Deployment, StatefulSet o
 
 Examples:
   wavetank why pod/web-0 Ready
-  wavetank why deployment/web --out out/my-lab
+  wavetank why deployment/web --run my-lab
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
 
@@ -28,7 +30,7 @@ States:
   workloads Created, Changed, RolledOut, Deleted
   others    Created, Changed, Deleted")]
 pub(super) struct WhyArgs {
-    /// The object: pod/web-0, deployment/web, node/worker-1
+    /// The object: pod/web-0, deployment/web, node/worker-1; with its namespace, shop:deployment/web
     #[arg(value_name = "KIND/NAME")]
     object: String,
     /// The state [default: the latest]
@@ -46,9 +48,14 @@ pub(super) struct WhyArgs {
     /// What to print
     #[arg(long = "as", value_enum, value_name = "FORMAT", default_value = "text")]
     format: Shape,
-    /// Folder of the run [default: the only one in out/]
-    #[arg(long, value_name = "RUN")]
-    out: Option<PathBuf>,
+    /// Print the steps as JSON
+    #[arg(long, conflicts_with = "format")]
+    json: bool,
+    #[command(flatten)]
+    run: WhichRun,
+    /// Older spelling of --run
+    #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
+    older_run: Option<PathBuf>,
     /// Write to this file instead of the terminal; names that end in .svg or .png get the waterfall
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
@@ -65,7 +72,8 @@ enum Shape {
     Mermaid,
     /// A picture with a bar for each step, as SVG or PNG
     Waterfall,
-    /// The steps as JSON
+    /// Older spelling of --json
+    #[value(hide = true)]
     Json,
 }
 
@@ -89,11 +97,12 @@ pub(super) fn why(args: &WhyArgs) -> u8 {
 }
 
 fn answer(args: &WhyArgs) -> Result<String, String> {
-    let run = Stored::open_out(args.out.as_deref())?;
+    let object = Object::parse(&args.object, args.namespace.as_deref())?;
+    let run = args.run.open(args.older_run.as_deref())?;
     let log = log_of(&run)?;
     let question = Question {
-        object: &args.object,
-        namespace: args.namespace.as_deref(),
+        object: &object.name,
+        namespace: object.namespace.as_deref(),
         state: args.state.as_deref(),
         nth: args.nth,
         all: args.all,
@@ -104,7 +113,11 @@ fn answer(args: &WhyArgs) -> Result<String, String> {
         None => String::from_utf8(bytes).map_err(|_| "a bitmap needs a file: give one with -o".to_owned()),
         Some(path) => {
             write_whole(path, bytes).map_err(|error| error.to_string())?;
-            Ok(format!("written       {}\n", path.display()))
+            match (args.json, is_picture(path)) {
+                (false, _) => Ok(format!("written       {}\n", path.display())),
+                (true, true) => json(&story),
+                (true, false) => Ok(String::new()),
+            }
         }
     }
 }
@@ -120,23 +133,31 @@ fn shaped(story: &Story, args: &WhyArgs) -> Result<Vec<u8>, String> {
     let theme = if args.dark { Theme::dark() } else { Theme::light() };
     let theme = theme.with_width(SLIDE.0).with_font_size(SLIDE.1);
     let drawn = |picture: Result<Vec<u8>, wavetank_reports::ReportError>| picture.map_err(|error| error.to_string());
-    let pictured = args.file.as_deref().is_some_and(|path| is_bitmap(path) || ends_with(path, "svg"));
-    match if args.format == Shape::Text && pictured { Shape::Waterfall } else { args.format } {
+    let shape = match args.format {
+        Shape::Text if args.file.as_deref().is_some_and(is_picture) => Shape::Waterfall,
+        Shape::Text if args.json => Shape::Json,
+        shape => shape,
+    };
+    match shape {
         Shape::Text => Ok(story::text(story).into_bytes()),
         Shape::Mermaid => Ok(story::mermaid(story).into_bytes()),
-        Shape::Json => serde_json::to_vec_pretty(story).map(with_line_end).map_err(|error| error.to_string()),
+        Shape::Json => json(story).map(String::into_bytes),
         Shape::Waterfall if args.file.as_deref().is_some_and(is_bitmap) => drawn(story::png(story, &theme, SCALE)),
         Shape::Waterfall => drawn(story::svg(story, &theme).map(String::into_bytes)),
     }
 }
 
-fn with_line_end(mut bytes: Vec<u8>) -> Vec<u8> {
-    bytes.push(b'\n');
-    bytes
+fn json(story: &Story) -> Result<String, String> {
+    serde_json::to_string_pretty(story).map(|text| text + "\n").map_err(|error| error.to_string())
 }
 
 fn ends_with(path: &Path, wanted: &str) -> bool {
     path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case(wanted))
+}
+
+/// Whether a file with this name is an SVG or a PNG.
+pub(super) fn is_picture(path: &Path) -> bool {
+    is_bitmap(path) || ends_with(path, "svg")
 }
 
 /// Whether a picture with this name is a PNG.

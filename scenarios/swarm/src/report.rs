@@ -122,7 +122,7 @@ pub fn failure(seed: u64, failure: &Failure, options: &Options) -> String {
 pub fn replay(seed: u64, options: &Options) -> String {
     let mut line = format!("wavetank swarm --seed {seed}");
     if options.length != LENGTH {
-        line += &format!(" --for {}", duration::text(options.length));
+        line += &format!(" --virtual-time {}", duration::text(options.length));
     }
     if options.renewals {
         line += " --compare-renewals";
@@ -158,7 +158,7 @@ mod tests {
         assert_eq!(
             text,
             "FAIL seed 4711: a pod runs once\n     at 1m1.5s, record 77\n     default/db-0: it has containers on two nodes\n     \
-             wavetank swarm --seed 4711 --for 1m0s --only crash,deployment --without crash-2\n"
+             wavetank swarm --seed 4711 --virtual-time 1m0s --only crash,deployment --without crash-2\n"
         );
     }
 

@@ -1,34 +1,114 @@
 //! Sets of seeds as the command line takes them and as reports name them: `1..200`, `1,3-5,7`.
 
-use std::collections::BTreeSet;
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::str::FromStr;
 
 /// Limit on the seeds of a sweep; more is taken for a typing error.
-const MOST: u64 = 10_000_000;
+const MAX_SEEDS: u64 = 10_000_000;
+
+/// Numbers and ranges as they were typed, at least one. Both ends of a range belong to it. Every command reads
+/// `--seeds` with this; a range takes no memory, so each can have its own limit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SeedList {
+    text: String,
+    ranges: Vec<RangeInclusive<u64>>,
+}
+
+/// Why a text is refused as seeds. Each variant has the text, or the part of it that is wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SeedsError {
+    Unreadable(String),
+    EmptyRange(String),
+    TooMany {
+        text: String,
+        max: u64,
+    },
+    /// A number alone, where it could be a seed as well as a count.
+    Ambiguous(u64),
+}
+
+impl fmt::Display for SeedsError {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SeedsError::Unreadable(text) => write!(out, "{text:?} names no seeds; write them like 1..200 or 1,3-5,7"),
+            SeedsError::EmptyRange(range) => write!(out, "the range {range} has no seed"),
+            SeedsError::TooMany { text, max } => write!(out, "{text} are more than {max} seeds"),
+            SeedsError::Ambiguous(number) => {
+                write!(out, "a number alone is ambiguous; write --seeds 1..{number} or --seed {number}")
+            }
+        }
+    }
+}
+
+impl std::error::Error for SeedsError {}
+
+impl FromStr for SeedList {
+    type Err = SeedsError;
+
+    fn from_str(text: &str) -> Result<SeedList, SeedsError> {
+        let number = |part: &str| part.trim().parse::<u64>().map_err(|_| SeedsError::Unreadable(text.to_owned()));
+        let range = |part: &str| {
+            let (first, last) = match part.split_once("..").or_else(|| part.split_once('-')) {
+                Some((first, last)) => (number(first)?, number(last.trim_start_matches('='))?),
+                None => (number(part)?, number(part)?),
+            };
+            if last < first { Err(SeedsError::EmptyRange(part.trim().to_owned())) } else { Ok(first..=last) }
+        };
+        Ok(SeedList { text: text.trim().to_owned(), ranges: text.split(',').map(range).collect::<Result<_, _>>()? })
+    }
+}
+
+impl From<RangeInclusive<u64>> for SeedList {
+    fn from(range: RangeInclusive<u64>) -> Self {
+        SeedList { text: format!("{}..{}", range.start(), range.end()), ranges: vec![range] }
+    }
+}
+
+impl SeedList {
+    /// The number, if nothing but a number was typed.
+    pub fn bare_number(&self) -> Option<u64> {
+        self.text.parse().ok()
+    }
+
+    /// The seeds in the order of the list.
+    pub fn iter(&self) -> impl Iterator<Item = u64> + '_ {
+        self.ranges.iter().cloned().flatten()
+    }
+
+    /// The number of seeds, or `u64::MAX` if it is higher.
+    pub fn count(&self) -> u64 {
+        self.ranges.iter().fold(0, |sum: u64, range| sum.saturating_add(range.end() - range.start()).saturating_add(1))
+    }
+
+    /// The same seeds in ascending order, each once.
+    pub fn distinct(mut self) -> SeedList {
+        self.ranges.sort_by_key(|range| *range.start());
+        self.ranges.dedup_by(|next, kept| {
+            let overlaps = next.start() <= kept.end();
+            if overlaps {
+                *kept = *kept.start()..=*kept.end().max(next.end());
+            }
+            overlaps
+        });
+        self
+    }
+
+    /// Refuses more than `max` seeds.
+    pub fn at_most(self, max: u64) -> Result<SeedList, SeedsError> {
+        if self.count() > max { Err(SeedsError::TooMany { text: self.text, max }) } else { Ok(self) }
+    }
+}
 
 /// Different seeds in ascending order, at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seeds(Vec<u64>);
 
 impl Seeds {
-    /// Reads numbers and ranges, separated by commas. Both ends of a range belong to it. The error is a sentence.
+    /// Reads a [`SeedList`]. The error is a sentence.
     pub fn parse(text: &str) -> Result<Seeds, String> {
-        let wrong = || format!("{text:?} names no seeds; write them like 1..200 or 1,3-5,7");
-        let number = |text: &str| text.trim().parse::<u64>().map_err(|_| wrong());
-        let mut seeds = BTreeSet::new();
-        for part in text.split(',') {
-            let (first, last) = match part.split_once("..").or_else(|| part.split_once('-')) {
-                Some((first, last)) => (number(first)?, number(last.trim_start_matches('='))?),
-                None => (number(part)?, number(part)?),
-            };
-            if last < first {
-                return Err(format!("the range {} has no seed", part.trim()));
-            }
-            if last - first >= MOST || seeds.len() as u64 + (last - first) >= MOST {
-                return Err(format!("{} are more than {MOST} seeds", text.trim()));
-            }
-            seeds.extend(first..=last);
-        }
-        Ok(Seeds(seeds.into_iter().collect()))
+        let list = text.parse::<SeedList>().and_then(|list| list.distinct().at_most(MAX_SEEDS));
+        list.map(|list| Seeds(list.iter().collect())).map_err(|error| error.to_string())
     }
 
     pub fn as_slice(&self) -> &[u64] {
@@ -42,8 +122,8 @@ impl From<u64> for Seeds {
     }
 }
 
-impl std::fmt::Display for Seeds {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Display for Seeds {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str(&text(&self.0))
     }
 }
@@ -92,7 +172,17 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_say_what_to_write() {
+    fn a_list_keeps_its_order_until_it_is_made_distinct() {
+        let list: SeedList = "7,2..4,3,4-5".parse().unwrap();
+        assert_eq!((list.iter().collect::<Vec<_>>(), list.count()), (vec![7, 2, 3, 4, 3, 4, 5], 7));
+        assert_eq!(list.distinct().iter().collect::<Vec<_>>(), [2, 3, 4, 5, 7]);
+        assert_eq!(SeedList::from(0..=u64::MAX).count(), u64::MAX);
+        let bare = ["5", "5..5", "5,5"].map(|text| text.parse::<SeedList>().unwrap().bare_number());
+        assert_eq!(bare, [Some(5), None, None]);
+    }
+
+    #[test]
+    fn errors_say_what_to_write() {
         assert!(Seeds::parse("5..1").unwrap_err().contains("has no seed"));
         assert!(Seeds::parse("0..18446744073709551615").unwrap_err().contains("more than"));
         for text in ["", "a", "1,,2", "-3", "1..", "1-2-3"] {

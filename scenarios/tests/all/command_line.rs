@@ -1,129 +1,10 @@
 //! Tests the program from the command line: subcommands, files, exit codes, error messages.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-/// A script with a setting and an expectation that holds.
-const LAB: &str = "\
-let replicas = setting(\"replicas\", 2);
-let c = cluster(#{ nodes: 2 });
-note(\"A lab.\");
-c.kubectl(`create deployment web --image=nginx:1.25 --replicas=${replicas}`);
-c.expect_within(\"1m\", || c.pods().filter(|p| p.ready).len() == replicas, `${replicas} replicas are ready`);
-";
-
-/// A folder for one test, empty at the start and removed at the end.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("command-line-{name}-{}", std::process::id()));
-        let _ = fs::remove_dir_all(&folder);
-        fs::create_dir_all(&folder).unwrap();
-        Folder(folder)
-    }
-
-    /// A new folder that contains `lab.rhai`.
-    fn with_lab(name: &str) -> Self {
-        let folder = Folder::new(name);
-        folder.write("lab.rhai", LAB);
-        folder
-    }
-
-    fn write(&self, name: &str, text: &str) {
-        let path = self.0.join(name);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, text).unwrap();
-    }
-
-    fn read(&self, name: &str) -> String {
-        String::from_utf8(self.bytes(name)).unwrap()
-    }
-
-    fn bytes(&self, name: &str) -> Vec<u8> {
-        fs::read(self.0.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
-    }
-
-    /// The paths of all files in the folder, sorted.
-    fn files(&self) -> Vec<String> {
-        fn walk(folder: &Path, prefix: &str, found: &mut Vec<String>) {
-            for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
-                let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
-                match entry.path().is_dir() {
-                    true => walk(&entry.path(), &format!("{name}/"), found),
-                    false => found.push(name),
-                }
-            }
-        }
-        let mut found = Vec::new();
-        walk(&self.0, "", &mut found);
-        found.sort();
-        found
-    }
-
-    /// Runs the program in this folder with the arguments in `line`, separated by blanks.
-    fn run(&self, line: &str) -> Outcome {
-        let output = Command::new(env!("CARGO_BIN_EXE_wavetank"))
-            .args(line.split_whitespace())
-            .current_dir(&self.0)
-            .output()
-            .unwrap();
-        Outcome {
-            line: line.to_string(),
-            code: output.status.code(),
-            stdout: String::from_utf8(output.stdout).unwrap(),
-            stderr: String::from_utf8(output.stderr).unwrap(),
-        }
-    }
-
-    /// Runs a script with this text.
-    fn script(&self, text: &str) -> Outcome {
-        self.write("script.rhai", text);
-        self.run("run script.rhai --format transcript")
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
-/// The result of a command.
-struct Outcome {
-    line: String,
-    code: Option<i32>,
-    stdout: String,
-    stderr: String,
-}
-
-impl Outcome {
-    #[track_caller]
-    fn ends(self, code: i32) -> Self {
-        assert_eq!(self.code, Some(code), "wavetank {}\n{}{}", self.line, self.stdout, self.stderr);
-        self
-    }
-
-    #[track_caller]
-    fn says(self, part: &str) -> Self {
-        assert!(self.stdout.contains(part), "wavetank {}: no `{part}` in\n{}", self.line, self.stdout);
-        self
-    }
-
-    #[track_caller]
-    fn complains(self, part: &str) -> Self {
-        assert!(self.stderr.contains(part), "wavetank {}: no `{part}` in\n{}", self.line, self.stderr);
-        self
-    }
-
-    /// A value from the summary.
-    #[track_caller]
-    fn figure(&self, name: &str) -> String {
-        let line = self.stdout.lines().rev().find_map(|line| line.strip_prefix(name));
-        line.unwrap_or_else(|| panic!("wavetank {}: no `{name}` in\n{}", self.line, self.stdout)).trim().to_string()
-    }
-}
+use crate::folder::{Folder, LAB};
 
 #[test]
 fn help_names_every_command_and_the_exit_codes() {
@@ -203,7 +84,7 @@ fn explain_tells_why_from_the_folder_of_a_run() {
     folder.run("explain web --out why").ends(2).complains("is not the folder of a run");
     folder.run("explain web --out none").ends(2).complains("there is no folder none");
     folder.run("run a.rhai -q --out out/b").ends(0);
-    folder.run("explain web").ends(2).complains("several runs, out/a, out/b; choose one with --out");
+    folder.run("explain web").ends(0).complains("reading out/b, the latest of 2 runs");
 }
 
 #[test]
@@ -491,7 +372,7 @@ fn shells_get_completions_and_man_gets_a_page() {
         ("fish", "complete -c wavetank"),
         ("powershell", "Register-ArgumentCompleter"),
     ] {
-        folder.run(&format!("completions {shell}")).ends(0).says(part).says("from");
+        folder.run(&format!("completions {shell}")).ends(0).says(part).says("template");
     }
     folder.run("completions bash").says("lab/01-controller-loop");
     folder.run("completions tcsh").ends(2).complains("[possible values: bash,");

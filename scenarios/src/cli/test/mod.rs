@@ -12,11 +12,12 @@ use clap::{Args, ValueEnum};
 use find::find;
 use script::page::is_page;
 use script::{Options, Run, Script, Unwatched};
+use serde_json::{Value, json};
 use wavetank_reports::write_whole;
 
 use super::run::{CommonArgs, clock};
 use super::terminal::coloured;
-use super::{ERROR, FAILED, FINE, assignment, print, write_stderr};
+use super::{ERROR, FAILED, FINE, assignment, print, print_json, write_stderr};
 
 /// Compare scripts with their snapshots, and Markdown pages with the outputs they show
 #[derive(Debug, Args)]
@@ -33,7 +34,7 @@ Examples:
   wavetank test scripts/                     every script below the folder
   wavetank test scripts/ --update            write new snapshots; review them as a diff
   wavetank test lab.md                       the outputs that a page shows
-  wavetank test scripts/ --report junit --out report.xml
+  wavetank test scripts/ --report junit -o report.xml
   wavetank test scripts/ --shuffle-ties 1    the order of simultaneous events must not matter
 
 Exit codes:
@@ -57,8 +58,11 @@ pub(super) struct TestArgs {
     #[arg(long, value_name = "FORMAT")]
     report: Option<ReportFormat>,
     /// File for the report [default: standard output; all other output then goes to standard error]
-    #[arg(long, value_name = "FILE", requires = "report")]
+    #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE", requires = "report")]
     out: Option<PathBuf>,
+    /// Print the results as JSON; all other output then goes to standard error
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     common: CommonArgs,
 }
@@ -111,6 +115,11 @@ impl Failure {
 
 /// Runs the command; returns the exit code.
 pub(super) fn test(args: &TestArgs) -> u8 {
+    let report_is_printed = args.report.is_some() && args.out.is_none();
+    if args.json && report_is_printed {
+        write_stderr("error: --json and --report cannot both be printed; name a file for the report with -o");
+        return ERROR;
+    }
     let prepared = writable(args.out.as_deref())
         .and_then(|()| Ok((options(args, false)?, options(args, true)?, find(&args.paths)?)));
     let (of_scripts, of_pages, found) = match prepared {
@@ -121,9 +130,10 @@ pub(super) fn test(args: &TestArgs) -> u8 {
         }
     };
     // A report on standard output must not be mixed with other text.
-    let alone = args.report.is_some() && args.out.is_none();
+    let alone = report_is_printed || args.json;
     let say = |text: &str| if alone { write_stderr(text) } else { print(text) };
-    let coloured = if alone { coloured(&std::io::stderr()) } else { coloured(&std::io::stdout()) };
+    // Errors are rendered once, and their colours must not get into the JSON.
+    let coloured = !args.json && if alone { coloured(&std::io::stderr()) } else { coloured(&std::io::stdout()) };
     let total = clock();
     let mut outcomes = Vec::new();
     for path in &found.scripts {
@@ -141,6 +151,9 @@ pub(super) fn test(args: &TestArgs) -> u8 {
         outcomes.push(outcome);
     }
     say(&summary(&outcomes));
+    if args.json {
+        print_json(&summary_json(&outcomes));
+    }
     match args.report.map(|ReportFormat::Junit| report(&outcomes, total(), args.out.as_deref())) {
         Some(Err(problem)) => {
             write_stderr(&format!("error: {problem}"));
@@ -207,6 +220,23 @@ fn summary(outcomes: &[Outcome]) -> String {
         _ => format!("{old} snapshots have an older form; --update rewrites them in the new one\n"),
     };
     format!("\n{hint}{} passed, {failed} failed\n", outcomes.len() - failed)
+}
+
+fn summary_json(outcomes: &[Outcome]) -> Value {
+    let one = |outcome: &Outcome| {
+        let result = match outcome.result {
+            Ok(Verdict::Passed | Verdict::PassedOld) => "passed",
+            Ok(Verdict::Updated) => "updated",
+            Err(Failure::Expectation(_) | Failure::Differs(_)) => "failed",
+            Err(Failure::Error(_)) => "error",
+        };
+        json!({
+            "path": outcome.path.display().to_string(), "result": result, "wall_seconds": outcome.took.as_secs_f64(),
+            "message": outcome.result.as_ref().err().map(|failure| failure.text(false)),
+        })
+    };
+    let failed = outcomes.iter().filter(|outcome| outcome.result.is_err()).count();
+    json!({"passed": outcomes.len() - failed, "failed": failed, "results": outcomes.iter().map(one).collect::<Vec<_>>()})
 }
 
 /// Runs a script and compares the result with its snapshot.

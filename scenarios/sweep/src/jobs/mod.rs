@@ -125,12 +125,17 @@ const RUNS: usize = 25;
 const TASKS: usize = 100;
 /// Options of `sweep` that the parts do not get: each has its own value for the first two, the next is carried out
 /// before they start, and the others are about the report.
-const NOT_FOR_PARTS: [&str; 5] = ["out", "jobs", "restart", "dark", "font"];
+const NOT_FOR_PARTS: [&str; 6] = ["out", "jobs", "restart", "dark", "font", "json"];
 const FOR_REPORT: [&str; 2] = ["dark", "font"];
 
 impl ClusterArgs {
     pub fn are_used(&self) -> bool {
         self.on.is_some()
+    }
+
+    /// Whether the command exits before the runs are made.
+    pub fn returns_early(&self) -> bool {
+        self.on.is_some() && !self.wait
     }
 
     /// Number of runs to make on this machine first.

@@ -120,8 +120,8 @@ impl Report {
         Ok((output.finish(), missing_glyphs.sentences()))
     }
 
-    /// Everything but the single runs.
-    fn json(&self) -> Result<Vec<u8>, String> {
+    /// The content of `sweep.json`: everything but the single runs.
+    pub fn json(&self) -> Result<Vec<u8>, String> {
         let configurations = self.table.configurations.iter().map(|one| {
             let count = |code: u8| one.runs.iter().filter(|run| run.end.exit_code() == code).count();
             json!({
