@@ -1,4 +1,4 @@
-//! Orders of the operator of a running cluster, from another terminal.
+//! Commands for a running cluster, from another terminal.
 
 use simulation::duration;
 use simulation::session::{Nanos, Session};
@@ -6,28 +6,28 @@ use simulation::session::{Nanos, Session};
 use super::pace::Speed;
 use super::{Live, save};
 
-/// The orders, for messages and help.
+/// The commands, for messages.
 pub const ORDERS: &str = "\
-crash node/worker-1      ends a node, zone/a, or a process such as kube-scheduler, at once
-terminate NAME           the same in order, as SIGTERM does
-hang NAME                it stops answering
-restart node/worker-1    it comes back; resume after hang
+crash node/worker-1      powers off a node or zone/a, or kills a process such as kube-scheduler
+terminate NAME           stops it gracefully (SIGTERM)
+hang NAME                it stops answering, until resume NAME
+restart node/worker-1    starts it again
 heal                     ends all faults of the network
-pause, go on             virtual time passes only as far as requests need it, and continues
-step 10s                 lets virtual time pass at once
+pause, resume            stops virtual time, and lets it run again
+step 10s                 advances virtual time at once
 speed 10x                1x, 10x, max
 mark TEXT                a mark in the charts of the recording
-save cluster.json        all objects, from which a script can begin: cluster(#{ from: … })
-page                     a new link to the page of the cluster
+save cluster.json        all objects, from which a script can start: cluster(#{ from: … })
+page                     a new link to the run viewer
 fingerprint              the run so far as a number: a run of the recording ends with the same";
 
 /// Virtual time after which a step looks for Ctrl-C.
 const SLICE: Nanos = 10_000_000_000;
 
 impl Live {
-    /// Carries out an order; returns a line about it, or a sentence about what is wrong.
-    pub(super) fn control(&mut self, order: &str) -> Result<String, String> {
-        let (verb, rest) = order.trim().split_once(' ').unwrap_or((order.trim(), ""));
+    /// Carries out a command; returns a line about it, or a sentence about what is wrong.
+    pub(super) fn control(&mut self, command: &str) -> Result<String, String> {
+        let (verb, rest) = command.trim().split_once(' ').unwrap_or((command.trim(), ""));
         let (rest, now) = (rest.trim(), self.session.now());
         let on_session: fn(&mut Session, &str) -> Result<String, String> = match verb {
             "crash" => |session, name| session.crash(name, false),
@@ -64,7 +64,7 @@ impl Live {
                 self.note_time();
                 return Ok(format!("it is {}", duration::text(self.session.now())));
             }
-            _ => return Err(format!("`{order}` is no order; these are:\n{ORDERS}")),
+            _ => return Err(format!("`{command}` is no command; these are:\n{ORDERS}")),
         };
         if rest.is_empty() && verb != "heal" {
             return Err(format!("`{verb}` needs a name, such as `{verb} node/worker-1`"));

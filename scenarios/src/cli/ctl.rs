@@ -1,28 +1,145 @@
-//! `wavetank ctl`: orders to a cluster that `wavetank serve` runs.
+//! `wavetank ctl`: commands for a cluster that `wavetank serve` runs.
+//!
+//! The server takes a command as a line of text. The subcommands are for help and completion, and pass their words on.
 
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use clap::Args;
-use serve::ORDERS;
+use clap::{Args, Subcommand};
+use simulation::hints::did_you_mean;
 use tempfile::NamedTempFile;
 
 use super::{ERROR, FINE, print, write_stderr};
 
 /// Break, pause or speed up the cluster of `wavetank serve`
 #[derive(Debug, Args)]
-#[command(after_help = format!("Orders:\n{ORDERS}"))]
+#[command(after_help = "\
+Examples:
+  wavetank ctl crash node/worker-1
+  wavetank ctl step 10m
+  wavetank ctl restart node/worker-1")]
 pub(super) struct CtlArgs {
     /// Kubeconfig of the cluster [default: the served one in KUBECONFIG, or wavetank.kubeconfig]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", global = true)]
     kubeconfig: Option<PathBuf>,
-    /// What to do, such as: crash node/worker-1
-    #[arg(value_name = "ORDER", required = true, trailing_var_arg = true)]
-    order: Vec<String>,
+    #[command(subcommand)]
+    command: Control,
+}
+
+#[derive(Debug, Subcommand)]
+enum Control {
+    /// Power off a node or a zone, or kill a process (SIGKILL)
+    Crash(Target),
+    /// Stop gracefully (SIGTERM)
+    Terminate(Target),
+    /// Make it stop answering, until `resume NAME`
+    Hang(Target),
+    /// Start it again
+    Restart(Target),
+    /// End all faults of the network
+    Heal(Ignored),
+    /// Stop virtual time; only requests advance it, by their own latency
+    Pause(Ignored),
+    /// Let virtual time run again after `pause`; with a name, end its `hang`
+    Resume {
+        /// What hangs
+        #[arg(value_name = "NAME")]
+        name: Vec<String>,
+    },
+    /// Advance virtual time at once
+    Step {
+        /// How far, such as 10s
+        #[arg(value_name = "TIME", required = true)]
+        time: Vec<String>,
+    },
+    /// Set the speed of virtual time
+    Speed {
+        /// 1x, 10x, 0.5x, or max
+        #[arg(value_name = "FACTOR")]
+        factor: String,
+    },
+    /// Add a mark to the charts of the recording
+    Mark {
+        /// The text of the mark
+        #[arg(value_name = "TEXT", required = true, trailing_var_arg = true, allow_hyphen_values = true)]
+        text: Vec<String>,
+    },
+    /// Save all objects; a script can start from them
+    Save {
+        /// A new file, such as cluster.json [default: standard output]
+        #[arg(value_name = "FILE", allow_hyphen_values = true)]
+        file: Option<String>,
+        #[command(flatten)]
+        more: Ignored,
+    },
+    /// Print a new link to the run viewer
+    Page,
+    /// Print the fingerprint of the run so far; a run of the recording ends with the same
+    Fingerprint(Ignored),
+    /// Older spellings: `go on`, and a whole command in one argument.
+    #[command(external_subcommand)]
+    Other(Vec<String>),
+}
+
+#[derive(Debug, Args)]
+struct Target {
+    /// node/worker-1, zone/a, or a process such as kube-scheduler
+    #[arg(value_name = "NAME", required = true)]
+    name: Vec<String>,
+}
+
+/// Further words, which have always been accepted.
+#[derive(Debug, Args)]
+struct Ignored {
+    #[arg(hide = true)]
+    words: Vec<String>,
+}
+
+impl Control {
+    /// The words of the command, at least one.
+    fn words(&self) -> Vec<&str> {
+        let (verb, rest): (&str, &[String]) = match self {
+            Control::Crash(target) => ("crash", &target.name),
+            Control::Terminate(target) => ("terminate", &target.name),
+            Control::Hang(target) => ("hang", &target.name),
+            Control::Restart(target) => ("restart", &target.name),
+            Control::Heal(_) => ("heal", &[]),
+            Control::Pause(_) => ("pause", &[]),
+            Control::Resume { name } => ("resume", name),
+            Control::Step { time } => ("step", time),
+            Control::Speed { factor } => ("speed", std::slice::from_ref(factor)),
+            Control::Mark { text } => ("mark", text),
+            Control::Save { file, more } => {
+                return ["save"].into_iter().chain(file.iter().chain(&more.words).map(String::as_str)).collect();
+            }
+            Control::Page => ("page", &[]),
+            Control::Fingerprint(_) => ("fingerprint", &[]),
+            Control::Other(words) => return words.iter().map(String::as_str).collect(),
+        };
+        [verb].into_iter().chain(rest.iter().map(String::as_str)).collect()
+    }
+}
+
+/// The error for a line that begins with no command. It needs no running cluster.
+fn unknown(line: &str) -> Option<String> {
+    let verb = line.split_whitespace().next().unwrap_or_default();
+    let all = Control::augment_subcommands(clap::Command::new("ctl"));
+    let names: Vec<&str> = all.get_subcommands().map(clap::Command::get_name).collect();
+    if verb == "go" || names.contains(&verb) {
+        return None;
+    }
+    let hint = did_you_mean(verb, names.iter().copied()).unwrap_or_default();
+    Some(format!("`{verb}` is no command; these are: {}\n{hint}", names.join(", ")))
 }
 
 /// Runs the command; returns the exit code.
 pub(super) fn ctl(args: &CtlArgs) -> u8 {
+    let words = args.command.words();
+    let line = words.join(" ");
+    if let Some(problem) = unknown(&line) {
+        write_stderr(&format!("error: {problem}"));
+        return ERROR;
+    }
     let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
     let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
         format!(
@@ -30,15 +147,15 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
             path.display()
         )
     });
-    let file = match args.order.as_slice() {
-        [save, file] if save == "save" => Some(Path::new(file)),
-        [save, _, _, ..] if save == "save" => {
+    let file = match words[..] {
+        ["save", file] => Some(Path::new(file)),
+        ["save", _, _, ..] => {
             write_stderr("error: `save` takes one file; put a name with blanks in quotes");
             return ERROR;
         }
         _ => None,
     };
-    let answer = kubeconfig.and_then(|kubeconfig| server::control::send(&kubeconfig, &args.order.join(" ")));
+    let answer = kubeconfig.and_then(|kubeconfig| server::control::send(&kubeconfig, &line));
     let answer = answer.and_then(|answer| match file {
         Some(file) => write(file, &answer),
         None => Ok(answer),
@@ -78,5 +195,49 @@ fn write(path: &Path, text: &str) -> Result<String, String> {
             Err(format!("{} exists; choose another file", path.display()))
         }
         Err(error) => Err(format!("cannot write {}: {error}", path.display())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        args: CtlArgs,
+    }
+
+    fn parsed(words: &[&str]) -> CtlArgs {
+        Line::try_parse_from(["ctl"].iter().chain(words)).unwrap_or_else(|error| panic!("{error}")).args
+    }
+
+    #[test]
+    fn the_server_gets_the_words_as_they_were_typed() {
+        let lines = "crash node/a, terminate x, hang x, restart x, heal, pause, resume, resume x, go, go on, step 10s, \
+            speed max, mark a --> b, mark -1 --kubeconfig, save, save a.json, save a b, page, fingerprint";
+        for line in lines.split(", ") {
+            let words: Vec<&str> = line.split(' ').collect();
+            assert_eq!(parsed(&words).command.words(), words);
+            assert_eq!(parsed(&[line]).command.words().join(" "), line);
+            assert_eq!(parsed(&[&["--"], &words[..]].concat()).command.words(), words);
+            assert_eq!(unknown(line), None);
+        }
+        assert_eq!(parsed(&["heal", "all"]).command.words(), ["heal"]);
+    }
+
+    #[test]
+    fn the_kubeconfig_is_named_before_or_after_the_command() {
+        for words in [["--kubeconfig", "k", "crash", "x"], ["crash", "x", "--kubeconfig", "k"]] {
+            let args = parsed(&words);
+            assert_eq!((args.kubeconfig.as_deref(), args.command.words()), (Some(Path::new("k")), vec!["crash", "x"]));
+        }
+    }
+
+    #[test]
+    fn a_misspelt_command_gets_the_nearest_one() {
+        assert!(unknown("crsh node/a").is_some_and(|error| error.contains("did you mean `crash`?")));
     }
 }
