@@ -1,8 +1,11 @@
 //! `wavetank completions`: what a shell needs to complete commands, options and values.
 
-use clap::{Args, CommandFactory};
+use std::sync::LazyLock;
+
+use clap::{Args, Command, CommandFactory};
 use clap_complete::Shell;
 
+use super::overview::about;
 use super::{Cli, FINE, print};
 
 /// Print a completion script for a shell
@@ -19,10 +22,26 @@ pub(super) struct CompletionsArgs {
     shell: Shell,
 }
 
+/// Static, because the copy of a command borrows its name.
+static PROGRAM: LazyLock<Command> = LazyLock::new(Cli::command);
+
+/// A copy without the hidden arguments, which are older spellings: clap would offer them.
+fn shown(command: &'static Command) -> Command {
+    Command::new(command.get_name())
+        .about(about(command))
+        .args(command.get_arguments().filter(|argument| !argument.is_hide_set()).cloned())
+        .subcommands(command.get_subcommands().map(shown))
+}
+
 /// Runs the command; returns the exit code.
 pub(super) fn completions(args: &CompletionsArgs) -> u8 {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut Cli::command(), "wavetank", &mut script);
+    clap_complete::generate(
+        args.shell,
+        &mut shown(&PROGRAM).version(env!("CARGO_PKG_VERSION")),
+        "wavetank",
+        &mut script,
+    );
     print(&String::from_utf8_lossy(&script));
     FINE
 }

@@ -4,8 +4,9 @@ use std::io::{Result, Write};
 
 use clap::{Command, CommandFactory};
 use clap_mangen::Man;
-use clap_mangen::roff::{Roff, roman};
+use clap_mangen::roff::{Roff, bold, roman};
 
+use super::overview::{about, groups, with_arguments};
 use super::{Cli, ERROR, FINE, print, write_stderr};
 
 /// Runs the command; returns the exit code.
@@ -33,13 +34,21 @@ fn page() -> Result<Vec<u8>> {
     man.render_name_section(&mut page)?;
     man.render_synopsis_section(&mut page)?;
     man.render_description_section(&mut page)?;
+    let groups = groups(&program);
+    writeln!(page, ".SH COMMANDS")?;
+    for (heading, commands) in &groups {
+        list("SS", heading, commands, &mut page)?;
+    }
     notes(&program, &mut page)?;
-    for command in program.get_subcommands() {
+    for command in groups.iter().flat_map(|(_, commands)| commands.iter().copied()) {
         let man = Man::new(command.clone());
         let mut part = Vec::new();
         man.render_synopsis_section(&mut part)?;
         man.render_description_section(&mut part)?;
         man.render_options_section(&mut part)?;
+        if command.has_subcommands() {
+            list("SH", "COMMANDS", &command.get_subcommands().collect::<Vec<_>>(), &mut part)?;
+        }
         notes(command, &mut part)?;
         let title = command.get_bin_name().unwrap_or(command.get_name()).to_uppercase();
         writeln!(page, ".SH \"{title}\"")?;
@@ -47,6 +56,16 @@ fn page() -> Result<Vec<u8>> {
         page.write_all(String::from_utf8_lossy(&part).replace("\n.SH ", "\n.SS ").as_bytes())?;
     }
     Ok(page)
+}
+
+/// Commands with their arguments and a line each, under a heading of this level.
+fn list(level: &str, heading: &str, commands: &[&Command], page: &mut Vec<u8>) -> Result<()> {
+    let mut roff = Roff::new();
+    roff.control(level, [heading]);
+    for command in commands {
+        roff.control("TP", []).text([bold(with_arguments(command))]).text([roman(about(command))]);
+    }
+    roff.to_writer(page)
 }
 
 /// The text below the options in `--help`: a line that ends with a colon becomes a heading, indented lines stay as they

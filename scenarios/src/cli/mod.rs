@@ -20,6 +20,7 @@ mod manual;
 mod merge;
 mod new;
 mod object;
+mod overview;
 mod page;
 mod reference;
 mod run;
@@ -39,7 +40,7 @@ mod wording;
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use terminal::{print, print_json, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster, driven by scripts
@@ -83,7 +84,7 @@ Exit codes:
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a script or a Markdown page: print its transcript, write transcript, trace and charts
+    /// Run a script or a Markdown page: print its transcript, write its trace and charts
     Run(run::RunArgs),
     /// Explain why a pod is on its node, or why no node suits it
     Explain(explain::ExplainArgs),
@@ -103,11 +104,11 @@ enum Command {
     Chart(chart::ChartArgs),
     /// Compare a script under several scheduler configurations or settings
     Compare(compare::CompareArgs),
-    /// Run a script with many seeds and settings, and report medians and confidence intervals
-    Sweep(sweep::SweepArgs),
+    /// Run a script with many seeds and settings; report medians and confidence intervals
+    Sweep(Box<sweep::SweepArgs>),
     /// Put the parts of a sweep together, and name the runs that are missing
     Merge(merge::MergeArgs),
-    /// Write a script to start from, or a copy of one that comes with wavetank
+    /// Write a script to start from, or copy a bundled script, page or sample cluster
     New(new::NewArgs),
     /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries
     Serve(serve::ServeArgs),
@@ -115,14 +116,14 @@ enum Command {
     Ctl(ctl::CtlArgs),
     /// Run scripts and compare the results with their snapshots; reports for CI
     Test(test::TestArgs),
-    /// Find out when an expectation of a script breaks, and the smallest script in which it does
+    /// Search for a timing that breaks an expectation, and for the smallest such script
     Explore(explore::ExploreArgs),
     /// Run random clusters with random workloads and faults, and check invariants
     Swarm(swarm::SwarmArgs),
     /// Measure how fast this machine simulates clusters
     Bench(bench::BenchArgs),
-    /// Print the script reference (Markdown): every function with an example
-    Reference,
+    /// Print the reference of script functions, or of the command line, as Markdown
+    Reference(reference::ReferenceArgs),
     /// Print a completion script for a shell
     Completions(completions::CompletionsArgs),
     /// Print the manual page: `wavetank manual | man -l -` shows it
@@ -140,7 +141,8 @@ const CRASHED: u8 = 3;
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
-    let code = match Cli::try_parse() {
+    let matches = overview::with_headings(Cli::command()).try_get_matches();
+    let code = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => run_command(cli.command),
         Err(answer) => {
             // Help and version come this way as well; their code is 0.
@@ -178,7 +180,7 @@ fn run_command(command: Command) -> u8 {
         Command::Explore(args) => explore::explore(&args),
         Command::Swarm(args) => swarm::swarm(&args),
         Command::Bench(args) => bench::bench(&args),
-        Command::Reference => reference::reference(),
+        Command::Reference(args) => reference::reference(&args),
         Command::Completions(args) => completions::completions(&args),
         Command::Manual => manual::manual(),
     }
@@ -194,13 +196,24 @@ fn assignment(text: &str) -> Result<(String, String), String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]
     fn the_arguments_are_consistent() {
         Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn every_command_has_one_line_under_one_heading() {
+        let program = Cli::command();
+        let help = overview::with_headings(program.clone()).render_help().to_string();
+        for command in program.get_subcommands() {
+            let lines: Vec<&str> = help.lines().filter(|line| line.starts_with(&format!("  {command} "))).collect();
+            assert!(matches!(lines[..], [line] if line.chars().count() <= 100), "{command}: {lines:?}");
+        }
+        let (_, others) = overview::groups(&program).pop().unwrap();
+        let others: Vec<&str> = others.iter().map(|command| command.get_name()).collect();
+        assert_eq!(others, ["bench", "reference", "completions", "manual"], "a new command needs a heading");
     }
 
     #[test]

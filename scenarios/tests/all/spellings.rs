@@ -38,6 +38,29 @@ fn with_run(name: &str) -> Folder {
 }
 
 #[test]
+fn the_reference_in_the_documents_is_current() {
+    let printed = Folder::new("commands").run("reference commands").ends(0).stdout;
+    let help = "run: wavetank reference commands > docs/reference/commands.md";
+    assert!(printed == include_str!("../../../docs/reference/commands.md"), "{help}");
+}
+
+#[test]
+fn only_the_present_spellings_are_shown() {
+    let folder = Folder::new("shown");
+    let help = folder.run("--help").ends(0).says("\nRun:\n  new ").says("\nOther:\n  bench ");
+    assert!(["Understand", "Vary", "Publish"].iter().all(|heading| help.stdout.contains(&format!("\n{heading}:\n"))));
+    folder.run("ctl crash --help").ends(0).says("node/worker-1");
+    folder.run("ctl crash").ends(2).complains("<NAME>");
+    folder.run("ctl crsh node/worker-1").ends(2).complains("did you mean `crash`?");
+    for (command, older) in [("explain --help", "--svg"), ("completions bash", "--svg"), ("manual", "\\-\\-svg")] {
+        assert!(!folder.run(command).ends(0).stdout.contains(older), "{command}");
+    }
+    folder.run("completions bash").says("--wall-time").says("terminate");
+    folder.run("manual").says("terminate");
+    same(&folder, "reference script", "reference");
+}
+
+#[test]
 fn a_run_is_named_alike_in_all_commands() {
     let folder = with_run("named-run");
     same(&folder, "why shop:deploy/web --run lab", "why deploy/web -n shop --out out/lab");
