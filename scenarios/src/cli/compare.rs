@@ -6,6 +6,7 @@ use artifacts::charts::Drawings;
 use artifacts::{Output, Place, Source, Written};
 use clap::Args;
 use script::{Options, Script, Unwatched};
+use serde_json::{Value, json};
 use simulation::measures;
 use sweep::seeds::{SeedList, SeedsError};
 use wavetank_reports::Theme;
@@ -120,7 +121,7 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
         comparison.variants.push(variant);
     }
     if args.json {
-        print_json(&serde_json::to_value(&comparison).map_err(|error| error.to_string())?);
+        print_json(&as_json(&comparison));
     } else {
         print(&comparison.text());
     }
@@ -169,6 +170,20 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, String> {
         }
     }
     Ok(variants)
+}
+
+/// `comparison.json` with the pending times, which that file lacks, under the names that `comparison.csv` has.
+fn as_json(comparison: &Comparison) -> Value {
+    let mut all = json!(comparison);
+    for (number, variant) in comparison.variants.iter().enumerate() {
+        for (run, (_, measures)) in variant.runs.iter().enumerate() {
+            let figures = &mut all["variants"][number]["runs"][run][1];
+            for percent in [50, 95, 99] {
+                figures[format!("pending_p{percent}_ns")] = measures.wait(percent).into();
+            }
+        }
+    }
+    all
 }
 
 fn write(comparison: &Comparison, place: &Place, theme: &Theme) -> Result<Written, String> {
