@@ -62,7 +62,7 @@ pub struct Prepared {
 }
 
 /// Runs a script as it is written. Returns it with the settings and the profile of the options in its text, and options
-/// without them, so that an attempt needs no flags to be repeated. The error, a report with all its lines, is an error
+/// without them, so that an attempt needs no flags to be repeated. The error, a report with all its lines, is one
 /// in the script, or says that it has no expectation.
 pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, String> {
     let first = Attempt::run_with_writes(script, options);

@@ -35,7 +35,7 @@ use super::wording::counted;
 use super::{ERROR, FINE, print, print_json, signals, write_stderr};
 use crate::scheduler_file::from_file;
 
-/// Run a script with many seeds and settings, and report medians and confidence intervals
+/// Run a script with many seeds and settings; report medians and confidence intervals
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each combination of the settings runs with each seed, on all cores. Figures are those that the script states with measure(\"name\", value), \
