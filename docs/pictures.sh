@@ -14,7 +14,7 @@ cut() { sed "1s/width=.* viewBox=\"[^\"]*\"/width=\"$4\" height=\"$5\" viewBox=\
 cp "$out/loop/timeline.svg" docs/01-controller-loop.svg
 
 "$program" run -q scripts/lab/01-controller-loop.rhai --format trace --out "$out/cascade" >/dev/null
-"$program" chart "$out/cascade" --kind cascade --of deployment/nginx -o docs/cascade.svg >/dev/null
+"$program" chart --run "$out/cascade" --kind cascade --of deployment/nginx -o docs/cascade.svg >/dev/null
 
 "$program" run -q scripts/what-if/zone-loss.rhai --format svg --out "$out/zone-loss" >/dev/null
 cut "$out/zone-loss/resilience.svg" 0 76 880 440 >docs/zone-loss.svg
@@ -23,4 +23,4 @@ cut "$out/zone-loss/resilience.svg" 0 76 880 440 >docs/zone-loss.svg
 cp "$out/sweep/bands.svg" docs/sweep-bands.svg
 
 "$program" run -q scripts/lab/04-scheduler.rhai --format trace --out "$out/scheduler" >/dev/null
-"$program" explain pod/high-cpu-pod --out "$out/scheduler" --svg docs/why-this-node.svg >/dev/null
+"$program" explain pod/high-cpu-pod --run "$out/scheduler" -o docs/why-this-node.svg >/dev/null
