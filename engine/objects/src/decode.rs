@@ -1,18 +1,7 @@
-//! The API server's decoder: JSON from a client to a typed object, with upstream's error texts.
-//!
-//! One pass over the JSON value fills the k8s-openapi type, collects fields that the type does not have, and stops at
-//! the first value of a wrong type with the error text of Go's JSON decoder. Values that Go cannot distinguish from
-//! absent ones (`0`, `""`, `false`, `[]` in non-pointer fields) are dropped, so that defaulting sees the same input as
-//! upstream.
-//!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/runtime/serializer/json/json.go, sigs.k8s.io/json.
-//! Left out: duplicate fields (a parsed JSON value has none), a quantity error after a type error (Go reports the
-//! former).
+//! JSON from a client to a typed object of a served kind, with upstream's error texts. The crate `decoder` does the
+//! reading.
 
-mod go_types;
-mod question;
-mod walk;
-
+pub use decoder::{Decode, DecodeError, Outcome};
 use k8s_openapi::api::apps::v1::{Deployment, ReplicaSet};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::{ConfigMap, Event, Namespace, Node, Pod, ServiceAccount};
@@ -21,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::kind::Kind;
+use super::quantity::Quantity;
 
 macro_rules! decoded {
     ($($variant:ident, $type:ty, $compiled:ty, $status:ident, $generation:literal;)*) => {
@@ -43,7 +33,7 @@ macro_rules! decoded {
         /// Decodes one of the kinds that are stored as k8s-openapi types.
         fn resource(kind: Kind, value: &Value) -> Result<Outcome<Decoded>, DecodeError> {
             Ok(match kind {
-                $(Kind::$variant => decode_as(value)?.map(|object| Decoded::$variant(Box::new(object))),)*
+                $(Kind::$variant => decode_known(value)?.map(|object| Decoded::$variant(Box::new(object))),)*
                 _ => return Err(DecodeError(format!("no kind {}", kind.name()))),
             })
         }
@@ -108,53 +98,44 @@ macro_rules! decoded {
 }
 super::resource::resources!(decoded);
 
-/// Why a value is not a valid object of its kind: Go's text, without the sentence around it (see
-/// [`cannot_be_handled`]).
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct DecodeError(pub String);
-
-/// A decoded object with the complaints of strict decoding.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Outcome<T> {
-    /// The object without its unknown fields.
-    pub object: T,
-    /// `unknown field "spec.replica"`, in the order of the document. fieldValidation=Strict refuses the request (see
-    /// [`strict_error`]), Warn returns them as warnings, Ignore drops them.
-    pub problems: Vec<String>,
-    /// JSON pointers to all unknown fields, also those that strict decoding does not report.
-    pub unknown: Vec<String>,
-}
-
 /// Decodes an object of `kind`. The caller has checked the value's apiVersion and kind.
 pub fn decode(kind: Kind, value: &Value) -> Result<Outcome<Decoded>, DecodeError> {
     Ok(match kind {
-        Kind::Pod => decode_as(value)?.map(|pod| Decoded::Pod(Box::new(pod))),
-        Kind::Node => decode_as(value)?.map(|node| Decoded::Node(Box::new(node))),
-        Kind::Namespace => decode_as(value)?.map(|namespace| Decoded::Namespace(Box::new(namespace))),
-        Kind::Event => decode_as(value)?.map(|event| Decoded::Event(Box::new(event))),
-        Kind::ConfigMap => decode_as(value)?.map(|map| Decoded::ConfigMap(Box::new(map))),
-        Kind::ServiceAccount => decode_as(value)?.map(|account| Decoded::ServiceAccount(Box::new(account))),
-        Kind::Deployment => decode_as::<Deployment>(value)?.map(|mut deployment| {
+        Kind::Pod => decode_known(value)?.map(|pod| Decoded::Pod(Box::new(pod))),
+        Kind::Node => decode_known(value)?.map(|node| Decoded::Node(Box::new(node))),
+        Kind::Namespace => decode_known(value)?.map(|namespace| Decoded::Namespace(Box::new(namespace))),
+        Kind::Event => decode_known(value)?.map(|event| Decoded::Event(Box::new(event))),
+        Kind::ConfigMap => decode_known(value)?.map(|map| Decoded::ConfigMap(Box::new(map))),
+        Kind::ServiceAccount => decode_known(value)?.map(|account| Decoded::ServiceAccount(Box::new(account))),
+        Kind::Deployment => decode_known::<Deployment>(value)?.map(|mut deployment| {
             deployment.spec.get_or_insert_default();
             if let Some(spec) = &mut deployment.spec {
                 mark_present(&mut spec.selector, value);
             }
             Decoded::Deployment(Box::new(deployment))
         }),
-        Kind::ReplicaSet => decode_as::<ReplicaSet>(value)?.map(|mut set| {
+        Kind::ReplicaSet => decode_known::<ReplicaSet>(value)?.map(|mut set| {
             let spec = set.spec.get_or_insert_default();
             mark_present(&mut spec.selector, value);
             Decoded::ReplicaSet(Box::new(set))
         }),
-        Kind::Lease => decode_as(value)?.map(|lease| Decoded::Lease(Box::new(lease))),
+        Kind::Lease => decode_known(value)?.map(|lease| Decoded::Lease(Box::new(lease))),
         _ => return resource(kind, value),
     })
 }
 
-/// Decodes any k8s-openapi type.
+/// Decodes a type whose reader is compiled already.
+pub fn decode_known<T: Decode>(value: &Value) -> Result<Outcome<T>, DecodeError> {
+    T::decode(value, canonical_quantity)
+}
+
+/// Decodes any k8s-openapi type. Each crate that calls it compiles the type's reader again.
 pub fn decode_as<T: DeserializeOwned>(value: &Value) -> Result<Outcome<T>, DecodeError> {
-    walk::decode(value)
+    decoder::decode(value, canonical_quantity)
+}
+
+fn canonical_quantity(text: &str) -> Result<String, DecodeError> {
+    Quantity::parse(text).map(Quantity::canonical).map_err(|error| DecodeError(error.to_string()))
 }
 
 /// `Deployment in version "v1" cannot be handled as a Deployment: ...`, the message of a 400.
@@ -176,12 +157,6 @@ pub fn selector_is_missing(selector: &LabelSelector) -> bool {
 fn mark_present(selector: &mut LabelSelector, value: &Value) {
     if selector_is_missing(selector) && value.pointer("/spec/selector").is_some_and(Value::is_object) {
         selector.match_labels = Some(Default::default());
-    }
-}
-
-impl<T> Outcome<T> {
-    fn map<U>(self, wrap: impl FnOnce(T) -> U) -> Outcome<U> {
-        Outcome { object: wrap(self.object), problems: self.problems, unknown: self.unknown }
     }
 }
 

@@ -13,7 +13,6 @@ pub mod disruption;
 pub mod ephemeral;
 mod epoch;
 pub mod event;
-pub mod from_json;
 pub mod go_json;
 pub mod json;
 pub mod kind;
@@ -43,6 +42,7 @@ pub mod workload;
 
 pub use condition::{Condition, ConditionStatus};
 pub use custom::Custom;
+pub use decoder::valid as from_json;
 pub use event::{EventObject, EventType, ObjectReference};
 pub use kind::{Kind, definition};
 pub use labels::Labels;

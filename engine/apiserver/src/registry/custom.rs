@@ -272,7 +272,7 @@ fn decoded(context: &mut Context<'_>, value: &Value) -> Result<(ObjectMeta, Map<
 
 /// Decodes metadata, as that of a ConfigMap, which needs nothing else.
 fn metadata(value: &Value) -> Result<(ObjectMeta, Vec<String>), Status> {
-    let outcome = decode::decode_as::<ConfigMap>(&json!({"metadata": value["metadata"]}))
+    let outcome = decode::decode_known::<ConfigMap>(&json!({"metadata": value["metadata"]}))
         .map_err(|error| Status::bad_request(error.0))?;
     Ok((outcome.object.metadata, outcome.problems))
 }

@@ -11,7 +11,6 @@ use k8s_openapi::api::resource::v1::{DeviceClass, ResourceSlice};
 use k8s_openapi::api::storage::v1 as storage;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use k8s_openapi::kube_aggregator::pkg::apis::apiregistration::v1::APIService;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use objects::{Kind, decode};
@@ -45,8 +44,8 @@ pub(super) fn check(kind: Kind, value: &Value, content: &mut Value) -> Result<Ve
     problems
 }
 
-fn fields_of<T: DeserializeOwned>(value: &Value, content: &mut Value) -> Result<Vec<String>, String> {
-    let outcome = decode::decode_as::<T>(value).map_err(|error| error.0)?;
+fn fields_of<T: decode::Decode>(value: &Value, content: &mut Value) -> Result<Vec<String>, String> {
+    let outcome = decode::decode_known::<T>(value).map_err(|error| error.0)?;
     for pointer in outcome.unknown.iter().filter(|pointer| !pointer.starts_with("/metadata")) {
         let Some((parent, field)) = pointer.rsplit_once('/') else { continue };
         if let Some(parent) = content.pointer_mut(parent).and_then(Value::as_object_mut) {

@@ -1,7 +1,5 @@
-//! Reads large k8s-openapi types from JSON that is known to be valid; `decode` reads what users have written.
-//!
-//! serde's readers are generic, so each crate that calls one compiles it again, with those of all types inside. These
-//! functions are not generic: their readers are compiled once.
+//! Reads large k8s-openapi types from JSON that is known to be valid. Unlike decoding, this keeps zero
+//! values.
 
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
 use serde_json::Value;

@@ -3,6 +3,8 @@
 //! serde passes the name and the fields of each struct to the deserializer, which is enough to find unknown fields and
 //! to write Go's error texts. The element type of a list or map that is not a struct is found with `question`.
 
+mod question;
+
 use std::fmt;
 
 use serde::de::value::{BorrowedStrDeserializer, StringDeserializer};
@@ -11,14 +13,16 @@ use serde::de::{
 };
 use serde_json::{Map, Value};
 
-use super::go_types::{is_pointer, text_type};
-use super::question::{QUANTITY, Question};
-use super::{DecodeError, Outcome};
-use crate::quantity::Quantity;
+use self::question::{QUANTITY, Question};
+use crate::go_types::{is_pointer, text_type};
+use crate::outcome::{DecodeError, Outcome};
 
-/// Decodes `value`.
-pub(super) fn decode<T: DeserializeOwned>(value: &Value) -> Result<Outcome<T>, DecodeError> {
-    let mut context = Context::default();
+/// Turns the text of a quantity into its canonical form.
+pub type CanonicalQuantity = fn(&str) -> Result<String, DecodeError>;
+
+/// Decodes any k8s-openapi type.
+pub fn decode<T: DeserializeOwned>(value: &Value, quantity: CanonicalQuantity) -> Result<Outcome<T>, DecodeError> {
+    let mut context = Context::new(quantity);
     let object = T::deserialize(Walker { value, context: &mut context }).map_err(Problem::into_error)?;
     let (problems, unknown) = (std::mem::take(&mut context.problems), std::mem::take(&mut context.unknown));
     if context.zeros.is_empty() {
@@ -31,8 +35,8 @@ pub(super) fn decode<T: DeserializeOwned>(value: &Value) -> Result<Outcome<T>, D
 }
 
 /// Position in the document and findings so far.
-#[derive(Default)]
 struct Context<'v> {
+    quantity: CanonicalQuantity,
     path: Vec<Step<'v>>,
     /// The current struct, which Go names in its errors.
     within: &'static str,
@@ -57,6 +61,21 @@ enum Step<'v> {
 }
 
 impl<'v> Context<'v> {
+    fn new(quantity: CanonicalQuantity) -> Self {
+        Context {
+            quantity,
+            path: Vec::new(),
+            within: "",
+            field: "",
+            fields: &[],
+            problems: Vec::new(),
+            unknown: Vec::new(),
+            lenient: 0,
+            zeros: Vec::new(),
+            dropping: false,
+        }
+    }
+
     /// `spec.containers[0].name`, the path in the errors of strict decoding.
     fn strict_path(&self, last: &str) -> String {
         let mut text = String::new();
@@ -232,7 +251,7 @@ impl<'v> Walker<'_, 'v> {
             Value::String(text) => text.trim().to_owned(),
             other => other.to_string(),
         };
-        Quantity::parse(&text).map(Quantity::canonical).map_err(|error| Problem::Refused(error.to_string()))
+        (self.context.quantity)(&text).map_err(|error| Problem::Refused(error.0))
     }
 }
 
@@ -253,7 +272,7 @@ impl<'v> Deserializer<'v> for Walker<'_, 'v> {
                 }
             },
             Value::Null => visitor.visit_i32(0),
-            other => Err(Context::default().mismatch(other, "int32")),
+            other => Err(Context::new(self.context.quantity).mismatch(other, "int32")),
         }
     }
 
@@ -325,7 +344,7 @@ impl<'v> Deserializer<'v> for Walker<'_, 'v> {
             ("Time" | "MicroTime", Value::String(text)) => visitor
                 .visit_newtype_struct(BorrowedStrDeserializer::new(text))
                 .map_err(|_: Problem| Problem::Refused(bad_time(name, text))),
-            ("Time" | "MicroTime", other) => Err(Context::default().mismatch(other, "string")),
+            ("Time" | "MicroTime", other) => Err(Context::new(self.context.quantity).mismatch(other, "string")),
             (_, value) => visitor.visit_newtype_struct(value).map_err(|error| Problem::Refused(error.to_string())),
         }
     }

@@ -5,7 +5,7 @@
 use serde::de::value::BorrowedStrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 
-use super::walk::Problem;
+use super::Problem;
 
 /// Go's name of the quantity type.
 pub(super) const QUANTITY: &str = "resource.Quantity";
