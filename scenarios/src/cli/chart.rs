@@ -9,7 +9,7 @@ use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, write_whole};
 
-use super::object::Object;
+use super::object;
 use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
@@ -99,7 +99,7 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
     let formats = args.output.iter().map(|path| Picture::of(&path.to_string_lossy()));
     let formats = formats.collect::<Result<Vec<Picture>, String>>()?;
     let theme = Drawings::with_fonts(&args.font)?.theme;
-    let object = args.of.as_deref().map(|of| Object::parse(of, args.namespace.as_deref())).transpose()?;
+    let target = args.of.as_deref().map(|of| object::parse(of, args.namespace.as_deref())).transpose()?;
     let run = args.run.open(args.older_run.as_deref())?;
     let request = Request {
         kind: args.kind,
@@ -107,8 +107,8 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
         from: args.from.clone(),
         to: args.to.clone(),
         lanes: args.lanes.clone(),
-        of: object.as_ref().map(|object| object.name.clone()),
-        namespace: object.and_then(|object| object.namespace),
+        of: target.as_ref().map(|target| target.object.clone()),
+        namespace: target.and_then(|target| target.namespace),
         by: args.by.map(|by| by.0),
         detail: args.detail,
         dark: args.dark,

@@ -9,7 +9,7 @@ use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 use wavetank_reports::{Theme, write_whole};
 
-use super::object::Object;
+use super::object;
 use super::which_run::WhichRun;
 use super::why::{is_bitmap, is_picture};
 use super::{ERROR, FINE, print, write_stderr};
@@ -79,15 +79,15 @@ pub(super) fn explain(args: &ExplainArgs) -> u8 {
 }
 
 fn explained(args: &ExplainArgs) -> Result<String, String> {
-    let object = Object::parse(&args.pod, args.namespace.as_deref())?;
-    let name = pod_name(&object.name)?;
+    let target = object::parse(&args.pod, args.namespace.as_deref())?;
+    let name = pod_name(&target.object)?;
     let run = args.run.open(args.older_run.as_deref())?;
     let (trace, place) = (run.trace(), run.trace().display());
     let open = || File::open(trace).map(BufReader::new).map_err(|error| format!("cannot read {place}: {error}"));
     let failed = |problem| format!("{place}: {problem}");
     let decisions = Decisions::read(open()?, name).map_err(failed)?;
     let pod =
-        decisions.of(&object.name, object.namespace.as_deref()).map_err(|problem| format!("{place}: {problem}"))?;
+        decisions.of(&target.object, target.namespace.as_deref()).map_err(|problem| format!("{place}: {problem}"))?;
     let mut causes = decisions.causes(pod);
     while causes.read(open()?).map_err(|problem| format!("{place}: {problem}"))? {}
     let attempts = decisions.attempts(pod, &causes);

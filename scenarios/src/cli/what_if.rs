@@ -12,13 +12,14 @@ use serde_json::{Value, json};
 use simulation::outcome::range::Ranges;
 use simulation::outcome::{Outcome, text};
 use simulation::session::{Overrides, Session, Start};
+use simulation::target::TargetError;
 use sweep::seeds::{SeedList, SeedsError};
 use wavetank_reports::series::{self, Chart};
 use wavetank_reports::{Theme, write_whole};
 use what_if as question;
 use what_if::Question;
 
-use super::object::{Object, ObjectError};
+use super::object;
 use super::seeds::note_count;
 use super::why::is_bitmap;
 use super::wording::counted;
@@ -76,7 +77,7 @@ pub(super) struct WhatIfArgs {
 
 impl WhatIfArgs {
     /// The question with its options. One argument may hold the whole of it.
-    fn words(&self) -> Result<Vec<String>, ObjectError> {
+    fn words(&self) -> Result<Vec<String>, TargetError> {
         let mut words: Vec<String> = match self.question.as_slice() {
             [whole] => whole.split_whitespace().map(str::to_owned).collect(),
             words => words.to_vec(),
@@ -85,8 +86,8 @@ impl WhatIfArgs {
         if let [verb, workload, ..] = words.as_mut_slice()
             && verb == "scale"
         {
-            let object = Object::parse(workload, namespace.as_deref())?;
-            (*workload, namespace) = (object.name, object.namespace);
+            let target = object::parse(workload, namespace.as_deref())?;
+            (*workload, namespace) = (target.object, target.namespace);
         }
         let options = [("--max-unavailable", &self.max_unavailable), ("-f", &self.filename), ("-n", &namespace)];
         for (name, value) in options.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {

@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 use wavetank_reports::story::{self, Log, Question, Story};
 use wavetank_reports::{Theme, write_whole};
 
-use super::object::Object;
+use super::object;
 use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
@@ -97,12 +97,12 @@ pub(super) fn why(args: &WhyArgs) -> u8 {
 }
 
 fn answer(args: &WhyArgs) -> Result<String, String> {
-    let object = Object::parse(&args.object, args.namespace.as_deref())?;
+    let target = object::parse(&args.object, args.namespace.as_deref())?;
     let run = args.run.open(args.older_run.as_deref())?;
     let log = log_of(&run)?;
     let question = Question {
-        object: &object.name,
-        namespace: object.namespace.as_deref(),
+        object: &target.object,
+        namespace: target.namespace.as_deref(),
         state: args.state.as_deref(),
         nth: args.nth,
         all: args.all,

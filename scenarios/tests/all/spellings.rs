@@ -106,7 +106,7 @@ fn a_namespace_may_be_part_of_the_object() {
     assert_eq!(folder.run_words(&["why", "pod/one -n shop"]).ends(0).stdout, plain.stdout);
     folder.run_words(&["explain", "pod/one --namespace=shop"]).ends(0).says("pod/shop/one");
     for command in ["why shop:pod/one", "explain shop:one", "chart --of shop:pod/one"] {
-        folder.run(&format!("{command} -n default")).ends(2).complains("two namespaces are given, shop and default");
+        folder.run(&format!("{command} -n default")).ends(2).complains("two namespaces, `shop` and `default`");
     }
     folder.run("why :pod/one").ends(2).complains("NAMESPACE:KIND/NAME");
 }
