@@ -9,8 +9,7 @@ use super::load::LoadHandle;
 use super::traffic::TrafficHandle;
 use super::{Call, Function, Group, Receiver};
 use crate::errors::{Fallible, Problem};
-use crate::host::{FaultHandle, Shared, borrow};
-use crate::imports::lock;
+use crate::host::{FaultHandle, borrow};
 use crate::values::Handle;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
@@ -34,27 +33,13 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     run: end,
 }];
 
-/// Registers the handle. Scripts that have no use for it rely on a fault's result being `()`, so it prints like that,
-/// and in a script without `end(…)` it is equal to it.
-pub(super) fn register(engine: &mut Engine, host: &Shared) {
+/// Registers the handle. It prints like `()`, so that a script that prints a fault's result keeps its transcript.
+pub(super) fn register(engine: &mut Engine) {
     engine.register_type_with_name::<FaultHandle>("fault");
     engine.register_fn("to_string", |_: FaultHandle| "");
     engine.register_fn("to_debug", |_: FaultHandle| "()");
-    for (operator, equal) in [("==", true), ("!=", false)] {
-        let (left, right) = (host.clone(), host.clone());
-        engine.register_fn(operator, move |_: FaultHandle, (): ()| calls_end(&left) != equal);
-        engine.register_fn(operator, move |(): (), _: FaultHandle| calls_end(&right) != equal);
-        engine.register_fn(operator, move |a: FaultHandle, b: FaultHandle| (a == b) == equal);
-    }
-}
-
-/// Whether a file of the script has a call of `end`.
-fn calls_end(host: &Shared) -> bool {
-    let has_call = |text: &String| {
-        let is_word = |c: char| c.is_alphanumeric() || c == '_';
-        text.match_indices("end(").any(|(at, _)| !text[..at].ends_with(is_word))
-    };
-    borrow(host).program.as_ref().is_some_and(|program| lock(&program.texts).values().any(has_call))
+    engine.register_fn("==", |a: FaultHandle, b: FaultHandle| a == b);
+    engine.register_fn("!=", |a: FaultHandle, b: FaultHandle| a != b);
 }
 
 /// Starts a fault, writes its description to the transcript after `sign`, and returns its handle.

@@ -109,7 +109,7 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     }
     values::register(engine);
     commands::register_fields(engine, host);
-    endings::register(engine, host);
+    endings::register(engine);
     load::register_fields(engine, host);
     traffic::register_fields(engine, host);
     listing::register(engine, host);

@@ -213,12 +213,12 @@ fn handles_work_with_planned_faults() {
 }
 
 #[test]
-fn a_script_that_ends_no_fault_sees_no_handle() {
+fn a_handle_prints_like_nothing_but_is_something() {
     let text = transcript(
         r#"cluster(); let r = crash("etcd-0"); print(`<${r}> ${[r]} ${r == ()} ${() != r}`);
         ["worker-1"].for_each(|| crash(this));"#,
     );
-    assert!(text.contains("<> [()] true false"), "{text}");
+    assert!(text.contains("<> [()] false true"), "{text}");
 }
 
 #[test]
