@@ -230,7 +230,7 @@ impl Turn<'_> {
             let body = Body::Delete(DeleteOptions { grace, ..DeleteOptions::default() });
             return ask(Call { verb: Verb::Create, kind: Kind::Pod, subresource: Subresource::Eviction, key, body });
         }
-        // Pods of DaemonSets are asked to end, but nobody waits for them.
+        // Pods of DaemonSets are asked to end, but the removal does not wait for them.
         let counts = |key: &Key| self.caches.pod(key).and_then(|pod| pod.as_pod()).is_some_and(|pod| !is_daemon(pod));
         let refused = removal.keys().zip(&self.answers).filter_map(|(key, answer)| match answer {
             Err(status) if !status.is_not_found() && counts(&key) => Some((key, status)),

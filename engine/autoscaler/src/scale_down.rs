@@ -1,7 +1,8 @@
 //! Scale-down: which nodes are not needed, and which of them are removed now.
 //!
-//! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/scaledown/{planner,eligibility,unneeded,budgets},
-//! core/scaledown/actuation/softtaint.go, simulator/cluster.go.
+//! Models: autoscaler cluster-autoscaler-1.36.1
+//! cluster-autoscaler/core/scaledown/{planner,eligibility,unneeded,budgets}, core/scaledown/actuation/softtaint.go,
+//! simulator/cluster.go.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -144,7 +145,7 @@ fn can_move(pods: &[&Arc<Object>], node: &Name, cluster: &mut Fitting, others: &
     true
 }
 
-/// Nodes whose taints have to change: [`CANDIDATE`], or [`DELETED`] from a removal that nobody continues.
+/// Nodes whose taints have to change: [`CANDIDATE`], or [`DELETED`] from a removal that was given up.
 pub(crate) fn taints(settings: &Settings, caches: Caches<'_>, memory: &Memory) -> Vec<Logged> {
     let nodes = caches.nodes().filter(|node| settings.group_of(node).is_some());
     let nodes = nodes.filter(|node| memory.removal(&node.meta.name).is_none());

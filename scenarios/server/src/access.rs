@@ -1,5 +1,5 @@
-//! Who may talk to the server: a certificate made for this start, one token, and the kubeconfig that holds both. Clients
-//! of etcd have a certificate instead of the token.
+//! Who may talk to the server: a certificate made for this start, one token, and the kubeconfig that holds both.
+//! Clients of etcd have a certificate instead of the token.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! The documents from which clients learn what the server has: groups, versions, resources, schemas, columns.
 //!
-//! `data/` has the answers of a Kubernetes v1.36.2 server, without descriptions: those of types and fields are the ones of
-//! the simulated `kubectl explain`. CustomResourceDefinitions add to them.
+//! `data/` has the answers of a Kubernetes v1.36.2 server, without descriptions: those of types and fields are the ones
+//! of the simulated `kubectl explain`. CustomResourceDefinitions add to them.
 //!
 //! Models: staging/src/k8s.io/apiserver/pkg/endpoints/discovery, staging/src/k8s.io/kube-openapi/pkg/handler3.
 

@@ -27,7 +27,8 @@ const KNOWN: usize = 64;
 /// From the creation of an object to the response at most. [s]
 const SHORTLY: i64 = 2;
 
-/// Kinds whose deletion is answered with the object. – Kubernetes: `ReturnDeletedObject`, as its OpenAPI document shows.
+/// Kinds whose deletion is answered with the object. – Kubernetes: `ReturnDeletedObject`, as its OpenAPI document
+/// shows.
 const RETURNED: [&str; 16] = [
     "CSIDriver",
     "CSINode",

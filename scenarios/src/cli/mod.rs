@@ -1,8 +1,8 @@
 //! The command line: a file for each command.
 //!
 //! Exit codes: 0 success; 1 an expectation failed or a snapshot differs; 2 the command or the script has an error, or
-//! some output could not be written; 3 the simulator crashed in a run of a sweep; 4 runs of a sweep are missing; 130 and
-//! 143 the run was interrupted by Ctrl-C or SIGTERM.
+//! some output could not be written; 3 the simulator crashed in a run of a sweep; 4 runs of a sweep are missing; 130
+//! and 143 the run was interrupted by Ctrl-C or SIGTERM.
 
 mod bench;
 mod book;
@@ -47,8 +47,8 @@ use terminal::{print, print_json, write_stderr};
 ///
 /// A script starts a simulated cluster (etcd, API servers, scheduler, controllers, kubelets), runs kubectl and etcdctl
 /// commands against it, lets virtual time pass and checks expectations. No real cluster, containers or network are
-/// needed. An hour of virtual time takes about a second, and the same script with the same seed gives the same output on
-/// every machine.
+/// needed. An hour of virtual time takes about a second, and the same script with the same seed gives the same output
+/// on every machine.
 #[derive(Debug, Parser)]
 #[command(name = "wavetank", version, max_term_width = 100, arg_required_else_help = true, after_help = EXAMPLES)]
 struct Cli {

@@ -1,5 +1,5 @@
-//! `wavetank serve` and real clients: kube-rs here, which talks as client-go does. `tests/clients/run.sh` has kubectl, helm
-//! and the Python client.
+//! `wavetank serve` and real clients: kube-rs here, which talks as client-go does. `tests/clients/run.sh` has kubectl,
+//! helm and the Python client.
 
 #![expect(
     clippy::disallowed_types,

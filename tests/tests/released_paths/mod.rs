@@ -1,5 +1,5 @@
-//! The public Rust paths that programs of users name. A path that is gone fails the build of this file: move the item if
-//! you like, and re-export it here.
+//! The public Rust paths that programs of users name. A path that is gone fails the build of this file: move the item
+//! if you like, and re-export it here.
 
 /// Names a module and items in it.
 macro_rules! items {

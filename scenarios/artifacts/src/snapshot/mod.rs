@@ -73,8 +73,9 @@ pub enum Exit {
 }
 
 impl Snapshot {
-    /// The snapshot of a run that was made with [`Overrides::record_states`](simulation::session::Overrides::record_states).
-    /// Runs the cluster for a while after the script, so that pending work finishes.
+    /// The snapshot of a run that was made with
+    /// [`Overrides::record_states`](simulation::session::Overrides::record_states). Runs the cluster for a while after
+    /// the script, so that pending work finishes.
     pub fn of(run: &mut Run, options: &Options) -> Snapshot {
         run.session.iter_mut().for_each(Session::settle);
         let setup = run.session.as_ref().map(|session| session.world().setup());

@@ -1,11 +1,12 @@
 //! Methods whose requests and responses are streams: watches, and leases that are kept alive.
 //!
-//! Several watches share a stream. The client knows them by numbers that begin with 0 in each stream; the simulation, by
-//! the number of the request that created them. When the stream ends, for whatever reason, its watches are cancelled.
+//! Several watches share a stream. The client knows them by numbers that begin with 0 in each stream; the simulation,
+//! by the number of the request that created them. When the stream ends, for whatever reason, its watches are
+//! cancelled.
 //!
-//! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{watch,lease}.go, server/storage/mvcc/watcher.go. Left out: fragments
-//! of a response, which clients ask for but do not need; the metadata `hasleader`, because every watch ends when its
-//! member has no leader.
+//! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{watch,lease}.go, server/storage/mvcc/watcher.go. Left out:
+//! fragments of a response, which clients ask for but do not need; the metadata `hasleader`, because every watch ends
+//! when its member has no leader.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;

@@ -13,8 +13,8 @@ use crate::gone::Gone;
 use crate::identity;
 
 impl Service {
-    /// The user of a request as [`Asked::user`] has it; the inner error is a `Status`. `open`: without credentials it is
-    /// anonymous.
+    /// The user of a request as [`Asked::user`] has it; the inner error is a `Status`. `open`: without credentials it
+    /// is anonymous.
     pub(super) async fn user(&self, headers: &HeaderMap, open: bool) -> Result<Result<String, Value>, Gone> {
         let given = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()).unwrap_or("");
         let user = match self.access.admits(given) {
