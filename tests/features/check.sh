@@ -7,7 +7,7 @@ features() { cargo tree --locked --edges normal,build,dev --prefix none --format
 
 all=$(features --workspace)
 code=0
-for package in $(cargo tree --workspace --depth 0 --format '{p}' | cut -d' ' -f1); do
+for package in $(cargo tree --workspace --edges normal --depth 0 --format '{p}' | cut -d' ' -f1); do
   other=$(comm -13 <(echo "$all") <(features --package "$package") | cut -d' ' -f1,2 | sort -u)
   [ -n "$other" ] || continue
   code=1

@@ -2,7 +2,8 @@
 //! transport: no sockets, threads or gRPC library.
 //!
 //! * [`Request`] – the methods with their messages; [`Answer`] – what comes back; [`Status`] – how a request fails.
-//! * [`messages`] – generated from `messages.proto`; the test `messages` generates them again.
+//! * [`messages`] – generated from `messages.proto`; `cargo test -p wavetank-etcd-api --features generator`
+//!   generates them again.
 //! * [`text_forms`] – how messages look in a recording; `choices` – the enumerations that have names there.
 
 mod answer;
