@@ -13,3 +13,7 @@ mod scheduler_speed;
 mod swarm;
 mod swarm_seeds;
 mod tidy;
+
+/// As in the program: simulations take a tenth longer with the system's allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
