@@ -22,6 +22,8 @@ pub struct Target {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TargetError {
     Empty,
+    /// Nothing is before the colon.
+    EmptyNamespace,
     UnknownFlag(String),
     /// A flag is the last word.
     NoValue(String),
@@ -56,6 +58,9 @@ impl Target {
                 "--all" => {}
                 _ => return Err(TargetError::UnknownFlag(flag.to_owned())),
             }
+        }
+        if plain.first().is_some_and(|first| first.starts_with(':')) {
+            return Err(TargetError::EmptyNamespace);
         }
         // Names may have colons, as in `clusterrole/system:node`, so only what could be a namespace is one.
         if let Some(first) = plain.first_mut()
@@ -112,6 +117,7 @@ impl fmt::Display for TargetError {
         const FORM: &str = "write it like \"deployment/web\" or \"deployment/web -n shop\"";
         match self {
             TargetError::Empty => write!(f, "the target names no object\n{FORM}"),
+            TargetError::EmptyNamespace => write!(f, "the namespace before the colon is missing\n{FORM}"),
             TargetError::UnknownFlag(flag) => write!(f, "a target has no flag {flag}\nits flags are -n, -A and -l"),
             TargetError::NoValue(flag) => write!(f, "the flag {flag} needs a value\n{FORM}"),
             TargetError::TwoNamespaces(one, other) => {

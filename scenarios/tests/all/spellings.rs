@@ -108,7 +108,7 @@ fn a_namespace_may_be_part_of_the_object() {
     for command in ["why shop:pod/one", "explain shop:one", "chart --of shop:pod/one"] {
         folder.run(&format!("{command} -n default")).ends(2).complains("two namespaces, `shop` and `default`");
     }
-    folder.run("why :pod/one").ends(2).complains("NAMESPACE:KIND/NAME");
+    folder.run("why :pod/one").ends(2).complains("the namespace before the colon is missing");
 }
 
 #[test]
