@@ -9,15 +9,15 @@ use wavetank::swarm::{Options, Outcome, Summary, renewals, report, run};
 const SEEDS: (u64, u64) = (301, 500);
 
 #[test]
+fn all_holds_in_the_first_seeds() {
+    summary_without_failures(SEEDS.0, SEEDS.0 + 29);
+}
+
+#[test]
+#[ignore = "takes minutes, so it is a step of .ci/run"]
 fn all_holds_in_every_seed_and_everything_happens_in_some() {
-    let options = Options { renewals: true, ..Options::default() };
-    let mut summary = Summary::default();
-    outcomes(SEEDS.0, SEEDS.1, &options).iter().for_each(|outcome| summary.add(outcome));
-    let failures: Vec<String> =
-        summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, &options)).collect();
-    assert!(failures.is_empty(), "{}\n{}", failures.concat(), summary.text());
+    let summary = summary_without_failures(SEEDS.0, SEEDS.1);
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
-    assert!(summary.text().contains(renewals::COMPARED), "{}", summary.text());
 }
 
 #[test]
@@ -43,6 +43,17 @@ fn a_renewal_waits_for_the_rate_limit_of_its_client() {
     // Its scheduler has used up its burst.
     let outcome = run(1113, &Options { renewals: true, ..Options::default() });
     assert_eq!((outcome.failure, outcome.sometimes.get(renewals::COMPARED)), (None, 1));
+}
+
+fn summary_without_failures(first: u64, last: u64) -> Summary {
+    let options = Options { renewals: true, ..Options::default() };
+    let mut summary = Summary::default();
+    outcomes(first, last, &options).iter().for_each(|outcome| summary.add(outcome));
+    let failures: Vec<String> =
+        summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, &options)).collect();
+    assert!(failures.is_empty(), "{}\n{}", failures.concat(), summary.text());
+    assert!(summary.text().contains(renewals::COMPARED), "{}", summary.text());
+    summary
 }
 
 fn outcomes(first: u64, last: u64, options: &Options) -> Vec<Outcome> {
