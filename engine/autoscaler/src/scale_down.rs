@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kernel::sort::SharedSort;
 use kernel::{Duration, Instant};
 use objects::{Key, Kind, Name, Node, Object, Uid};
 use protocol::scripted::Logged;
@@ -48,7 +49,7 @@ pub(crate) fn candidates<'a>(
     };
     let mut found: Vec<&Node> = caches.nodes().filter(is_candidate).collect();
     // Nodes whose time is running come first, so that it goes on.
-    found.sort_by_key(|node| !memory.unneeded.contains_key(&*node.meta.name));
+    found.shared_sort_by_key(|node| !memory.unneeded.contains_key(&*node.meta.name));
     found
 }
 

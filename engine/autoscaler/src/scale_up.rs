@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kernel::sort::SharedSort;
 use kernel::{Duration, Instant, hash_words};
 use objects::event::EventType;
 use objects::labels::HOSTNAME;
@@ -148,7 +149,7 @@ fn packed<'a>(
         let part = |asked: i64, all: i64| if all > 0 { asked as f64 / all as f64 } else { 0.0 };
         part(asked.cpu, template.terms.allocatable.cpu) + part(asked.memory, template.terms.allocatable.memory)
     };
-    alike.sort_by(|a, b| size(b).total_cmp(&size(a)));
+    alike.shared_sort_by(|a, b| size(b).total_cmp(&size(a)));
     let (mut new, mut used, mut pods) = (Vec::<Name>::new(), BTreeSet::<Name>::new(), Vec::new());
     let (prefix, mut more) = (format!("template-node-for-{group}-"), true);
     for one in alike {

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use kernel::sort::SharedSort;
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Key, Kind, Node, Object, PodSpec, Uid};
@@ -124,7 +125,7 @@ fn waiting(caches: Caches<'_>, memory: &Memory) -> Vec<Waiting> {
             waiting.push(Waiting { info: PodInfo::of(pod), object: object.clone() });
         }
     }
-    waiting.sort_by_key(|pod| std::cmp::Reverse(pod.info.priority()));
+    waiting.shared_sort_by_key(|pod| std::cmp::Reverse(pod.info.priority()));
     waiting
 }
 

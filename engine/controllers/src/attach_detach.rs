@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
+use kernel::sort::SharedSort;
 use serde_json::json;
 
 use super::caches::Caches;
@@ -168,7 +169,7 @@ impl Controller for AttachDetachController {
             };
             let new = wanted.iter().filter(|(node, _)| !attached.contains_key(**node));
             let mut new: Vec<_> = new.map(|(node, users)| (!users.iter().any(|pod| runs(pod)), *node, users)).collect();
-            new.sort_by_key(|(waits, node, _)| (*waits, *node));
+            new.shared_sort_by_key(|(waits, node, _)| (*waits, *node));
             for (_, node, users) in new {
                 let references = users.iter().filter_map(|pod| Some(pods.get(pod)?.reference()));
                 if free(inputs.attach.len()) {

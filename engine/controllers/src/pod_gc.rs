@@ -13,6 +13,7 @@ use std::sync::Arc;
 use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use super::deployment::whole_seconds;
+use kernel::sort::SharedSort;
 use kernel::{Duration, Instant};
 use objects::{Condition, Key, Kind, Name, Object, Phase, Pod};
 use protocol::client::Agent;
@@ -139,7 +140,7 @@ impl PodGarbageCollector {
         }
         let mut pods: Vec<&Pod> = self.ended.iter().filter_map(|key| caches.pods().get(key)?.as_pod()).collect();
         let evicted = |pod: &Pod| pod.status.phase == Phase::Failed && &*pod.status.reason == "Evicted";
-        pods.sort_by_key(|pod| (!evicted(pod), whole_seconds(pod.meta.created), &pod.meta.name));
+        pods.shared_sort_by_key(|pod| (!evicted(pod), whole_seconds(pod.meta.created), &pod.meta.name));
         for pod in pods.into_iter().take(surplus) {
             wake.key(pod.meta.key());
         }

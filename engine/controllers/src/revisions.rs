@@ -12,6 +12,7 @@ use std::sync::Arc;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::caches::Caches;
@@ -114,7 +115,7 @@ pub fn of(owner: &ObjectMeta, selector: &Selector, caches: &Caches) -> Vec<(Arc<
         (object.clone(), claim)
     });
     let mut revisions: Vec<_> = claims.filter(|(_, claim)| matches!(claim, Claim::Own | Claim::Adopt)).collect();
-    revisions.sort_by_key(|(object, _)| {
+    revisions.shared_sort_by_key(|(object, _)| {
         let number = object.as_resource::<ControllerRevision>().map_or(0, |revision| revision.api.revision);
         (number, object.meta().created, object.meta().name.clone())
     });

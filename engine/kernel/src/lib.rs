@@ -10,6 +10,7 @@ pub mod out;
 pub mod payload;
 pub mod queue;
 pub mod random;
+pub mod sort;
 pub mod spread;
 pub mod time;
 

@@ -10,6 +10,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector as ApiSelector;
+use kernel::sort::SharedSort;
 
 use super::labels::{self, Labels};
 
@@ -75,7 +76,7 @@ impl Selector {
     }
 
     pub fn of(mut requirements: Vec<Requirement>) -> Self {
-        requirements.sort_by(|a, b| a.key.cmp(&b.key));
+        requirements.shared_sort_by(|a, b| a.key.cmp(&b.key));
         Selector { requirements: Some(requirements.into()) }
     }
 

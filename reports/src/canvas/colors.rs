@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kernel::sort::SharedSort;
+
 pub(super) type Rgb = [u8; 3];
 
 /// Maximum size of a PNG palette.
@@ -76,7 +78,7 @@ impl Colors {
     pub fn palette(&self, pixels: &[u32]) -> (Vec<Rgb>, Vec<u8>) {
         let mut order: Vec<usize> = (0..self.rgb.len()).collect();
         if order.len() > PALETTE {
-            order.sort_by_key(|&number| (!self.own[number], std::cmp::Reverse(pixels.get(number)), number));
+            order.shared_sort_by_key(|&number| (!self.own[number], std::cmp::Reverse(pixels.get(number)), number));
             order.truncate(PALETTE);
         }
         let palette: Vec<Rgb> = order.iter().map(|&number| self.rgb[number]).collect();

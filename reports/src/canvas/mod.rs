@@ -17,6 +17,8 @@ pub use self::pdf::pdf;
 pub use self::png::png;
 pub use self::svg::{description, svg};
 
+use kernel::sort::SharedSort;
+
 use crate::font::{self, Fonts, MissingGlyphs, Weight};
 use crate::theme::Color;
 
@@ -231,7 +233,7 @@ impl Scene {
     pub(crate) fn limit_hints(&mut self, bytes: usize) {
         let mut order: Vec<usize> = (0..self.hints.len()).collect();
         let width = |index: usize| self.hints[index].area.right - self.hints[index].area.left;
-        order.sort_by(|&a, &b| width(b).total_cmp(&width(a)).then(a.cmp(&b)));
+        order.shared_sort_by(|&a, &b| width(b).total_cmp(&width(a)).then(a.cmp(&b)));
         let mut sum = 0;
         order.retain(|&index| {
             let hint = &self.hints[index];

@@ -2,6 +2,7 @@
 //! spans and ticks is limited for long runs, see [`super::merging`].
 
 use kernel::Instant;
+use kernel::sort::SharedSort;
 
 use super::merging::{self, MOST};
 use crate::timeline::{Lane, LaneGroup, Span, SpanKind, Tick, TickKind};
@@ -72,8 +73,8 @@ impl Drawing {
 
     /// The finished lane, in order of time.
     pub fn finish(mut self) -> Lane {
-        self.lane.spans.sort_by_key(|span| span.start);
-        self.lane.ticks.sort_by_key(|tick| tick.at);
+        self.lane.spans.shared_sort_by_key(|span| span.start);
+        self.lane.ticks.shared_sort_by_key(|tick| tick.at);
         self.lane
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use etcd::EtcdNote;
 use kernel::Instant;
+use kernel::sort::SharedSort;
 use protocol::client::Agent;
 use protocol::process::Process;
 use protocol::setup::Setup;
@@ -48,7 +49,7 @@ impl<'a> Faults<'a> {
         for (fault, start) in open {
             self.band(&fault, start, self.window.end);
         }
-        self.bands.sort_by_key(|band| band.start);
+        self.bands.shared_sort_by_key(|band| band.start);
         self.bands
     }
 

@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use kernel::sort::SharedSort;
+
 use crate::timeline::{PodState, Segment, Span, SpanKind, Tick};
 
 /// Limit on the spans, and on the ticks, of a lane. Ordinary runs have fewer.
@@ -63,7 +65,7 @@ impl Interval for Segment {
 
 /// Merges items until at most `most` are left, but at least one of each kind.
 pub(super) fn merge_intervals<S: Interval>(all: &mut Vec<S>, most: usize) {
-    all.sort_by_key(Interval::start);
+    all.shared_sort_by_key(Interval::start);
     let end = all.iter_mut().map(|one| *one.end()).max().unwrap_or(0);
     let mut cell = end / CELLS + 1;
     while all.len() > most {
@@ -94,7 +96,7 @@ pub(super) fn merge_intervals<S: Interval>(all: &mut Vec<S>, most: usize) {
 
 /// Merges ticks until at most `most` are left, but at least one of each kind.
 pub(super) fn merge_ticks(all: &mut Vec<Tick>, most: usize) {
-    all.sort_by_key(|tick| tick.at);
+    all.shared_sort_by_key(|tick| tick.at);
     let end = all.last().map_or(0, |tick| tick.at);
     let mut cell = end / CELLS + 1;
     while all.len() > most {

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
+use kernel::sort::SharedSort;
 
 pub use super::known::Known;
 
@@ -252,7 +253,7 @@ impl History {
             }
         }
         self.steps.iter_mut().for_each(|step| step.cause = None);
-        self.steps.sort_by_key(|step| step.at);
+        self.steps.shared_sort_by_key(|step| step.at);
     }
 
     /// Adds a track.

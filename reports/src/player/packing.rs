@@ -12,6 +12,7 @@ use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
+use kernel::sort::SharedSort;
 use serde_json::{Value, json};
 
 use super::history::{History, Known, ObjectId, Shown, TextId, Version};
@@ -74,7 +75,7 @@ impl Packer<'_> {
             let ((table, namespace, name), _) = history.objects.get_index(object)?;
             Some((table.0, history.words(*namespace), history.words(*name)))
         };
-        order.sort_by_key(|object| key(*object));
+        order.shared_sort_by_key(|object| key(*object));
         let mut new_places = vec![0; history.objects.len()];
         order.iter().zip(0..).for_each(|(object, place)| new_places[*object] = place);
         let mut rest = order.as_slice();

@@ -1,11 +1,13 @@
 //! Places the names of lines at their ends, without overlaps.
 
+use kernel::sort::SharedSort;
+
 /// Moves labels of equal height apart, as little as possible, within `top..bottom`. `wishes` are the preferred centres;
 /// the result has the final ones in the same order. The labels fit if `wishes.len() * height` does not exceed the
 /// available height.
 pub(super) fn spread_out(wishes: &[f64], height: f64, (top, bottom): (f64, f64)) -> Vec<f64> {
     let mut order: Vec<usize> = (0..wishes.len()).collect();
-    order.sort_by(|&a, &b| wishes[a].total_cmp(&wishes[b]).then(a.cmp(&b)));
+    order.shared_sort_by(|&a, &b| wishes[a].total_cmp(&wishes[b]).then(a.cmp(&b)));
     let mut places = vec![0.0; wishes.len()];
     // First downwards with the minimum distance, then upwards from the bottom for labels that went too far.
     let mut least = top + height / 2.0;

@@ -1,5 +1,7 @@
 //! Draws a panel of lines: vertical axis, lines, and their names.
 
+use kernel::sort::SharedSort;
+
 use super::amounts::Amounts;
 use super::labels::spread_out;
 use super::layout::{AIR, SIZE, STUB};
@@ -77,7 +79,7 @@ impl<'a> Body<'a> {
         }
         // Light lines are drawn below the others.
         let mut order: Vec<&&Line> = self.lines.iter().collect();
-        order.sort_by_key(|line| !line.light);
+        order.shared_sort_by_key(|line| !line.light);
         for line in order {
             let color = color(plan, line);
             if let Some(end) = draw_line(plan, line, color, &y) {

@@ -1,5 +1,7 @@
 //! Draws a panel of periods, such as etcd's leaders.
 
+use kernel::sort::SharedSort;
+
 use super::model::{Hue, Period};
 use crate::canvas::{Anchor, Area, Text};
 use crate::font::{self, Weight};
@@ -23,7 +25,7 @@ pub(super) fn draw(plan: &mut Plan<'_>, periods: &[Period], top: f64, bottom: f6
     let shown = periods.iter().filter(|period| period.end >= period.start && plan.shows(period.start, period.end));
     let mut shown: Vec<&Period> = shown.collect();
     // Errors are drawn above the rest, however short they were.
-    shown.sort_by_key(|period| period.hue == Hue::Error);
+    shown.shared_sort_by_key(|period| period.hue == Hue::Error);
     for period in shown {
         let left = plan.x(period.start);
         let area =

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
+use kernel::sort::SharedSort;
 use objects::Kind;
 use protocol::client::Agent;
 use protocol::trace::note::Change;
@@ -235,7 +236,7 @@ impl Lines<'_> {
     }
 
     fn steps(mut self, namespace: &str, whole: u64) -> Vec<Step> {
-        self.lines.sort_by_key(|line| (line.start, line.end));
+        self.lines.shared_sort_by_key(|line| (line.start, line.end));
         let log = self.log;
         // A component has one name in all steps: `kubelet`, if there are several.
         let mut agents: BTreeMap<&str, BTreeSet<Agent>> = BTreeMap::new();

@@ -10,6 +10,8 @@
 //! The mapping is monotone and continuous (a break has a scale too), so bars that cross a break need no special
 //! handling.
 
+use kernel::sort::SharedSort;
+
 use crate::theme::TimeAxis;
 
 /// Limit on the cuts of an axis.
@@ -147,7 +149,7 @@ fn thinned(instants: Vec<u64>) -> Vec<u64> {
         return instants;
     }
     let mut gaps: Vec<usize> = (0..instants.len() - 1).collect();
-    gaps.sort_by_key(|&index| (std::cmp::Reverse(instants[index + 1] - instants[index]), index));
+    gaps.shared_sort_by_key(|&index| (std::cmp::Reverse(instants[index + 1] - instants[index]), index));
     let ends = gaps.iter().take(INSTANTS / 8).flat_map(|&index| [index, index + 1]);
     let step = instants.len().div_ceil(INSTANTS);
     let mut kept: Vec<usize> = ends.chain((0..instants.len()).step_by(step)).chain([0, instants.len() - 1]).collect();
@@ -207,10 +209,10 @@ impl Fitting<'_> {
             gaps[index] as f64 / (before.min(after).max(1)) as f64
         };
         let mut by_length: Vec<usize> = (0..gaps.len()).collect();
-        by_length.sort_by_key(|&index| (std::cmp::Reverse(gaps[index]), index));
+        by_length.shared_sort_by_key(|&index| (std::cmp::Reverse(gaps[index]), index));
         let contrasts: Vec<f64> = (0..gaps.len()).map(contrast).collect();
         let mut by_contrast: Vec<usize> = (0..gaps.len()).collect();
-        by_contrast.sort_by(|&a, &b| contrasts[b].total_cmp(&contrasts[a]).then(a.cmp(&b)));
+        by_contrast.shared_sort_by(|&a, &b| contrasts[b].total_cmp(&contrasts[a]).then(a.cmp(&b)));
         let mut chosen: Vec<usize> = Vec::new();
         by_length.retain(|gap| self.may_be_cut(*gap));
         by_contrast.retain(|gap| self.may_be_cut(*gap));

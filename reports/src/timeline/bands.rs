@@ -4,6 +4,8 @@
 //! does not fit, the band is still shaded, and the name is counted in the legend. A fault that was over at once is a
 //! line.
 
+use kernel::sort::SharedSort;
+
 use super::layout::{Plan, Room};
 use crate::canvas::{Anchor, Area, Text};
 use crate::font::{self, Weight};
@@ -64,7 +66,7 @@ impl Bands {
                 }
             })
             .collect();
-        bands.sort_by(|a, b| a.left.total_cmp(&b.left).then(b.right.total_cmp(&a.right)));
+        bands.shared_sort_by(|a, b| a.left.total_cmp(&b.left).then(b.right.total_cmp(&a.right)));
         let mut room = Room::default();
         let mut rows = 0;
         for band in &mut bands {

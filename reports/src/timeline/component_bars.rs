@@ -4,6 +4,8 @@
 //! Bars have a minimum width, so that short work stays visible. They are stacked by their drawn width, so that no bar
 //! hides behind a widened neighbour. If all rows are occupied, a span is merged into the bar it would cover.
 
+use kernel::sort::SharedSort;
+
 use super::labels::{LABEL, LabelRow, label_beside};
 use super::lanes::Style;
 use super::layout::{Plan, Room, widest_clear};
@@ -57,7 +59,7 @@ pub(super) fn stack(plan: &Plan<'_>, lane: &Lane, style: &Style) -> Bars {
         }
         return Bars::Strip(strip);
     }
-    spans.sort_by_key(|span| (span.start, std::cmp::Reverse(span.end)));
+    spans.shared_sort_by_key(|span| (span.start, std::cmp::Reverse(span.end)));
     let mut bars: Vec<Bar> = Vec::with_capacity(spans.len());
     // The last bar of each row. Spans are sorted by start, so only this one can overlap with the next.
     let mut last: Vec<usize> = Vec::new();
@@ -170,7 +172,7 @@ impl Bars {
         // On a slide, a label that only counts has no use.
         let plain = |bar: &Bar| plan.theme.compact && bar.label.is_empty();
         order.retain(|(bar, words)| !words.is_empty() && !plain(bar));
-        order.sort_by(|(a, _), (b, _)| (b.right - b.left).total_cmp(&(a.right - a.left)));
+        order.shared_sort_by(|(a, _), (b, _)| (b.right - b.left).total_cmp(&(a.right - a.left)));
         // Labels that fit into their bars come first, so that those beside bars only use the remaining space.
         let mut outside = Vec::new();
         for (bar, words) in order {

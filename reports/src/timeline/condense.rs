@@ -4,6 +4,8 @@
 
 use std::borrow::Cow;
 
+use kernel::sort::SharedSort;
+
 use super::model::{Lane, LaneGroup, TickKind, Timeline};
 
 /// Limit on the lanes of a group.
@@ -28,7 +30,7 @@ fn condensed_group(lanes: Vec<&Lane>, group: LaneGroup) -> Vec<Lane> {
         return lanes.into_iter().cloned().collect();
     }
     let mut busiest: Vec<usize> = (0..lanes.len()).collect();
-    busiest.sort_by_key(|&index| (std::cmp::Reverse(interest(lanes[index])), index));
+    busiest.shared_sort_by_key(|&index| (std::cmp::Reverse(interest(lanes[index])), index));
     busiest.truncate(LANES - 1);
     let (mut kept, mut rest) = (Vec::new(), Lane { name: String::new(), group, spans: Vec::new(), ticks: Vec::new() });
     for (index, lane) in lanes.iter().enumerate() {

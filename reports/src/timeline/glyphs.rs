@@ -2,6 +2,8 @@
 //!
 //! Glyphs that would touch are stacked. If all rows are occupied, they are merged into one with a count, failures last.
 
+use kernel::sort::SharedSort;
+
 use super::labels::{LabelRow, label_beside, thousands};
 use super::lanes::Style;
 use super::layout::{Plan, Room};
@@ -62,7 +64,7 @@ pub(super) fn stack(plan: &Plan<'_>, lane: &Lane, style: &Style) -> Glyphs {
         return Glyphs::Strip { strip, count: ticks.iter().map(|tick| tick.count).sum() };
     }
     // Failures are placed first, because they matter most.
-    ticks.sort_by_key(|tick| (!is_failure(tick.kind), tick.at));
+    ticks.shared_sort_by_key(|tick| (!is_failure(tick.kind), tick.at));
     let pitch = plan.size(style.glyph) * 2.0 + 2.0;
     let mut glyphs: Vec<Glyph> = Vec::new();
     for tick in ticks {
@@ -170,7 +172,7 @@ impl Glyphs {
     pub fn label(&self, plan: &mut Plan<'_>, style: &Style, top: f64, label_row: &LabelRow, room: &mut Room) {
         let Glyphs::Single { glyphs, .. } = self else { return };
         let mut order: Vec<&Glyph> = glyphs.iter().filter(|glyph| !glyph.text().is_empty()).collect();
-        order.sort_by(|a, b| importance(a.kind).cmp(&importance(b.kind)).then(a.x.total_cmp(&b.x)));
+        order.shared_sort_by(|a, b| importance(a.kind).cmp(&importance(b.kind)).then(a.x.total_cmp(&b.x)));
         for glyph in order {
             let area = glyph.area(plan, style, top);
             let count = format!("×{}", glyph.count);

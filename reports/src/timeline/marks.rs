@@ -10,6 +10,8 @@
 //! texts. If there are too many marks for the key, a flag shows the first mark of its group and the number of further
 //! ones.
 
+use kernel::sort::SharedSort;
+
 use super::layout::{Plan, Room};
 use crate::canvas::{Anchor, Area, Text};
 use crate::font::{self, Weight};
@@ -59,7 +61,7 @@ impl Flags {
         let mut marks: Vec<(u64, String)> =
             plan.timeline.marks.iter().map(|mark| (mark.at, mark.label.clone())).collect();
         marks.retain(|&(at, _)| plan.shows(at, at));
-        marks.sort_by_key(|&(at, _)| at);
+        marks.shared_sort_by_key(|&(at, _)| at);
         plan.mark_lines = marks.iter().map(|&(at, _)| plan.x(at)).collect();
         if marks.len() > KEYED {
             return Flags::thinned(plan, &marks);

@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use kernel::sort::SharedSort;
+
 use super::labels::thousands;
 use super::layout::{Plan, Room, widest_clear};
 use super::model::{PodBar, PodGroups, PodState, Segment, Timeline};
@@ -171,7 +173,7 @@ fn grouped(pods: &[PodBar], how: PodGroups) -> Vec<(String, Vec<usize>)> {
     }
     let mut groups: Vec<_> = groups.into_iter().map(|((_, _, name), members)| (name, members)).collect();
     if how == PodGroups::Version {
-        groups.sort_by_key(|(name, members)| (name == without, members.first().copied()));
+        groups.shared_sort_by_key(|(name, members)| (name == without, members.first().copied()));
     }
     groups
 }

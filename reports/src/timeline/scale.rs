@@ -1,5 +1,7 @@
 //! Draws the time axis: round instants at the top (in tall charts also at the bottom), grid lines, break marks.
 
+use kernel::sort::SharedSort;
+
 use super::axis::{Piece, PieceKind};
 use super::layout::{Plan, Room};
 use crate::canvas::{Anchor, Area, Text};
@@ -65,7 +67,7 @@ fn ticks(plan: &Plan<'_>, piece: &Piece) -> Ticks {
     let mut ticks = found.next().unwrap_or(Ticks { instants: Vec::new(), step: SECOND });
     if ticks.step < steps[wanted] {
         let middle = piece.start + (piece.end - piece.start) / 2;
-        ticks.instants.sort_by_key(|at| at.abs_diff(middle));
+        ticks.instants.shared_sort_by_key(|at| at.abs_diff(middle));
         ticks.instants.truncate(1);
     }
     ticks

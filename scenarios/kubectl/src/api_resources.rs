@@ -4,6 +4,7 @@
 //! Left out: -o json and yaml.
 
 use api::resources::Resource;
+use kernel::sort::SharedSort;
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
@@ -45,9 +46,9 @@ pub(crate) fn api_resources(session: &mut Session, args: &Args) -> Step<()> {
         .filter(|r| categories.iter().all(|category| r.categories().contains(&category.as_str())))
         .collect();
     match sort {
-        "name" => found.sort_by_key(|r| r.plural),
-        "kind" => found.sort_by_key(|r| r.kind),
-        _ => found.sort_by_key(|r| (r.group, r.plural)),
+        "name" => found.shared_sort_by_key(|r| r.plural),
+        "kind" => found.shared_sort_by_key(|r| r.kind),
+        _ => found.shared_sort_by_key(|r| (r.group, r.plural)),
     }
     if output == "name" {
         found.iter().for_each(|resource| session.print_line(&resource.plural_group()));

@@ -5,6 +5,7 @@
 //! Left out: --server-side, --prune, the environment variable that names another program.
 
 use api::{duration, yaml_out};
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value};
 use similar::TextDiff;
 
@@ -50,7 +51,7 @@ pub(crate) fn diff(session: &mut Session, args: &Args) -> Step<()> {
         files.push(versions(session, args, info)?);
     }
     // diff compares the files of two folders in the order of their names.
-    files.sort_by(|a, b| a.0.cmp(&b.0));
+    files.shared_sort_by(|a, b| a.0.cmp(&b.0));
     let (folders, at) = (folders(session.process().started), timestamp(session.now()));
     let mut differs = false;
     for (name, live, merged) in files {

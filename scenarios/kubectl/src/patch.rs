@@ -5,6 +5,7 @@
 //! (`CreateTwoWayMergePatch`, `CreateThreeWayMergePatch`).
 //! Left out: patches that already hold directives; conflict detection (`--overwrite=false`).
 
+use kernel::sort::SharedSort;
 use objects::patch::schema::{Field, Type, field, of_kind as kind};
 use serde_json::{Map, Value, json};
 
@@ -208,7 +209,7 @@ fn diff_keyed(old: &[Value], new: &[Value], merge_key: &str, field: Field, optio
         }
     }
     let place = |item: &Value| new.iter().position(|n| merge_value(n, merge_key) == merge_value(item, merge_key));
-    changed.sort_by_key(place);
+    changed.shared_sort_by_key(place);
     changed.extend(deleted);
     changed
 }

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use api::duration::parse_time;
 use api::json::{list, name, namespace, scalar_at, text};
 use api::resources::Resource;
+use kernel::sort::SharedSort;
 use objects::quantity::Quantity;
 use serde_json::Value;
 
@@ -149,7 +150,7 @@ pub(crate) fn nodes(session: &mut Session, args: &Args) -> Step<()> {
         }
     }
     let by = args.text("sort-by");
-    rows.sort_by_key(|(row, _)| order(row, by));
+    rows.shared_sort_by_key(|(row, _)| order(row, by));
     let mut table = head(args, &["NAME", "CPU(cores)", "CPU(%)", "MEMORY(bytes)", "MEMORY(%)"]);
     for (row, of) in rows {
         let share = |used: Quantity, all: Quantity| {
@@ -207,7 +208,7 @@ fn missing(what: &str, name: &str) -> super::replay::Stop {
 
 /// The largest first, or by name.
 fn sort(rows: &mut [Row], by: &str) {
-    rows.sort_by_key(|row| order(row, by));
+    rows.shared_sort_by_key(|row| order(row, by));
 }
 
 fn order(row: &Row, by: &str) -> (Reverse<i64>, Vec<String>, String) {

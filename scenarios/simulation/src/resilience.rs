@@ -12,6 +12,7 @@ use serde::Serialize;
 use wavetank_engine::World;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::Endpoint;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Key, Kind, Object, json};
 use wavetank_engine::world::faults::Struck;
 
@@ -108,7 +109,8 @@ pub fn report(session: &Session) -> Option<Resilience> {
         .iter()
         .map(|((kind, key), followed)| workload(label(*kind, key), followed, requests.get(&(*kind, key.clone())), end))
         .collect();
-    workloads.sort_by(|a, b| b.below_desired.total_cmp(&a.below_desired).then_with(|| a.workload.cmp(&b.workload)));
+    workloads
+        .shared_sort_by(|a, b| b.below_desired.total_cmp(&a.below_desired).then_with(|| a.workload.cmp(&b.workload)));
     Some(Resilience { since: seconds(since), until: seconds(end), faults: faults.collect(), workloads })
 }
 

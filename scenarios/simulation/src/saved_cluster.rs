@@ -12,6 +12,7 @@ use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use serde_json::{Value, json};
 use wavetank_engine::apiserver::saved::{address_objects, from_saved};
 use wavetank_engine::container::images::Observed;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kernel::{Duration, Instant, hash_words};
 use wavetank_engine::metrics_server::demand::{Curve, Demand};
 use wavetank_engine::metrics_server::{RESOLUTION, Target};
@@ -70,7 +71,7 @@ pub fn take_over(setup: &mut Setup, saved: &Saved, placement: Placement) -> Resu
     }
     let mut programs: Vec<_> = observed(&objects).collect();
     // The last one counts: what runs in one pod is taken to run in all.
-    programs.sort_by_key(|(.., did)| *did == Observed::Runs);
+    programs.shared_sort_by_key(|(.., did)| *did == Observed::Runs);
     setup.kubelet.images.observe(programs);
     let addresses = address_objects(&objects);
     objects.extend(addresses);

@@ -6,6 +6,7 @@
 
 use serde_json::Value;
 use simulation::session::Nanos;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use super::draw::Draw;
 pub use super::step::{Action, Group, Kind, Step};
@@ -75,7 +76,7 @@ impl Plan {
             }
         }
         steps.retain(|step| !choice.without.contains(&step.name()));
-        steps.sort_by_key(|step| step.at);
+        steps.shared_sort_by_key(|step| step.at);
         Plan { cluster, steps }
     }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use simulation::files::UserFiles;
 use simulation::session::{Nanos, Overrides, Session};
 use wavetank_engine::World;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::objects::Object;
 
@@ -50,7 +51,7 @@ impl Writes {
 
     /// Writes of different objects in one instant have no order.
     fn sorted(mut self) -> Vec<Write> {
-        self.all.sort_by(|a, b| (a.at, &a.key).cmp(&(b.at, &b.key)));
+        self.all.shared_sort_by(|a, b| (a.at, &a.key).cmp(&(b.at, &b.key)));
         self.all
     }
 }

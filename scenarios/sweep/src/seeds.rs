@@ -4,6 +4,8 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
+use wavetank_engine::kernel::sort::SharedSort;
+
 /// Limit on the seeds of a sweep; more is taken for a typing error.
 const MAX_SEEDS: u64 = 10_000_000;
 
@@ -83,7 +85,7 @@ impl SeedList {
 
     /// The same seeds in ascending order, each once.
     pub fn distinct(mut self) -> SeedList {
-        self.ranges.sort_by_key(|range| *range.start());
+        self.ranges.shared_sort_by_key(|range| *range.start());
         self.ranges.dedup_by(|next, kept| {
             let overlaps = next.start() <= kept.end();
             if overlaps {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use script::Figure;
 use simulation::session::Nanos;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use super::bands::Bands;
 use super::grid::{SCHEDULER, Settings};
@@ -153,6 +154,6 @@ fn order(runs: &[BTreeMap<u64, Loose>], columns: &[Column]) -> Vec<usize> {
             order.push(*number);
         }
     }
-    order.sort_by_key(|number| columns[*number].standard);
+    order.shared_sort_by_key(|number| columns[*number].standard);
     order
 }

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec, Job};
 use k8s_openapi::api::core::v1::ObjectReference as ApiReference;
+use kernel::sort::SharedSort;
 use serde_json::json;
 
 use super::caches::Caches;
@@ -182,7 +183,7 @@ impl Sync<'_> {
                 self.inputs.jobs.iter().filter_map(|object| object.as_resource::<Job>()).collect();
             ended.retain(|job| !job.meta.deleting() && job::end(job).is_some_and(|end| end.type_ == kind));
             let start = |job: &Resource<Job>| job.api.status.as_ref().and_then(|status| status.start_time.clone());
-            ended.sort_by_key(|job| (start(job).is_none(), start(job), job.meta.name.clone()));
+            ended.shared_sort_by_key(|job| (start(job).is_none(), start(job), job.meta.name.clone()));
             let surplus = ended.len().saturating_sub(usize::try_from(limit).unwrap_or(0));
             for job in ended.into_iter().take(surplus) {
                 self.delete(&job.meta.name.clone(), routine)?;

@@ -21,6 +21,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use k8s_openapi::api::apps::v1::{DaemonSet, DaemonSetSpec};
+use kernel::sort::SharedSort;
 
 use self::manage::Backoffs;
 use self::nodes::Terms;
@@ -147,7 +148,7 @@ impl Controller for DaemonSetController {
                 pods.push((node, object.clone()));
             }
         }
-        pods.sort_by(|(a, _), (b, _)| a.cmp(b));
+        pods.shared_sort_by(|(a, _), (b, _)| a.cmp(b));
         let places = places(&Terms::of(&set.compiled.template), &pods, caches);
         let mut inputs = Inputs {
             about: caches.store(Kind::DaemonSet).get(key)?.reference(),
@@ -290,7 +291,7 @@ fn pod_changed(old: Option<&Pod>, pod: &Pod, there: bool, caches: &Caches, wake:
 fn by_age<'a>(pods: impl Iterator<Item = &'a Pod>) -> Vec<&'a Pod> {
     let mut pods: Vec<&Pod> = pods.collect();
     if pods.len() > 1 {
-        pods.sort_by_key(|pod| (pod.node.is_none(), pod.meta.created, pod.meta.name.clone()));
+        pods.shared_sort_by_key(|pod| (pod.node.is_none(), pod.meta.created, pod.meta.name.clone()));
     }
     pods
 }

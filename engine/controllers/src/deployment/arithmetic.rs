@@ -11,6 +11,7 @@
 use std::cmp::Reverse;
 
 use kernel::Instant;
+use kernel::sort::SharedSort;
 
 /// A number of pods or a percentage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -259,7 +260,7 @@ pub fn reconcile_old(
         return Ok(Vec::new());
     }
     let mut oldest_first: Vec<usize> = (0..old.len()).collect();
-    oldest_first.sort_by_key(|place| old[*place].age());
+    oldest_first.shared_sort_by_key(|place| old[*place].age());
     let mut sizes: Vec<i32> = old.iter().map(|set| set.replicas).collect();
     let mut plan = Vec::new();
 
@@ -340,8 +341,8 @@ fn proportional_sizes(deployment: &DeploymentSize<'_>, sets: &mut [(Which, &Repl
     let allowed = if deployment.replicas > 0 { deployment.max_replicas() } else { 0 };
     let to_add = sets.iter().fold(allowed, |left, (_, set)| left.wrapping_sub(set.replicas));
     match to_add.signum() {
-        1 => sets.sort_by_key(|(_, set)| Reverse((set.replicas, set.created, set.name))),
-        -1 => sets.sort_by_key(|(_, set)| (Reverse(set.replicas), set.created, set.name)),
+        1 => sets.shared_sort_by_key(|(_, set)| Reverse((set.replicas, set.created, set.name))),
+        -1 => sets.shared_sort_by_key(|(_, set)| (Reverse(set.replicas), set.created, set.name)),
         _ => {}
     }
     let mut added = 0_i32;

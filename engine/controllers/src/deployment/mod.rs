@@ -25,6 +25,7 @@ use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use super::ownership::{self, Claim};
 use kernel::Instant;
+use kernel::sort::SharedSort;
 use objects::event::EventType;
 use objects::workload::Strategy;
 use objects::{Deployment, Key, Kind, Name, Object, Pod, ReplicaSet, Uid};
@@ -90,7 +91,7 @@ impl Controller for DeploymentController {
             })
             .filter(|(_, claim)| *claim != Claim::None)
             .collect();
-        sets.sort_by_key(|(set, _)| (whole_seconds(set.meta().created), set.meta().name.clone()));
+        sets.shared_sort_by_key(|(set, _)| (whole_seconds(set.meta().created), set.meta().name.clone()));
         let known = |(set, claim): &(Arc<Object>, Claim)| {
             *claim != Claim::Release && set.as_replica_set().is_some_and(|set| same_template(deployment, set))
         };

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kernel::Instant;
+use kernel::sort::SharedSort;
 
 pub type Annotations = BTreeMap<Arc<str>, Arc<str>>;
 
@@ -145,7 +146,7 @@ pub fn surplus(old: &[OldReplicaSet<'_>], limit: i32) -> Vec<usize> {
     let surplus = i64::try_from(kept.len()).unwrap_or(i64::MAX) - i64::from(limit);
     let surplus = usize::try_from(surplus).unwrap_or(0);
     // Upstream compares invalid revisions by age, which is no consistent order; here they sort first.
-    kept.sort_by_key(|place| (old[*place].revision, old[*place].created, old[*place].name));
+    kept.shared_sort_by_key(|place| (old[*place].revision, old[*place].created, old[*place].name));
     kept.truncate(surplus);
     kept.retain(|place| old[*place].empty);
     kept

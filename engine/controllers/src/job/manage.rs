@@ -10,6 +10,7 @@ use super::sync::Sync;
 use super::{BATCH_PERIOD, TRACKING, backoff, indexes, pods, policies};
 use crate::pod_control;
 use kernel::Duration;
+use kernel::sort::SharedSort;
 use objects::{Key, Kind, ObjectMeta, Phase, Pod, Text};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
@@ -158,7 +159,7 @@ fn surplus<'a>(sync: &Sync<'a>, at_least: usize) -> Vec<&'a Pod> {
         };
         (pod.node.is_some(), phase, ready.is_some(), Reverse(ready), Reverse(pod.restarts()), Reverse(pod.meta.created))
     };
-    left.sort_by_key(|pod| rank(pod));
+    left.shared_sort_by_key(|pod| rank(pod));
     let mut to_delete = Vec::new();
     if let Some(indexed) = &sync.indexed {
         let mut seen = BTreeSet::new();

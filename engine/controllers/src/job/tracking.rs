@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use k8s_openapi::api::batch::v1::{Job, JobCondition, JobStatus};
+use kernel::sort::SharedSort;
 
 use super::sync::Sync;
 use super::{TRACKING, condition, indexes, manage, new_condition, policies};
@@ -74,7 +75,7 @@ pub(super) fn track(mut sync: Sync<'_>, changed: bool, routine: &mut Routine<'_>
 fn choose<'a>(sync: &mut Sync<'a>, flush: &mut bool) -> (Vec<&'a Pod>, bool) {
     let mut pods = sync.pods.clone();
     if sync.indexed.is_some() {
-        pods.sort_by_key(|pod| indexes::of(&pod.meta).unwrap_or(-1));
+        pods.shared_sort_by_key(|pod| indexes::of(&pod.meta).unwrap_or(-1));
     }
     let (mut released, mut new_indexes, mut full) = (Vec::new(), BTreeSet::new(), false);
     let (spec, going) = (sync.spec, sync.inputs.job.meta.deleting());

@@ -4,6 +4,7 @@
 //! processCondemned), stateful_pod_control.go (texts of the events).
 
 use k8s_openapi::api::apps::v1::StatefulSetStatus;
+use kernel::sort::SharedSort;
 
 use super::history::Revisions;
 use super::{Inputs, available, claims, identity, serves, status};
@@ -71,7 +72,7 @@ impl<'a> Places<'a> {
                 None => condemned.push((ordinal, *pod)),
             }
         }
-        condemned.sort_by_key(|(ordinal, _)| -ordinal);
+        condemned.shared_sort_by_key(|(ordinal, _)| -ordinal);
         let unavailable = |pod: &Pod| pod.meta.deleting() || !serves(pod);
         let missing = wanted.iter().any(|(_, pod)| pod.is_none());
         let first = wanted.iter().filter_map(|(_, pod)| *pod).find(|pod| unavailable(pod));

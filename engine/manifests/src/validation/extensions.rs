@@ -7,6 +7,7 @@
 //! limits on the size of schemas, rules and client configurations of webhooks.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value, json};
 
 use super::field::{ErrorType, Errors, FieldError, Path};
@@ -248,7 +249,7 @@ fn level(schema: &Value, path: &str, at: Level, errors: &mut Vec<FieldError>) {
         say(ErrorType::Forbidden, "additionalProperties", String::new(), why);
     }
     let mut fields: Vec<_> = schema["properties"].as_object().into_iter().flatten().collect();
-    fields.sort_by_key(|(name, _)| *name);
+    fields.shared_sort_by_key(|(name, _)| *name);
     for (name, inner) in fields {
         level(inner, &format!("{path}.properties[{name}]"), Level::Field, errors);
     }

@@ -4,6 +4,7 @@
 //! out: ratcheting, cost limits.
 
 use cel::Value as Cel;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::field::{ErrorType, FieldError};
@@ -32,7 +33,7 @@ fn level(schema: &Schema, value: &Value, old: Option<&Value>, path: &str, errors
     match value {
         Value::Object(fields) => {
             let mut fields: Vec<_> = fields.iter().collect();
-            fields.sort_by_key(|(name, _)| *name);
+            fields.shared_sort_by_key(|(name, _)| *name);
             for (name, inner) in fields {
                 let Some(schema) = schema.field(name) else { continue };
                 let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };

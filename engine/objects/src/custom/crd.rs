@@ -7,6 +7,7 @@
 
 use std::cmp::Reverse;
 
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value, json};
 
 use super::columns::{PrinterColumn, columns};
@@ -70,7 +71,7 @@ impl Defined {
         });
         let schema = &version["schema"]["openAPIV3Schema"];
         let mut served: Vec<&Value> = versions.iter().filter(|version| version["served"] == true).collect();
-        served.sort_by_key(|version| priority(version["name"].as_str().unwrap_or_default()));
+        served.shared_sort_by_key(|version| priority(version["name"].as_str().unwrap_or_default()));
         Defined {
             kind: kind(spec, version),
             served: !served.is_empty(),

@@ -15,6 +15,7 @@ mod types;
 
 use std::sync::{Arc, LazyLock};
 
+use kernel::sort::SharedSort;
 use serde_json::{Value, json};
 
 pub use self::compare::duplicates;
@@ -235,7 +236,7 @@ impl Managers {
 
     fn conflicts(&self, changed: &Fields, writer: &Writer) -> Vec<(Writer, String)> {
         let mut others: Vec<&Manager> = self.0.iter().filter(|manager| !same(&manager.writer, writer)).collect();
-        others.sort_by_key(|manager| named(&manager.writer));
+        others.shared_sort_by_key(|manager| named(&manager.writer));
         let paths = |manager: &&Manager| {
             let writer = manager.writer.clone();
             manager.fields.common(changed).paths().into_iter().map(move |path| (writer.clone(), path))

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::fields::Step;
@@ -118,7 +119,7 @@ fn of_schema(schema: &Schema) -> Field<'_> {
             let default = |key: &str| items.properties.get(key).and_then(|inner| inner.default.clone());
             let mut keys: Vec<(&str, Value)> =
                 schema.list_keys.iter().map(|key| (&**key, default(key).unwrap_or_else(|| "".into()))).collect();
-            keys.sort_by_key(|(key, _)| *key);
+            keys.shared_sort_by_key(|(key, _)| *key);
             Merge::Keyed(keys)
         }
         _ => Merge::ByField,

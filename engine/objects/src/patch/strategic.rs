@@ -7,6 +7,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/strategicpatch/patch.go (`mergeMap`,
 //! `mergeSlice`, `normalizeElementOrder`). Left out: the check that `$setElementOrder` agrees with its list.
 
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value};
 
 use super::schema::{Type, field};
@@ -147,8 +148,8 @@ fn in_order(merged: Vec<Value>, wanted: &[Value], stored: &[Value], merge_key: &
     let place = |list: &[Value], item: &Value| list.iter().position(|other| same(other, item, merge_key));
     let (mut patched, mut others): (Vec<Value>, Vec<Value>) =
         merged.into_iter().partition(|item| place(wanted, item).is_some());
-    patched.sort_by_key(|item| place(wanted, item));
-    others.sort_by_key(|item| place(stored, item));
+    patched.shared_sort_by_key(|item| place(wanted, item));
+    others.shared_sort_by_key(|item| place(stored, item));
     let mut ordered = Vec::with_capacity(patched.len() + others.len());
     let mut others = others.into_iter().peekable();
     for item in patched {

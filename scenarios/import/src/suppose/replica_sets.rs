@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kernel::sort::SharedSort;
 use objects::Kind;
 use serde_json::{Value, json};
 
@@ -134,7 +135,7 @@ fn surge(strategy: &Value, replicas: i64) -> i64 {
 pub(super) fn deployment(owner: &Owner, cluster: &mut Cluster) -> Value {
     let revision = |set: &Value| annotation(set, REVISION).parse::<i64>().unwrap_or(0);
     let mut sets = owner.dependents.clone();
-    sets.sort_by_key(|at| (revision(cluster.at(*at)), created(cluster.at(*at)).to_owned(), *at));
+    sets.shared_sort_by_key(|at| (revision(cluster.at(*at)), created(cluster.at(*at)).to_owned(), *at));
     let size = |at: &usize| cluster.at(*at)["spec"]["replicas"].as_i64().unwrap_or(0);
     let current = sets.iter().rev().find(|at| size(at) > 0).or(sets.last()).copied().unwrap_or_default();
     let all: i64 = sets.iter().map(size).sum();

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use api::json::text;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::super::errors::Failure;
@@ -116,7 +117,7 @@ fn ordered_json(out: &mut String, value: &Value, depth: usize) {
         Value::Object(map) => {
             let rank = |key: &str| ORDER.iter().position(|known| *known == key).unwrap_or(ORDER.len());
             let mut members: Vec<_> = map.iter().map(|(key, value)| (Some(key), value)).collect();
-            members.sort_by_key(|(key, _)| key.map(|key| (rank(key), key)));
+            members.shared_sort_by_key(|(key, _)| key.map(|key| (rank(key), key)));
             ('{', '}', members)
         }
         Value::Array(items) => ('[', ']', items.iter().map(|item| (None, item)).collect()),

@@ -3,6 +3,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`genericDescriber`,
 //! `printUnstructuredContent`, `smartLabelFor`), github.com/fatih/camelcase.
 
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value};
 
 use super::{annotations, labels, template};
@@ -22,7 +23,7 @@ pub(super) fn describe(object: &Value) -> String {
 
 fn content(out: &mut String, map: &Map<String, Value>, indent: &str, path: &str) {
     let mut fields: Vec<(&String, &Value)> = map.iter().collect();
-    fields.sort_by_key(|(field, _)| *field);
+    fields.shared_sort_by_key(|(field, _)| *field);
     let deeper = format!("{indent}  ");
     for (field, value) in fields {
         let path = format!("{path}.{field}");

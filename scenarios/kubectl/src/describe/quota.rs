@@ -5,6 +5,7 @@
 
 use api::json::{amounts, list, name, strings, text};
 use api::resources::Resource;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::super::builder::CHUNK;
@@ -103,7 +104,7 @@ pub(super) fn namespace(session: &mut Session, object: &Value) -> Step<String> {
     put(&mut out, "Status", text(object, "/status/phase"));
     timed_conditions(&mut out, object);
     out.push('\n');
-    quotas.sort_by(|a, b| name(a).cmp(name(b)));
+    quotas.shared_sort_by(|a, b| name(a).cmp(name(b)));
     out.push_str(if quotas.is_empty() { "No resource quota.\n" } else { "Resource Quotas\n" });
     for quota in &quotas {
         put(&mut out, "  Name", name(quota));

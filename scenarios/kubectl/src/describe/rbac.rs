@@ -5,6 +5,7 @@
 //! `SortableRuleSlice`).
 
 use api::json::{list, name, strings, text};
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::{annotations, labels, put};
@@ -105,7 +106,7 @@ fn rules(written: &[Value]) -> Vec<Rule<'_>> {
             }
         }
     }
-    found.sort_by_key(Rule::order);
+    found.shared_sort_by_key(Rule::order);
     found
 }
 

@@ -7,6 +7,7 @@
 use api::duration::rfc1123z;
 use api::json::{integer, list, name, number, pairs, scalar, text};
 use api::selectors::format_selector;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::{annotations, env, labels, volumes};
@@ -199,7 +200,7 @@ fn probe(probe: &Value) -> String {
 fn mounts(out: &mut String, mounts: &[Value]) {
     out.push_str(if mounts.is_empty() { "    Mounts:\t<none>\n" } else { "    Mounts:\n" });
     let mut sorted: Vec<&Value> = mounts.iter().collect();
-    sorted.sort_by_key(|mount| text(mount, "/mountPath"));
+    sorted.shared_sort_by_key(|mount| text(mount, "/mountPath"));
     for mount in sorted {
         let mut flags = if mount.get("readOnly") == Some(&Value::Bool(true)) { "ro" } else { "rw" }.to_string();
         let sub_path = text(mount, "/subPath");
@@ -237,7 +238,7 @@ fn toleration(toleration: &Value) -> String {
 /// Topology spread constraints, one per line.
 pub(super) fn spread(out: &mut String, constraints: &[Value], space: &str) {
     let mut sorted: Vec<&Value> = constraints.iter().collect();
-    sorted.sort_by_key(|constraint| text(constraint, "/topologyKey"));
+    sorted.shared_sort_by_key(|constraint| text(constraint, "/topologyKey"));
     for (i, constraint) in sorted.into_iter().enumerate() {
         out.push_str(space);
         out.push_str(if i == 0 { "Topology Spread Constraints:\t" } else { "\t" });

@@ -6,6 +6,7 @@
 use api::duration::rfc1123z;
 use api::json::{name, number, scalar, text};
 use api::selectors::selector;
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::super::replay::{Session, Step};
@@ -37,7 +38,7 @@ pub(super) fn deployment(session: &mut Session, object: &Value) -> Step<String> 
     out.push_str(&template::describe(object, ""));
     conditions(&mut out, object);
     let mut sets = replica_sets(session, object)?;
-    sets.sort_by(|a, b| text(a, CREATED).cmp(text(b, CREATED)).then_with(|| name(a).cmp(name(b))));
+    sets.shared_sort_by(|a, b| text(a, CREATED).cmp(text(b, CREATED)).then_with(|| name(a).cmp(name(b))));
     let wanted = template_without_hash(object);
     let new = sets.iter().position(|set| template_without_hash(set) == wanted);
     let new = new.map(|at| sets.remove(at));

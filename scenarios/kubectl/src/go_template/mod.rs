@@ -8,6 +8,7 @@ mod parse;
 mod value;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use parse::{Argument, Node, Pipeline};
@@ -97,7 +98,7 @@ fn items(value: Value) -> Result<Vec<(Value, Value)>, String> {
         Value::Array(items) => Ok(items.into_iter().enumerate().map(|(i, item)| (Value::from(i), item)).collect()),
         Value::Object(map) => {
             let mut items: Vec<(String, Value)> = map.into_iter().collect();
-            items.sort_by(|a, b| a.0.cmp(&b.0));
+            items.shared_sort_by(|a, b| a.0.cmp(&b.0));
             Ok(items.into_iter().map(|(key, value)| (Value::String(key), value)).collect())
         }
         other => Err(format!("range can't iterate over {}", shown(&other))),

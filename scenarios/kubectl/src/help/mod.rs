@@ -3,6 +3,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/util/templates/{templater,templates,command_groups}.go.
 //! Left out: kubectl's long descriptions and most of its examples.
 
+use kernel::sort::SharedSort;
+
 use super::command_table::{ALIASES, COMMANDS};
 use super::flags::{Flag, GLOBAL, Takes};
 use super::replay::{Session, Step};
@@ -121,7 +123,7 @@ fn options(command: &str, mut flags: Vec<&Flag>) -> String {
         let mut lines = include_str!("flags.txt").lines().filter_map(|line| line.split_once(": "));
         lines.find(|(title, _)| title.split('=').next() == Some(name))
     };
-    flags.sort_by_key(|flag| flag.0);
+    flags.shared_sort_by_key(|flag| flag.0);
     flags.dedup_by_key(|flag| flag.0);
     let mut out = String::new();
     for (name, short, takes) in flags {

@@ -5,6 +5,7 @@
 //! Left out: -o.
 
 use api::json::{number, text};
+use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::super::describe::template;
@@ -47,7 +48,7 @@ fn history_of(session: &mut Session, info: &Info, wanted: i64) -> Step<String> {
     let deployment = session.get(&info.resource, info.namespace.as_deref(), &info.name)?;
     let sets = replica_sets(session, deployment)?;
     let mut revisions: Vec<(i64, &Value)> = sets.iter().filter_map(|set| Some((revision(set)?, set))).collect();
-    revisions.sort_by_key(|(revision, _)| *revision);
+    revisions.shared_sort_by_key(|(revision, _)| *revision);
     if wanted > 0 {
         let Some((_, set)) = revisions.iter().find(|(revision, _)| *revision == wanted) else {
             return Err(Failure::message("unable to find the specified revision").into());

@@ -5,6 +5,7 @@
 
 use api::json::{list, namespace, number, text};
 use api::resources::Resource;
+use kernel::sort::SharedSort;
 use serde_json::{Value, json};
 
 use super::super::ApiCall;
@@ -39,7 +40,7 @@ pub(super) fn history<'a>(session: &mut Session<'a, '_>, info: &Info) -> Step<(&
                 .any(|owner| text(owner, "/uid") == uid && owner.get("controller") == Some(&Value::Bool(true)))
         })
         .collect();
-    revisions.sort_by_key(|revision| number(revision, "/revision"));
+    revisions.shared_sort_by_key(|revision| number(revision, "/revision"));
     Ok((object, revisions))
 }
 

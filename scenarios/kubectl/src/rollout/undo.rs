@@ -4,6 +4,7 @@
 //! pkg/polymorphichelpers/rollback.go.
 
 use api::json::name;
+use kernel::sort::SharedSort;
 use serde_json::{Map, Value, json};
 
 use super::super::describe::template;
@@ -122,7 +123,7 @@ fn target(sets: &[Value], to_revision: i64) -> Option<&Value> {
         return sets.iter().find(|set| revision(set) == Some(to_revision));
     }
     let mut newest: Vec<(i64, &Value)> = sets.iter().filter_map(|set| Some((revision(set)?, set))).collect();
-    newest.sort_by_key(|(revision, _)| std::cmp::Reverse(*revision));
+    newest.shared_sort_by_key(|(revision, _)| std::cmp::Reverse(*revision));
     newest.get(1).map(|(_, set)| *set)
 }
 

@@ -3,6 +3,7 @@
 use rhai::{Array, Dynamic, Map};
 use simulation::explaining::{of_run, pod_name};
 use simulation::transcript::Kind;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::trace::TraceLevel;
 use wavetank_reports::explanation::{Explanation, Score, text};
 
@@ -83,7 +84,7 @@ fn to_map(why: &Explanation, attempts: usize) -> Map {
     let texts = |list: &[String]| list.iter().map(|text| Dynamic::from(text.clone())).collect::<Array>().into();
     let number = |number: u32| Dynamic::from(i64::from(number));
     let mut scores: Vec<&Score> = why.scores.iter().collect();
-    scores.sort_by_key(|score| std::cmp::Reverse(score.total));
+    scores.shared_sort_by_key(|score| std::cmp::Reverse(score.total));
     let scores = scores.into_iter().map(|score| {
         let mut row = Map::new();
         row.insert("node".into(), text(&score.node));

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde::Serialize;
 use wavetank_engine::World;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, condition};
 
 use crate::resilience::{label, named, seconds, spans};
@@ -120,7 +121,7 @@ impl Outcome {
         workloads.extend(others);
         // Pods of DaemonSets belong to their nodes and move with them.
         let daemon = |one: &WorkloadOutcome| one.workload.starts_with("daemonset/");
-        workloads.sort_by(|a, b| {
+        workloads.shared_sort_by(|a, b| {
             let longest = b.below_desired.total_cmp(&a.below_desired).then(b.moved.cmp(&a.moved));
             daemon(a).cmp(&daemon(b)).then(longest).then(a.workload.cmp(&b.workload))
         });

@@ -1,6 +1,7 @@
 //! The resilience report as a chart: for each workload a panel with desired and available pods, shaded bands for
 //! faults, and marks for detection and recovery.
 
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_reports::from_trace;
 use wavetank_reports::from_trace::replicas::{Replicas, Workload};
@@ -51,7 +52,7 @@ fn marks(report: &Resilience) -> Vec<Mark> {
         mark(fault.detected_after, "detected");
         mark(fault.recovered_after, "recovered from");
     }
-    marks.sort_by(|a, b| (a.at, &a.label).cmp(&(b.at, &b.label)));
+    marks.shared_sort_by(|a, b| (a.at, &a.label).cmp(&(b.at, &b.label)));
     marks
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use wavetank_engine::container::images::{self, Base, Image, Images, Line, Page, Service};
+use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::files::Folder;
 use crate::spec::keys::{self, Key};
@@ -194,7 +195,7 @@ fn pages(value: &Value) -> Result<Vec<Page>, String> {
     };
     let Value::Object(map) = value else { return Ok(vec![page("", value)?]) };
     let mut all: Vec<Page> = map.iter().map(|(path, value)| page(path, value)).collect::<Result<_, _>>()?;
-    all.sort_by_key(|page| std::cmp::Reverse(page.path.len()));
+    all.shared_sort_by_key(|page| std::cmp::Reverse(page.path.len()));
     Ok(all)
 }
 
@@ -209,7 +210,7 @@ fn lines(value: &Value) -> Result<Vec<Line>, String> {
         Ok(Line { after, text: format!("{text}\n"), ..Line::default() })
     };
     let mut all: Vec<Line> = value.as_array().ok_or_else(wrong)?.iter().map(line).collect::<Result<_, String>>()?;
-    all.sort_by(|a, b| a.after.total_cmp(&b.after));
+    all.shared_sort_by(|a, b| a.after.total_cmp(&b.after));
     Ok(all)
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use wavetank_engine::kernel::Duration;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kubelet::{Amount, KubeletConfiguration, Signal, Threshold};
 use wavetank_engine::objects::Name;
 use wavetank_engine::objects::quantity::Quantity;
@@ -109,7 +110,7 @@ fn signals(key: &str, value: &Value) -> Result<Vec<(Signal, String)>, String> {
         let signal = signal.ok_or_else(|| format!("`{key}` knows {}, not `{name}`", all.join(", ")))?;
         found.push((signal, value.as_str().ok_or_else(wrong)?.to_owned()));
     }
-    found.sort_by_key(|(signal, _)| *signal);
+    found.shared_sort_by_key(|(signal, _)| *signal);
     Ok(found)
 }
 

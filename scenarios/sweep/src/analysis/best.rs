@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::statistics::{is_beyond_chance, quantile};
 use crate::table::{Column, Configuration, Table};
@@ -30,7 +31,7 @@ pub fn of(table: &Table, column: usize, about: &Column) -> Option<Best> {
     let runs: Vec<BTreeMap<u64, f64>> = table.configurations.iter().map(runs).collect();
     let typical = |runs: &BTreeMap<u64, f64>| {
         let mut values: Vec<f64> = runs.values().copied().collect();
-        values.sort_by(f64::total_cmp);
+        values.shared_sort_by(f64::total_cmp);
         // The median, and for figures with few different values the mean.
         Some((quantile(&values, 500)?, values.iter().sum::<f64>() / values.len() as f64))
     };

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use script::Figure;
 use serde::Serialize;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::statistics::quantile;
 use crate::table::Table;
@@ -83,7 +84,7 @@ pub fn of(table: &Table, column: usize) -> Option<Effects> {
         })
     });
     let mut effects: Vec<Effect> = effects.collect();
-    effects.sort_by(|a, b| b.share.total_cmp(&a.share));
+    effects.shared_sort_by(|a, b| b.share.total_cmp(&a.share));
     Some(Effects { settings: effects, seeds })
 }
 
@@ -126,7 +127,7 @@ fn cells(table: &Table, column: usize, levels: &[Vec<&str>]) -> Option<(Vec<Cell
 /// The rank of each run, from 1; equal values share the mean of their ranks.
 fn ranks(cells: &[Cell]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..cells.len()).collect();
-    order.sort_by(|a, b| cells[*a].value.total_cmp(&cells[*b].value));
+    order.shared_sort_by(|a, b| cells[*a].value.total_cmp(&cells[*b].value));
     let mut ranks = vec![0.0; cells.len()];
     let mut first = 0;
     for group in order.chunk_by(|a, b| cells[*a].value == cells[*b].value) {
@@ -148,7 +149,7 @@ fn medians(cells: &[Cell], setting: usize, levels: &[&str], is_share: bool) -> V
     let median = |(place, level): (usize, &&str)| {
         let runs = cells.iter().filter(|cell| cell.levels[setting] == place);
         let mut values: Vec<f64> = runs.map(|cell| cell.value).collect();
-        values.sort_by(f64::total_cmp);
+        values.shared_sort_by(f64::total_cmp);
         let share = || values.iter().sum::<f64>() / values.len() as f64;
         let median = if is_share { share() } else { quantile(&values, 500)? };
         Some(((*level).to_owned(), median))

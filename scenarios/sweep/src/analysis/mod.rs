@@ -9,6 +9,7 @@ use best::Best;
 use effects::Effects;
 use script::Figure;
 use serde::Serialize;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use super::record::Ending;
 use super::statistics::{Between, Intervals, quantile, share_between};
@@ -119,7 +120,7 @@ fn spread(configuration: &Configuration, column: usize, intervals: &mut Interval
         return share(figures.iter().filter(|figure| **figure == Figure::Flag(true)).count(), runs);
     }
     let mut values: Vec<f64> = figures.into_iter().map(Figure::number).collect();
-    values.sort_by(f64::total_cmp);
+    values.shared_sort_by(f64::total_cmp);
     Some(Spread::Numbers(Numbers {
         runs,
         min: *values.first()?,

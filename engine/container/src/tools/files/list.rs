@@ -2,6 +2,8 @@
 //!
 //! Models: busybox coreutils/ls.c; coreutils src/ls.c. Left out: times other than the last change.
 
+use kernel::sort::SharedSort;
+
 use crate::files::{FileKind, Stat};
 use crate::tools::date::local_stamp;
 use crate::tools::options::Options;
@@ -165,12 +167,12 @@ impl Look {
         if self.options.has("U") {
             return;
         }
-        items.sort_by(|a, b| a.name.cmp(&b.name));
+        items.shared_sort_by(|a, b| a.name.cmp(&b.name));
         match self.options.last(&["t", "S", "X"]) {
-            Some("t") => items.sort_by_key(|item| -item.stat.modified),
-            Some("S") => items.sort_by_key(|item| std::cmp::Reverse(item.stat.size)),
+            Some("t") => items.shared_sort_by_key(|item| -item.stat.modified),
+            Some("S") => items.shared_sort_by_key(|item| std::cmp::Reverse(item.stat.size)),
             Some("X") => {
-                items.sort_by_key(|item| item.name.rsplit_once('.').map_or(String::new(), |it| it.1.to_owned()))
+                items.shared_sort_by_key(|item| item.name.rsplit_once('.').map_or(String::new(), |it| it.1.to_owned()))
             }
             _ => {}
         }
@@ -178,7 +180,7 @@ impl Look {
             items.reverse();
         }
         if self.options.has("group-directories-first") {
-            items.sort_by_key(|item| item.stat.kind != FileKind::Directory);
+            items.shared_sort_by_key(|item| item.stat.kind != FileKind::Directory);
         }
     }
 

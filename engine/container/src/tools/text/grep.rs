@@ -4,6 +4,7 @@
 
 use std::collections::VecDeque;
 
+use kernel::sort::SharedSort;
 use regex::bytes::Regex;
 
 use crate::files::FileKind;
@@ -307,7 +308,7 @@ impl Grep {
                 _ if self.flags.invert => Vec::new(),
                 patterns => {
                     let mut all: Vec<_> = patterns.iter().flat_map(|pattern| pattern.find_iter(line)).collect();
-                    all.sort_by_key(regex::bytes::Match::start);
+                    all.shared_sort_by_key(regex::bytes::Match::start);
                     all.into_iter().map(|found| found.as_bytes().to_vec()).collect()
                 }
             };

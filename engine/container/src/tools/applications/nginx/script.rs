@@ -2,6 +2,8 @@
 //!
 //! Models: docker-nginx entrypoint/docker-entrypoint.sh, 10-listen-on-ipv6-by-default.sh, 20-envsubst-on-templates.sh.
 
+use kernel::sort::SharedSort;
+
 use crate::tools::replay::{Replay, Stop};
 use crate::{Errno, System};
 
@@ -138,7 +140,7 @@ fn substitute(system: &mut System<'_>, template: &str, output: &str) -> i32 {
     let mut all: Vec<(String, String)> =
         system.vars().iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     // Longer names first: `$HOST_NAME` is not `$HOST` with something behind it.
-    all.sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
+    all.shared_sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
     for (name, value) in all {
         text = text.replace(&format!("${{{name}}}"), &value).replace(&format!("${name}"), &value);
     }

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kernel::sort::SharedSort;
+
 use super::{Store, Stored, Value};
 use crate::tools::glob;
 
@@ -312,7 +314,7 @@ impl Store {
                 None => Ok(Value::List(Vec::new())),
                 Some(Stored::Sorted(set)) => {
                     let mut members: Vec<(&String, &f64)> = set.iter().collect();
-                    members.sort_by(|a, b| a.1.total_cmp(b.1).then(a.0.cmp(b.0)));
+                    members.shared_sort_by(|a, b| a.1.total_cmp(b.1).then(a.0.cmp(b.0)));
                     range(members.into_iter().map(|(name, _)| name.clone()).collect(), from, to).map(Value::list)
                 }
                 Some(_) => Err(WRONG_TYPE.to_owned()),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use kernel::sort::SharedSort;
 use regex::bytes::Regex;
 
 use super::assignment;
@@ -290,7 +291,7 @@ impl Machine {
                 key.bytes().fold(0_u32, |hash, byte| u32::from(byte).wrapping_add(hash << 6).wrapping_add(hash >> 26))
                     % 29
             };
-            keys.sort_by_key(hash);
+            keys.shared_sort_by_key(hash);
         }
         keys
     }

@@ -6,6 +6,7 @@
 use regex::Regex;
 use serde_json::Value;
 use wavetank_engine::kernel::hash_words;
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kubelet::program_override::{Override, ProgramOverride};
 use wavetank_engine::objects::{Kind, Uid, json};
 
@@ -232,7 +233,7 @@ fn pods(session: &Session) -> Vec<(Pod, Value)> {
         (pod, object)
     };
     let mut all: Vec<(Pod, Value)> = here.map(of).filter(|(pod, _)| pod.created > 0).collect();
-    all.sort_by(|(a, _), (b, _)| (b.created, &a.name).cmp(&(a.created, &b.name)));
+    all.shared_sort_by(|(a, _), (b, _)| (b.created, &a.name).cmp(&(a.created, &b.name)));
     all
 }
 
@@ -269,7 +270,7 @@ fn containers(session: &Session) -> Vec<Container> {
             }
         }
     }
-    all.sort_by(|a, b| (b.created, &a.id).cmp(&(a.created, &b.id)));
+    all.shared_sort_by(|a, b| (b.created, &a.id).cmp(&(a.created, &b.id)));
     all
 }
 
