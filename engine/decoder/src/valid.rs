@@ -4,12 +4,14 @@
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
 use serde_json::Value;
 
+use crate::walk::read;
+
 /// `None` if the value is not a pod's spec.
 pub fn pod_spec(value: Value) -> Option<PodSpec> {
-    serde_json::from_value(value).ok()
+    read(&value)
 }
 
 /// `None` if the value is not a pod template.
 pub fn pod_template(value: Value) -> Option<PodTemplateSpec> {
-    serde_json::from_value(value).ok()
+    read(&value)
 }

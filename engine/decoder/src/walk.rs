@@ -34,6 +34,12 @@ pub fn decode<T: DeserializeOwned>(value: &Value, quantity: CanonicalQuantity) -
     Ok(Outcome { object, problems, unknown })
 }
 
+/// Reads a value as it is, with its zero values and the texts of its quantities.
+pub(crate) fn read<T: DeserializeOwned>(value: &Value) -> Option<T> {
+    let mut context = Context::new(|text| Ok(text.to_owned()));
+    T::deserialize(Walker { value, context: &mut context }).ok()
+}
+
 /// Position in the document and findings so far.
 struct Context<'v> {
     quantity: CanonicalQuantity,

@@ -1,6 +1,9 @@
 //! The fields of objects with their types and descriptions: of built-in types from `fields.txt`, which `derive.py`
 //! writes, of custom resources from their definition.
 
+use std::sync::LazyLock;
+
+use miniz_oxide::inflate::decompress_to_vec;
 use serde_json::Value;
 
 use crate::json::{list, text};
@@ -128,7 +131,11 @@ fn innermost(schema: &Value) -> &Value {
 }
 
 fn table() -> impl Iterator<Item = &'static str> {
-    include_str!("fields.txt").lines()
+    static FIELDS: LazyLock<String> = LazyLock::new(|| {
+        let bytes = decompress_to_vec(include_bytes!(concat!(env!("OUT_DIR"), "/fields.deflate")));
+        String::from_utf8(bytes.expect("build.rs has compressed it")).expect("fields.txt is UTF-8")
+    });
+    FIELDS.lines()
 }
 
 /// All descriptions of built-in types, by type (`api.core.v1.Pod`) and field; the field is empty for the type's own.
