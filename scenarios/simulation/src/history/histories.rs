@@ -4,7 +4,7 @@
 //!
 //! * Objects with the same generated name (`web-…`) are interchangeable: their histories are sorted, and equal ones are
 //!   counted.
-//! * Objects that every cluster creates by itself are left out (see [`internal`]), so that additional ones do not
+//! * Objects that every cluster creates by itself are left out (see `internal`), so that additional ones do not
 //!   change snapshots.
 //! * If a kind has more than [`NAMED`] objects, only their histories are kept, without names of objects and nodes.
 

@@ -37,7 +37,7 @@ pub enum Seen<'a> {
 }
 
 impl<'a> Seen<'a> {
-    /// Reads a record of the trace. Deletions are handled by [`ObjectStates::end`].
+    /// Reads a record of the trace. Deletions are handled by `ObjectStates::end`.
     pub fn of(change: &'a Change) -> Self {
         match change {
             Change::Pod { created, state, node, .. } => Seen::Pod {
