@@ -74,7 +74,9 @@ fn paths_in(folder: &Path) -> Vec<PathBuf> {
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     paths.retain(|path| {
         let name = path.file_name().unwrap().to_string_lossy();
-        !name.starts_with('.') && !["target", "out"].contains(&&*name) && !path.join("CACHEDIR.TAG").exists()
+        !name.starts_with('.')
+            && !["target", "out", "node_modules"].contains(&&*name)
+            && !path.join("CACHEDIR.TAG").exists()
     });
     paths.sort();
     paths.into_iter().flat_map(|path| if path.is_dir() { paths_in(&path) } else { vec![path] }).collect()
