@@ -193,7 +193,7 @@ impl Shell {
     }
 
     fn expand_alias(&self, argv: &mut Vec<String>) {
-        let applies = self.state.interactive || self.state.dialect != Dialect::Bash;
+        let applies = self.state.has_typed_aliases || self.state.interactive || self.state.dialect != Dialect::Bash;
         let mut seen = Vec::new();
         while let Some((name, text)) = argv.first().and_then(|name| self.state.aliases.get_key_value(name.as_str())) {
             if !applies || seen.contains(name) {

@@ -22,6 +22,8 @@ pub(super) struct State {
     pub positional: Arc<[Arc<str>]>,
     pub functions: Arc<BTreeMap<Arc<str>, Arc<Command>>>,
     pub aliases: Arc<BTreeMap<Arc<str>, Arc<str>>>,
+    /// Whether aliases were defined at a prompt. Then they apply in subshells too, such as those of a pipeline.
+    pub has_typed_aliases: bool,
     pub options: Options,
     pub status: i32,
     /// Status of the latest command substitution within the current command.
@@ -95,6 +97,7 @@ impl Default for State {
             positional: Arc::from([]),
             functions: Arc::default(),
             aliases: Arc::default(),
+            has_typed_aliases: false,
             options: Options::default(),
             status: 0,
             substituted: None,

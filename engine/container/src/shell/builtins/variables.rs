@@ -179,6 +179,7 @@ pub(super) fn shift(shell: &mut Shell, argv: &[String], system: &mut System<'_>)
 
 pub(super) fn alias(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -> Option<i32> {
     let prefix = shell.state.say("", "", "alias ").to_owned();
+    shell.state.has_typed_aliases |= shell.state.interactive;
     let mut status = 0;
     if argv.len() == 1 {
         for (name, text) in shell.state.aliases.iter() {
