@@ -40,6 +40,8 @@ impl Kubelet {
     pub fn pass_input(&mut self, of: &CommandId, data: Option<Vec<u8>>, setup: &Setup, out: &mut Effects) {
         self.with_worker(of.pod, setup, out, |worker, ctx| {
             let Some(n) = worker.containers().position(|container| container.name == of.container) else { return };
+            // The container's clock stands at its last turn, and the input must not be read at that time.
+            worker.take_turn(n, ctx);
             let Some(inside) = worker.inside_mut(n) else { return };
             let Some(process) = inside.open.get(&of.number).map(|open| open.process) else { return };
             match data {
