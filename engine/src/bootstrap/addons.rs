@@ -148,7 +148,7 @@ fn proxy_configuration(like: Distribution) -> String {
 
 fn kube_proxy(setup: &Setup, like: Distribution) -> Vec<Value> {
     let folder = "/var/run/secrets/kubernetes.io/serviceaccount";
-    let server = format!("https://{}:{}", setup.control_plane_host(0), like.api_port());
+    let server = format!("https://{}:{}", setup.nodes[0].name, like.api_port());
     let access = format!(
         "apiVersion: v1\nkind: Config\nclusters:\n- cluster:\n    certificate-authority: {folder}/ca.crt\n    server: {server}\n  \
          name: default\ncontexts:\n- context:\n    cluster: default\n    namespace: default\n    user: default\n  \

@@ -34,7 +34,7 @@ pub(super) fn objects(setup: &Setup, like: Distribution) -> Vec<Value> {
 }
 
 fn maps(setup: &Setup, like: Distribution) -> Vec<Value> {
-    let (host, port) = (setup.control_plane_host(0), like.api_port());
+    let (host, port) = (setup.nodes[0].name.clone(), like.api_port());
     let (name, version) = (cluster_name(like), images::VERSION);
     let cluster = format!(
         "apiServer: {{}}\napiVersion: kubeadm.k8s.io/v1beta4\ncaCertificateValidityPeriod: 87600h0m0s\n\

@@ -85,7 +85,7 @@ const FILE: &str = "FileOrCreate";
 
 fn etcd(setup: &Setup, like: Distribution, node: u32) -> Value {
     let (folder, address) = (certificates(like), setup.node_ip(node));
-    let name = setup.control_plane_host(node as u8);
+    let name = &setup.nodes[node as usize].name;
     let data = if like == Distribution::Minikube { "/var/lib/minikube/etcd" } else { "/var/lib/etcd" };
     let (client, peer) = (format!("https://{address}:2379"), format!("https://{address}:2380"));
     let members = setup.formation.members.iter().take(node as usize + 1);

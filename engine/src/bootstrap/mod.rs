@@ -139,10 +139,18 @@ pub fn make_like(setup: &mut Setup, like: Distribution) {
     setup.formation = formation(setup);
 }
 
+/// Gives the first control plane node of a cluster from [`make_like`] another name than its installer does.
+pub fn name_control_plane(setup: &mut Setup, name: &str) {
+    if let Some(node) = setup.nodes.first_mut() {
+        node.name = name.into();
+        setup.formation = formation(setup);
+    }
+}
+
 /// The etcd members of the control plane's nodes.
 fn formation(setup: &Setup) -> Formation {
     let member = |n: u8| {
-        let (name, address) = (setup.control_plane_host(n), setup.node_ip(n.into()));
+        let (name, address) = (setup.nodes[usize::from(n)].name.clone(), setup.node_ip(n.into()));
         let url = |port: u16| Arc::from(format!("https://{address}:{port}"));
         (Arc::from(&*name), url(2380), url(2379))
     };

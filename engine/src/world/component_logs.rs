@@ -106,7 +106,7 @@ impl World {
         let mut lines: Vec<String> =
             lines.map(|(severity, source, text)| klog(now, (*severity, source, &filled(text)))).collect();
         if component == STATIC_PODS[0] {
-            let name = setup.control_plane_host(node as u8);
+            let name = &setup.nodes[node as usize].name;
             let url = format!("https://{}", setup.node_ip(node));
             let data = format!(
                 "\"name\":\"{name}\",\"data-dir\":\"/var/lib/etcd\",\"advertise-client-urls\":[\"{url}:2379\"]"

@@ -1,5 +1,7 @@
 //! A code block of a page.
 
+use crate::markup::Action;
+
 pub(crate) struct Block<'a> {
     /// First word behind the fence, in lower case.
     pub language: String,
@@ -12,6 +14,10 @@ pub(crate) struct Block<'a> {
     pub first: usize,
     /// Its lines without the indentation of lists, quote marks and trailing blanks.
     pub content: Vec<&'a str>,
+    /// What a click on it does.
+    pub action: Option<Action>,
+    /// Whether it stands between backticks within a paragraph.
+    pub inline: bool,
 }
 
 impl Block<'_> {

@@ -10,6 +10,8 @@ pub enum Directive {
     /// The cluster to start: the inside of a Rhai map, such as `like: "kind", nodes: 3`.
     Cluster(String),
     Seed(u64),
+    /// The names of all nodes, that of the control plane first.
+    Nodes(Vec<String>),
     /// The next block is left out. In a comment of the shell: the next command. With the reason, if one is given.
     Skip(String),
     /// The next command is expected to fail.
@@ -40,7 +42,7 @@ pub struct Mistake {
     pub hint: String,
 }
 
-const KEYS: &[&str] = &["capture", "cluster", "expect", "fails", "file", "script", "seed", "skip", "terminal"];
+const KEYS: &[&str] = &["capture", "cluster", "expect", "fails", "file", "nodes", "script", "seed", "skip", "terminal"];
 
 /// The directives in an HTML comment; none if it is an ordinary one.
 pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive), Mistake>> {
@@ -127,6 +129,16 @@ impl Entry {
                 Err(_) => return mistake(format!("the seed `{value}` is no whole number"), "write `seed: 7`"),
             },
             "cluster" => Directive::Cluster(value),
+            "nodes" => {
+                let names: Vec<String> = value.replace(',', " ").split_whitespace().map(str::to_owned).collect();
+                if !names.iter().all(|name| name.starts_with(|c: char| c.is_ascii_lowercase())) {
+                    return mistake(
+                        format!("`{value}` are no names of nodes"),
+                        "write `nodes: controlplane node01`, or `cluster: nodes: 3`",
+                    );
+                }
+                Directive::Nodes(names)
+            }
             "terminal" => Directive::Terminal(value),
             "expect" => Directive::Expect(value),
             "file" => Directive::File(value),

@@ -2,6 +2,7 @@
 
 use crate::block::Block;
 use crate::lines::Lines;
+use crate::markup::{Cleaned, Tag, tags};
 
 #[derive(Default)]
 pub(crate) struct Hidden<'a> {
@@ -18,16 +19,14 @@ pub(crate) struct Comment<'a> {
     pub closed: bool,
 }
 
-/// Reads the lines outside of the blocks. Returns as well in which tab each block stands: 0 in the first or in none.
-pub(crate) fn find<'a>(lines: &Lines<'a>, blocks: &[Block<'_>]) -> (Hidden<'a>, Vec<usize>) {
+/// Reads the lines outside of the blocks.
+pub(crate) fn find<'a>(lines: &Lines<'a>, blocks: &[Block<'_>], cleaned: &Cleaned) -> Hidden<'a> {
     let mut hidden = Hidden::default();
-    let mut tabs = Tabs::default();
-    let mut tab_of = Vec::with_capacity(blocks.len());
+    let mut blocks = blocks.iter().peekable();
     let mut comment_from = None;
     let mut number = 1;
     while number <= lines.count() {
-        if let Some(block) = blocks.get(tab_of.len()).filter(|block| block.open <= number) {
-            tab_of.push(tabs.number());
+        if let Some(block) = blocks.next_if(|block| block.open <= number) {
             number = block.close.max(number) + 1;
             continue;
         }
@@ -35,16 +34,15 @@ pub(crate) fn find<'a>(lines: &Lines<'a>, blocks: &[Block<'_>]) -> (Hidden<'a>, 
         if comment_from.is_some() || line.contains('<') {
             comments(lines, number, &mut comment_from, &mut hidden.comments);
         }
-        for shortcode in Some(line).filter(|line| line.contains('{')).into_iter().flat_map(shortcodes) {
-            tabs.read(shortcode);
-            hidden.samples.extend(sample(shortcode).filter(|_| tabs.number() == 0).map(|file| (number, file)));
+        if cleaned.note(number).passed.is_none() {
+            hidden.samples.extend(tags(line).iter().filter_map(sample).map(|file| (number, file)));
         }
         number += 1;
     }
     if let Some(from) = comment_from {
         hidden.comments.push(Comment { line: lines.number(from), text: &lines.text[from..], closed: false });
     }
-    (hidden, tab_of)
+    hidden
 }
 
 /// Adds the comments that end in a line. `from` is the byte at which the text of an open comment begins.
@@ -67,39 +65,6 @@ fn comments<'a>(lines: &Lines<'a>, number: usize, from: &mut Option<usize>, foun
     }
 }
 
-/// The insides of the shortcodes in a line: `tab name="Linux"`.
-fn shortcodes(line: &str) -> impl Iterator<Item = &str> {
-    line.split("{{").skip(1).filter_map(|part| {
-        let (inside, _) = part.split_once("}}")?;
-        Some(inside.strip_prefix(['<', '%'])?.trim_end_matches(['>', '%']).trim())
-    })
-}
-
-fn sample(shortcode: &str) -> Option<&str> {
-    let name = shortcode.split_whitespace().next()?;
-    let (_, file) = shortcode.split_once("file=\"").filter(|_| matches!(name, "code" | "codenew" | "code_sample"))?;
-    file.split('"').next()
-}
-
-/// Where a line stands in a set of tabs.
-#[derive(Default)]
-struct Tabs {
-    open: bool,
-    /// Tabs begun in the open set.
-    begun: usize,
-}
-
-impl Tabs {
-    fn read(&mut self, shortcode: &str) {
-        match shortcode.split_whitespace().next() {
-            Some("tabs") => *self = Tabs { open: true, begun: 0 },
-            Some("/tabs") => *self = Tabs::default(),
-            Some("tab") if self.open => self.begun += 1,
-            _ => {}
-        }
-    }
-
-    fn number(&self) -> usize {
-        self.begun.saturating_sub(1)
-    }
+fn sample<'a>(tag: &Tag<'a>) -> Option<&'a str> {
+    tag.named(&["file"]).filter(|_| matches!(tag.name.as_str(), "code" | "codenew" | "code_sample"))
 }

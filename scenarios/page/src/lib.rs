@@ -27,9 +27,13 @@ mod files;
 mod hidden;
 mod likeness;
 mod lines;
+mod markup;
+#[cfg(test)]
+mod markup_tests;
 #[cfg(test)]
 mod names_tests;
 mod objects;
+mod origins;
 mod outline;
 mod page;
 mod place;
@@ -47,6 +51,8 @@ mod steps;
 #[cfg(test)]
 mod tests;
 mod translate;
+mod typography;
+mod untyped;
 mod update;
 #[cfg(test)]
 mod update_tests;
@@ -55,10 +61,14 @@ mod vocabulary;
 
 pub use compare::{Comparison, Reason, compare, renamed};
 pub use directive::{Directive, Mistake};
+pub use markup::plain_markdown;
 pub use objects::Object;
+pub use origins::Origins;
 pub use page::Page;
 pub use placeholder::{Placeholder, fill, placeholders};
 pub use step::{Command, Place, Shown, Step};
 pub use translate::translate;
+pub use typography::straightened;
+pub use untyped::{Omission, Untyped};
 pub use update::update;
 pub use variables::{open_variables, variables};

@@ -5,18 +5,23 @@
 //! matter. The copy has the length of the page, so positions are the same in both.
 
 use std::ops::Range;
+use std::rc::Rc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 
 use crate::block::Block;
 use crate::hidden::{self, Hidden};
 use crate::lines::Lines;
+use crate::markup::{Action, Cleaned, front_matter, without_tags};
+use crate::programs;
 
 pub(crate) struct Outline<'a> {
     pub lines: Lines<'a>,
     pub headings: Vec<Heading>,
     /// In the order of the page, without those in further tabs: they are alternatives to the first tab.
     pub blocks: Vec<Block<'a>>,
+    /// Those in further tabs, with the names of these.
+    pub passed: Vec<(Block<'a>, Rc<str>)>,
     pub hidden: Hidden<'a>,
 }
 
@@ -27,20 +32,25 @@ pub(crate) struct Heading {
 }
 
 impl<'a> Outline<'a> {
-    pub fn new(text: &'a str) -> Self {
-        let lines = Lines::new(text);
+    pub fn new(cleaned: &'a Cleaned) -> Self {
+        let lines = Lines::new(&cleaned.text);
         let visible = without_markup(&lines);
         let (mut headings, mut blocks) = (Vec::new(), Vec::new());
         let mut heading: Option<Heading> = None;
         let mut block: Option<Block<'a>> = None;
-        let mut near = 1;
+        let (mut near, mut inline) = (1, Vec::new());
         for (event, range) in Parser::new_ext(&visible, Options::ENABLE_HEADING_ATTRIBUTES).into_offset_iter() {
             match event {
                 Event::Start(Tag::Heading { level, .. }) => {
                     let line = lines.number(range.start);
                     heading = Some(Heading { line, title: String::new(), level: level as u8 });
                 }
-                Event::End(TagEnd::Heading(_)) => headings.extend(heading.take()),
+                Event::End(TagEnd::Heading(_)) => {
+                    headings.extend(
+                        heading.take().map(|it| Heading { title: without_tags(&it.title).trim().into(), ..it }),
+                    );
+                }
+                Event::Code(_) if heading.is_none() => inline.extend(clickable(&lines, range)),
                 Event::Start(Tag::CodeBlock(kind)) => {
                     near = lines.number_near(range.start, near);
                     block = Some(begin(&kind, near, lines.number_near(range.end.max(1) - 1, near)));
@@ -59,11 +69,33 @@ impl<'a> Outline<'a> {
                 _ => {}
             }
         }
-        let (hidden, tabs) = hidden::find(&lines, &blocks);
-        let mut tabs = tabs.into_iter();
-        blocks.retain(|_| tabs.next() == Some(0));
-        Outline { lines, headings, blocks, hidden }
+        let hidden = hidden::find(&lines, &blocks, cleaned);
+        for block in &mut blocks {
+            block.action.clone_from(&cleaned.note(block.close).action);
+        }
+        blocks.append(&mut inline);
+        blocks.sort_by_key(|block| block.open);
+        let (mut taken, mut passed) = (Vec::new(), Vec::new());
+        for block in blocks {
+            match cleaned.note(block.open).passed.clone() {
+                Some(tab) => passed.push((block, tab)),
+                None => taken.push(block),
+            }
+        }
+        Outline { lines, headings, blocks: taken, passed, hidden }
     }
+}
+
+/// Code within a paragraph that a click runs, or a command that it copies.
+fn clickable<'a>(lines: &Lines<'a>, range: Range<usize>) -> Option<Block<'a>> {
+    let (action, _) = Action::at(&lines.text[range.end..])?;
+    let (open, close) = (lines.number(range.start), lines.number(range.end - 1));
+    let code = &lines.text[range];
+    let marks = code.len() - code.trim_start_matches('`').len();
+    let content: Vec<&str> = code.get(marks..code.len() - marks)?.split('\n').map(str::trim_end).collect();
+    let is_command = action.runs || content.first().is_some_and(|first| programs::is_for_cluster(first));
+    let (language, action) = (String::new(), Some(action));
+    is_command.then_some(Block { language, fenced: false, open, close, first: open, content, action, inline: true })
 }
 
 fn begin<'a>(kind: &CodeBlockKind<'_>, open: usize, close: usize) -> Block<'a> {
@@ -75,7 +107,16 @@ fn begin<'a>(kind: &CodeBlockKind<'_>, open: usize, close: usize) -> Block<'a> {
         }
         CodeBlockKind::Indented => String::new(),
     };
-    Block { language, fenced, open, close, first: open + usize::from(fenced), content: Vec::new() }
+    Block {
+        language,
+        fenced,
+        open,
+        close,
+        first: open + usize::from(fenced),
+        content: Vec::new(),
+        action: None,
+        inline: false,
+    }
 }
 
 /// Adds the lines of a piece of code that begins in line `first`, which an earlier piece may have added already.
@@ -117,13 +158,16 @@ fn without_markup(lines: &Lines<'_>) -> String {
     let front = front_matter(lines);
     for number in 1..=lines.count() {
         let line = lines.get(number);
-        if number <= front || is_markup(line.trim_start()) {
+        // Text behind a tag may have code that a click runs.
+        if number <= front || is_markup(line.trim_start()) && !line.contains("`{{") {
             let indentation = line.len() - line.trim_start().len();
             // An indented block must not end here. Letters end none, but begin no markup either.
             let instead = if indentation < 4 && !line.starts_with('\t') { ' ' } else { 'x' };
             text.push_str(&line[..indentation]);
             text.extend(std::iter::repeat_n(instead, line.len() - indentation));
             text.push_str(&lines.text[lines.start(number) + line.len()..lines.end(number)]);
+        } else if line.starts_with('<') && is_markup(line) {
+            text.extend(["x", &lines.text[lines.start(number) + 1..lines.end(number)]]);
         } else {
             text.push_str(&lines.text[lines.start(number)..lines.end(number)]);
         }
@@ -134,13 +178,4 @@ fn without_markup(lines: &Lines<'_>) -> String {
 fn is_markup(line: &str) -> bool {
     let tag = |rest: &str| rest.starts_with(|c: char| c.is_ascii_alphabetic() || c == '/') && !rest.contains("<!--");
     line.strip_prefix('<').is_some_and(tag) || line.starts_with("{{<") || line.starts_with("{{%")
-}
-
-/// The last line of the front matter, or 0.
-fn front_matter(lines: &Lines<'_>) -> usize {
-    let mark = if lines.count() == 0 { "" } else { lines.get(1).trim_end() };
-    if !matches!(mark, "---" | "+++") {
-        return 0;
-    }
-    (2..=lines.count()).find(|number| lines.get(*number).trim_end() == mark).unwrap_or(0)
 }

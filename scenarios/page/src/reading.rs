@@ -5,6 +5,7 @@ use std::ops::Range;
 use crate::block::Block;
 use crate::directive::{self, Directive, Mistake};
 use crate::extent::Extents;
+use crate::markup::Cleaned;
 use crate::outline::Outline;
 use crate::printed;
 use crate::session::{self, Session};
@@ -15,6 +16,7 @@ use crate::vocabulary::Vocabulary;
 const MOST_LINES: usize = 60;
 
 pub(crate) struct Reading<'a> {
+    pub cleaned: &'a Cleaned,
     pub outline: Outline<'a>,
     pub vocabulary: Vocabulary<'a>,
     /// One for each block, without commands if it is no shell block.
@@ -27,8 +29,8 @@ pub(crate) struct Reading<'a> {
 }
 
 impl<'a> Reading<'a> {
-    pub fn new(text: &'a str) -> Self {
-        let outline = Outline::new(text);
+    pub fn new(cleaned: &'a Cleaned) -> Self {
+        let (text, outline) = (cleaned.text.as_str(), Outline::new(cleaned));
         let (mut directives, mut mistakes) = (Vec::new(), Vec::new());
         for read in outline.hidden.comments.iter().flat_map(directive::of_comment) {
             read.map_or_else(|mistake| mistakes.push(mistake), |directive| directives.push(directive));
@@ -46,7 +48,7 @@ impl<'a> Reading<'a> {
                 *session = Session::default();
             }
         }
-        let mut reading = Reading { outline, vocabulary, sessions, below: Vec::new(), directives, mistakes };
+        let mut reading = Reading { cleaned, outline, vocabulary, sessions, below: Vec::new(), directives, mistakes };
         reading.below = (0..reading.sessions.len()).map(|block| reading.output_below(block, block + 1)).collect();
         for block in 0..reading.sessions.len() {
             reading.sessions[block].left = reading.below[block].is_some() && reading.is_doubtful(block);

@@ -18,8 +18,11 @@ const SHELLS: &[&str] = &[
     "container",
     "kubectl",
     "sh",
+    "sh-session",
     "shell",
+    "shell-script",
     "shell-session",
+    "shellscript",
     "shellsession",
     "terminal",
     "zsh",
@@ -118,10 +121,15 @@ pub(crate) fn is_script(language: &str) -> bool {
     SCRIPTS.contains(&language)
 }
 
+/// Whether a language is that of scripts or of transcripts.
+pub(crate) fn is_shell(language: &str) -> bool {
+    SHELLS.contains(&language)
+}
+
 /// Reads a block. A session without commands is no shell block.
 pub(crate) fn read(block: &Block<'_>, vocabulary: &Vocabulary<'_>, extents: &mut Extents) -> Session {
     let Some(kind) = Kind::of(block, vocabulary) else { return Session::default() };
-    let prompted = kind == Kind::Prompted;
+    let prompted = matches!(kind, Kind::Prompted | Kind::Root);
     let script = !prompted && is_script(&block.language);
     let mut session = Session { prompted, script, ..Session::default() };
     let mut comments = Comments::default();
@@ -130,9 +138,14 @@ pub(crate) fn read(block: &Block<'_>, vocabulary: &Vocabulary<'_>, extents: &mut
         let (line, number) = (block.content[at], block.first + at);
         let last = session.commands.last_mut();
         let printing = last.as_ref().is_some_and(|last| last.output.is_some());
-        if line.trim().is_empty() || programs::is_powershell(line) && last.is_none() {
+        if line.trim().is_empty()
+            || programs::is_powershell(line) && last.is_none()
+            || prompted && prompt::is_alone(line)
+        {
             comments.above = comments.lines.len();
-        } else if line.trim().starts_with('#') {
+        } else if line.trim().starts_with('#')
+            && !(kind == Kind::Root && behind_root_prompt(line, vocabulary).is_some())
+        {
             comments.lines.push((number, line.trim().trim_start_matches(['#', ' '])));
         } else if let Some((prompt, typed)) = kind.typed(line, std::mem::take(&mut first), printing, vocabulary) {
             let extent = extents.command(typed, &block.content[at + 1..], session.prompted);
@@ -197,7 +210,8 @@ impl Session {
     /// Whether a line below a command would be read as printed. `first`: it is the first one there.
     pub fn takes_as_output(&self, line: &str, first: bool, vocabulary: &Vocabulary<'_>) -> bool {
         if self.prompted {
-            return prompt::split(line).is_none() && !(first && programs::is_for_cluster(line));
+            let is_prompt = prompt::is_alone(line) || behind_root_prompt(line, vocabulary).is_some();
+            return !is_prompt && prompt::split(line).is_none() && !(first && programs::is_for_cluster(line));
         }
         prompt::split(line).is_none()
             && !(first && is_arrow(line))
@@ -209,8 +223,28 @@ impl Session {
     }
 }
 
+/// The command in a line that begins with `#`, if that is root's prompt.
+fn behind_root_prompt<'a>(line: &'a str, vocabulary: &Vocabulary<'_>) -> Option<&'a str> {
+    line.strip_prefix("# ").map(str::trim).filter(|typed| likeness::judge(typed, vocabulary) == Likeness::Typed)
+}
+
+/// Whether `#` is the prompt of a block: it begins with one, and has outputs and no other commands.
+fn has_root_prompts(block: &Block<'_>, vocabulary: &Vocabulary<'_>) -> bool {
+    let mut lines = block.content.iter().filter(|line| !line.is_empty());
+    let may_be_typed =
+        |line: &&str| prompt::split(line).is_some() || likeness::judge(line, vocabulary) == Likeness::Typed;
+    let mut others = lines.clone().filter(|line| !line.trim().starts_with('#')).peekable();
+    let is_transcript = is_shell(&block.language) && !is_script(&block.language);
+    lines.next().and_then(|first| behind_root_prompt(first, vocabulary)).is_some_and(programs::is_for_cluster)
+        && (is_shell(&block.language) || block.language.is_empty())
+        && others
+            .peek()
+            .map_or(is_transcript, |first| !programs::may_call(first) && programs::assignment(first).is_none())
+        && !others.any(may_be_typed)
+}
+
 /// Whether a line connects the boxes of a diagram, which may begin with a command.
-fn is_arrow(line: &str) -> bool {
+pub(crate) fn is_arrow(line: &str) -> bool {
     !line.contains(char::is_alphanumeric) && line.contains(['|', '│', '↓', '▼'])
 }
 
@@ -218,6 +252,10 @@ fn is_arrow(line: &str) -> bool {
 enum Kind {
     /// Commands have prompts.
     Prompted,
+    /// Commands have the prompt `#`.
+    Root,
+    /// A click types all of it.
+    Clicked,
     /// The language says that commands follow.
     Shell,
     /// No language says so, but the first line does.
@@ -226,13 +264,19 @@ enum Kind {
 
 impl Kind {
     fn of(block: &Block<'_>, vocabulary: &Vocabulary<'_>) -> Option<Kind> {
+        if has_root_prompts(block, vocabulary) {
+            return Some(Kind::Root);
+        }
         let language = block.language.as_str();
         let mut lines = block
             .content
             .iter()
             .filter(|line| !line.is_empty() && !line.trim().starts_with('#') && !programs::is_powershell(line));
         let first = *lines.next()?;
-        if OUTPUTS.contains(&language) {
+        if block.inline || block.action.as_ref().is_some_and(|action| action.runs) {
+            return Some(if prompt::split(first).is_some() { Kind::Prompted } else { Kind::Clicked });
+        }
+        if OUTPUTS.contains(&language) && block.action.is_none() {
             return None;
         }
         let shell = SHELLS.contains(&language);
@@ -269,6 +313,8 @@ impl Kind {
                 // Written below a command without its prompt.
                 None => !printing && programs::is_for_cluster(line),
             },
+            Kind::Root => return behind_root_prompt(line, vocabulary).map(|typed| ("#", typed)),
+            Kind::Clicked => true,
             Kind::Shell | Kind::Bare => match likeness::judge(line, vocabulary) {
                 Likeness::Typed => true,
                 Likeness::Either => !printing,

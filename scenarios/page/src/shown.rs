@@ -98,7 +98,10 @@ pub(crate) fn shows(block: &Block<'_>, command: &Typed, prose: &[&str]) -> bool 
     if prose.is_empty() && session::is_script(&block.language) || is_data(block) && codes(&command.text) {
         return false;
     }
-    let is_text = matches!(block.language.as_str(), "output" | "text");
+    if block.language == "output" {
+        return true;
+    }
+    let is_text = block.language == "text";
     let prints = PRINTING.iter().any(|part| command.text.contains(part)) && !command.text.contains(" >");
     (is_text || prints || !is_data(block)) && (prose.is_empty() || introduces(&prose.join(" ").to_lowercase(), prints))
 }

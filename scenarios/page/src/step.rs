@@ -21,6 +21,8 @@ pub enum Step {
         text: String,
         /// The block's language, such as `yaml`.
         language: String,
+        /// Whether a `file` directive names it.
+        named: bool,
     },
     /// `skip`, `fails`, `terminal` and `file` are also applied to the commands and files that they are about.
     Directive {
@@ -58,8 +60,14 @@ pub struct Command {
     pub skip: Option<String>,
     /// Whether a `fails` directive stands before it.
     pub fails: bool,
-    /// The name in a `terminal` directive for it.
+    /// The name in a `terminal` directive or an action for it.
     pub terminal: Option<String>,
+    /// Whether it stands between backticks within a paragraph. Then it is a block of its own, whose lines are prose.
+    pub inline: bool,
+    /// Whether Ctrl-C is pressed before it: `{{exec interrupt}}`.
+    pub interrupts: bool,
+    /// Whether the page has no-break spaces in the place of some of its blanks.
+    pub pasted: bool,
 }
 
 /// Where a command is typed.

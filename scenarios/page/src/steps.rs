@@ -51,7 +51,7 @@ fn between_blocks(reading: &Reading<'_>) -> Vec<(usize, Step)> {
     for (line, file) in &outline.hidden.samples {
         let (names, example) = (vec![(*file).to_owned()], Some((*file).to_owned()));
         let language = String::new();
-        steps.push((*line, Step::File { line: *line, names, example, text: String::new(), language }));
+        steps.push((*line, Step::File { line: *line, names, example, text: String::new(), language, named: false }));
     }
     for (line, directive) in &reading.directives {
         steps.push((*line, Step::Directive { line: *line, directive: directive.clone() }));
@@ -115,7 +115,7 @@ impl Steps<'_, '_> {
             let mut command = command(self.reading, number, at, typed);
             command.skip = next.skip.take().or_else(|| of_block.skip.clone());
             command.fails = std::mem::take(&mut next.fails);
-            command.terminal.clone_from(&next.terminal);
+            command.terminal = next.terminal.clone().or(command.terminal);
             self.steps.push(Step::Command(command));
         }
         self.steps.extend(directives.map(|(line, directive)| Step::Directive { line, directive }));
@@ -139,9 +139,10 @@ impl Steps<'_, '_> {
         }
         let mut text = block.content.join("\n");
         text.push('\n');
+        let named = next.file.is_some();
         let names = next.file.into_iter().chain(names(self.reading, number)).collect();
         let language = block.language.clone();
-        self.steps.push(Step::File { line: block.first, names, example: None, text, language });
+        self.steps.push(Step::File { line: block.first, names, example: None, text, language, named });
     }
 }
 
@@ -169,6 +170,7 @@ fn command(reading: &Reading<'_>, block: usize, at: usize, typed: &Typed) -> Com
         let typed = shown.text.lines().take_while(|line| !matches!(line.trim(), "^C" | "^D" | "^Z"));
         typed.flat_map(|line| [line, "\n"]).collect()
     });
+    let action = reading.block(block).action.clone().unwrap_or_default();
     Command {
         line: typed.line,
         end: typed.end,
@@ -180,6 +182,10 @@ fn command(reading: &Reading<'_>, block: usize, at: usize, typed: &Typed) -> Com
         language: reading.block(block).language.clone(),
         prompt: typed.prompt.clone(),
         comment: typed.comment.clone(),
+        terminal: action.terminal,
+        inline: reading.block(block).inline,
+        interrupts: action.interrupts && at == 0,
+        pasted: !reading.block(block).inline && (typed.line..=typed.end).any(|line| reading.cleaned.note(line).pasted),
         ..Command::default()
     }
 }

@@ -6,6 +6,8 @@ use std::ops::Range;
 use crate::block::Block;
 use crate::extent::Extents;
 use crate::fence::{Fence, with_prefix};
+use crate::lines::Lines;
+use crate::markup::Cleaned;
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::vocabulary::Vocabulary;
@@ -28,7 +30,8 @@ const ELISION: &str = "...";
 /// block are written below it.
 pub fn update(page: &Page, outputs: &[(usize, String)]) -> String {
     let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
-    let reading = Reading::new(body);
+    let cleaned = Cleaned::new(body);
+    let reading = Reading::new(&cleaned);
     let mut vocabulary = reading.vocabulary.clone();
     vocabulary.variables.extend(outputs.iter().flat_map(|(_, output)| programs::variables(output)));
     let printed = outputs.iter().map(|(number, output)| (*number, printed(output))).collect();
@@ -39,12 +42,10 @@ pub fn update(page: &Page, outputs: &[(usize, String)]) -> String {
         update.block(block, first);
         first += update.reading.sessions[block].commands.len();
     }
-    // An output before a closing fence comes before its marks.
-    update.edits.extend(update.longer.into_iter().map(|(at, marks)| (at..at, marks)));
-    update.edits.sort_by_key(|(range, _)| range.start);
+    let edits = update.in_original(&Lines::new(body));
     let mut text = page.text[..page.text.len() - body.len()].to_owned();
     let mut from = 0;
-    for (range, new) in &update.edits {
+    for (range, new) in &edits {
         text.push_str(&body[from..range.start]);
         text.push_str(new);
         from = range.end;
@@ -86,12 +87,38 @@ struct Demands {
 }
 
 impl<'a> Update<'a> {
+    /// The edits for the page as it is written, in its order. They were made for the cleaned text.
+    fn in_original(&self, original: &Lines<'_>) -> Vec<(Range<usize>, String)> {
+        let (lines, cleaned) = (&self.reading.outline.lines, self.reading.cleaned);
+        let start =
+            |at: usize| if at == lines.text.len() { original.text.len() } else { original.start(lines.number(at)) };
+        let whole_lines = self.edits.iter().map(|(range, new)| {
+            let near = lines.number(if range.is_empty() { range.start.saturating_sub(1) } else { range.start });
+            let blanks = " ".repeat(cleaned.note(near).shift);
+            let indented = |line| [if str::trim(line).is_empty() { "" } else { blanks.as_str() }, line];
+            (start(range.start)..start(range.end), new.split_inclusive('\n').flat_map(indented).collect())
+        });
+        let longer = self.longer.iter().filter_map(|(at, marks)| {
+            let at = start(*at) + original.get(lines.number(*at)).find(&marks[..1])?;
+            Some((at..at, marks.clone()))
+        });
+        // An output before a closing fence comes before its marks.
+        let mut edits: Vec<(Range<usize>, String)> = whole_lines.chain(longer).collect();
+        edits.sort_by_key(|(range, _)| range.start);
+        edits
+    }
+
     /// Updates the outputs of a block's commands, whose first one has the number `first`.
     fn block(&mut self, number: usize, first: usize) {
         let session = &self.reading.sessions[number];
         let Some(last) = session.commands.len().checked_sub(1) else { return };
+        // A paragraph has no place for an output, unless the author has made one below it.
+        let inline = self.reading.block(number).inline;
+        if inline && self.reading.below[number].is_none() {
+            return;
+        }
         let has_outputs = !session.left && session.has_outputs();
-        let between = session.prompted || has_outputs && !self.has_lines_of_author(number, first);
+        let between = !inline && (session.prompted || has_outputs && !self.has_lines_of_author(number, first));
         let below = self.reading.below[number];
         let skipped = below.is_some() && self.hidden.contains(&(first + last));
         if !between {
@@ -213,7 +240,7 @@ impl<'a> Update<'a> {
             !session::is_script(&shown.language) || printed::is_output(&shown.content, &lines)
         };
         let Some(below) = below.filter(is_output) else {
-            if !lines.is_empty() {
+            if !lines.is_empty() && !block.inline {
                 let fence = Fence::of(&self.reading.outline.lines, block);
                 let end = (block.fenced && !block.closed()).then(|| fence.end());
                 let new = fence.below(block, &lines).around("text", &lines);
@@ -258,7 +285,8 @@ impl<'a> Update<'a> {
 
     /// Whether a block with new lines would still be taken for the output of the commands in block `number`.
     fn is_still_shown(&self, number: usize, shown: &Block<'a>, lines: &[&'a str]) -> bool {
-        let block = Block { language: shown.language.clone(), content: lines.to_vec(), ..*shown };
+        let block =
+            Block { language: shown.language.clone(), content: lines.to_vec(), action: shown.action.clone(), ..*shown };
         let prose = self.reading.prose(self.reading.block(number).close + 1..shown.open, None).unwrap_or_default();
         let mut extents = Extents::new("");
         let command = self.reading.sessions[number].commands.last();

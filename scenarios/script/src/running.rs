@@ -124,7 +124,7 @@ fn run_on(host: Shared, files: &UserFiles, script: &Script, options: Options, te
         Err(reports) => return finish(&host, &Names::new(&VOCABULARY), reports),
     };
     let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
-    borrow(&host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone()));
+    borrow(&host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone(), &script.name));
     let parse = || Parsed::with(&engine, script, source, &imports::lock(&texts), &VOCABULARY);
     match options.parsed.clone().map_or_else(parse, Ok) {
         Err(error) => {

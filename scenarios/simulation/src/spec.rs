@@ -160,6 +160,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     if let Some(like) = setup.like {
         bootstrap::make_like(&mut setup, like);
     }
+    control_plane::first_node(map.get("control_plane"), &mut setup)?;
     autoscaler::join(map.get("autoscaler"), &mut setup)?;
     setup.trace = match text(map, "trace")? {
         None | Some("full") => TraceLevel::Full,

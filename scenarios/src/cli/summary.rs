@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use page::{Omission, Page, Untyped};
 use script::{PageRun, Run};
 use serde_json::{Value, json};
 use simulation::duration;
 use simulation::number::with_commas;
 
-/// Failed expectations that are listed; the transcript has them all.
+/// Most failed expectations and lines of a page that are listed.
 const LISTED: usize = 10;
 
 /// Heading and text. The heading is empty if it is the same as in the line before.
@@ -43,7 +44,7 @@ pub(super) fn summary_json(run: &Run, took: Duration, files: &[PathBuf]) -> Valu
         "errors": errors.collect::<Vec<_>>(),
         "warnings": run.warnings,
         "notices": run.notices,
-        "commands": run.page.as_ref().map(|page| page.outcomes.values().collect::<Vec<_>>()),
+        "commands": run.page.as_ref().map(PageRun::entries),
         "virtual_time": statistics.map(|all| all.virtual_end),
         "events": statistics.map(|all| all.events),
         "wall_seconds": took.as_secs_f64(),
@@ -83,7 +84,25 @@ fn commands(page: &PageRun) -> Vec<Entry> {
     let ran = page.outcomes.len() - left_out;
     let mut lines = vec![("commands", format!("{ran} of {all} of the page ran"))];
     lines.extend(listed("left out", reasons.into_iter().map(|(reason, count)| format!("{count}: {reason}"))));
+    lines.extend(listed("not typed", untyped(&page.page)));
     lines
+}
+
+/// What the blocks of a page have besides its commands, by reason.
+fn untyped(page: &Page) -> impl Iterator<Item = String> {
+    let mut groups: BTreeMap<(&Omission, &str), Vec<usize>> = BTreeMap::new();
+    for Untyped { line, command, reason } in &page.untyped {
+        groups.entry((reason, if command.is_some() { "command" } else { "block" })).or_default().push(*line);
+    }
+    groups.into_iter().map(|((reason, what), lines)| {
+        let place =
+            |line: &usize| page.origins.place(*line).map_or(line.to_string(), |(file, line)| format!("{file}:{line}"));
+        let more = (lines.len() > LISTED).then(|| "…".to_owned());
+        let places: Vec<String> = lines.iter().take(LISTED).map(place).chain(more).collect();
+        let plural = if lines.len() == 1 { "" } else { "s" };
+        let unit = if page.origins.is_empty() { format!("line{plural} ") } else { String::new() };
+        format!("{} {what}{plural}: {reason} ({unit}{})", lines.len(), places.join(", "))
+    })
 }
 
 /// Several lines under one heading.

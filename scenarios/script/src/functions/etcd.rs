@@ -317,26 +317,11 @@ fn answer(session: &mut simulation::session::Session, url: &str) -> Exit {
     }
     let metrics_port = port == "2381" && matches!(machine, "127.0.0.1" | "localhost");
     let member = if metrics_port { Some(0) } else { session.etcd_listener(&format!("{scheme}://{machine}:{port}")) };
-    let Some((text, gauges, _)) = member.and_then(|member| session.etcd_metrics(member)) else {
+    let Some(reply) = member.and_then(|member| session.ask_etcd(member, path)) else {
         let stderr =
             format!("curl: (7) Failed to connect to {machine} port {port} after 0 ms: Could not connect to server\n");
         return Exit { code: 7, stderr, ..Exit::default() };
     };
-    let reason = match gauges.alarms.first() {
-        Some((_, alarm)) => format!("ALARM {alarm}"),
-        None if !gauges.has_leader => "RAFT NO LEADER".to_owned(),
-        None => String::new(),
-    };
-    let stdout = match path.split('?').next().unwrap_or_default() {
-        "metrics" => text,
-        "health" => format!("{{\"health\":\"{}\",\"reason\":\"{reason}\"}}", reason.is_empty()),
-        "livez" => "ok\n".to_owned(),
-        "readyz" if gauges.has_leader => "ok\n".to_owned(),
-        "readyz" => "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: no \
-            leader\n[+]non_learner ok\n"
-            .to_owned(),
-        "version" => "{\"etcdserver\":\"3.6.13\",\"etcdcluster\":\"3.6.0\",\"storage\":\"3.6.0\"}".to_owned(),
-        _ => "404 page not found\n".to_owned(),
-    };
+    let stdout = String::from_utf8_lossy(&reply.body).into_owned();
     Exit { code: 0, stdout, stderr: String::new() }
 }

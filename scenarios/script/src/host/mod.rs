@@ -35,7 +35,7 @@ use crate::imports::lock;
 use crate::measured::Measured;
 use crate::notices::Noticing;
 use crate::options::{Options, Watcher};
-use crate::page::Following;
+use crate::page::{Following, readable};
 use crate::reading::Reading;
 use crate::typed::CommandLog;
 
@@ -355,6 +355,7 @@ impl Host {
             let lines: String = process.partial.drain(..=end).collect();
             let prefix = process.prefix();
             let lines = process.filtered(lines);
+            let lines = if self.page.is_some() { readable(&lines) } else { lines.as_str().into() };
             self.typed.printed(chunk.process, &lines);
             for line in lines.lines() {
                 self.say_at(chunk.at, Kind::Output, &format!("{prefix}{line}"))?;

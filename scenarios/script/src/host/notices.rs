@@ -1,6 +1,6 @@
 //! Adds the simulator's own remarks to the transcript and to the summary of a run.
 
-use simulation::assumptions::Added;
+use simulation::assumptions::{Added, Assumption};
 use simulation::duration;
 use simulation::session::{Exit, ProcessId, Session};
 use simulation::transcript::Kind as Line;
@@ -83,16 +83,17 @@ impl Host {
 
     /// Adds the notices about what the cluster has assumed since the last call.
     pub fn report_assumptions(&mut self) -> Fallible<()> {
-        for assumption in self.session.as_mut().map(Session::take_assumptions).unwrap_or_default() {
-            let (text, ignored) = (assumption.text(), assumption.ignored.clone());
-            let notices = &mut self.noticing.notices;
-            let added = notices.assumptions.add(assumption);
-            ignored.filter(|_| added != Added::Known).into_iter().for_each(|part| notices.add_ignored(part));
-            if added == Added::Shown {
-                self.say(Line::Simulator, &format!("wavetank: {text}"))?;
-            }
-        }
-        Ok(())
+        let new = self.session.as_mut().map(Session::take_assumptions).unwrap_or_default();
+        new.into_iter().try_for_each(|assumption| self.assume(assumption))
+    }
+
+    /// Adds the notice about an assumption, unless it is known.
+    pub fn assume(&mut self, assumption: Assumption) -> Fallible<()> {
+        let (text, ignored) = (assumption.text(), assumption.ignored.clone());
+        let notices = &mut self.noticing.notices;
+        let added = notices.assumptions.add(assumption);
+        ignored.filter(|_| added != Added::Known).into_iter().for_each(|part| notices.add_ignored(part));
+        if added == Added::Shown { self.say(Line::Simulator, &format!("wavetank: {text}")) } else { Ok(()) }
     }
 
     /// Adds those that show only at the script's end, and the number of those that have no line.

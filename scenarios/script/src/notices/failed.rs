@@ -42,6 +42,8 @@ pub(crate) fn message(stderr: &str) -> String {
     let lines = || stderr.lines().map(str::trim).filter(|line| !line.is_empty());
     // Help for a wrong flag comes before the error.
     let error = lines().find(|line| line.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("error")));
+    // So does the progress meter of curl.
+    let error = error.or_else(|| lines().find(|line| line.starts_with("curl: (")));
     let first = error.or_else(|| lines().next()).unwrap_or_default();
     // After "error when retrieving …:" the reason comes last.
     match (first.ends_with(':'), lines().next_back()) {

@@ -55,6 +55,7 @@ impl Notices {
             let FailedCommand { command, code, message, place, times, .. } = command;
             let often = if *times > 1 { format!(", {times} times") } else { String::new() };
             let message = if message.is_empty() { String::new() } else { format!(": {message}") };
+            let command = command.split_once('\n').map_or_else(|| command.clone(), |(first, _)| format!("{first} …"));
             format!("{}:{}: {command}: exit code {code}{often}{message}", place.file, place.line)
         });
         let assumed = |of_manifest: bool| {

@@ -3,6 +3,7 @@
 
 use page::Step;
 use serde_json::Value;
+use simulation::assumptions::Guess;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
@@ -54,7 +55,42 @@ impl Following {
         let Some((shown_at, text)) = shown else { return false };
         session.save_file(at, path, text.into_bytes());
         self.written.remove(name);
-        self.saved.insert(path.to_owned(), shown_at);
+        self.note_saved(path, shown_at, Guess::FileEdit);
+        true
+    }
+
+    /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with the
+    /// name is no excerpt. One whose fields have no place in the manifest changes nothing.
+    pub fn save_excerpts(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+        let (page, name) = (self.run.page.clone(), path.rsplit('/').next());
+        let written = self.written.get(path.trim_start_matches("./")).map(|written| written.line);
+        let since = self.saved.get(path).copied().max(written);
+        let shown = page.steps.iter().filter_map(|step| match step {
+            Step::File { line: at, names, example: None, text, named, .. } if since < Some(*at) && *at < line => {
+                names.iter().any(|it| it.rsplit('/').next() == name).then(|| (*at, text, *named || is_whole(text)))
+            }
+            _ => None,
+        });
+        let shown: Vec<(usize, &String, bool)> = shown.collect();
+        let whole = shown.iter().rposition(|(.., is_whole)| *is_whole);
+        let excerpts = &shown[whole.map_or(0, |at| at + 1)..];
+        let old = match whole {
+            // A file of the project is as its author wants it.
+            _ if excerpts.is_empty() || since.is_none() && session.has_file(at, path) => None,
+            Some(whole) => Some(shown[whole].1.clone()),
+            None => session.read_file(at, path),
+        };
+        let Some(mut text) = old.filter(|old| is_whole(old)) else { return false };
+        if let Some(whole) = whole {
+            self.note_saved(path, shown[whole].0, Guess::FileContent);
+        }
+        for (shown_at, excerpt, _) in excerpts {
+            if let Some(new) = changed(&text, excerpt) {
+                text = new;
+                self.note_saved(path, *shown_at, Guess::FileEdit);
+            }
+        }
+        session.save_file(at, path, text.into_bytes());
         true
     }
 
@@ -70,14 +106,13 @@ impl Following {
             _ => None,
         });
         let Some((shown_at, text)) = shown else { return false };
-        let whole = text.contains("apiVersion:") && text.contains("kind:");
-        let content = match whole {
+        let content = match is_whole(&text) {
             true => Some(text),
             false => session.read_file(at, path).and_then(|old| changed(&old, &text)),
         };
         let Some(content) = content else { return false };
         session.save_file(at, path, content.into_bytes());
-        self.saved.insert(path.to_owned(), shown_at);
+        self.note_saved(path, shown_at, Guess::FileEdit);
         true
     }
 }
@@ -89,14 +124,48 @@ fn subject(text: &str) -> Option<(String, String)> {
     Some((object["kind"].as_str()?.to_owned(), object["metadata"]["name"].as_str()?.to_owned()))
 }
 
+/// Whether a line of an excerpt stands for what is left out.
+fn is_ellipsis(line: &str) -> bool {
+    matches!(line.trim().trim_start_matches(['#', ' ']), "..." | "[...]" | "(...)" | "…" | "[…]")
+}
+
+/// Whether a text is a manifest from which nothing is left out. YAML may end with `...`.
+fn is_whole(text: &str) -> bool {
+    let is_cut = |line: &str| is_ellipsis(line) && !line.trim_start().starts_with('#');
+    text.contains("apiVersion:")
+        && text.contains("kind:")
+        && !text.trim_end().trim_end_matches("\n...").lines().any(is_cut)
+}
+
 /// A manifest with the fields of `part` where it has them; `None` if either is no YAML, or the fields have no place.
 fn changed(old: &str, part: &str) -> Option<String> {
-    let read = |text: &str| kubectl::yaml_documents(text).ok()?.into_iter().next();
-    let (mut whole, part) = (read(old)?, read(part)?);
-    let fields = part.as_object().filter(|fields| !fields.is_empty())?;
-    let place = place(&mut whole, fields.keys().next()?)?;
-    fields.iter().for_each(|(name, value)| place[name] = value.clone());
-    Some(kubectl::yaml_text(&whole))
+    let part: Vec<&str> = part.lines().filter(|line| !is_ellipsis(line)).collect();
+    let part = kubectl::yaml_documents(&(part.join("\n") + "\n")).ok()?.into_iter().next()?;
+    let mut objects = kubectl::yaml_documents(old).ok()?;
+    let first = part.as_object()?.keys().next()?;
+    let mut of_kind = objects.iter_mut().filter(|object| part.get("kind").is_none_or(|kind| object["kind"] == *kind));
+    merge(of_kind.find_map(|object| place(object, first))?, &part);
+    Some(objects.iter().map(kubectl::yaml_text).collect::<Vec<_>>().join("---\n"))
+}
+
+/// Sets the fields of `part`. Those on the way to a container are shown for orientation, and keep what they have.
+fn merge(whole: &mut Value, part: &Value) {
+    const PATH: [&str; 4] = ["jobTemplate", "metadata", "spec", "template"];
+    let (Some(whole), Some(part)) = (whole.as_object_mut(), part.as_object()) else { return };
+    for (name, new) in part {
+        match (whole.get_mut(name), new) {
+            (Some(old), _) if PATH.contains(&name.as_str()) => merge(old, new),
+            (Some(Value::Array(old)), Value::Array(new)) if name.to_lowercase().ends_with("containers") => {
+                for container in new {
+                    match old.iter_mut().find(|old| container.get("name").is_none_or(|name| old["name"] == *name)) {
+                        Some(old) => merge(old, container),
+                        None => old.push(container.clone()),
+                    }
+                }
+            }
+            _ => drop(whole.insert(name.clone(), new.clone())),
+        }
+    }
 }
 
 /// The first map that has a field, from the outside.
@@ -134,6 +203,8 @@ mod tests {
         let old = "kind: Pod\nspec:\n  containers:\n  - name: a\n  restartPolicy: Never\n";
         let new = changed(old, "containers:\n- name: a\n- name: b\n").unwrap();
         assert_eq!(new, "kind: Pod\nspec:\n  containers:\n  - name: a\n  - name: b\n  restartPolicy: Never\n");
+        let new = changed(old, "...\nspec:\n  containers:\n  - name: a\n    tty: true\n    [...]\n").unwrap();
+        assert_eq!(new, "kind: Pod\nspec:\n  containers:\n  - name: a\n    tty: true\n  restartPolicy: Never\n");
         assert_eq!((changed(old, "volumes: []"), changed(old, "- a")), (None, None));
     }
 }

@@ -2,6 +2,7 @@
 //! elsewhere in its project.
 
 use page::Step;
+use simulation::assumptions::Guess;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
@@ -20,7 +21,10 @@ impl Following {
         }
         self.written.extend(written(text, line));
         for path in named(text) {
-            if self.save_edited(session, at, &path, line) || self.save_replaced(session, at, &path, line) {
+            if self.save_edited(session, at, &path, line)
+                || self.save_excerpts(session, at, &path, line)
+                || self.save_replaced(session, at, &path, line)
+            {
                 continue;
             }
             let shown = self.shown(&path, line, session);
@@ -31,17 +35,20 @@ impl Following {
             }
             if let Some((line, content)) = shown {
                 session.save_file(at, &path, content.into_bytes());
-                self.saved.insert(path, line);
+                self.note_saved(&path, line, Guess::FileContent);
             } else {
                 // An earlier command may have written it where the terminals start.
                 let other = self.elsewhere(&path).unwrap_or_else(|| path.clone());
                 session.copy_project_file(at, &other, &path);
+                if other != path && session.has_file(at, &path) {
+                    self.guess(Guess::FileContent, &path, &format!("the project's {other}"));
+                }
             }
         }
     }
 
     /// Lets `cd` find a folder of the project that the page names by its place in a clone of the repository.
-    pub fn link_folder(&self, session: &mut Session, at: TerminalId, text: &str) {
+    pub fn link_folder(&mut self, session: &mut Session, at: TerminalId, text: &str) {
         let Some(path) = text.lines().next().and_then(|line| line.trim().strip_prefix("cd ")) else { return };
         let path = path.split(['&', ';', '#']).next().unwrap_or_default().trim();
         let plain = !path.is_empty() && !path.contains(['$', '`', '"', '\'', '*']) && !path.starts_with('-');
@@ -58,6 +65,9 @@ impl Following {
             Some(folder) => session.link_project_folder(at, &folder, path),
             None if self.folder == name => session.link_project_folder(at, "", path),
             None => {}
+        }
+        if session.has_file(at, path) {
+            self.guess(Guess::FileContent, path, &format!("the project's folder {name}"));
         }
     }
 

@@ -5,16 +5,25 @@
 //! this script calls are in `functions::page_steps`.
 //!
 //! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
+//! * `nodes` – the nodes that it names; `guesses` – what is assumed for its reader; `report` – what became of it.
+//! * `blanks` – placeholders that their command explains; `readable` – outputs as text.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 
+mod blanks;
 mod cluster;
+#[cfg(test)]
+mod course_tests;
 mod desk;
 mod edits;
 mod files;
+mod guesses;
 mod lookup;
 mod names;
+mod nodes;
+mod readable;
+mod report;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -27,11 +36,14 @@ use std::sync::Arc;
 
 use page::Page;
 use serde::Serialize;
+use simulation::assumptions::Guess;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
 pub(crate) use self::desk::{Refused, desk};
 pub use self::desk::{is_marked, start_folder};
+pub(crate) use self::readable::readable;
+pub use self::report::Entry;
 use self::unsimulated::Unsimulated;
 pub(crate) use self::unsimulated::of_program;
 use crate::errors::{Place, Problem, Report, Sources};
@@ -49,7 +61,7 @@ pub struct Outcome {
     pub exit: Option<i32>,
     pub stdout: String,
     pub stderr: String,
-    /// Both, in the order in which they were printed.
+    /// Both, in the order in which they were printed, as text that a page can show.
     #[serde(skip)]
     pub output: String,
     /// Names in the command for which those of the run were typed.
@@ -81,6 +93,14 @@ pub struct PageRun {
 /// A page while it runs.
 pub(super) struct Following {
     pub run: PageRun,
+    /// The name of its file.
+    pub name: String,
+    /// What has been guessed for the command that is being typed, with subject and detail.
+    guesses: Vec<(Guess, String, String)>,
+    /// Nodes that are guessed and that no command has named yet, with what they are taken for.
+    nodes: Vec<(String, &'static str)>,
+    /// Lines of the blocks that were saved.
+    used: BTreeSet<usize>,
     /// The terminal for commands that name none.
     pub terminal: TerminalId,
     pub named: BTreeMap<String, TerminalId>,
@@ -107,7 +127,9 @@ pub(super) struct Following {
 }
 
 /// A command that keeps running.
+#[derive(Clone, Copy)]
 pub(super) struct Open {
+    pub at: TerminalId,
     pub process: ProcessId,
     /// Its number on the page.
     pub command: usize,
@@ -136,8 +158,12 @@ pub(super) fn compile(script: &Script, sources: &Sources) -> Result<Compiled, Ve
 }
 
 impl Following {
-    pub fn new(page: Arc<Page>) -> Self {
+    pub fn new(page: Arc<Page>, name: &str) -> Self {
         Following {
+            name: name.to_owned(),
+            guesses: Vec::new(),
+            nodes: if source::describes_cluster(&page) { Vec::new() } else { nodes::Nodes::of(&page).guessed() },
+            used: BTreeSet::new(),
             variables: page::open_variables(&page),
             run: PageRun { page, outcomes: BTreeMap::new() },
             terminal: TerminalId(0),
@@ -154,10 +180,6 @@ impl Following {
             unsimulated: Unsimulated::default(),
         }
     }
-
-    pub fn finish(self) -> PageRun {
-        self.run
-    }
 }
 
 impl PageRun {
@@ -171,11 +193,5 @@ impl PageRun {
     pub fn has_whole_output(&self, number: usize, command: &page::Command) -> bool {
         let first = (number + 1).saturating_sub(command.shown.as_ref().map_or(1, |shown| shown.commands.max(1)));
         (first..=number).all(|number| self.outcomes.get(&number).is_some_and(|outcome| outcome.skipped.is_none()))
-    }
-
-    /// The results as a JSON list, in the order of the page.
-    pub fn report(&self) -> String {
-        let all: Vec<&Outcome> = self.outcomes.values().collect();
-        serde_json::to_string_pretty(&all).unwrap_or_default() + "\n"
     }
 }

@@ -5,13 +5,14 @@ use std::sync::LazyLock;
 
 use page::{Command, Place};
 use regex::Regex;
+use simulation::assumptions::Guess;
 use simulation::session::Session;
 use simulation::session::workstation::is_program;
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::objects::{Kind, json};
 
-use super::Following;
 use super::lookup::look_up;
+use super::{Following, blanks};
 
 /// The port at which etcd serves clients.
 const ETCD: u64 = 2_379;
@@ -30,15 +31,31 @@ fn without_highlights(text: &str) -> String {
 
 impl Following {
     /// The error says what is missing.
-    pub fn filled(&self, command: &Command, session: &Session) -> Result<String, String> {
-        let text = without_highlights(&page::translate(&command.text, &self.names));
+    pub fn filled(&mut self, command: &Command, session: &Session) -> Result<String, String> {
+        let translated = page::translate(&command.text, &self.names);
+        self.note_renamed(&command.text, &translated);
+        let straight = page::straightened(&translated);
+        let text = without_highlights(straight.as_ref().unwrap_or(&translated));
+        for (is_retyped, what) in [
+            (command.pasted, "the no-break spaces"),
+            (straight.is_some(), "the typographic quotes or dashes"),
+            (straight.is_none() && text != translated, "the backticks"),
+        ] {
+            if is_retyped {
+                self.guess(Guess::Retyped, what, "");
+            }
+        }
         let mut filled = text.clone();
         for placeholder in page::placeholders(&text).into_iter().rev() {
-            let found = page::fill(&placeholder, &self.printed);
+            let found = blanks::etcd_revision(session, &placeholder, &text);
+            let found = found.or_else(|| page::fill(&placeholder, &self.printed));
             let alone = placeholder.before.is_empty() && placeholder.behind.is_empty();
             let found = found.or_else(|| look_up(session, placeholder.object.filter(|_| alone)?));
-            match found {
-                Some(value) => filled.replace_range(placeholder.range.clone(), &value),
+            match found.or_else(|| blanks::part_of_name(session, &placeholder)) {
+                Some(value) => {
+                    self.guess(Guess::Placeholder, &text[placeholder.range.clone()], &value);
+                    filled.replace_range(placeholder.range.clone(), &value);
+                }
                 None => return Err(format!("nothing printed so far fits `{}`", &text[placeholder.range])),
             }
         }
@@ -46,11 +63,14 @@ impl Following {
             for variable in page::variables(&filled.clone(), &self.variables).into_iter().rev() {
                 let found = page::fill(&variable, &self.printed);
                 if let Some(value) = found.or_else(|| look_up(session, variable.object?)) {
+                    self.guess(Guess::Placeholder, &format!("${}", variable.text), &value);
                     filled.replace_range(variable.range, &value);
                 }
             }
         }
-        Ok(with_known_addresses(&filled, session))
+        let typed = with_known_addresses(&filled, session);
+        self.note_renamed(&filled, &typed);
+        Ok(typed)
     }
 
     /// Keeps what the run calls the things that an output names.

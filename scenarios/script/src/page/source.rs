@@ -39,6 +39,14 @@ pub(super) fn of(page: &Page) -> String {
     lines.lines.join("\n")
 }
 
+/// Whether a directive says which cluster the page has.
+pub(super) fn describes_cluster(page: &Page) -> bool {
+    page.steps.iter().any(|step| match step {
+        Step::Directive { directive: Directive::Script(text), .. } => text.contains("cluster("),
+        step => matches!(step, Step::Directive { directive: Directive::Cluster(_), .. }),
+    })
+}
+
 /// Starts the cluster: the one that the page describes, or one like the learner's.
 fn start(page: &Page, lines: &mut Lines<'_>) {
     let directives = || {

@@ -1,5 +1,6 @@
 //! The manual's page about limits: the text of `limits.txt`, with the tables from which runs take their messages.
 
+use super::guesses;
 use super::table::ROWS;
 use crate::budget;
 use crate::ignored::{self, Row};
@@ -7,8 +8,10 @@ use crate::ignored::{self, Row};
 /// The page `docs/reference/limits.md`.
 pub fn markdown() -> String {
     let setting = |setting: Option<&str>| setting.unwrap_or_default().to_owned();
-    let shortcuts = ROWS.iter().map(|row| {
-        vec![format!("`{}`", row.id), row.manual.0.to_owned(), row.manual.1.to_owned(), setting(row.setting)]
+    let guesses = guesses::ROWS.iter().map(|row| (row.id, row.manual, row.setting));
+    let shortcuts = ROWS.iter().map(|row| (row.id, row.manual, row.setting)).chain(guesses);
+    let shortcuts = shortcuts.map(|(id, (when, assumed), change)| {
+        vec![format!("`{id}`"), when.to_owned(), assumed.to_owned(), setting(change)]
     });
     let (kinds, fields): (Vec<&Row>, Vec<&Row>) = ignored::rows().iter().partition(|row| row.whole_kind);
     let kinds = kinds.into_iter().map(|row| vec![row.of.clone(), row.assumed.clone(), setting(row.setting.as_deref())]);

@@ -1,8 +1,9 @@
 //! What a run relied on that is not simulated, in words for users.
 //!
 //! Components report shortcuts where they take them, and `table` has the words for these. Parts of manifests come from
-//! [`ignored`]. `limits` makes the manual's page of both tables.
+//! [`ignored`]. `guesses` has those about lessons. `limits` makes the manual's page of these tables.
 
+mod guesses;
 mod limits;
 mod table;
 
@@ -11,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use wavetank_engine::shortcut::Taken;
 
+pub use self::guesses::Guess;
 pub use self::limits::markdown;
 use crate::ignored::{self, Ignored};
 
@@ -63,21 +65,11 @@ impl Assumption {
 impl From<Taken> for Assumption {
     fn from(taken: Taken) -> Self {
         let row = table::row(taken.shortcut);
-        let values = [("object", &taken.object), ("subject", &taken.subject), ("detail", &taken.detail)];
-        let filled = |template: &str| {
-            // In one pass, as a user's text may have braces.
-            let mut parts = template.split('{');
-            let first = parts.next().unwrap_or_default().to_owned();
-            parts.fold(first, |text, part| {
-                let value =
-                    |(name, value): &(&str, &String)| Some(quoted(value) + part.strip_prefix(name)?.strip_prefix('}')?);
-                text + values.iter().find_map(value).unwrap_or_else(|| format!("{{{part}")).as_str()
-            })
-        };
+        let values = [("object", &*taken.object), ("subject", &*taken.subject), ("detail", &*taken.detail)];
         Assumption {
             id: row.id.to_owned(),
-            what: filled(row.what),
-            assumed: filled(row.assumed),
+            what: filled(row.what, &values),
+            assumed: filled(row.assumed, &values),
             setting: row.setting.map(str::to_owned),
             subject: quoted(&taken.subject),
             object: quoted(&taken.object),
@@ -115,6 +107,16 @@ impl Assumption {
             })
         })
     }
+}
+
+/// A template with values in the place of their names. In one pass, as a user's text may have braces.
+fn filled(template: &str, values: &[(&str, &str)]) -> String {
+    let mut parts = template.split('{');
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| {
+        let value = |(name, value): &(&str, &str)| Some(quoted(value) + part.strip_prefix(name)?.strip_prefix('}')?);
+        text + values.iter().find_map(value).unwrap_or_else(|| format!("{{{part}")).as_str()
+    })
 }
 
 /// A user's text on one line, cut to its beginning.

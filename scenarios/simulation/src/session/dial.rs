@@ -283,7 +283,7 @@ impl Dial {
             argv,
             stdin: body["stdin"].as_str().map(|text| BASE64_STANDARD.decode(text).unwrap_or_default()),
             terminal: body["tty"] == true,
-            open: self.streamed.is_some() || self.live && body["stdin"].is_string(),
+            open: self.streamed.is_some() || self.live,
             streamed: self.streamed.is_some(),
         });
         None

@@ -127,7 +127,10 @@ impl Kubectl {
                 if let (Ok(EngineAnswer::Object(pod)), Some(call)) = (&reply.result, call)
                     && matches!(call.subresource.as_deref(), Some("log" | "exec"))
                 {
-                    self.dial = Some(Box::new(Dial::new(pod.clone(), call, self.live)));
+                    // Other verbs, such as `cp`, read the output of their command themselves.
+                    let is_shown = self.program.process.argv.iter().any(|word| word == "exec")
+                        || call.body.as_ref().is_some_and(|body| body["stdin"].is_string());
+                    self.dial = Some(Box::new(Dial::new(pod.clone(), call, self.live && is_shown)));
                     return false;
                 }
                 let answer = match (reply.result, call) {

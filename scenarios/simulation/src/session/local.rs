@@ -19,7 +19,10 @@ impl Session {
         if listener.node.is_empty() {
             return Some(self.request_api(path));
         }
-        let reply = self.request_pod(&listener, path);
+        let reply = match self.etcd_behind(&listener) {
+            Some(member) => self.ask_etcd(member, path).map(Reply::Http),
+            None => self.request_pod(&listener, path),
+        };
         Some(match reply {
             Some(Reply::Http(reply)) => {
                 Exit { code: 0, stdout: String::from_utf8_lossy(&reply.body).into_owned(), stderr: String::new() }

@@ -11,6 +11,7 @@ mod dial;
 mod endings;
 mod etcd;
 mod etcd_callers;
+mod etcd_http;
 mod etcd_terms;
 mod etcdctl;
 mod faults;
@@ -620,7 +621,7 @@ impl Session {
         }
         match asked.job {
             Some(Job::Run(command)) => {
-                let open = command.open.then(|| command.id());
+                let open = (command.open && command.stdin.is_some()).then(|| command.id());
                 self.world.run_command(command);
                 if let Some(command) = open {
                     self.connect_input(process, command);

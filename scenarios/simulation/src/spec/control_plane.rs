@@ -140,6 +140,27 @@ fn processes(programs: &[Program]) -> Result<Vec<SchedulerSpec>, String> {
     }
 }
 
+/// Sets the name and the taint of the first node of a cluster that is like an installer's.
+pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(), String> {
+    let Some(value) = value else { return Ok(()) };
+    let mut map = value.as_object().filter(|_| setup.like.is_some()).cloned().unwrap_or_default();
+    let tainted = map.remove("tainted");
+    let is_valid = map.keys().all(|key| key == "name") && tainted.as_ref().is_none_or(Value::is_boolean);
+    let first = setup.nodes.first().filter(|_| is_valid && (tainted.is_some() || !map.is_empty()));
+    let first = first.ok_or_else(|| {
+        format!("`control_plane` needs `like`, and is a map like #{{ name: \"a\", tainted: false }}, not {value}")
+    })?;
+    let name = super::node(first.clone(), &Value::Object(map))?.name;
+    if setup.nodes[1..].iter().any(|node| node.name == name) {
+        return Err(format!("two nodes have the name \"{name}\""));
+    }
+    wavetank_engine::bootstrap::name_control_plane(setup, &name);
+    if tainted == Some(Value::Bool(false)) {
+        setup.nodes[0].taints.clear();
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

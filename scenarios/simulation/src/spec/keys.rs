@@ -33,6 +33,12 @@ pub const CLUSTER: &[Key] = &[
             Without it, `kube-system` is empty",
     ),
     key(
+        "control_plane",
+        "#{ name: \"controlplane\" }",
+        "with `like`: the `name` of the first control plane node (default: the installer's); `tainted: false` lets it run \
+            any pod",
+    ),
+    key(
         "nodes",
         "5",
         "number of nodes (default 3), named `worker-1`, `worker-2` …; or a list with a map for each node, see below. With \

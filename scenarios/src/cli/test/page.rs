@@ -70,7 +70,10 @@ fn differences(run: &PageRun) -> String {
         let whole: String = block.1[last..].iter().map(|outcome| outcome.output.as_str()).collect();
         let results =
             [compare(&shown.text, &outcome.output, &command.text), compare(&shown.text, &whole, &command.text)];
-        if results.iter().any(|result| !matches!(result, Comparison::Differs { .. })) {
+        // A page may have binary output as it was printed.
+        let raw = || compare(&shown.text, &outcome.stdout, &command.text);
+        let is_right = |result: &Comparison| !matches!(result, Comparison::Differs { .. });
+        if results.iter().any(is_right) || outcome.stdout.contains('\0') && is_right(&raw()) {
             continue;
         }
         let [Comparison::Differs { reason, first: (wanted, found) }, _] = &results else { continue };

@@ -1,21 +1,26 @@
 //! The steps of a page: types a command where it belongs, and lets time pass.
 
+mod lasting;
 mod settle;
+mod terminals;
 
 use page::{Command, Directive, Place, Step};
 use regex::Regex;
 use rhai::Dynamic;
+use simulation::assumptions::Guess;
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
+use self::lasting::{follows_container, line_lasts, program_lasts};
 use self::settle::{is_left_alone, settle};
+use self::terminals::{end_section, terminal_for};
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
 use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
-use crate::page::{Following, Open, Outcome, of_program};
+use crate::page::{Following, Open, Outcome, readable};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 const PATIENCE: Nanos = 900_000_000_000;
@@ -28,8 +33,6 @@ const LONG_LOOK: Nanos = 90_000_000_000;
 /// How often and after what time `kubectl top` is typed again. [ns]
 const METRICS_TRIES: usize = 6;
 const METRICS_WAIT: Nanos = 15_000_000_000;
-/// How long a program has to end after Ctrl-D or Ctrl-C. [ns]
-const SOON: Nanos = 5_000_000_000;
 
 /// Carries out a step of the page, whose number is the argument.
 pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -85,7 +88,11 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         following.link_folder(session, at, &text);
         session.world().revision()
     };
-    let text = with_closed_documents(&text);
+    let closed = with_closed_documents(&text);
+    if closed != text {
+        with(call, |following| following.guess(Guess::Retyped, "the indented end of the here-document", ""))?;
+    }
+    let text = closed;
     let (missed, _) = borrow(call.host).session()?.world().missing_programs();
     let process = type_in(call, at, &text)?;
     if let Some(input) = &command.input {
@@ -106,6 +113,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         if !lacks_metrics(call, process, &text)? {
             break;
         }
+        with(call, |following| following.guess(Guess::Retry, "the metrics server has no figures yet", "try again"))?;
         let later = borrow(call.host).now().saturating_add(METRICS_WAIT);
         pass_to(call, later)?;
         process = type_in(call, at, &text)?;
@@ -116,7 +124,8 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         borrow(call.host).flush(process)?;
         outcome.exit = Some(exit.code);
         let known = borrow(call.host).processes.get(&process).cloned().unwrap_or_default();
-        (outcome.stdout, outcome.stderr, outcome.output) = (known.stdout, known.stderr, known.output);
+        outcome.output = readable(&known.output).into_owned();
+        (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
     } else if goes_on {
         let mut host = borrow(call.host);
         host.background += 1;
@@ -124,9 +133,13 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         host.processes.entry(process).or_default().number = Some(job);
     }
     if goes_on {
-        outcome.output =
-            borrow(call.host).processes.get(&process).map(|known| known.output.clone()).unwrap_or_default();
+        outcome.output = borrow(call.host)
+            .processes
+            .get(&process)
+            .map(|known| readable(&known.output).into_owned())
+            .unwrap_or_default();
     }
+    report_guesses(call, command)?;
     let missing = missing_program(call, process, missed)?;
     let missing = missing.as_deref();
     let unsimulated = with(call, |following| following.unsimulated.reason(command, missing, &outcome.output))?;
@@ -147,7 +160,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     with(call, |following| {
         following.printed.push(format!("{}{}", outcome.stdout, outcome.stderr));
         if outcome.exit.is_none() {
-            following.open.push(Open { process, command: number, level: following.level });
+            following.open.push(Open { at, process, command: number, level: following.level });
         }
         following.run.outcomes.insert(number, outcome);
     })?;
@@ -180,8 +193,20 @@ fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: String
     let first = outcome.command.lines().next().unwrap_or_default();
     borrow(call.host).say(Kind::Simulator, &format!("· left out: {first}   ({reason})"))?;
     outcome.skipped = Some(reason);
-    with(call, |following| following.run.outcomes.insert(number, outcome))?;
-    Ok(())
+    with(call, |following| {
+        following.forget_guesses();
+        following.run.outcomes.insert(number, outcome);
+    })
+}
+
+/// Shows what was guessed for a command that has been typed.
+fn report_guesses(call: &Call<'_>, command: &Command) -> Fallible<()> {
+    let without_tls = borrow(call.host).session()?.take_without_tls();
+    let assumptions = with(call, |following| {
+        without_tls.into_iter().for_each(|client| following.guess(Guess::EtcdTls, client, ""));
+        following.take_guesses(command)
+    })?;
+    assumptions.into_iter().try_for_each(|assumption| borrow(call.host).assume(assumption))
 }
 
 /// A command that the page expects to fail has to.
@@ -195,85 +220,12 @@ fn check_failure(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Falli
     Ok(())
 }
 
-/// The terminal in which a command is typed, with a shell that asks for one; `None` if it belongs into a container and
-/// no shell is open there.
-fn terminal_for(call: &Call<'_>, command: &Command) -> Fallible<Option<TerminalId>> {
-    let main = with(call, |following| following.terminal)?;
-    let at = match &command.terminal {
-        None => main,
-        Some(name) => match with(call, |following| following.named.get(name).copied())? {
-            Some(at) => at,
-            None => {
-                let new = borrow(call.host).session()?.open_terminal(Some(main)).unwrap_or(main);
-                with(call, |following| following.named.insert(name.clone(), new))?;
-                new
-            }
-        },
-    };
-    let inside = borrow(call.host).session()?.is_remote(at);
-    if command.place == Place::Container {
-        let opened = inside || reopen_shell(call, command, at)?;
-        return Ok(opened.then_some(at));
-    }
-    if inside || command.place == Place::Machine && borrow(call.host).session()?.is_on_node(at) {
-        leave_shell(call, at)?;
-    }
-    if borrow(call.host).session()?.prompt(at).is_some() {
-        return Ok(Some(at));
-    }
-    // Something goes on there: a reader opens another terminal.
-    let new = borrow(call.host).session()?.open_terminal(Some(at)).unwrap_or(at);
-    with(call, |following| match &command.terminal {
-        None => following.terminal = new,
-        Some(name) => drop(following.named.insert(name.clone(), new)),
-    })?;
-    Ok(Some(new))
-}
-
-/// Types the command again that has opened the shell in a container, if that shell has ended; false if it does not open
-/// one.
-fn reopen_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<bool> {
-    let page = with(call, |following| following.run.page.clone())?;
-    let Some(opener) = command.opened_by.and_then(|number| page.commands().nth(number)) else { return Ok(false) };
-    let Ok(text) = filled(call, opener)? else { return Ok(false) };
-    if borrow(call.host).session()?.prompt(at).is_none() {
-        return Ok(false);
-    }
-    let process = type_in(call, at, &text)?;
-    wait(call, at, process, &text, opener)?;
-    Ok(borrow(call.host).session()?.is_remote(at))
-}
-
 /// The command as a reader types it here, or what is missing for it.
 fn filled(call: &Call<'_>, command: &Command) -> Fallible<Result<String, String>> {
     let mut host = borrow(call.host);
     let host = &mut *host;
-    let (Some(session), Some(following)) = (&host.session, &host.page) else { return Ok(Ok(command.text.clone())) };
+    let (Some(session), Some(following)) = (&host.session, &mut host.page) else { return Ok(Ok(command.text.clone())) };
     Ok(following.filled(command, session))
-}
-
-/// Ends the shell in a container or on a node, as a reader does before typing kubectl again.
-fn leave_shell(call: &Call<'_>, at: TerminalId) -> Fallible<()> {
-    for interrupt in [false, true, false] {
-        let mut host = borrow(call.host);
-        let session = host.session()?;
-        if !session.is_remote(at) && !session.is_on_node(at) {
-            return Ok(());
-        }
-        if interrupt {
-            session.interrupt_terminal(at)
-        } else {
-            session.end_input(at)
-        }
-        let deadline = host.now().saturating_add(SOON);
-        drop(host);
-        pass_until(call, deadline, Test::Always, &mut || {
-            let mut host = borrow(call.host);
-            let session = host.session()?;
-            Ok(!session.is_remote(at) && !session.is_on_node(at))
-        })?;
-    }
-    Ok(())
 }
 
 /// Waits until a command is done; true if it goes on, as a watch does.
@@ -289,23 +241,30 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
         return Ok(false);
     }
     let awaited = borrow(call.host).session()?.awaited(at);
+    // In a container only the text says whether the command goes on: the machine runs the kubectl that leads there.
+    let running = match command.place {
+        Place::Container => Vec::new(),
+        _ => borrow(call.host).session()?.running_at(at),
+    };
+    let lasts = awaited != Some(Awaited::RestOfCommand)
+        && (line_lasts(text) || running.iter().any(|words| program_lasts(words)));
     // A program in a container, such as mysql, is typed into by the next commands of the page.
     if awaited == Some(Awaited::Input)
+        && !lasts
         && (command.place == Place::Container || borrow(call.host).session()?.is_remote(at))
     {
         borrow(call.host).session()?.accept_program(process);
         borrow(call.host).collect()?;
         return Ok(false);
     }
-    // In a container only the text says whether the command goes on: the machine runs the kubectl that leads there.
-    let running = match command.place {
-        Place::Container => Vec::new(),
-        _ => borrow(call.host).session()?.running_at(at),
-    };
-    if awaited.is_none() && (is_endless_loop(text) || running.iter().any(|words| goes_on(words))) {
+    if lasts || awaited.is_none() && running.iter().any(|words| follows_container(words)) {
         // A reader looks on until what the page shows is there, or a container that was started has ended.
         let lines = command.shown.as_ref().map_or(0, |shown| shown.text.lines().count());
-        let lines = if running.iter().any(|words| runs_container(words)) { usize::MAX } else { lines };
+        let lines = if running.iter().any(|words| follows_container(words) && words.iter().any(|word| word == "run")) {
+            usize::MAX
+        } else {
+            lines
+        };
         let alone = with(call, |following| is_left_alone(&following.run.page, command))?;
         pass_until(call, deadline(if alone { LOOK } else { LONG_LOOK }), Test::Always, &mut || {
             let printed = |id| borrow(call.host).processes.get(&id).map_or(0, |known| known.output.lines().count());
@@ -316,29 +275,6 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
     }
     wait_for_prompt(call, at, process, deadline(PATIENCE))?;
     Ok(poll(call, process)?.is_none())
-}
-
-/// Whether a program is `kubectl run`, which ends with its container.
-fn runs_container(words: &[String]) -> bool {
-    words.first().is_some_and(|name| matches!(name.as_str(), "kubectl" | "k")) && words.iter().any(|word| word == "run")
-}
-
-/// Whether a program goes on until it is stopped.
-fn goes_on(words: &[String]) -> bool {
-    let name = words.first().map_or("", |name| name.rsplit('/').next().unwrap_or(name));
-    let has = |flags: &[&str]| words.iter().any(|word| flags.contains(&word.as_str()));
-    let plain: Vec<&str> = words.iter().skip(1).map(String::as_str).filter(|word| !word.starts_with('-')).collect();
-    match name {
-        "watch" | "top" | "htop" => true,
-        "kubectl" | "k" => {
-            has(&["-w", "--watch", "--watch=true", "--watch-only", "-f", "--follow", "--follow=true"])
-                && plain.iter().any(|verb| matches!(*verb, "get" | "events" | "logs"))
-                || plain.iter().take(3).any(|verb| matches!(*verb, "port-forward" | "proxy" | "attach" | "run"))
-        }
-        "tail" | "journalctl" => has(&["-f", "-F", "--follow"]),
-        "etcdctl" => plain.iter().any(|verb| matches!(*verb, "watch" | "keep-alive" | "lock" | "elect")),
-        _ => false,
-    }
 }
 
 /// The command with its here-documents ended: pages indent the end mark with the block, and a shell would not find it.
@@ -360,49 +296,10 @@ fn with_closed_documents(text: &str) -> String {
     all.collect::<Vec<_>>().join("\n")
 }
 
-/// Whether a command is a loop without an end.
-fn is_endless_loop(text: &str) -> bool {
-    let words: Vec<&str> =
-        text.split(|c: char| c.is_whitespace() || c == ';').filter(|word| !word.is_empty()).collect();
-    words.windows(2).any(|pair| matches!(pair, ["while", "true" | ":" | "sleep"] | ["until", "false"]))
-        || text.contains("for ((;;))")
-}
-
-/// Ends what goes on in terminals that were opened in an earlier section.
-fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
-    let ended = with(call, |following| {
-        let (ended, open): (Vec<Open>, Vec<Open>) =
-            std::mem::take(&mut following.open).into_iter().partition(|open| open.level >= level);
-        following.open = open;
-        ended
-    })?;
-    for Open { process, command, .. } in ended {
-        stop(call, process, command)?;
-    }
-    Ok(())
-}
-
 /// Ends all that still goes on, at the end of the page.
 pub(crate) fn end_page(call: &Call<'_>) -> Fallible<Dynamic> {
     end_section(call, 0)?;
     Ok(Dynamic::UNIT)
-}
-
-fn stop(call: &Call<'_>, process: ProcessId, command: usize) -> Fallible<()> {
-    let mut host = borrow(call.host);
-    host.collect()?;
-    host.session()?.kill(process);
-    host.collect()?;
-    host.flush(process)?;
-    let known = host.processes.get(&process).cloned().unwrap_or_default();
-    let missing = host.session()?.take_missing(process);
-    drop(host);
-    with(call, |following| {
-        if let Some(outcome) = following.run.outcomes.get_mut(&command) {
-            outcome.skipped = outcome.skipped.take().or_else(|| missing.first().map(|name| of_program(name)));
-            (outcome.stdout, outcome.stderr, outcome.output) = (known.stdout, known.stderr, known.output);
-        }
-    })
 }
 
 /// Sets a shell variable to a part of what was printed.

@@ -134,7 +134,12 @@ impl Session {
                 }
                 process
             }
-            "etcdctl" => self.start_etcdctl(Tool::Etcdctl, args.to_vec(), stdin, env),
+            "etcdctl" => {
+                if lacks_certificate(args, &env) {
+                    self.note_without_tls("etcdctl");
+                }
+                self.start_etcdctl(Tool::Etcdctl, args.to_vec(), stdin, env)
+            }
             "etcdutl" => self.start_etcdctl(Tool::Etcdutl, args.to_vec(), stdin, env),
             _ => return false,
         };
@@ -434,6 +439,13 @@ fn from_environment(env: &[(String, String)], args: &[String]) -> Vec<String> {
         words.push(format!("--kubeconfig={path}"));
     }
     words
+}
+
+/// Whether etcdctl connects to a member, and has no certificate to show.
+fn lacks_certificate(args: &[String], env: &[(String, String)]) -> bool {
+    const OFFLINE: [&str; 5] = ["--help", "-h", "completion", "help", "version"];
+    let is_fine = |arg: &String| arg.starts_with("--cert") || OFFLINE.contains(&arg.as_str());
+    !args.is_empty() && !args.iter().any(is_fine) && !env.iter().any(|(name, _)| name == "ETCDCTL_CERT")
 }
 
 /// What kubectl in a pod takes from its account.

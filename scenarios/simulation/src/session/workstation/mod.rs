@@ -7,6 +7,7 @@
 //! * `tools` – programs for clusters and nodes, such as minikube and crictl.
 //! * `network` – HTTP to local ports, to the cluster, and to saved web pages (`web`); `downloads` – programs
 //!   that guides download.
+//! * `screen` – the rounds of `watch`.
 //! * `node_files` – files that nodes have from this machine: static pods and folders of volumes.
 
 mod certificates;
@@ -18,6 +19,7 @@ mod node_files;
 mod node_ports;
 pub mod project;
 mod proxy;
+mod screen;
 mod tools;
 mod web;
 
@@ -32,6 +34,7 @@ use wavetank_engine::shortcut::Shortcut;
 pub(super) use self::clients::{Caller, Client};
 pub use self::machine::{Desk, is_program};
 use self::node_files::Manifests;
+use self::screen::Screen;
 use self::tools::Rest;
 use self::web::Web;
 pub use self::web::{URLS, saved_as, saved_pages};
@@ -69,6 +72,8 @@ pub(super) struct Workstation {
     /// Programs that wait until the API server answers.
     starting: Vec<(Caller, Rest)>,
     manifests: Manifests,
+    /// The latest client that has reached etcd without TLS.
+    without_tls: Option<&'static str>,
 }
 
 /// The shell that is opened on a node.
@@ -89,7 +94,7 @@ struct Terminal {
     rest: Vec<u8>,
     errors: bool,
     /// What `watch` has printed last.
-    screen: Vec<u8>,
+    screen: Screen,
 }
 
 /// Number of a terminal, from 0.
@@ -115,28 +120,8 @@ impl Terminal {
             prompted: String::new(),
             rest: Vec::new(),
             errors: false,
-            screen: Vec::new(),
+            screen: Screen::default(),
         }
-    }
-}
-
-/// What `watch` prints before each round, to clear the screen.
-const CLEAR: &str = "\x1b[H\x1b[J";
-
-impl Terminal {
-    /// The rounds of `watch` as text: without its heading, and only those that differ from the one before.
-    fn without_repeated_screens(&mut self, data: Vec<u8>) -> Vec<u8> {
-        let text = String::from_utf8_lossy(&data);
-        let Some((before, rounds)) = text.split_once(CLEAR) else { return data };
-        let mut shown = before.as_bytes().to_vec();
-        for round in rounds.split(CLEAR) {
-            let round = round.split_once("\n\n").map_or(round, |(_, body)| body);
-            if round.as_bytes() != self.screen {
-                self.screen = round.as_bytes().to_vec();
-                shown.extend_from_slice(round.as_bytes());
-            }
-        }
-        shown
     }
 }
 
@@ -162,6 +147,7 @@ impl Session {
             cluster: "kind".to_owned(),
             starting: Vec::new(),
             manifests,
+            without_tls: None,
         }));
         self.open_terminal(None);
     }
@@ -193,7 +179,7 @@ impl Session {
         {
             (terminal.command, terminal.last, terminal.own) = (Some(process), Some(process), own);
             terminal.prompted = prompted;
-            terminal.screen.clear();
+            terminal.screen = Screen::default();
             station.machine.input(terminal.shell, text.as_bytes());
             station.machine.input(terminal.shell, b"\n");
         }
@@ -297,6 +283,17 @@ impl Session {
         own.into_iter().map(|(_, name)| name).collect()
     }
 
+    /// Takes the latest client that an installer's etcd would have refused for lack of TLS.
+    pub fn take_without_tls(&mut self) -> Option<&'static str> {
+        self.workstation.as_mut()?.without_tls.take()
+    }
+
+    fn note_without_tls(&mut self, client: &'static str) {
+        if let Some(station) = self.workstation.as_mut().filter(|_| self.world.setup().like.is_some()) {
+            station.without_tls = Some(client);
+        }
+    }
+
     /// The files below the home directory that commands have written. Those in the folder in which terminals start have
     /// paths relative to it.
     pub(super) fn written_files(&self) -> Vec<SavedFile> {
@@ -394,7 +391,7 @@ impl Session {
             return;
         };
         let (before, errors) = (std::mem::take(&mut terminal.rest), terminal.errors);
-        let mut data = terminal.without_repeated_screens(output.data);
+        let mut data = terminal.screen.without_repetitions(output.data);
         let prompted = std::mem::take(&mut terminal.prompted);
         if !prompted.is_empty() && data.starts_with(prompted.as_bytes()) {
             data.drain(..prompted.len());

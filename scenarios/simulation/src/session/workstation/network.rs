@@ -7,7 +7,7 @@ use kubectl::Listener;
 use wavetank_engine::container::{Address, HttpReply, HttpRequest, NetError, Reply, Request};
 use wavetank_engine::objects::{Kind, Uid, json};
 
-use super::super::Session;
+use super::super::{Session, etcd_http};
 use super::clients::Caller;
 use super::downloads;
 use crate::files::Refusal;
@@ -40,6 +40,7 @@ impl Session {
                 Place::Here
                     if self.listener_at(*port).is_some()
                         || API_PORTS.contains(port)
+                        || self.etcd_on_node(0, *port).is_some()
                         || self.published(*port).is_some() =>
                 {
                     Some(Reply::Connected { address: "127.0.0.1".to_owned() })
@@ -58,7 +59,10 @@ impl Session {
                 match place {
                     Place::Here if API_PORTS.contains(&http.port) => self.ask_api(id, &http),
                     Place::Here => self.ask_local(id, &http),
-                    Place::At(address) => self.send_to_cluster(id, address, request),
+                    Place::At(address) => match self.etcd_at(address, http.port) {
+                        Some(member) => Some(self.etcd_reply(member, http.port, &http)),
+                        None => self.send_to_cluster(id, address, request),
+                    },
                     Place::Saved => Some(self.saved_reply(&http)),
                     Place::Nowhere => Some(Reply::Failed(NetError::NotFound)),
                 }
@@ -163,13 +167,19 @@ impl Session {
         let Some((process, listener)) = self.listener_at(http.port) else {
             return match self.published(http.port) {
                 Some(address) => self.send_to_cluster(id, address, Request::Http(http.clone())),
-                None => Some(self.ask_node(http).map_or(Reply::Failed(NetError::Refused), Reply::Http)),
+                None => Some(match self.etcd_on_node(0, http.port) {
+                    Some(member) => self.etcd_reply(member, http.port, http),
+                    None => self.ask_node(http).map_or(Reply::Failed(NetError::Refused), Reply::Http),
+                }),
             };
         };
         self.connected(process, http.port);
         if listener.node.is_empty() {
             self.start_proxied(Caller::Http(id), http, Vec::new());
             return None;
+        }
+        if let Some(member) = self.etcd_behind(&listener) {
+            return Some(self.etcd_reply(member, listener.port, http));
         }
         match self.pod_of(&listener) {
             None => Some(Reply::Failed(NetError::Reset)),
@@ -180,6 +190,20 @@ impl Session {
                 None
             }
         }
+    }
+
+    /// The etcd member that serves clients at an address.
+    fn etcd_at(&self, address: Ipv4Addr, port: u16) -> Option<u8> {
+        let setup = self.world.setup();
+        let node = (0..setup.control_planes()).find(|node| setup.node_ip(*node) == address)?;
+        self.etcd_on_node(node, port).filter(|_| port == etcd_http::CLIENTS)
+    }
+
+    fn etcd_reply(&mut self, member: u8, port: u16, http: &HttpRequest) -> Reply {
+        if port == etcd_http::CLIENTS && !http.tls {
+            self.note_without_tls("this request");
+        }
+        self.ask_etcd(member, &http.path).map_or(Reply::Failed(NetError::Refused), Reply::Http)
     }
 
     /// The address behind a port of this machine that belongs to a Service: clusters on a learner's machine publish

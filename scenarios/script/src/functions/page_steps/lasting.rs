@@ -1,0 +1,160 @@
+//! Which commands keep running until they are stopped.
+
+/// Most commands within each other: `sudo`, `kubectl exec`, `sh -c` …
+const DEEPEST: usize = 8;
+
+/// Words before a command that are no programs, and programs that run their arguments.
+const BEFORE: [&str; 14] =
+    ["!", "{", "do", "else", "env", "exec", "if", "nice", "nohup", "stdbuf", "sudo", "then", "time", "busybox"];
+
+/// When a program keeps running.
+enum When {
+    Always,
+    /// With one of these words, or letters among its options.
+    With(&'static [&'static str], &'static str),
+    Without(&'static [&'static str], &'static str),
+}
+
+#[rustfmt::skip]
+const PROGRAMS: [(&[&str], When); 14] = [
+    (&["htop", "redis-server", "socat", "watch"], When::Always),
+    (&["top"], When::Without(&[], "n")),
+    (&["ping", "ping6", "tcpdump"], When::Without(&["--count"], "cw")),
+    (&["stress", "stress-ng"], When::Without(&["--timeout"], "t")),
+    (&["tail"], When::With(&["--follow"], "fF")),
+    (&["journalctl", "crictl"], When::With(&["--follow"], "f")),
+    (&["nc", "ncat", "netcat"], When::With(&["--listen"], "l")),
+    (&["httpd"], When::With(&[], "f")),
+    (&["nginx"], When::With(&["daemon off;"], "")),
+    (&["python", "python3"], When::With(&["http.server", "SimpleHTTPServer"], "")),
+    (&["sleep"], When::With(&["infinity", "inf"], "")),
+    (&["etcdctl"], When::With(&["watch", "keep-alive", "lock", "elect"], "")),
+    (&["redis-cli"], When::With(&["monitor", "MONITOR", "subscribe", "SUBSCRIBE", "psubscribe", "--stat"], "")),
+    (&["minikube"], When::With(&["tunnel", "dashboard", "mount"], "")),
+];
+
+/// Whether a command line has a loop without an end, or a program that keeps running.
+pub(super) fn line_lasts(text: &str) -> bool {
+    script_lasts(text, 0)
+}
+
+/// Whether a program keeps running, or one that it starts in a container.
+pub(super) fn program_lasts(words: &[String]) -> bool {
+    lasts(words, 0)
+}
+
+/// Whether a program is `kubectl run` or `attach`, which ends with its container.
+pub(super) fn follows_container(words: &[String]) -> bool {
+    matches!(name(words), "kubectl" | "k") && verbs(words).any(|verb| matches!(verb, "run" | "attach"))
+}
+
+fn name(words: &[String]) -> &str {
+    words.first().map_or("", |name| name.rsplit('/').next().unwrap_or(name))
+}
+
+/// The first operands, among which is the verb: an option before it may have a value.
+fn verbs(words: &[String]) -> impl Iterator<Item = &str> {
+    let own = words.iter().skip(1).map(String::as_str).take_while(|word| *word != "--");
+    own.filter(|word| !word.starts_with('-')).take(3)
+}
+
+fn script_lasts(text: &str, depth: usize) -> bool {
+    text.contains("for ((;;))") || commands(text).iter().any(|words| lasts(words, depth))
+}
+
+fn lasts(words: &[String], depth: usize) -> bool {
+    let is_before = |word: &&String| BEFORE.contains(&word.as_str()) || word.starts_with('-') || word.contains('=');
+    let words = &words[words.iter().take_while(is_before).count()..];
+    let Some(arguments) = words.get(1..).filter(|_| depth < DEEPEST) else { return false };
+    let has = |all: &[&str], letters: &str| {
+        arguments.iter().any(|word| {
+            let options = word.strip_prefix('-').filter(|options| !options.starts_with('-')).unwrap_or_default();
+            all.contains(&word.as_str()) || options.contains(|c: char| letters.contains(c))
+        })
+    };
+    let first = arguments.first().map_or("", String::as_str);
+    match name(words) {
+        "while" => {
+            matches!(first, "true" | ":" | "sleep") || arguments == ["[", "1", "]"] || arguments == ["[", "true", "]"]
+        }
+        "until" => first == "false",
+        "sh" | "bash" | "ash" | "dash" | "zsh" => {
+            has(&[], "c") && arguments.iter().any(|script| script_lasts(script, depth + 1))
+        }
+        "kubectl" | "k" => {
+            let own = arguments.iter().take_while(|word| *word != "--").count();
+            let follows = ["-w", "--watch", "--watch=true", "--watch-only", "-f", "--follow", "--follow=true"];
+            let follows = arguments[..own].iter().any(|word| follows.contains(&word.as_str()));
+            verbs(words).any(|verb| match verb {
+                "get" | "events" | "logs" => follows,
+                "port-forward" | "proxy" => true,
+                "exec" | "debug" => arguments.get(own + 1..).is_some_and(|inside| lasts(inside, depth + 1)),
+                _ => false,
+            })
+        }
+        name => PROGRAMS.iter().find(|(names, _)| names.contains(&name)).is_some_and(|(_, when)| match when {
+            When::Always => true,
+            When::With(all, letters) => has(all, letters),
+            When::Without(all, letters) => !has(all, letters),
+        }),
+    }
+}
+
+/// The words of the simple commands of a script, without comments, here-documents, and what runs in the background.
+fn commands(text: &str) -> Vec<Vec<String>> {
+    let document = text.find("<<").and_then(|at| Some(at + text[at..].find('\n')?));
+    let mut letters = text[..document.unwrap_or(text.len())].chars().chain(['\n']).peekable();
+    let (mut all, mut words, mut word, mut quote) = (Vec::new(), Vec::new(), String::new(), None);
+    // The commands up to here are not in the background.
+    let mut ended = 0;
+    while let Some(c) = letters.next() {
+        match (quote, c) {
+            (Some(open), _) if c == open => quote = None,
+            (None | Some('"'), '\\') => word.extend(letters.next().filter(|c| *c != '\n')),
+            (None, '"' | '\'') => quote = Some(c),
+            (None, '#') if word.is_empty() => while letters.next_if(|c| *c != '\n').is_some() {},
+            (None, '&') if word.ends_with('>') || letters.peek() == Some(&'>') => word.push(c),
+            (None, ' ' | '\t' | '\n' | ';' | '|' | '&' | '(' | ')') => {
+                words.extend((!word.is_empty()).then(|| std::mem::take(&mut word)));
+                if !matches!(c, ' ' | '\t') {
+                    all.push(std::mem::take(&mut words));
+                }
+                if c == '&' && letters.next_if_eq(&'&').is_none() {
+                    let is_loop = all.last().is_some_and(|words: &Vec<String>| name(words) == "done");
+                    all.truncate(if is_loop { 0 } else { ended.min(all.len()) });
+                }
+                ended = if matches!(c, '\n' | ';') { all.len() } else { ended };
+            }
+            _ => word.push(c),
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn programs_that_keep_running_are_found_behind_others() {
+        for text in [
+            "kubectl exec -n shop web -- tail -n1 -f /log | grep x",
+            "kubectl exec web -- sh -c 'cd /; while true; do date; done'",
+            "sudo ETCDCTL_API=3 etcdctl --cert=a watch /",
+            "date && nc -lk -p 80 2>&1",
+            "ping web # until -c",
+        ] {
+            assert!(line_lasts(text), "{text}");
+        }
+        for text in [
+            "kubectl exec web -- ping -c 2 db",
+            "kubectl exec web -- grep -w get -f x",
+            "timeout 5 tail -f x",
+            "tail -f x | cat & sleep 1",
+            "echo 'watch it'",
+            "cat > a.sh <<E\nwatch ls\nE",
+        ] {
+            assert!(!line_lasts(text), "{text}");
+        }
+    }
+}

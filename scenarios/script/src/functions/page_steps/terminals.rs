@@ -1,0 +1,150 @@
+//! In which terminal a command of a page is typed, and the end of those that keep running.
+
+use page::{Command, Place};
+use simulation::assumptions::Guess;
+use simulation::session::Nanos;
+use simulation::session::workstation::TerminalId;
+
+use super::{filled, wait, with};
+use crate::call::Call;
+use crate::drive::{Test, pass_until, poll};
+use crate::errors::Fallible;
+use crate::functions::terminal::type_in;
+use crate::host::borrow;
+use crate::page::{Open, of_program, readable};
+
+/// How long a program has to end after Ctrl-D or Ctrl-C. [ns]
+const SOON: Nanos = 5_000_000_000;
+
+/// The terminal in which a command is typed, with a shell that asks for one; `None` if it belongs into a container and
+/// no shell is open there.
+pub(super) fn terminal_for(call: &Call<'_>, command: &Command) -> Fallible<Option<TerminalId>> {
+    let main = with(call, |following| following.terminal)?;
+    let named = command.terminal.as_ref().map(|name| with(call, |following| following.named.get(name).copied()));
+    let mut at = match named.transpose()? {
+        None => main,
+        Some(Some(at)) => at,
+        Some(None) => another(call, command, main)?,
+    };
+    let lasting = with(call, |following| following.open.iter().rev().find(|open| open.at == at).copied())?;
+    if let Some(open) = lasting
+        && poll(call, open.process)?.is_none()
+    {
+        match command.interrupts || needs_this_shell(call, command, at)? {
+            true => interrupt(call, open)?,
+            false => at = another(call, command, at)?,
+        }
+    }
+    let inside = borrow(call.host).session()?.is_remote(at);
+    if command.place == Place::Container {
+        let opened = inside || reopen_shell(call, command, at)?;
+        return Ok(opened.then_some(at));
+    }
+    if inside || command.place == Place::Machine && borrow(call.host).session()?.is_on_node(at) {
+        leave_shell(call, at)?;
+    }
+    let is_free = borrow(call.host).session()?.prompt(at).is_some();
+    Ok(Some(if is_free { at } else { another(call, command, at)? }))
+}
+
+/// Opens a terminal whose shell knows what that of `like` knows, for this command and those after it.
+fn another(call: &Call<'_>, command: &Command, like: TerminalId) -> Fallible<TerminalId> {
+    let new = borrow(call.host).session()?.open_terminal(Some(like)).unwrap_or(like);
+    with(call, |following| match &command.terminal {
+        None => following.terminal = new,
+        Some(name) => drop(following.named.insert(name.clone(), new)),
+    })?;
+    Ok(new)
+}
+
+/// Whether a command is for the shell in a container or on a node in which a program keeps running, and not for a second
+/// one: it leaves that shell, or the shell is the container's own process.
+fn needs_this_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<bool> {
+    let page = with(call, |following| following.run.page.clone())?;
+    let Some(opener) = command.opened_by.and_then(|number| page.commands().nth(number)) else { return Ok(false) };
+    let is_only = command.place == Place::Container && !opener.text.contains(" exec ");
+    let mut host = borrow(call.host);
+    let session = host.session()?;
+    Ok((session.is_remote(at) || session.is_on_node(at))
+        && (is_only || matches!(command.text.trim(), "exit" | "logout")))
+}
+
+/// Presses Ctrl-C, and waits for the prompt.
+fn interrupt(call: &Call<'_>, open: Open) -> Fallible<()> {
+    with(call, |following| following.open.retain(|other| other.process != open.process))?;
+    stop(call, open)?;
+    let deadline = borrow(call.host).now().saturating_add(SOON);
+    pass_until(call, deadline, Test::Always, &mut || Ok(borrow(call.host).session()?.prompt(open.at).is_some()))?;
+    Ok(())
+}
+
+/// Types the command again that has opened the shell in a container, if that shell has ended; false if it does not open
+/// one.
+fn reopen_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<bool> {
+    let page = with(call, |following| following.run.page.clone())?;
+    let Some(opener) = command.opened_by.and_then(|number| page.commands().nth(number)) else { return Ok(false) };
+    let Ok(text) = filled(call, opener)? else { return Ok(false) };
+    if borrow(call.host).session()?.prompt(at).is_none() {
+        return Ok(false);
+    }
+    with(call, |following| {
+        let again = format!("repeat the command at {}", following.place(opener.line));
+        following.guess(Guess::Retry, "no shell in the container is free", &again);
+    })?;
+    let process = type_in(call, at, &text)?;
+    wait(call, at, process, &text, opener)?;
+    Ok(borrow(call.host).session()?.is_remote(at))
+}
+
+/// Ends the shell in a container or on a node, as a reader does before typing kubectl again.
+fn leave_shell(call: &Call<'_>, at: TerminalId) -> Fallible<()> {
+    for interrupt in [false, true, false] {
+        let mut host = borrow(call.host);
+        let session = host.session()?;
+        if !session.is_remote(at) && !session.is_on_node(at) {
+            return Ok(());
+        }
+        if interrupt {
+            session.interrupt_terminal(at)
+        } else {
+            session.end_input(at)
+        }
+        let deadline = host.now().saturating_add(SOON);
+        drop(host);
+        pass_until(call, deadline, Test::Always, &mut || {
+            let mut host = borrow(call.host);
+            let session = host.session()?;
+            Ok(!session.is_remote(at) && !session.is_on_node(at))
+        })?;
+    }
+    Ok(())
+}
+
+/// Ends what goes on in terminals that were opened in an earlier section.
+pub(super) fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
+    let ended = with(call, |following| {
+        let (ended, open): (Vec<Open>, Vec<Open>) =
+            std::mem::take(&mut following.open).into_iter().partition(|open| open.level >= level);
+        following.open = open;
+        ended
+    })?;
+    ended.into_iter().try_for_each(|open| stop(call, open))
+}
+
+fn stop(call: &Call<'_>, Open { process, command, .. }: Open) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    host.collect()?;
+    host.session()?.kill(process);
+    host.collect()?;
+    host.flush(process)?;
+    let known = host.processes.get(&process).cloned().unwrap_or_default();
+    let missing = host.session()?.take_missing(process);
+    drop(host);
+    with(call, |following| {
+        if let Some(outcome) = following.run.outcomes.get_mut(&command) {
+            outcome.skipped = outcome.skipped.take().or_else(|| missing.first().map(|name| of_program(name)));
+            outcome.output = readable(&known.output).into_owned();
+            (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
+        }
+    })
+}

@@ -1,0 +1,53 @@
+//! The guesses that are made for the reader of a page. Each becomes an assumption at its command.
+
+use page::{Command, Step};
+use simulation::assumptions::{Assumption, Guess};
+
+use super::{Following, nodes};
+
+impl Following {
+    /// Notes a guess for the command that is being typed.
+    pub fn guess(&mut self, guess: Guess, subject: &str, detail: &str) {
+        self.guesses.push((guess, subject.to_owned(), detail.to_owned()));
+    }
+
+    /// Forgets those for a command that is left out after all.
+    pub fn forget_guesses(&mut self) {
+        self.guesses.clear();
+    }
+
+    /// Takes the guesses since the last call, as assumptions about a command.
+    pub fn take_guesses(&mut self, command: &Command) -> Vec<Assumption> {
+        let named: Vec<_> = self.nodes.extract_if(.., |(node, _)| nodes::mentions(&command.text, node)).collect();
+        named.iter().for_each(|(node, role)| self.guess(Guess::NodeName, node, role));
+        let place = self.place(command.line);
+        let made =
+            |(guess, subject, detail): (Guess, String, String)| guess.made(command.line, &place, &subject, &detail);
+        std::mem::take(&mut self.guesses).into_iter().map(made).collect()
+    }
+
+    /// A line as its author knows it: `lab.md:12`.
+    pub fn place(&self, line: usize) -> String {
+        let (file, line) = self.run.page.origins.place(line).unwrap_or((&self.name, line));
+        format!("{file}:{line}")
+    }
+
+    /// Notes that a file has got what the page shows in a line: a guess, unless a directive names the file.
+    pub(super) fn note_saved(&mut self, path: &str, line: usize, guess: Guess) {
+        let is_new = self.saved.insert(path.to_owned(), line).is_none();
+        self.used.insert(line);
+        let is_named = |step: &Step| matches!(step, Step::File { line: at, named: true, .. } if *at == line);
+        if !self.run.page.steps.iter().any(is_named) {
+            let block = format!("the block at {}", self.place(line));
+            self.guess(if is_new { guess } else { Guess::FileEdit }, path, &block);
+        }
+    }
+
+    /// Notes the words of a command for which others are typed.
+    pub(super) fn note_renamed(&mut self, written: &str, typed: &str) {
+        let apart = |c: char| !c.is_alphanumeric() && !matches!(c, '-' | '.' | '_');
+        for (old, new) in written.split(apart).zip(typed.split(apart)).filter(|(old, new)| old != new) {
+            self.guess(Guess::Renamed, old, new);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! What is guessed for a lesson, in the place of its reader.
+
+use super::{Assumption, filled, quoted};
+
+/// A decision that a lesson leaves to its reader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Guess {
+    NodeName,
+    FileContent,
+    FileEdit,
+    Placeholder,
+    Renamed,
+    Retyped,
+    Retry,
+    EtcdTls,
+}
+
+/// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the guess.
+pub(super) struct Row {
+    pub id: &'static str,
+    /// For the manual: when it is made, and what is assumed then.
+    pub manual: (&'static str, &'static str),
+    what: &'static str,
+    assumed: &'static str,
+    pub setting: Option<&'static str>,
+}
+
+/// In the order of [`Guess`].
+pub(super) const ROWS: [Row; Guess::EtcdTls as usize + 1] = [
+    Row {
+        id: "node-name",
+        manual: ("a lesson names a node and does not describe its cluster", "the cluster has it"),
+        what: "the lesson does not say what the node {subject} is",
+        assumed: "it is assumed to be {detail}",
+        setting: Some("the directive `nodes` or `cluster`"),
+    },
+    Row {
+        id: "file-content",
+        manual: ("a command of a lesson names a file that is not there", "it is a block above, or lies elsewhere"),
+        what: "no command has made {subject}",
+        assumed: "it is assumed to be {detail}",
+        setting: Some("the directive `file`"),
+    },
+    Row {
+        id: "file-edit",
+        manual: ("a lesson shows a file again, or a part of it", "the reader has changed the file so"),
+        what: "{subject} is changed by hand",
+        assumed: "it is assumed to be changed as in {detail}",
+        setting: Some("the directive `file`"),
+    },
+    Row {
+        id: "placeholder",
+        manual: ("a command has a placeholder, or a variable that is never set", "it stands for the name that fits"),
+        what: "the reader has to fill in `{subject}`",
+        assumed: "it is assumed to be {detail}",
+        setting: Some("a variable, and the directive `capture`"),
+    },
+    Row {
+        id: "renamed",
+        manual: ("a command has a name, address or port of the author's cluster", "it means the one of this run"),
+        what: "{subject} is of the author's cluster",
+        assumed: "it is assumed to mean {detail}",
+        setting: None,
+    },
+    Row {
+        id: "retyped",
+        manual: (
+            "a command has no-break spaces, typographic quotes or dashes, highlights, or an indented `EOF`",
+            "the reader types it without them",
+        ),
+        what: "a shell would misread {subject} of the command",
+        assumed: "the reader is assumed to correct that",
+        setting: None,
+    },
+    Row {
+        id: "retry",
+        manual: ("`kubectl top` has no figures yet, or a shell in a container is not open", "the reader tries again"),
+        what: "{subject}",
+        assumed: "the reader is assumed to {detail}",
+        setting: None,
+    },
+    Row {
+        id: "etcd-tls",
+        manual: ("a lesson reaches an installer's etcd without a client certificate", "etcd answers"),
+        what: "a real etcd refuses {subject}, which has no client certificate",
+        assumed: "it is assumed to answer",
+        setting: Some("`--cacert`, `--cert` and `--key`, or port 2381 for metrics"),
+    },
+];
+
+/// How the subject of a guess begins, before the line.
+const LINE: &str = "line ";
+
+impl Guess {
+    /// The assumption for the command in a `line` of a lesson's text, which is at `place` for its author: `lab.md:12`.
+    pub fn made(self, line: usize, place: &str, subject: &str, detail: &str) -> Assumption {
+        let row = &ROWS[self as usize];
+        let values = [("subject", subject), ("detail", detail)];
+        Assumption {
+            id: row.id.to_owned(),
+            subject: format!("{LINE}{line}: {}", quoted(subject)),
+            object: quoted(place),
+            what: format!("{}: {}", quoted(place), filled(row.what, &values)),
+            assumed: filled(row.assumed, &values),
+            setting: row.setting.map(str::to_owned),
+            ignored: None,
+        }
+    }
+}
+
+impl Assumption {
+    /// For a [`Guess`], the line of its command in the text of the lesson.
+    pub fn line(&self) -> Option<usize> {
+        let subject = self.subject.strip_prefix(LINE).filter(|_| ROWS.iter().any(|row| row.id == self.id))?;
+        subject.split(':').next()?.parse().ok()
+    }
+}
