@@ -1,11 +1,12 @@
 //! Charts, tables and texts about simulated runs.
 //!
 //! A report is built from plain values (see [`timeline::Timeline`]) and turned into bytes; only [`from_trace`],
-//! [`pictures`], [`story`] and [`export`] read the records of a run. The same values give the same bytes on every
-//! machine: the font is embedded, the geometry uses basic arithmetic, and no system settings are read.
+//! [`lesson`], [`pictures`], [`story`] and [`export`] read the records of a run. The same values give the same bytes on
+//! every machine: the font is embedded, the geometry uses basic arithmetic, and no system settings are read.
 //!
 //! Modules in reading order:
 //!
+//! * [`lesson`] – the default chart: what a run shows, with a title that states it.
 //! * [`timeline`] – the timeline of a run: a lane per component, a bar per pod, the script's marks.
 //! * [`from_trace`] – builds a timeline from a run's trace.
 //! * [`series`] – time series, in panels above a common time axis; also as a table.
@@ -39,6 +40,7 @@ pub mod explanation;
 pub mod export;
 pub mod font;
 pub mod from_trace;
+pub mod lesson;
 pub mod markup;
 mod meanings;
 pub mod output;

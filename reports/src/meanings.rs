@@ -176,6 +176,24 @@ impl PodState {
     }
 }
 
+/// What a colour means in the chart of a lesson, for pods, nodes, processes and requests alike. Areas are stacked in
+/// this order, from the bottom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tone {
+    Ready,
+    NotReady,
+    Pulling,
+    Creating,
+    BackOff,
+    Waiting,
+    /// Down, failed or lost.
+    Broken,
+    Terminating,
+    Completed,
+    /// A measured quantity, neither good nor bad.
+    Amount,
+}
+
 /// The meaning of a colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -5,7 +5,7 @@
 //! pods that are not running are lower.
 
 use crate::font::Fonts;
-use crate::meanings::{Hue, PodState, SpanKind, TickKind};
+use crate::meanings::{Hue, PodState, SpanKind, TickKind, Tone};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Color {
@@ -190,12 +190,13 @@ impl Theme {
     pub fn span(&self, kind: SpanKind) -> Color {
         match kind {
             SpanKind::Command => self.neutral(0x4A5663, 0xB8C2CE),
-            SpanKind::Request => SKY,
-            SpanKind::Reconcile => PURPLE,
-            SpanKind::Write => ORANGE,
-            SpanKind::Decision => YELLOW,
-            SpanKind::Image => BLUE,
-            SpanKind::Container => GREEN,
+            // The work of the control plane has colours that no state of a pod has.
+            SpanKind::Request => self.neutral(0xA79BE8, 0xADA0EE),
+            SpanKind::Reconcile => self.neutral(0x9A6A3A, 0xC79A6B),
+            SpanKind::Write => self.neutral(0x4B3A9E, 0x7462D1),
+            SpanKind::Decision => self.neutral(0x9DB52B, 0xB5CC3F),
+            SpanKind::Image => self.pod(PodState::PullingImage),
+            SpanKind::Container => self.pod(PodState::ContainerCreating),
             SpanKind::Waiting => self.neutral(0xC9D0D8, 0x4A5561),
             SpanKind::Leader => self.neutral(0x8593A1, 0x8593A1),
             SpanKind::Outage => VERMILION,
@@ -205,10 +206,10 @@ impl Theme {
     pub fn tick(&self, kind: TickKind) -> Color {
         match kind {
             TickKind::Read => self.neutral(0x7C8894, 0x94A1AE),
-            TickKind::Write => ORANGE,
-            TickKind::Watch => self.neutral(0x0072B2, 0x56B4E9),
-            TickKind::Event => PURPLE,
-            TickKind::Bound => GREEN,
+            TickKind::Write => self.span(SpanKind::Write),
+            TickKind::Watch => self.span(SpanKind::Request),
+            TickKind::Event => self.ink,
+            TickKind::Bound => self.span(SpanKind::Decision),
             TickKind::Conflict | TickKind::Error => VERMILION,
             TickKind::Other => self.ink,
         }
@@ -229,6 +230,22 @@ impl Theme {
             },
             PodState::Failed => VERMILION,
             PodState::BackOff => ORANGE,
+        }
+    }
+
+    /// The colour of a state in the chart of a lesson; that of the same state of a pod in all other charts.
+    pub(crate) fn tone(&self, tone: Tone) -> Color {
+        match tone {
+            Tone::Ready => self.pod(PodState::Ready),
+            Tone::NotReady => self.pod(PodState::RunningNotReady),
+            Tone::Pulling => self.pod(PodState::PullingImage),
+            Tone::Creating => self.pod(PodState::ContainerCreating),
+            Tone::BackOff => self.pod(PodState::BackOff),
+            Tone::Waiting => self.pod(PodState::Pending),
+            Tone::Broken => self.fault(),
+            Tone::Terminating => self.pod(PodState::Terminating),
+            Tone::Completed => self.pod(PodState::Succeeded),
+            Tone::Amount => self.span(SpanKind::Request),
         }
     }
 
@@ -283,6 +300,15 @@ mod tests {
                 for second in &PodState::ALL[index + 1..] {
                     assert_ne!(theme.pod(*first), theme.pod(*second), "{first:?} and {second:?}");
                 }
+            }
+        }
+    }
+
+    #[test]
+    fn work_of_the_control_plane_has_no_colour_of_a_pod() {
+        for theme in [Theme::light(), Theme::dark()] {
+            for kind in [SpanKind::Request, SpanKind::Reconcile, SpanKind::Write, SpanKind::Decision] {
+                assert!(PodState::ALL.iter().all(|state| theme.pod(*state) != theme.span(kind)), "{kind:?}");
             }
         }
     }

@@ -108,6 +108,11 @@ impl Kubelet {
         self.pods.get(&uid)?.memory_at(now)
     }
 
+    /// The same of every pod.
+    pub fn memory_by_pod(&self, now: Instant) -> impl Iterator<Item = (&Object, Option<i64>)> {
+        self.pods.values().map(move |worker| (&*worker.object, worker.memory_at(now)))
+    }
+
     /// The next time at which a pod's memory usage exceeds `bytes`, if no container ends or starts before.
     pub fn pod_memory_crosses(&self, uid: Uid, bytes: i64, now: Instant) -> Option<Instant> {
         self.pods.get(&uid)?.memory_crosses(bytes, now)

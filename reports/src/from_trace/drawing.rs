@@ -12,7 +12,7 @@ const LABEL: usize = 120;
 
 /// The part of the run that is shown.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Window {
+pub(crate) struct Window {
     pub zero: Instant,
     pub end: Instant,
 }

@@ -34,7 +34,7 @@ struct NodeState {
 }
 
 /// The Events with which a pressure condition begins and ends, and its name.
-const PRESSURES: [(&str, &str, &str); 3] = [
+pub(crate) const PRESSURES: [(&str, &str, &str); 3] = [
     ("NodeHasInsufficientMemory", "NodeHasSufficientMemory", "MemoryPressure"),
     ("NodeHasDiskPressure", "NodeHasNoDiskPressure", "DiskPressure"),
     ("NodeHasInsufficientPID", "NodeHasSufficientPID", "PIDPressure"),

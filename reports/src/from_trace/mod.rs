@@ -14,19 +14,19 @@
 mod apiserver;
 mod clients;
 mod controllers;
-mod drawing;
+pub(crate) mod drawing;
 mod etcd;
 mod faults;
 mod kubelets;
 pub mod losses;
 mod merging;
 pub mod nodes;
-mod pods;
+pub(crate) mod pods;
 pub mod queues;
 pub mod replicas;
 mod scheduler;
 mod traffic;
-mod workloads;
+pub(crate) mod workloads;
 
 use std::collections::BTreeMap;
 
@@ -44,6 +44,7 @@ use self::drawing::Window;
 use self::etcd::Etcd;
 use self::faults::Faults;
 use self::kubelets::Kubelets;
+pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
 use self::scheduler::Schedulers;
 use self::traffic::Users;

@@ -18,7 +18,7 @@ use super::merging;
 use super::workloads::Workloads;
 use crate::timeline::{PodBar, PodState, Segment};
 
-pub(super) struct Pods {
+pub(crate) struct Pods {
     window: Window,
     /// By order of creation.
     tracked: BTreeMap<usize, TrackedPod>,
@@ -36,6 +36,7 @@ const DELETED: usize = 10_000;
 const SEGMENTS: usize = 2_000;
 
 struct TrackedPod {
+    key: Key,
     bar: PodBar,
     known: note::PodState,
     /// Whether the kubelet has started to work on the pod.
@@ -55,6 +56,13 @@ impl Pods {
             workloads: Workloads::default(),
             merged: BTreeMap::new(),
         }
+    }
+
+    /// Adds a pod that runs when the script starts. It counts as ready until it is written.
+    pub fn start_with(&mut self, key: &Key, node: &str) {
+        let state = note::PodState { phase: Phase::Running, bound: true, ready: true, deleting: false, failing: false };
+        self.tracked(key, state, false).bar.node = Some(node.to_owned());
+        self.update(key, self.window.zero);
     }
 
     pub fn take(&mut self, record: &Record) {
@@ -103,7 +111,7 @@ impl Pods {
             let known_owner = workloads.of_pod(key).and_then(|place| workloads.get(place));
             let owner = known_owner.map(|(_, key)| key.name.to_string()).or_else(|| owner(&name));
             let bar = PodBar { owner, name, node: None, segments: Vec::new(), count: 1, workload };
-            TrackedPod { bar, known, begun: false, pulls: BTreeSet::new(), state: None }
+            TrackedPod { key: key.clone(), bar, known, begun: false, pulls: BTreeSet::new(), state: None }
         })
     }
 
@@ -136,12 +144,18 @@ impl Pods {
     }
 
     /// The bars in the order in which the pods were created.
-    pub fn finish(mut self) -> Vec<PodBar> {
+    pub fn finish(self) -> Vec<PodBar> {
+        let (merged, single) = self.finish_with_keys();
+        merged.into_iter().chain(single.into_iter().map(|(_, bar)| bar)).collect()
+    }
+
+    /// The merged bars, and those of single pods.
+    pub fn finish_with_keys(mut self) -> (Vec<PodBar>, Vec<(Key, PodBar)>) {
         for tracked in self.tracked.values_mut() {
             tracked.enter(None, self.window.end, &self.window);
         }
-        let tracked = self.tracked.into_values().map(|tracked| tracked.bar).filter(|bar| !bar.segments.is_empty());
-        self.merged.into_values().chain(tracked).collect()
+        let tracked = self.tracked.into_values().filter(|tracked| !tracked.bar.segments.is_empty());
+        (self.merged.into_values().collect(), tracked.map(|tracked| (tracked.key, tracked.bar)).collect())
     }
 }
 

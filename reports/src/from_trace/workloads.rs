@@ -13,10 +13,10 @@ use objects::{Key, Kind};
 /// Kinds of workloads.
 const KINDS: [Kind; 5] = [Kind::Deployment, Kind::ReplicaSet, Kind::StatefulSet, Kind::DaemonSet, Kind::Job];
 /// How the names of system namespaces begin.
-const SYSTEM: &str = "kube-";
+pub(crate) const SYSTEM: &str = "kube-";
 
 #[derive(Default)]
-pub(super) struct Workloads {
+pub(crate) struct Workloads {
     /// In the order of their first write.
     known: Vec<(Kind, Key)>,
     places: BTreeMap<(Kind, Key), usize>,

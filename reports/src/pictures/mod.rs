@@ -254,7 +254,7 @@ impl Known {
         }
         // Axes, the choice of panels and the alternative text follow the values that are shown.
         for line in panels.iter_mut().flat_map(|panel| &mut panel.lines) {
-            line.points = panels::cropped(&line.points, (start, end));
+            line.points = crate::series::cropped(&line.points, (start, end));
         }
         let panels = match options.kind {
             // The names have chosen its rows.

@@ -46,27 +46,6 @@ fn steps(steps: &[Step], end: u64, value: impl Fn(&Step) -> Option<u32>) -> Vec<
     points
 }
 
-/// The part of a line within a window, up to its edges.
-pub(super) fn cropped(points: &[Point], (start, end): (u64, u64)) -> Vec<Point> {
-    let first = points.partition_point(|point| point.at < start);
-    let last = points.partition_point(|point| point.at <= end);
-    let edge = |place: usize, at: u64| {
-        let (before, after) = (points.get(place.checked_sub(1)?)?, points.get(place)?);
-        (after.at > at).then(|| between(*before, *after, at))
-    };
-    let inside = points[first..last].iter().copied();
-    edge(first, start).into_iter().chain(inside).chain(edge(last, end)).collect()
-}
-
-/// The point of a straight line between two others.
-fn between(before: Point, after: Point, at: u64) -> Point {
-    let value = |from: u64, to: u64| {
-        let (change, part) = (i128::from(to) - i128::from(from), i128::from(at - before.at));
-        (i128::from(from) + change * part / i128::from(after.at - before.at)) as u64
-    };
-    Point { at, value: before.value.zip(after.value).map(|(from, to)| value(from, to)) }
-}
-
 /// A panel for each queue.
 pub(super) fn queues(queues: &[Queue], end: u64) -> Vec<Panel> {
     let each = queues.iter().enumerate().map(|(number, queue)| {

@@ -8,7 +8,7 @@ use crate::duration;
 
 /// Maps values to heights.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Amounts {
+pub(crate) struct Amounts {
     unit: Unit,
     /// The values at the bottom and at the top.
     foot: u64,
@@ -33,6 +33,12 @@ impl Amounts {
             true => Amounts::logarithmic(least, most, unit),
             false => Amounts::linear(most, unit),
         }
+    }
+
+    /// The linear axis that ends exactly at a value.
+    pub fn up_to(most: u64, unit: Unit) -> Amounts {
+        let top = most.max(1);
+        Amounts { unit, foot: 0, top, logarithmic: false, ticks: vec![0, top] }
     }
 
     fn linear(most: u64, unit: Unit) -> Amounts {
@@ -96,7 +102,7 @@ fn steps(unit: Unit) -> impl Iterator<Item = u64> + Clone {
 }
 
 /// A size with at most one decimal, in the largest unit that gives at least 1.
-fn bytes(value: u64) -> String {
+pub(crate) fn bytes(value: u64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
     let mut unit = 0;
     while unit + 1 < UNITS.len() && value >> (10 * unit) >= 1_024 {

@@ -25,6 +25,13 @@ pub fn csv(chart: &Chart) -> String {
     out.text
 }
 
+/// Further rows of that file: the texts of what the script has expected, as subjects of the quantity `expectation`.
+pub fn expectation_rows(texts: &[String]) -> String {
+    let mut out = Rows { text: String::new() };
+    texts.iter().for_each(|text| out.row(0, ["expectation", text, "", "", ""]));
+    out.text
+}
+
 struct Rows {
     text: String,
 }

@@ -9,7 +9,7 @@
 //!   terms of a leader; `heat` – amounts as shades.
 //! * `csv` – the values as a table.
 
-mod amounts;
+pub(crate) mod amounts;
 mod csv;
 mod describe;
 mod heat;
@@ -20,9 +20,10 @@ mod panel;
 mod read;
 mod strip;
 
-pub use csv::csv;
+pub use csv::{csv, expectation_rows};
+pub(crate) use model::cropped;
 pub use model::{Band, Chart, HeatCell, HeatRow, Hue, Limit, Line, Mark, Panel, Period, Point, Range, Unit};
-pub use read::read_csv;
+pub use read::{read_csv, read_expectations};
 
 use crate::canvas::{self, Scene};
 use crate::error::ReportError;

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::model::{Hue, Limit, Line, Panel, Period, Point, Unit};
 
 /// Names and titles of the quantities.
-const TITLES: [(&str, &str); 11] = [
+const TITLES: [(&str, &str); 14] = [
     ("etcd_leader", "etcd: leader by term"),
     ("etcd_db_size", "etcd: database"),
     ("etcd_wal_fsync_duration", "etcd: fsync of the log"),
@@ -17,6 +17,9 @@ const TITLES: [(&str, &str); 11] = [
     ("etcd_proposals_pending", "etcd: proposals pending"),
     ("apiserver_request_duration", "API server: duration of requests"),
     ("apiserver_requests", "API server: requests"),
+    ("apiserver_watches", "API server: watches opened"),
+    ("cpu_demand", "Demand: CPU"),
+    ("pod_memory", "Pods: memory"),
     ("hpa_replicas", "HPA: replicas"),
     ("traffic_requests", "Traffic: requests"),
     ("traffic_latency", "Traffic: latency"),
@@ -30,7 +33,7 @@ pub fn read_csv(text: &str) -> Vec<Panel> {
         let fields = fields(row);
         let [seconds, quantity, subject, statistic, value, unit] = &fields[..] else { continue };
         let Some(at) = scaled(seconds, 9) else { continue };
-        if matches!(quantity.as_str(), "mark" | "fault") {
+        if matches!(quantity.as_str(), "mark" | "fault" | "expectation") {
             continue;
         }
         let place = panels.iter().position(|panel| panel.name == *quantity).unwrap_or_else(|| {
@@ -44,15 +47,23 @@ pub fn read_csv(text: &str) -> Vec<Panel> {
     panels
 }
 
+/// The texts that [`super::expectation_rows`] has written.
+pub fn read_expectations(text: &str) -> Vec<String> {
+    text.lines()
+        .filter(|row| row.starts_with("0,expectation,"))
+        .filter_map(|row| fields(row).into_iter().nth(2))
+        .collect()
+}
+
 /// Quantities that have a value for each change instead of regular samples.
-const CHANGES: &str = "hpa_replicas";
+const CHANGES: [&str; 3] = ["hpa_replicas", "cpu_demand", "pod_memory"];
 
 /// Interrupts the lines where samples are missing.
 fn add_gaps(panels: &mut [Panel]) {
     // Quantiles and rates are taken over the same windows, which are longer than the distance of other samples.
     let is_window = |panel: &Panel| matches!(panel.unit, Unit::Duration | Unit::PerSecond);
     let windows = distance(panels.iter().filter(|panel| is_window(panel)));
-    for panel in panels.iter_mut().filter(|panel| panel.name != CHANGES) {
+    for panel in panels.iter_mut().filter(|panel| !CHANGES.contains(&panel.name.as_str())) {
         let usual = if is_window(panel) { windows } else { distance(std::iter::once(&*panel)) };
         for line in &mut panel.lines {
             let points = std::mem::take(&mut line.points);

@@ -4,10 +4,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use script::Run;
+use simulation::chart_request;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::font::MissingGlyphs;
-use wavetank_reports::{Fonts, ReportError, Theme, Timeline, from_trace, series, timeline};
+use wavetank_reports::lesson::{Lessons, Look};
+use wavetank_reports::pictures::Detail;
+use wavetank_reports::{Fonts, ReportError, Size, Theme, Timeline, from_trace, series, timeline};
 
 use crate::format::Format;
 
@@ -16,7 +19,7 @@ const SCALE: f64 = 2.0;
 
 /// Draws the charts of a run. `None` means that there is nothing to draw.
 pub trait Charts {
-    /// The timeline as SVG; `title` is the script's name.
+    /// The timeline as SVG: the lesson, or all details. `title` is the script's name.
     fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
     fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
     /// The time series as SVG, PNG or CSV.
@@ -52,6 +55,8 @@ impl Charts for NoCharts {
 #[derive(Clone, Debug, Default)]
 pub struct Drawings {
     pub theme: Theme,
+    /// How much the timeline shows.
+    detail: Detail,
     /// Letters for which the bitmaps drawn so far have no glyph.
     missing_glyphs: Arc<Mutex<MissingGlyphs>>,
 }
@@ -68,6 +73,11 @@ impl Drawings {
         Ok(Drawings { theme: Theme::default().with_fonts(fonts), ..Drawings::default() })
     }
 
+    /// With [`Detail::High`], the timeline has every component and every pod instead of the lesson.
+    pub fn with_detail(self, detail: Detail) -> Drawings {
+        Drawings { detail, ..self }
+    }
+
     /// Warnings about letters that the bitmaps drawn so far cannot show, as sentences for the user.
     pub fn warnings(&self) -> Vec<String> {
         self.missing_glyphs().sentences()
@@ -82,7 +92,34 @@ impl Drawings {
         canvas::png(scene, SCALE)
     }
 
-    /// The timeline of a run; `None` if there is no trace, or no time has passed.
+    /// The chart that the timeline's files show.
+    fn overview(&self, run: &Run, title: &str) -> Result<Option<Scene>, String> {
+        if self.detail != Detail::High {
+            let brief = self.detail == Detail::Low;
+            return Ok(Drawings::lessons(run)?.map(|lessons| Drawings::lesson(&lessons, brief, &self.theme)));
+        }
+        let scene = Drawings::timeline(run, title)?.map(|model| timeline::scene(&model, &self.theme));
+        scene.transpose().map_err(|error| error.to_string())
+    }
+
+    /// What the lesson of a run is drawn from; `None` if nothing was recorded, or no time has passed.
+    pub(crate) fn lessons(run: &Run) -> Result<Option<Lessons>, String> {
+        let Some(session) = &run.session else { return Ok(None) };
+        let trace = session.world().trace();
+        if trace.records().is_empty() && trace.landmarks().is_empty() || session.now() == 0 {
+            return Ok(None);
+        }
+        Ok(Some(chart_request::lessons(session)?))
+    }
+
+    /// The lesson as a slide that says how to reproduce the run.
+    pub(crate) fn lesson(lessons: &Lessons, brief: bool, theme: &Theme) -> Scene {
+        let mut look = Look::of(Size::Slide);
+        (look.brief, look.source) = (brief, true);
+        lessons.scene(None, None, &look, theme)
+    }
+
+    /// The timeline of a run with all details; `None` if there is no trace, or no time has passed.
     ///
     /// # Errors
     /// If the trace could not be stored; a sentence for the user.
@@ -103,15 +140,13 @@ impl Drawings {
 
 impl Charts for Drawings {
     fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(model) = Drawings::timeline(run, title)? else { return Ok(None) };
-        let svg = timeline::svg(&model, &self.theme).map_err(|error| error.to_string())?;
-        Ok(Some(svg.into_bytes()))
+        let Some(scene) = self.overview(run, title)? else { return Ok(None) };
+        canvas::svg(&scene).map(|svg| Some(svg.into_bytes())).map_err(|error| error.to_string())
     }
 
     fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(model) = Drawings::timeline(run, title)? else { return Ok(None) };
-        let drawn = timeline::scene(&model, &self.theme).and_then(|scene| self.bitmap(&scene));
-        drawn.map(Some).map_err(|error| error.to_string())
+        let Some(scene) = self.overview(run, title)? else { return Ok(None) };
+        self.bitmap(&scene).map(Some).map_err(|error| error.to_string())
     }
 
     fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
@@ -121,7 +156,10 @@ impl Charts for Drawings {
         let drawn = match format {
             Format::Svg => series::svg(&chart, &self.theme).map(String::into_bytes),
             Format::Png => series::scene(&chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
-            Format::Csv => Ok(series::csv(&chart).into_bytes()),
+            Format::Csv => {
+                let expectations = run.session.iter().flat_map(|session| session.expectations()).collect::<Vec<_>>();
+                Ok([series::csv(&chart), series::expectation_rows(&expectations)].concat().into_bytes())
+            }
             Format::Trace | Format::Transcript | Format::Html => return Ok(None),
         };
         drawn.map(Some).map_err(|error| error.to_string())

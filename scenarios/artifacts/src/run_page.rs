@@ -88,6 +88,9 @@ fn entries(run: &Run) -> Vec<Entry> {
 /// The charts that a run has as files, in light and dark.
 fn charts(run: &Run, title: &str) -> Result<Vec<Chart>, String> {
     let mut charts = Vec::new();
+    if let Some(lessons) = Drawings::lessons(run)? {
+        charts.push(chart("Lesson", |theme| Ok(Drawings::lesson(&lessons, false, theme)))?);
+    }
     if let Some(model) = Drawings::timeline(run, title)? {
         charts.push(chart("Timeline", |theme| timeline::scene(&model, theme))?);
     }

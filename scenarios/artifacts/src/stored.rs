@@ -11,7 +11,7 @@ use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
-use wavetank_reports::series::{Panel, read_csv};
+use wavetank_reports::series::{Panel, read_csv, read_expectations};
 
 use crate::format::TRACE;
 use crate::manifest::Manifest;
@@ -50,6 +50,10 @@ impl Source for Stored {
 
     fn panels(&self) -> Vec<Panel> {
         self.file("series.csv").map(|text| read_csv(&text)).unwrap_or_default()
+    }
+
+    fn expectations(&self) -> Vec<String> {
+        self.file("series.csv").map(|text| read_expectations(&text)).unwrap_or_default()
     }
 }
 

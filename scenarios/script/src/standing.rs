@@ -235,6 +235,9 @@ impl Host {
         since: Option<Nanos>,
     ) -> Fallible<()> {
         let (at, message) = (self.now(), format!("{expected}{remark}"));
+        if let Some(session) = &mut self.session {
+            session.note_expectation(expected);
+        }
         if held {
             self.checks.passed += 1;
             return self.say(Kind::Passed, &format!("✓ {message}"));

@@ -9,10 +9,12 @@ use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::PresentPod;
 use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::duration::short;
+use wavetank_reports::lesson::{Lessons, Look, Observer};
 use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options};
 use wavetank_reports::series::Panel;
 use wavetank_reports::story::{Log, Question, Scope, Story};
-use wavetank_reports::timeline::{PodGroups, Timeline};
+use wavetank_reports::timeline::{Mark, PodGroups};
 use wavetank_reports::{Size, Theme};
 
 use crate::duration;
@@ -24,7 +26,7 @@ const SCALE: f64 = 2.0;
 /// What a chart should show.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// `None`: the timeline, or the cascade of an object.
+    /// `None`: the lesson, or the cascade of an object.
     pub kind: Option<Kind>,
     pub title: Option<String>,
     /// A time or the name of a mark.
@@ -81,6 +83,10 @@ pub trait Source {
     fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String>;
     /// The measured quantities.
     fn panels(&self) -> Vec<Panel>;
+    /// The texts of what the script has expected.
+    fn expectations(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 impl Source for Session {
@@ -110,19 +116,104 @@ impl Source for Session {
     fn panels(&self) -> Vec<Panel> {
         crate::series::chart(self, "").map(|chart| chart.panels).unwrap_or_default()
     }
+
+    fn expectations(&self) -> Vec<String> {
+        Session::expectations(self)
+    }
+}
+
+/// Why the records of a run cannot be read: a sentence for the user.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unreadable(String);
+
+impl From<Unreadable> for String {
+    fn from(error: Unreadable) -> String {
+        error.0
+    }
+}
+
+/// Reads what the default charts of a run are drawn from, in one pass over its records.
+///
+/// # Errors
+/// If the records cannot be read.
+pub fn lessons(run: &dyn Source) -> Result<Lessons, Unreadable> {
+    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+    let mut observer = Observer::new(run.setup(), run.zero(), end, run.present());
+    run.each(&mut |record| observer.take(record)).map_err(Unreadable)?;
+    Ok(Lessons::new(observer, run.panels(), &run.expectations()))
+}
+
+/// The charts of the sections of a page. Instants are nanoseconds since the script's zero; a command that begins at
+/// `to` belongs to the next section.
+#[derive(Clone, Debug)]
+pub struct Sections(Lessons);
+
+impl Sections {
+    /// # Errors
+    /// If the records cannot be read.
+    pub fn of(run: &dyn Source) -> Result<Sections, Unreadable> {
+        lessons(run).map(Sections)
+    }
+
+    /// The chart of what the commands of a section did; `None` if nothing happened that is worth one. Its `title` is
+    /// the finding, and its `description` begins with it.
+    pub fn scene(&self, from: u64, to: u64, size: Size, theme: &Theme) -> Option<Scene> {
+        self.0.section_scene(from, to, &Look::of(size), theme)
+    }
+
+    /// The title of that chart.
+    pub fn finding(&self, from: u64, to: u64) -> Option<String> {
+        self.0.section_finding(from, to)
+    }
+
+    /// The default chart of the whole run.
+    pub fn whole(&self, size: Size, theme: &Theme) -> Scene {
+        self.0.scene(None, None, &Look::of(size), theme)
+    }
 }
 
 impl Request {
+    /// Whether the chart chooses its rows by what the run shows. Whoever names lanes or groups means the timeline.
+    fn is_lesson(&self) -> bool {
+        self.kind.is_none()
+            && self.of.is_none()
+            && self.lanes.is_empty()
+            && self.by.is_none()
+            && self.detail != Detail::High
+    }
+
+    fn lesson(&self, run: &dyn Source, theme: &Theme) -> Result<Scene, String> {
+        let (end, lessons) = (length(run)?, lessons(run)?);
+        let (from, to) = (moment(self.from.as_deref(), lessons.marks())?, moment(self.to.as_deref(), lessons.marks())?);
+        let (start, last) = (from.unwrap_or(0), to.unwrap_or(end).min(end));
+        if start >= last {
+            return Err(format!(
+                "there is no time from {} to {}: the run lasts {}",
+                short(start),
+                short(last),
+                short(end)
+            ));
+        }
+        let mut look = Look::of(self.size);
+        (look.title, look.brief) = (self.title.clone(), self.detail == Detail::Low);
+        Ok(lessons.scene(from, to, &look, theme))
+    }
+
     /// The kind that is drawn.
     pub fn chosen_kind(&self) -> Kind {
         self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
     }
 
-    /// Lays out the chart; `title` is used if the user gave none.
+    /// Lays out the chart. `title` is the name of the run: the title of a chart with all details, if the user gave none.
     ///
     /// # Errors
     /// A sentence for the user.
     pub fn scene(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
+        let theme = if self.dark { Theme::dark().with_fonts(theme.fonts.clone()) } else { theme.clone() };
+        if self.is_lesson() {
+            return self.lesson(run, &theme);
+        }
         let kind = self.chosen_kind();
         if let (Some(of), Kind::Losses | Kind::Series) = (&self.of, kind) {
             let limited: Vec<&str> =
@@ -140,25 +231,28 @@ impl Request {
             _ => None,
         };
         let mut known = self.known(run, title, scope.as_ref())?;
-        let (from, to) = (moment(self.from.as_deref(), &known.timeline)?, moment(self.to.as_deref(), &known.timeline)?);
+        let marks = &known.timeline.marks;
+        let (from, to) = (moment(self.from.as_deref(), marks)?, moment(self.to.as_deref(), marks)?);
         let mut title = self.title.clone();
         if let (true, Some(log)) = (is_story, &log) {
             known.story = self.story(log, scope.as_ref(), from)?;
         } else if let Some(Scope { name, .. }) = &scope {
             has_something(&known, kind, name)?;
-            title = title.or_else(|| Some(format!("{}: {name}", known.timeline.title)));
+            title = title.or_else(|| Some(format!("{}: {name}", subject(kind))));
+        } else if title.is_none() && self.detail != Detail::High {
+            title = Some(match kind {
+                Kind::Timeline | Kind::Pods | Kind::Replicas if self.lanes.is_empty() => {
+                    lessons(run)?.finding(from, to)
+                }
+                _ => subject(kind).to_owned(),
+            });
         }
         let (lanes, by, detail, size) = (self.lanes.clone(), self.by, self.detail, self.size);
-        let theme = if self.dark { Theme::dark().with_fonts(theme.fonts.clone()) } else { theme.clone() };
         known.scene(&Options { kind, title, from, to, lanes, by, detail, size }, &theme)
     }
 
     fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
-        let end = run.end().unwrap_or_default();
-        if end == 0 {
-            return Err("no time has passed in this run, so there is nothing to draw".to_owned());
-        }
-        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(end));
+        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?));
         if scope.is_none() {
             facts.start_with(run.present());
         }
@@ -193,6 +287,26 @@ impl Request {
 /// The kinds that always show the whole cluster.
 const UNLIMITED: [Kind; 2] = [Kind::Losses, Kind::Series];
 
+/// The length of a run that has one. [ns]
+fn length(run: &dyn Source) -> Result<u64, String> {
+    run.end()
+        .filter(|end| *end > 0)
+        .ok_or_else(|| "no time has passed in this run, so there is nothing to draw".to_owned())
+}
+
+/// The title of a chart that states no finding.
+fn subject(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Timeline | Kind::Cascade | Kind::Waterfall => "What each component did",
+        Kind::Pods => "The state of each pod",
+        Kind::Replicas => "Wanted, existing and ready pods",
+        Kind::Nodes => "The use of each node",
+        Kind::Queues => "What waits, and how much",
+        Kind::Losses => "Lost requests",
+        Kind::Series => "Measured quantities",
+    }
+}
+
 fn log(run: &dyn Source) -> Result<Log<'_>, String> {
     let mut log = Log::new(run.setup(), run.zero());
     run.each(&mut |record| log.take(record))?;
@@ -211,19 +325,19 @@ fn has_something(known: &Known, kind: Kind, name: &str) -> Result<(), String> {
 }
 
 /// A time such as `12s`, or the time of a mark.
-fn moment(text: Option<&str>, timeline: &Timeline) -> Result<Option<u64>, String> {
+fn moment(text: Option<&str>, marks: &[Mark]) -> Result<Option<u64>, String> {
     let Some(text) = text else { return Ok(None) };
-    if let Some(mark) = timeline.marks.iter().find(|mark| mark.label == text) {
+    if let Some(mark) = marks.iter().find(|mark| mark.label == text) {
         return Ok(Some(mark.at));
     }
     if let Ok(at) = duration::parse(text) {
         return Ok(Some(at));
     }
-    let near = |mark: &&wavetank_reports::timeline::Mark| mark.label.to_lowercase().contains(&text.to_lowercase());
-    if let Some(mark) = timeline.marks.iter().find(near) {
+    let near = |mark: &&Mark| mark.label.to_lowercase().contains(&text.to_lowercase());
+    if let Some(mark) = marks.iter().find(near) {
         return Ok(Some(mark.at));
     }
-    let marks: Vec<String> = timeline.marks.iter().take(20).map(|mark| format!("{:?}", mark.label)).collect();
+    let marks: Vec<String> = marks.iter().take(20).map(|mark| format!("{:?}", mark.label)).collect();
     let marks = if marks.is_empty() { "no marks".to_owned() } else { format!("the marks {}", marks.join(", ")) };
     Err(format!("{text:?} is neither a time such as \"12s\" nor a mark\nhelp: the run has {marks}"))
 }

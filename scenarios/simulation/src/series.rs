@@ -6,6 +6,7 @@
 
 mod autoscalers;
 mod traffic;
+mod usage;
 
 use std::sync::Arc;
 
@@ -34,6 +35,10 @@ pub fn chart(session: &Session, title: &str) -> Option<Chart> {
     if view.samples.iter().any(|sample| !sample.reads.is_empty() || !sample.writes.is_empty()) {
         panels.extend([view.latency(), view.rates()]);
     }
+    if bands.iter().any(|band| band.label.starts_with("kube-apiserver")) {
+        panels.push(view.watches());
+    }
+    panels.extend(usage::panels(session, end));
     panels.extend(autoscalers::panel(session, end));
     panels.extend(traffic::panels(&session.flows(), session.zero(), end));
     let subtitle = from_trace::subtitle(setup);
@@ -200,6 +205,15 @@ impl View {
         }
         let detail = format!("per second, over {}; errors: 429 and 5xx", duration::text(self.length));
         panel("apiserver_requests", "API server: requests", &detail, Unit::PerSecond, lines)
+    }
+
+    /// Clients open their watches again when they lose an API server.
+    fn watches(&self) -> Panel {
+        let windows = self.joined(self.interval.max(LENGTHS[3]));
+        let points = windows.iter().map(|window| Point { at: window.end, value: Some(window.sample.watches) });
+        let detail = format!("within {}", duration::text(self.interval.max(LENGTHS[3])));
+        let lines = vec![line(("", Hue::Plain), "", false, points.collect())];
+        panel("apiserver_watches", "API server: watches opened", &detail, Unit::Count, lines)
     }
 
     fn quantile_detail(&self) -> String {

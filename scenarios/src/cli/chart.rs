@@ -16,6 +16,8 @@ use super::{ERROR, FINE, print, write_stderr};
 /// Draw a chart of a run for a slide or a page
 #[derive(Debug, Args)]
 #[command(after_help = "\
+Without --kind, the chart shows the lesson of the run, and its title states the finding.
+
 Kinds:
   timeline   what each component did, and the state of each pod
   cascade    causes and effects, from a command to a running pod
@@ -40,10 +42,10 @@ pub(super) struct ChartArgs {
     /// Older spelling of --run
     #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
-    /// What to draw [default: timeline, or cascade with --of]
+    /// What to draw [default: the lesson; timeline with --lanes, --by or --detail high; cascade with --of]
     #[arg(long, short, value_name = "KIND", value_parser = chart_request::kind)]
     kind: Option<Kind>,
-    /// Title of the chart; an empty one leaves it out [default: name of the run]
+    /// Title of the chart; an empty one leaves it out [default: the finding]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
     /// First moment: a time such as 12s, or the text of a mark [default: the first command, mark or fault]
@@ -118,7 +120,7 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
     let mut files: Vec<(PathBuf, Picture)> = args.output.iter().cloned().zip(formats).collect();
     if files.is_empty() {
         let kind = request.chosen_kind();
-        // timeline.svg is the run's own, larger chart.
+        // timeline.svg is the run's own chart.
         let name = if kind == Kind::Timeline { "chart" } else { kind.as_str() };
         files.push((super::outputs::within(run.folder(), &format!("{name}.svg"))?, Picture::Svg));
     }

@@ -9,8 +9,9 @@ use artifacts::{self, Format, Place, Written};
 use clap::Args;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script};
-use simulation::duration;
 use simulation::session::{Nanos, Overrides};
+use simulation::{chart_request, duration};
+use wavetank_reports::pictures::Detail;
 
 use super::allow_read::AllowRead;
 use super::strict::Strict;
@@ -47,6 +48,9 @@ pub(super) struct RunArgs {
     /// Files to write: svg and png are the charts, csv is the data of the time series, html is one page with everything
     #[arg(long, value_enum, value_delimiter = ',', default_value = "transcript,trace,svg,png,csv")]
     format: Vec<Format>,
+    /// What the timeline's files show: the lesson (low, normal), or every component and pod (high)
+    #[arg(long, value_name = "LEVEL", default_value = "normal", value_parser = chart_request::detail)]
+    detail: Detail,
     /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
@@ -176,7 +180,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     }
     options.overrides.scheduler = args.scheduler.as_deref().map(crate::scheduler_file::from_file).transpose()?;
     options.interrupt = signals::catch()?;
-    let drawings = Drawings::with_fonts(&args.font)?;
+    let drawings = Drawings::with_fonts(&args.font)?.with_detail(args.detail);
     options.fonts = drawings.theme.fonts.clone();
     Ok(Prepared { script, options, place, drawings })
 }

@@ -121,6 +121,7 @@ impl Session {
         world.forget_trace();
         Session {
             sampler: Sampler::new(&world, zero),
+            expectations: Arc::default(),
             present: trace::present(&world),
             machine: Machine::new(&world.setup().formation),
             world,

@@ -35,8 +35,12 @@ impl Session {
             return Err(format!("demand needs pods or what controls them, not `{resource}`: {}", all.join(", ")));
         }
         self.check_exists(resource, kind, &key)?;
-        match self.world.set_demand((kind, key), demand) {
-            true => Ok(()),
+        let (now, cpu) = (self.now(), demand.cpu.clone());
+        match self.world.set_demand((kind, key.clone()), demand) {
+            true => {
+                self.sampler.usage.demand(key, now, &cpu);
+                Ok(())
+            }
             false => Err("the cluster has no metrics server, so nothing would measure the demand\n\
                 add one: cluster(#{ metrics_server: true })"
                 .to_owned()),

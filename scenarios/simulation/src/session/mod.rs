@@ -40,6 +40,7 @@ mod suspended;
 mod trace;
 pub mod traffic;
 mod translate;
+pub mod usage;
 mod webhooks;
 pub mod workstation;
 
@@ -190,6 +191,7 @@ pub struct Session {
     kubeconfigs: Arc<::kubectl::Kubeconfigs>,
     saved: SavedFiles,
     sampler: Sampler,
+    expectations: Arc<BTreeSet<String>>,
     recording: Recording,
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,

@@ -13,6 +13,7 @@ use wavetank_engine::World;
 use wavetank_engine::kernel::{Instant, Spread};
 
 use super::Nanos;
+use super::usage::Usage;
 
 #[derive(Clone, Debug)]
 pub struct Sampler {
@@ -28,6 +29,7 @@ pub struct Sampler {
     /// Maximum of pending proposals since then, by member.
     pending: Vec<u64>,
     leaderships: Vec<Leadership>,
+    pub(super) usage: Usage,
 }
 
 /// Observations of one interval.
@@ -106,6 +108,7 @@ impl Sampler {
             counted: Counted::of(world),
             pending: Vec::new(),
             leaderships: Vec::new(),
+            usage: Usage::default(),
         };
         sampler.look(world);
         sampler
@@ -123,6 +126,9 @@ impl Sampler {
             self.look(world);
             if self.next_look == self.next_sample {
                 self.close(world, self.next_sample);
+                if self.next_sample.is_multiple_of(500 * MS) {
+                    self.usage.look(world, self.zero, self.next_sample);
+                }
                 self.next_sample += self.interval();
             }
             // Nothing changes before `at`, so the only thing to record is the end of the sample.
@@ -152,6 +158,11 @@ impl Sampler {
             all.join(sample);
         }
         all
+    }
+
+    /// What pods have used.
+    pub fn usage(&self) -> &Usage {
+        &self.usage
     }
 
     /// Length of a sample. [ns]

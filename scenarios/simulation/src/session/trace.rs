@@ -55,6 +55,21 @@ impl Session {
         self.each_record(Wanted::All, take)
     }
 
+    /// Keeps the text of an expectation for charts, which prefer the objects that it names. It is no part of the trace,
+    /// because checking a run must not change it.
+    pub fn note_expectation(&mut self, text: &str) {
+        const KEPT: usize = 100;
+        let text: String = text.lines().next().unwrap_or_default().chars().take(200).collect();
+        if self.expectations.len() < KEPT && !self.expectations.contains(&text) {
+            std::sync::Arc::make_mut(&mut self.expectations).insert(text);
+        }
+    }
+
+    /// The texts of the script's first expectations.
+    pub fn expectations(&self) -> Vec<String> {
+        self.expectations.iter().cloned().collect()
+    }
+
     /// All records since the script's time zero. A long run has many.
     ///
     /// # Errors

@@ -1,0 +1,138 @@
+//! What controllers, schedulers and kubelets did to objects: their successful writes, without status updates and
+//! retries, and the two failures that a user sees in events, FailedCreate and FailedScheduling.
+
+use std::collections::BTreeMap;
+
+use objects::Kind;
+use protocol::client::Agent;
+use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
+use protocol::trace::note::PodStep;
+use protocol::trace::{Note, What};
+use trace_file::jsonl::agent_name;
+
+use super::commands::stores;
+use crate::lesson::Period;
+
+/// Limit on the entries of one deed. Beyond it, neighbours are joined.
+const ENTRIES: usize = 4_000;
+
+/// A component that writes objects. All kubelets are one.
+#[derive(Clone, Debug)]
+pub(in crate::lesson) struct Actor {
+    pub agent: Agent,
+    pub name: String,
+    pub deeds: Vec<Done>,
+}
+
+/// From the most to the least telling.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::lesson) enum Deed {
+    Evicts,
+    Deletes,
+    Creates,
+    Binds,
+    FailsToCreate,
+    FindsNoNode,
+    Scales,
+    Empties,
+    Starts,
+    Stops,
+    Updates,
+}
+
+/// One deed, done to objects of one kind.
+#[derive(Clone, Debug)]
+pub(in crate::lesson) struct Done {
+    pub deed: Deed,
+    pub kind: Kind,
+    /// When, and how often; in order of time.
+    pub times: Vec<(Period, usize)>,
+}
+
+#[derive(Default)]
+pub(super) struct Reader {
+    done: BTreeMap<(Agent, Deed, Kind), Vec<(Period, usize)>>,
+}
+
+impl Reader {
+    pub fn take(&mut self, at: u64, note: &Note) {
+        let Some((kind, _)) = &note.object else { return };
+        let (by, deed, kind) = match &note.what {
+            What::Reply { to, verb, subresource, code, .. } if *code < 400 && stores(*verb, *subresource, *kind) => {
+                match deed(*to, *verb, *subresource, *kind) {
+                    Some(deed) => (*to, deed, *kind),
+                    None => return,
+                }
+            }
+            What::Pod { step: PodStep::ContainerStarted, .. } => (note.by, Deed::Starts, Kind::Pod),
+            What::Pod { step: PodStep::Terminated, .. } => (note.by, Deed::Stops, Kind::Pod),
+            What::Schedule(scheduling) if scheduling.node.is_none() => (note.by, Deed::FindsNoNode, Kind::Pod),
+            What::Event { reason, .. } if &**reason == "FailedCreate" => (note.by, Deed::FailsToCreate, Kind::Pod),
+            What::Event { reason, .. } if &**reason == "Evicted" => (note.by, Deed::Evicts, Kind::Pod),
+            _ => return,
+        };
+        let by = if matches!(by, Agent::Kubelet(_)) { Agent::Kubelet(0) } else { by };
+        let times = self.done.entry((by, deed, kind)).or_default();
+        times.push(((at, at), 1));
+        if times.len() > ENTRIES {
+            let join = |pair: &[(Period, usize)]| {
+                ((pair[0].0.0, pair[pair.len() - 1].0.1), pair.iter().map(|one| one.1).sum())
+            };
+            let recent = times.split_off(ENTRIES / 2);
+            *times = times.chunks(2).map(join).chain(recent).collect();
+        }
+    }
+
+    pub fn finish(self, setup: &Setup) -> Vec<Actor> {
+        let mut actors: Vec<Actor> = Vec::new();
+        for ((agent, deed, kind), times) in self.done {
+            let done = Done { deed, kind, times };
+            match actors.last_mut().filter(|actor| actor.agent == agent) {
+                Some(actor) => actor.deeds.push(done),
+                None => actors.push(Actor { agent, name: name(setup, agent), deeds: vec![done] }),
+            }
+        }
+        actors
+    }
+}
+
+fn deed(by: Agent, verb: Verb, subresource: Subresource, kind: Kind) -> Option<Deed> {
+    let is_client =
+        matches!(by, Agent::Kubectl(_) | Agent::Etcdctl(_) | Agent::Script | Agent::Load(_) | Agent::Installer);
+    if is_client || matches!(kind, Kind::Lease | Kind::Event) || matches!(by, Agent::ApiServer(_)) {
+        return None;
+    }
+    match (by, verb, subresource) {
+        (_, _, Subresource::Status | Subresource::Finalize) => None,
+        (Agent::Kubelet(_), Verb::Create, _) if kind == Kind::Pod => Some(Deed::Creates),
+        // The Deployment controller also writes the revision into its Deployment.
+        (Agent::DeploymentController, Verb::Update | Verb::Patch, _) => {
+            (kind == Kind::ReplicaSet).then_some(Deed::Scales)
+        }
+        (Agent::Kubelet(_), ..) => None,
+        (_, _, Subresource::Binding) => Some(Deed::Binds),
+        (_, _, Subresource::Eviction) | (Agent::TaintEvictionController, Verb::Delete, _) => Some(Deed::Evicts),
+        (_, _, Subresource::Scale) => Some(Deed::Scales),
+        (_, Verb::Create, _) => Some(Deed::Creates),
+        (_, Verb::Delete, _) => Some(Deed::Deletes),
+        (_, Verb::DeleteCollection, _) => Some(Deed::Empties),
+        _ => Some(Deed::Updates),
+    }
+}
+
+/// The name of a component on a slide.
+pub(super) fn name(setup: &Setup, agent: Agent) -> String {
+    let name = agent_name(setup, agent);
+    match agent {
+        Agent::Kubelet(_) => if setup.nodes.len() > 1 { "kubelets" } else { "kubelet" }.to_owned(),
+        Agent::Etcd(_) if setup.etcd_members == 1 => "etcd".to_owned(),
+        Agent::ApiServer(_) => name.replace("kube-apiserver-", "API server ").replace("kube-apiserver", "API server"),
+        Agent::ControllerManager(_) => name.trim_start_matches("kube-").replace('-', " "),
+        Agent::Scheduler(_) => name.trim_start_matches("kube-").to_owned(),
+        Agent::Custom(_) => name.trim_start_matches("controller/").to_owned(),
+        Agent::HorizontalPodAutoscaler => "autoscaler".to_owned(),
+        Agent::GarbageCollector => "garbage collector".to_owned(),
+        _ => name.replace("-controller", " controller"),
+    }
+}

@@ -1,0 +1,206 @@
+//! What the rules and rows of a lesson know about a run. Instants are nanoseconds since the script's start.
+//!
+//! Each part has a reader that gets all records in order, and keeps much less than the trace.
+
+mod commands;
+mod components;
+mod deeds;
+mod objects;
+mod workloads;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ::objects::Key;
+use kernel::Instant;
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
+use trace_file::jsonl::PresentPod;
+
+pub(super) use self::commands::Command;
+pub(super) use self::components::{Component, Outage, Part};
+pub(super) use self::deeds::{Actor, Deed};
+pub(super) use self::objects::Object;
+pub(super) use self::workloads::{Pod, State, Workload, counts};
+use super::{Period, within};
+use crate::from_trace::drawing::Window;
+use crate::from_trace::losses::{LossPeriod, Losses};
+use crate::from_trace::nodes::{NodeUse, Nodes};
+use crate::from_trace::{self, Reported};
+use crate::series::Panel;
+use crate::timeline::Mark;
+
+/// Limit on the words of marks, notes and expectations that are kept.
+const WORDS: usize = 20_000;
+
+#[derive(Clone, Debug)]
+pub(super) struct Facts {
+    pub end: u64,
+    /// Before this instant the pods of a very long run are not known one by one.
+    pub complete_from: u64,
+    pub source: String,
+    pub marks: Vec<Mark>,
+    /// In order of their start.
+    pub commands: Vec<Command>,
+    pub components: Vec<Component>,
+    /// In order of their start.
+    pub outages: Vec<Outage>,
+    /// etcd's leaders, each from an instant on; `None`: there was none.
+    pub leaders: Vec<(u64, Option<u8>)>,
+    pub actors: Vec<Actor>,
+    pub objects: Vec<Object>,
+    pub workloads: Vec<Workload>,
+    pub autoscalers: Vec<Autoscaler>,
+    pub nodes: Vec<NodeUse>,
+    pub flows: Vec<(String, Vec<LossPeriod>)>,
+    pub panels: Vec<Panel>,
+    /// The words of marks, notes and expectations. Objects that they name are drawn before others.
+    pub mentioned: BTreeSet<String>,
+}
+
+/// The decisions of a HorizontalPodAutoscaler.
+#[derive(Clone, Debug)]
+pub(super) struct Autoscaler {
+    pub key: Key,
+    /// Each change of the replicas: the instant, from, to.
+    pub rescales: Vec<(u64, i32, i32)>,
+    /// The replicas that the metrics ask for.
+    pub proposed: Vec<(u64, u64)>,
+}
+
+impl Facts {
+    /// The commands that began in a period and were meant to change something.
+    pub fn changes(&self, period: Period) -> impl DoubleEndedIterator<Item = &Command> + Clone {
+        self.commands_in(period).iter().filter(|command| command.changes)
+    }
+
+    pub fn commands_in(&self, (start, end): Period) -> &[Command] {
+        let first = self.commands.partition_point(|command| command.start < start);
+        let rest = &self.commands[first..];
+        &rest[..rest.partition_point(|command| command.start < end)]
+    }
+
+    /// The outages that a script has caused, and that began in a period.
+    pub fn faults(&self, period: Period) -> impl Iterator<Item = &Outage> {
+        self.outages.iter().filter(move |outage| outage.injected && within(outage.period.0, period))
+    }
+
+    pub fn panel(&self, name: &str) -> Option<&Panel> {
+        self.panels.iter().find(|panel| panel.name == name)
+    }
+
+    /// The workloads of users, with their places.
+    pub fn own_workloads(&self) -> impl Iterator<Item = (usize, &Workload)> + Clone {
+        self.workloads.iter().enumerate().filter(|(_, workload)| !workload.is_system())
+    }
+}
+
+/// Collects the facts of a run from its records.
+pub struct Observer<'a> {
+    setup: &'a Setup,
+    window: Window,
+    reported: Reported,
+    marks: Vec<Mark>,
+    mentioned: BTreeSet<String>,
+    commands: commands::Reader,
+    components: components::Reader,
+    deeds: deeds::Reader,
+    objects: objects::Reader,
+    workloads: workloads::Reader,
+    autoscalers: BTreeMap<Key, Autoscaler>,
+    nodes: Nodes,
+    losses: Losses,
+    /// Whether the trace has more than commands, marks and faults.
+    full: bool,
+}
+
+impl<'a> Observer<'a> {
+    /// `present` are the pods that exist when the script starts.
+    pub fn new(setup: &'a Setup, zero: Instant, end: Instant, present: &[PresentPod]) -> Self {
+        let window = Window { zero, end };
+        let mut nodes = Nodes::new(setup, zero, end);
+        nodes.start_with(present);
+        Observer {
+            setup,
+            window,
+            reported: Reported::new(setup),
+            marks: Vec::new(),
+            mentioned: BTreeSet::new(),
+            commands: commands::Reader::default(),
+            components: components::Reader::default(),
+            deeds: deeds::Reader::default(),
+            objects: objects::Reader::default(),
+            workloads: workloads::Reader::new(window, present),
+            autoscalers: BTreeMap::new(),
+            nodes,
+            losses: Losses::new(zero, end),
+            full: false,
+        }
+    }
+
+    /// Handles the next record.
+    pub fn take(&mut self, record: &Record) {
+        let Some(at) = self.window.at(record.at).filter(|_| self.reported.is_new(record)) else { return };
+        let note = &record.note;
+        match (&note.what, &note.object) {
+            (What::Mark { text }, _) => {
+                self.marks.push(Mark { at, label: text.to_string() });
+                mention(&mut self.mentioned, text);
+            }
+            (What::Remark { text }, None) => mention(&mut self.mentioned, text),
+            (What::Request { .. } | What::Exited { .. }, _) => self.full = true,
+            (What::Scaling(scaling), Some((_, key))) => {
+                let new = || Autoscaler { key: key.clone(), rescales: Vec::new(), proposed: Vec::new() };
+                let autoscaler = self.autoscalers.entry(key.clone()).or_insert_with(new);
+                if scaling.replicas != scaling.current {
+                    autoscaler.rescales.push((at, scaling.current, scaling.replicas));
+                }
+                let proposed = u64::try_from(scaling.proposed).unwrap_or(0);
+                if autoscaler.proposed.last().is_none_or(|last| last.1 != proposed) {
+                    autoscaler.proposed.push((at, proposed));
+                }
+            }
+            _ => {}
+        }
+        self.commands.take(at, note);
+        self.components.take(at, note);
+        self.deeds.take(at, note);
+        self.objects.take(at, note);
+        self.workloads.take(at, record);
+        self.nodes.take(record);
+        self.losses.take(record);
+    }
+
+    pub(super) fn finish(mut self, panels: Vec<Panel>, expectations: &[String]) -> Facts {
+        let end = self.window.end.since(self.window.zero).as_nanos();
+        expectations.iter().for_each(|text| mention(&mut self.mentioned, text));
+        let commands = self.commands.finish(end, self.full);
+        let leaders = self.components.leaders(&panels);
+        let (components, outages) = self.components.finish(self.setup, end, self.full);
+        let (workloads, complete_from) = self.workloads.finish(&commands, &components, &outages);
+        Facts {
+            end,
+            complete_from,
+            source: from_trace::subtitle(self.setup),
+            marks: self.marks,
+            commands,
+            components,
+            outages,
+            leaders,
+            actors: self.deeds.finish(self.setup),
+            objects: self.objects.finish(),
+            workloads,
+            autoscalers: self.autoscalers.into_values().collect(),
+            nodes: self.nodes.finish(),
+            flows: self.losses.finish(),
+            panels,
+            mentioned: self.mentioned,
+        }
+    }
+}
+
+fn mention(words: &mut BTreeSet<String>, text: &str) {
+    let found = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
+    for word in found.filter(|word| (1..64).contains(&word.len())).take(WORDS.saturating_sub(words.len())) {
+        words.insert(word.to_owned());
+    }
+}

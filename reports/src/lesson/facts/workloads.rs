@@ -1,0 +1,375 @@
+//! Workloads with their pods. A pod without a workload counts as one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use kernel::sort::SharedSort;
+use objects::{Key, Kind};
+use protocol::trace::note::{Change, PodStep};
+use protocol::trace::{Record, What};
+use trace_file::jsonl::PresentPod;
+
+use super::{Command, Component, Outage};
+use crate::duration::MILLISECOND;
+use crate::from_trace::drawing::Window;
+use crate::from_trace::pods::Pods;
+use crate::from_trace::workloads::{SYSTEM, Workloads};
+use crate::lesson::model::{Steps, value_at};
+use crate::lesson::{Period, overlap};
+use crate::meanings::{PodState, Tone};
+use crate::timeline::PodBar;
+
+/// A rollout is at rest for a moment between two of its steps. [ns]
+const PAUSE: u64 = 300 * MILLISECOND;
+/// Limit on the pods whose incidents are kept.
+const PODS: usize = 200_000;
+
+#[derive(Clone, Debug)]
+pub(in crate::lesson) struct Workload {
+    pub kind: Kind,
+    pub key: Key,
+    /// `spec.replicas`; empty for kinds without it.
+    pub wanted: Steps,
+    /// In order of creation.
+    pub pods: Vec<Pod>,
+    pub ready: Steps,
+    /// The periods in which it had not as many ready pods as it should, or pods on their way.
+    pub unsettled: Vec<Period>,
+}
+
+#[derive(Clone, Debug)]
+pub(in crate::lesson) struct Pod {
+    pub key: Key,
+    pub node: Option<String>,
+    /// In order of time; not empty.
+    pub states: Vec<(Period, State)>,
+    pub incidents: Incidents,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::lesson) struct Incidents {
+    pub restarts: Vec<u64>,
+    /// The message of the last attempt to schedule it, if that has failed.
+    pub unschedulable: Option<Arc<str>>,
+    /// How many nodes fitted, and how many there were.
+    pub fit: Option<(u32, u32)>,
+    /// When and why its kubelet evicted or rejected it.
+    pub rejected: Option<(u64, String)>,
+    pub pull_failed: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::lesson) enum State {
+    Ready,
+    NotReady,
+    Pulling,
+    Creating,
+    BackOff,
+    Pending,
+    /// Its node has no power, whatever the API server shows.
+    NodeDown,
+    Failed,
+    Terminating,
+    Completed,
+}
+
+impl State {
+    pub fn tone(self) -> Tone {
+        match self {
+            State::Ready => Tone::Ready,
+            State::NotReady => Tone::NotReady,
+            State::Pulling => Tone::Pulling,
+            State::Creating => Tone::Creating,
+            State::BackOff => Tone::BackOff,
+            State::Pending => Tone::Waiting,
+            State::NodeDown | State::Failed => Tone::Broken,
+            State::Terminating => Tone::Terminating,
+            State::Completed => Tone::Completed,
+        }
+    }
+
+    pub fn word(self) -> &'static str {
+        match self {
+            State::Ready => "ready",
+            State::NotReady => "not ready",
+            State::Pulling => "pulling image",
+            State::Creating => "creating",
+            State::BackOff => "back-off",
+            State::Pending => "pending",
+            State::NodeDown => "node down",
+            State::Failed => "failed",
+            State::Terminating => "terminating",
+            State::Completed => "completed",
+        }
+    }
+
+    /// Whether the pod is wanted and does not serve.
+    pub fn is_missed(self) -> bool {
+        !matches!(self, State::Ready | State::Failed | State::Terminating | State::Completed)
+    }
+
+    fn of(state: PodState) -> State {
+        match state {
+            PodState::Pending => State::Pending,
+            PodState::Scheduled | PodState::ContainerCreating => State::Creating,
+            PodState::PullingImage => State::Pulling,
+            PodState::RunningNotReady => State::NotReady,
+            PodState::Ready => State::Ready,
+            PodState::Terminating => State::Terminating,
+            PodState::Succeeded => State::Completed,
+            PodState::Failed => State::Failed,
+            PodState::BackOff => State::BackOff,
+        }
+    }
+}
+
+impl Pod {
+    pub fn life(&self) -> Period {
+        (self.states.first().map_or(0, |first| first.0.0), self.states.last().map_or(0, |last| last.0.1))
+    }
+
+    /// Its state just before an instant.
+    pub fn before(&self, at: u64) -> Option<State> {
+        self.states.iter().find(|(period, _)| period.0 < at && at <= period.1).map(|(_, state)| *state)
+    }
+
+    /// The first period in a state.
+    pub fn first(&self, wanted: State) -> Option<Period> {
+        self.states.iter().find(|(_, state)| *state == wanted).map(|(period, _)| *period)
+    }
+
+    /// The name of its ReplicaSet, if it belongs to a Deployment.
+    pub fn version(&self) -> &str {
+        self.key.name.rsplit_once('-').map_or("", |(version, _)| version)
+    }
+}
+
+impl Workload {
+    pub fn name(&self) -> &str {
+        &self.key.name
+    }
+
+    pub fn is_system(&self) -> bool {
+        self.key.namespace.starts_with(SYSTEM) || &*self.key.namespace == "local-path-storage"
+    }
+
+    pub fn ready_at(&self, at: u64) -> u64 {
+        value_at(&self.ready, at)
+    }
+
+    /// The smallest number of ready pods in a period.
+    pub fn fewest_ready(&self, (start, end): Period) -> u64 {
+        let inside = self.ready.iter().filter(|step| start < step.0 && step.0 < end);
+        inside.map(|step| step.1).fold(self.ready_at(start), u64::min)
+    }
+
+    pub fn pods_in(&self, period: Period) -> impl Iterator<Item = &Pod> + Clone {
+        self.pods.iter().filter(move |pod| pod.life().0 < period.1 && pod.life().1 > period.0)
+    }
+
+    /// The instants in a period at which one of its pods changed, or its replicas.
+    pub fn changes(&self, (start, end): Period) -> impl Iterator<Item = u64> {
+        let states = self.pods.iter().flat_map(|pod| pod.states.iter().flat_map(|(period, _)| [period.0, period.1]));
+        states.chain(self.wanted.iter().map(|step| step.0)).filter(move |at| start < *at && *at < end)
+    }
+}
+
+/// The number of pods in the chosen states, over time. It does not fall at the `end` of the run.
+pub(in crate::lesson) fn counts<'p>(
+    pods: impl Iterator<Item = &'p Pod>,
+    end: u64,
+    chosen: impl Fn(State) -> bool,
+) -> Steps {
+    let periods = pods.flat_map(|pod| &pod.states).filter(|(_, state)| chosen(*state));
+    let mut changes: Vec<(u64, i64)> = periods.flat_map(|(period, _)| [(period.0, 1), (period.1, -1)]).collect();
+    changes.sort_unstable();
+    let (mut steps, mut number): (Steps, u64) = (Vec::new(), 0);
+    for same in changes.chunk_by(|one, other| one.0 == other.0).filter(|same| same[0].0 < end) {
+        let next = number.saturating_add_signed(same.iter().map(|change| change.1).sum());
+        if std::mem::replace(&mut number, next) != next {
+            steps.push((same[0].0, next));
+        }
+    }
+    steps
+}
+
+pub(super) struct Reader {
+    end: u64,
+    pods: Pods,
+    owners: Workloads,
+    wanted: BTreeMap<(Kind, Key), Steps>,
+    /// Of each pod of a name, with the instant of its creation.
+    incidents: BTreeMap<Key, Vec<(u64, Incidents)>>,
+    /// The containers of existing pods that have started.
+    started: BTreeMap<Key, BTreeSet<Arc<str>>>,
+}
+
+impl Reader {
+    pub fn new(window: Window, present: &[PresentPod]) -> Self {
+        let mut pods = Pods::new(window);
+        for pod in present.iter().filter(|pod| !pod.node.is_empty()) {
+            if let Some((namespace, name)) = pod.pod.split_once('/') {
+                pods.start_with(&Key::new(namespace, name), &pod.node);
+            }
+        }
+        let end = window.end.since(window.zero).as_nanos();
+        Reader {
+            end,
+            pods,
+            owners: Workloads::default(),
+            wanted: BTreeMap::new(),
+            incidents: BTreeMap::new(),
+            started: BTreeMap::new(),
+        }
+    }
+
+    pub fn take(&mut self, at: u64, record: &Record) {
+        self.pods.take(record);
+        match (&record.note.what, &record.note.object) {
+            (what, Some((Kind::Pod, key))) => self.pod(at, key, what),
+            (What::Committed { change, .. }, Some((kind, key))) if self.owners.written(*kind, key).is_some() => {
+                let steps = self.wanted.entry((*kind, key.clone())).or_default();
+                let wanted = match change {
+                    Change::Workload { replicas, .. } => u64::try_from(*replicas).unwrap_or(0),
+                    Change::Deleted if !steps.is_empty() => 0,
+                    _ => return,
+                };
+                if steps.last().is_none_or(|last| last.1 != wanted) {
+                    steps.push((at, wanted));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn pod(&mut self, at: u64, key: &Key, what: &What) {
+        match what {
+            What::Committed { change: Change::Deleted, .. } => drop(self.started.remove(key)),
+            What::Committed { change: Change::Pod { created: true, .. }, .. } => {
+                if let Some(earlier) = self.incidents.get_mut(key) {
+                    earlier.push((at, Incidents::default()));
+                }
+            }
+            What::Pod { step: PodStep::ContainerStarted, detail } => {
+                if !self.started.entry(key.clone()).or_default().insert(detail.clone()) {
+                    self.note(key, |incidents| incidents.restarts.push(at));
+                }
+            }
+            What::Pod { step: PodStep::PullFailed, .. } => self.note(key, |incidents| incidents.pull_failed = true),
+            What::Schedule(scheduling) => self.note(key, |incidents| match scheduling.node {
+                Some(_) => incidents.fit = scheduling.explanation.as_ref().map(|why| (why.fitting, why.nodes)),
+                None => incidents.unschedulable = Some(scheduling.message.clone()),
+            }),
+            What::Event { reason, .. } if &**reason == "Evicted" || reason.starts_with("OutOf") => {
+                self.note(key, |incidents| incidents.rejected = Some((at, reason.to_string())));
+            }
+            _ => {}
+        }
+    }
+
+    fn note(&mut self, key: &Key, change: impl FnOnce(&mut Incidents)) {
+        if self.incidents.len() < PODS && !self.incidents.contains_key(key) {
+            self.incidents.insert(key.clone(), vec![(0, Incidents::default())]);
+        }
+        if let Some((_, incidents)) = self.incidents.get_mut(key).and_then(|all| all.last_mut()) {
+            change(incidents);
+        }
+    }
+
+    /// The workloads in the order of their first pods, and the instant from which all their pods are known.
+    pub fn finish(self, commands: &[Command], components: &[Component], outages: &[Outage]) -> (Vec<Workload>, u64) {
+        let (merged, bars) = self.pods.finish_with_keys();
+        let complete_from = merged.iter().flat_map(|bar| &bar.segments).map(|segment| segment.end).max().unwrap_or(0);
+        let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();
+        for outage in outages {
+            // Until its kubelet reports again, the state of a pod is that of the node's last life.
+            let not_ready =
+                components[outage.component].not_ready.iter().find(|period| overlap(**period, outage.period));
+            let period = (outage.period.0, not_ready.map_or(0, |period| period.1).max(outage.period.1));
+            outage.nodes.iter().for_each(|node| off.entry(node).or_default().push(period));
+        }
+        let (mut workloads, mut places): (Vec<Workload>, BTreeMap<(Kind, Key), usize>) = Default::default();
+        let mut place = |workloads: &mut Vec<Workload>, name: (Kind, Key)| {
+            *places.entry(name.clone()).or_insert_with(|| {
+                let wanted = self.wanted.get(&name).cloned().unwrap_or_default();
+                let (kind, key) = name;
+                workloads.push(Workload {
+                    kind,
+                    key,
+                    wanted,
+                    pods: Vec::new(),
+                    ready: Vec::new(),
+                    unsettled: Vec::new(),
+                });
+                workloads.len() - 1
+            })
+        };
+        for (key, bar) in bars {
+            let known = self.owners.of_pod(&key).and_then(|place| self.owners.get(place)).cloned();
+            let by_name = || bar.owner.as_ref().map(|owner| (Kind::Deployment, Key::new(&key.namespace, owner)));
+            let number = place(&mut workloads, known.or_else(by_name).unwrap_or((Kind::Pod, key.clone())));
+            let states =
+                states(&bar, bar.node.as_ref().and_then(|node| off.get(node.as_str())).map_or(&[], Vec::as_slice));
+            let born = bar.segments.first().map_or(0, |first| first.start);
+            let incidents = self.incidents.get(&key).and_then(|all| all.iter().rfind(|(created, _)| *created <= born));
+            let incidents = incidents.map(|(_, incidents)| incidents.clone()).unwrap_or_default();
+            workloads[number].pods.push(Pod { key, node: bar.node, states, incidents });
+        }
+        for (name, _) in self.wanted.iter().filter(|(_, steps)| steps.iter().any(|step| step.1 > 0)) {
+            place(&mut workloads, name.clone());
+        }
+        let changes: Vec<u64> =
+            commands.iter().filter(|command| command.changes).map(|command| command.start).collect();
+        for workload in &mut workloads {
+            workload.ready = counts(workload.pods.iter(), self.end, |state| state == State::Ready);
+            workload.unsettled = unsettled(workload, &changes, self.end);
+        }
+        (workloads, complete_from)
+    }
+}
+
+/// The states of a pod whose node is `off` in some periods.
+fn states(bar: &PodBar, off: &[Period]) -> Vec<(Period, State)> {
+    let mut states: Vec<(Period, State)> = Vec::new();
+    for segment in &bar.segments {
+        let state = State::of(segment.state);
+        let needs_node = !matches!(state, State::Pending | State::Failed | State::Completed | State::Terminating);
+        let edges =
+            off.iter().flat_map(|period| [period.0, period.1]).filter(|at| segment.start < *at && *at < segment.end);
+        let mut edges: Vec<u64> = edges.chain([segment.start, segment.end]).collect();
+        edges.sort_unstable();
+        for pair in edges.windows(2) {
+            let is_off = needs_node && off.iter().any(|period| period.0 <= pair[0] && pair[1] <= period.1);
+            let state = if is_off { State::NodeDown } else { state };
+            match states.last_mut().filter(|last| last.1 == state) {
+                Some(last) => last.0.1 = pair[1],
+                None => states.push(((pair[0], pair[1]), state)),
+            }
+        }
+    }
+    states
+}
+
+/// `changes` are the instants of commands, which separate periods however short the pause is.
+fn unsettled(workload: &Workload, changes: &[u64], end: u64) -> Vec<Period> {
+    let missed = counts(workload.pods.iter(), end, State::is_missed);
+    let mut instants: Vec<u64> =
+        [&missed, &workload.ready, &workload.wanted].into_iter().flatten().map(|step| step.0).collect();
+    instants.shared_sort_by_key(|at| *at);
+    instants.dedup();
+    let mut periods: Vec<Period> = Vec::new();
+    for (at, next) in instants.iter().zip(instants.iter().skip(1).chain([&end])) {
+        let has_goal = workload.wanted.first().is_some_and(|first| first.0 <= *at);
+        if value_at(&missed, *at) == 0 && (!has_goal || workload.ready_at(*at) == value_at(&workload.wanted, *at)) {
+            continue;
+        }
+        let typed = |since: u64| {
+            changes.partition_point(|command| *command < since) < changes.partition_point(|command| command < at)
+        };
+        match periods.last_mut().filter(|last| at - last.1 < PAUSE && !typed(last.1)) {
+            Some(last) => last.1 = *next,
+            None => periods.push((*at, *next)),
+        }
+    }
+    periods
+}

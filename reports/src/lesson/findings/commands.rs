@@ -1,0 +1,233 @@
+//! What came of the commands that change something.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use objects::{Key, Kind};
+
+use super::{Finding, Outcome, Topic};
+use crate::duration::SECOND;
+use crate::lesson::facts::{Command, Facts, Pod, State, Workload};
+use crate::lesson::model::value_at;
+use crate::lesson::words::{count, list, noun, time, times};
+use crate::lesson::{Period, within};
+
+/// A controller has begun to act on a write within this time, if it runs. [ns]
+const REACTION: u64 = SECOND;
+/// The weight of the deletion with which a lesson ends.
+const CLEAN_UP: u32 = 30;
+/// Limit on the commands that are looked at.
+const COMMANDS: usize = 2_000;
+
+/// The lesson `begins` at an instant. A `whole` run may end with a clean-up.
+pub(super) fn findings(facts: &Facts, period: Period, begins: u64, whole: bool) -> Vec<Finding> {
+    let commands: Vec<&Command> = facts.changes(period).take(COMMANDS).collect();
+    let mut named: BTreeMap<&Key, usize> = BTreeMap::new();
+    for (place, workload) in facts.workloads.iter().enumerate() {
+        named.extend(workload.pods.iter().map(|pod| (&pod.key, place)));
+    }
+    named.extend(facts.workloads.iter().enumerate().map(|(place, workload)| (&workload.key, place)));
+    let touched: Vec<BTreeSet<usize>> = commands.iter().map(|command| touched(command, &named)).collect();
+    let mut found = Vec::new();
+    for (number, command) in commands.iter().enumerate() {
+        let mut own: Vec<Finding> = Vec::new();
+        for place in touched[number].iter().take(20) {
+            let later = commands.iter().zip(&touched).skip(number + 1).find(|(_, touched)| touched.contains(place));
+            let until = later.map_or(period.1, |(later, _)| later.start);
+            own.extend(effect(command, &facts.workloads[*place], until).map(|finding| finding.about([*place])));
+        }
+        own.extend(together(facts, command, &own));
+        let is_first =
+            commands.iter().find(|command| command.start >= begins).is_some_and(|first| first.start == command.start);
+        own.extend(refused(command, is_first));
+        own.extend(drained(command, period).map(|finding| finding.about(touched[number].iter().copied())));
+        own.extend(deleted(facts, command, period));
+        own.extend(stored(command));
+        if whole
+            && command.verb == "delete"
+            && commands[number..].iter().all(|later| later.verb == "delete")
+            && command.start > begins
+        {
+            let is_clean_up = |finding: &&mut Finding| finding.outcome == Outcome::Gone;
+            own.iter_mut().filter(is_clean_up).for_each(|finding| finding.weight = finding.weight.min(CLEAN_UP));
+        }
+        if command.start < begins {
+            own.iter_mut().for_each(|finding| finding.weight = finding.weight.min(super::SET_UP));
+        }
+        found.extend(own);
+    }
+    found
+}
+
+/// The workloads that a command has written, or whose pods. A custom resource often has the name of its workload.
+fn touched(command: &Command, named: &BTreeMap<&Key, usize>) -> BTreeSet<usize> {
+    let is_workload = |kind: Kind| {
+        use Kind::{DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet};
+        matches!(kind, Pod | Deployment | ReplicaSet | StatefulSet | DaemonSet | Job) || kind.definition().is_some()
+    };
+    command
+        .writes
+        .iter()
+        .filter(|write| is_workload(write.kind))
+        .filter_map(|write| named.get(&write.key).copied())
+        .collect()
+}
+
+/// What a command did to a workload, before the next command changed that again.
+fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding> {
+    let (start, name) = (command.start, workload.name());
+    let finding = |weight, end: u64, what: String| {
+        let text = format!("{what} {} after {}", time(end - start), command.name());
+        Finding::new(text, weight, Topic::Command, (start, end)).measured()
+    };
+    let deletes = |key: &Key| command.writes.iter().any(|write| write.deletes && write.key == *key);
+    if deletes(&workload.key) {
+        let pods = || workload.pods.iter().filter(|pod| pod.life().0 <= start && pod.life().1 > start);
+        let gone = pods().map(|pod| pod.life().1).max().filter(|gone| *gone < until)?;
+        return Some(match workload.pods.iter().find(|pod| within(pod.life().0, (gone, until))) {
+            Some(again)
+                if workload.is_system() && again.node.as_ref().is_some_and(|node| name.ends_with(node.as_str())) =>
+            {
+                let process = name.strip_suffix(again.node.as_deref()?)?.trim_end_matches('-');
+                let back = time(again.life().0 - start);
+                let text =
+                    format!("Deleting its mirror pod does not stop {process}: the kubelet lists it again after {back}");
+                Finding::new(text, 50, Topic::Command, (start, again.life().0)).measured()
+            }
+            _ if workload.kind == Kind::Pod => finding(34, gone, format!("Pod {name} gone")).ending(Outcome::Gone),
+            _ => finding(38, gone, format!("{} of {name} gone", count(pods().count(), "pod"))).ending(Outcome::Gone),
+        });
+    }
+    let written = command.writes.last()?.at;
+    let mut periods = workload.unsettled.iter().filter(|period| period.1 > start);
+    let first = periods.clone().next().filter(|period| period.0 <= written + REACTION)?;
+    let is_old = |pod: &&Pod| pod.life().0 < start;
+    let old: BTreeSet<&str> = workload.pods_in((start, start + 1)).map(|pod| pod.version()).collect();
+    let mut new = workload.pods_in((start, first.1)).filter(|pod| !is_old(pod));
+    let is_rollout =
+        workload.kind == Kind::Deployment && !old.is_empty() && new.any(|pod| !old.contains(pod.version()));
+    let serves = |end: u64| workload.pods.iter().filter(is_old).any(|pod| pod.before(end + 1) == Some(State::Ready));
+    let end =
+        periods.find(|period| !is_rollout || !serves(period.1)).map(|period| period.1).filter(|end| *end < until)?;
+    let ready = workload.ready_at(end) as usize;
+    if workload.kind == Kind::Job || workload.kind == Kind::Pod && ready == 0 {
+        let done = workload.pods.iter().filter_map(|pod| pod.first(State::Completed)).map(|period| period.0);
+        let done: Vec<u64> = done.filter(|at| within(*at, (start, until))).collect();
+        let what = if workload.kind == Kind::Job {
+            format!("{} of Job {name}", count(done.len(), "pod"))
+        } else {
+            format!("Pod {name}")
+        };
+        return Some(finding(44, done.iter().copied().max()?, format!("{what} completed")));
+    }
+    let lost = workload.pods.iter().filter(|pod| deletes(&pod.key)).count();
+    let before = value_at(&workload.wanted, start) as usize;
+    let replicas = count(ready, if workload.wanted.is_empty() { "pod" } else { "replica" });
+    let renewed = workload.kind != Kind::Pod && !old.is_empty() && ready > 0 && !serves(end) && lost == 0;
+    Some(match workload.kind {
+        Kind::Pod => finding(40, end, format!("Pod {name} ready")).ending(Outcome::Ready),
+        _ if command.verb == "drain" => return None,
+        _ if is_rollout || renewed => finding(54, end, format!("{replicas} of {name} updated")),
+        _ if lost == 1 => finding(45, end, format!("The deleted pod of {name} is replaced")),
+        _ if lost > 1 => finding(45, end, format!("The {lost} deleted pods of {name} are replaced")),
+        _ if command.replicas().is_some_and(|asked| asked as usize != ready) && command.verb == "scale" => {
+            finding(47, end, format!("{name} is back at {replicas}"))
+        }
+        _ if ready < before => finding(43, end, format!("{name} is down to {replicas}")),
+        _ if before > 0 && ready > before => {
+            finding(47, end, format!("{replicas} of {name} ready")).ending(Outcome::Ready)
+        }
+        _ => finding(42, end, format!("{replicas} of {name} ready")).ending(Outcome::Ready),
+    })
+}
+
+/// One sentence for a command that has started several workloads.
+fn together(facts: &Facts, command: &Command, effects: &[Finding]) -> Option<Finding> {
+    let ready: Vec<&Finding> = effects.iter().filter(|finding| finding.outcome == Outcome::Ready).collect();
+    let end = ready.iter().map(|finding| finding.period.1).max().filter(|_| ready.len() > 1)?;
+    let places: Vec<usize> = ready.iter().flat_map(|finding| finding.workloads.clone()).collect();
+    let pods: u64 = places.iter().map(|place| facts.workloads[*place].ready_at(end)).sum();
+    let names: Vec<&str> = places.iter().map(|place| facts.workloads[*place].name()).collect();
+    let (pods, took) = (count(pods as usize, "pod"), time(end - command.start));
+    let text = format!("{pods} of {} ready {took} after {}", list(&names), command.name());
+    Some(Finding::new(text, 48, Topic::Command, (command.start, end)).measured().about(places))
+}
+
+/// A lesson that begins with a refusal is about it.
+fn refused(command: &Command, is_first: bool) -> Option<Finding> {
+    let refusal = command.refusals.last().filter(|refusal| command.failed() && !refusal.eviction)?;
+    let stored = if command.writes.is_empty() {
+        "nothing is stored".to_owned()
+    } else {
+        format!("no {} is stored", noun(refusal.kind))
+    };
+    let text = format!("The API server refuses {} with {} {}: {stored}", command.name(), refusal.code, refusal.reason);
+    // That an object exists, or does not, is the slip of a command more often than its point.
+    let weight = match refusal.code {
+        404 | 409 => 22,
+        _ if is_first => 58,
+        _ => 32,
+    };
+    Some(Finding::new(text, weight, Topic::Command, (command.start, command.end)))
+}
+
+fn drained(command: &Command, period: Period) -> Option<Finding> {
+    let node = command.writes.iter().find(|write| write.kind == Kind::Node).map(|write| &*write.key.name);
+    let node = node.or(command.operands.first().map(String::as_str)).filter(|_| command.verb == "drain")?;
+    let refused = command.refusals.iter().filter(|refusal| refusal.eviction && refusal.code == 429).count();
+    let evicted = command.writes.iter().filter(|write| write.deletes).count();
+    let end = command.end.min(period.1);
+    let took = time(end - command.start);
+    let (weight, text) = match (refused, command.code) {
+        (0, Some(0)) => (57, format!("Draining {node} evicts {} in {took}", count(evicted, "pod"))),
+        (0, _) => return None,
+        (_, Some(0)) => {
+            (84, format!("Draining {node} takes {took}: a disruption budget refuses the eviction {}", times(refused)))
+        }
+        _ => (
+            84,
+            format!("{node} is not drained after {took}: a disruption budget refuses the eviction {}", times(refused)),
+        ),
+    };
+    Some(Finding::new(text, weight, Topic::Pods, (command.start, end)).measured())
+}
+
+/// An object whose deletion takes time, or which comes back.
+fn deleted(facts: &Facts, command: &Command, period: Period) -> Option<Finding> {
+    let write = command.writes.iter().find(|write| write.deletes && write.kind != Kind::Pod)?;
+    let mut lives = facts.objects.iter().filter(|object| object.kind == write.kind && object.key == write.key);
+    let object = lives.find(|object| object.gone.is_none_or(|gone| gone >= command.start))?;
+    let (start, name) = (command.start, format!("{} {}", write.kind.name(), write.key.name));
+    let finding = |text, weight, end| Finding::new(text, weight, Topic::Objects, (start, end)).measured();
+    let Some(gone) = object.gone.filter(|gone| *gone <= period.1) else {
+        let text = format!("{name} is still terminating {} after {}", time(period.1 - start), command.name());
+        return (period.1 - start > 10 * SECOND).then(|| finding(text, 56, period.1));
+    };
+    if let Some(again) = lives.next().and_then(|again| again.created).filter(|at| *at < period.1) {
+        return Some(finding(format!("{name} is back {} after {}", time(again - start), command.name()), 49, again));
+    }
+    let took = format!("{name} gone {} after {}", time(gone - start), command.name());
+    if write.kind != Kind::Namespace {
+        return (gone - start > REACTION).then(|| finding(took, 36, gone).ending(Outcome::Gone));
+    }
+    let inside = facts.workloads.iter().enumerate().filter(|(_, workload)| workload.key.namespace == write.key.name);
+    let pods: usize = inside.clone().map(|(_, workload)| workload.pods_in((start, gone)).count()).sum();
+    let others = facts.objects.iter().filter(|object| object.key.namespace == write.key.name);
+    let others = others.filter(|object| object.gone.is_some_and(|at| at > start && at <= gone)).count();
+    let with = match pods {
+        0 => format!(", with {}", count(others, "object")),
+        _ => format!(", with {} and {}", count(pods, "pod"), count(others, "other object")),
+    };
+    Some(finding(took + &with, 59, gone).ending(Outcome::Gone).about(inside.map(|(place, _)| place)))
+}
+
+/// The least that can be said of a command.
+fn stored(command: &Command) -> Option<Finding> {
+    let (first, last) = (command.writes.first()?, command.writes.last()?);
+    let what = match command.writes.len() {
+        1 => format!("{} {}", first.kind.name(), first.key.name),
+        several => count(several, "object"),
+    };
+    let done = if first.deletes { "deleted" } else { "stored" };
+    let text = format!("{what} {done} {} after {}", time(last.at - command.start), command.name());
+    Some(Finding::new(text, 10, Topic::Objects, (command.start, last.at)))
+}

@@ -1,0 +1,161 @@
+//! Rules that state what a period of a run shows. Each finding has a weight: the rarer and graver, the heavier.
+//!
+//! * `commands` – what came of a command; `pods` – pods that fail, wait or restart, and where pods run.
+//! * `outages` – what a fault did; `quantities` – traffic, autoscaling, memory, etcd.
+
+mod commands;
+mod outages;
+mod pods;
+mod quantities;
+
+use std::cmp::Reverse;
+
+use kernel::sort::SharedSort;
+
+use super::facts::Facts;
+use super::{Period, words};
+
+/// Findings that are lighter have no chart of their own in a book, and are no second finding.
+const WORTH: u32 = 25;
+/// The weight of anything that only prepares the lesson.
+const SET_UP: u32 = 20;
+/// Limit on the findings of a chart.
+const KEPT: usize = 12;
+
+#[derive(Clone, Debug)]
+pub(super) struct Finding {
+    pub text: String,
+    pub weight: u32,
+    pub topic: Topic,
+    outcome: Outcome,
+    /// From the cause to the effect.
+    pub period: Period,
+    /// The period whose length the text states.
+    pub measure: Option<Period>,
+    /// The places of the workloads that it is about.
+    pub workloads: Vec<usize>,
+    /// The same for components.
+    pub components: Vec<usize>,
+}
+
+/// What has to be drawn for a finding, besides its workloads and components.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// The controllers that act on a command.
+    Command,
+    Outage,
+    Pods,
+    /// Workloads side by side.
+    Comparison,
+    Objects,
+    Placement,
+    Traffic,
+    Autoscaler,
+    Memory,
+    Database,
+    Latency,
+    Watches,
+}
+
+/// How a command has left what it named.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Outcome {
+    Ready,
+    Gone,
+    Other,
+}
+
+impl Finding {
+    fn new(text: String, weight: u32, topic: Topic, period: Period) -> Finding {
+        Finding {
+            text,
+            weight,
+            topic,
+            outcome: Outcome::Other,
+            period,
+            measure: None,
+            workloads: Vec::new(),
+            components: Vec::new(),
+        }
+    }
+
+    fn ending(self, outcome: Outcome) -> Finding {
+        Finding { outcome, ..self }
+    }
+
+    fn measured(self) -> Finding {
+        Finding { measure: Some(self.period), ..self }
+    }
+
+    fn about(self, workloads: impl IntoIterator<Item = usize>) -> Finding {
+        Finding { workloads: workloads.into_iter().collect(), ..self }
+    }
+
+    pub fn is_worth_a_chart(&self) -> bool {
+        self.weight >= WORTH
+    }
+}
+
+/// The findings of a period, the heaviest first. If it has a `set_up`, that lasts until the first mark or fault.
+pub(super) fn of(facts: &Facts, period: Period, set_up: bool) -> Vec<Finding> {
+    let begins = if set_up { lesson_begins(facts, period) } else { period.0 };
+    let mut found = commands::findings(facts, period, begins, set_up);
+    found.extend(pods::findings(facts, period));
+    found.extend(outages::findings(facts, period));
+    found.extend(quantities::findings(facts, period));
+    for finding in found.iter_mut().filter(|finding| finding.period.1 <= begins) {
+        finding.weight = finding.weight.min(SET_UP);
+    }
+    found.shared_sort_by_key(|finding| (Reverse(finding.weight), finding.period.0));
+    found.truncate(KEPT);
+    found
+}
+
+/// The first mark or fault; the start of the period if there is none, or if nothing was done after it.
+fn lesson_begins(facts: &Facts, period: Period) -> u64 {
+    let marks = facts.marks.first().map(|mark| mark.at);
+    let first = marks.into_iter().chain(facts.faults(period).map(|outage| outage.period.0).next()).min();
+    let goes_on = |at: &u64| {
+        let rest = (*at, period.1);
+        facts.changes(rest).next().is_some()
+            || facts.faults(rest).next().is_some()
+            || facts.own_workloads().any(|(_, workload)| workload.changes(rest).next().is_some())
+    };
+    first.filter(goes_on).unwrap_or(period.0)
+}
+
+/// The title of a chart, and a second finding for the line below it.
+pub(super) fn headline(facts: &Facts, found: &[Finding], period: Period) -> (String, String) {
+    let Some(first) = found.first() else {
+        let length = words::time(period.1 - period.0);
+        return match (facts.changes(period).count(), facts.commands_in(period).len()) {
+            (0, 0) => (format!("No command and no fault in {length}"), String::new()),
+            (0, read) => {
+                (format!("{} in {length}, and none that writes", words::count(read, "command")), String::new())
+            }
+            (_, all) => (format!("{} in {length}", words::count(all, "command")), String::new()),
+        };
+    };
+    (first.text.clone(), second(found).map(|second| second.text.clone()).unwrap_or_default())
+}
+
+/// The finding that is written below the title.
+pub(super) fn second(found: &[Finding]) -> Option<&Finding> {
+    let first = found.first()?;
+    // How pods start is no news beside a fault.
+    let adds =
+        |other: &&Finding| other.is_worth_a_chart() && other.text != first.text && other.weight + 35 >= first.weight;
+    found.iter().skip(1).find(adds)
+}
+
+/// ` after kubectl scale`, ` with etcd down`: the last thing that was done in a period; empty if nothing was.
+fn cause(facts: &Facts, (start, end): Period) -> (String, Option<u64>) {
+    let period = (start, end + 1);
+    let command =
+        facts.changes(period).next_back().map(|command| (command.start, format!(" after {}", command.name())));
+    let fault = facts
+        .faults(period)
+        .last()
+        .map(|outage| (outage.period.0, format!(" with {}", outages::phrase(facts, &[outage]))));
+    command.into_iter().chain(fault).max().map_or((String::new(), None), |(at, text)| (text, Some(at)))
+}

@@ -1,0 +1,365 @@
+//! What an outage did: to commands, to etcd's leader, to pods. That it did nothing is a finding, too.
+
+use std::cmp::Reverse;
+
+use kernel::sort::SharedSort;
+use objects::Kind;
+use protocol::client::Agent;
+
+use super::{Finding, Topic};
+use crate::duration::SECOND;
+use crate::lesson::facts::{Facts, Outage, Part, State, Workload};
+use crate::lesson::model::value_at;
+use crate::lesson::words::{count, list, time};
+use crate::lesson::{Period, overlap, within};
+
+/// Limit on the outages that are looked at.
+const OUTAGES: usize = 200;
+/// Clients have reconnected this long after an API server is back. [ns]
+const RECONNECTED: u64 = 30 * SECOND;
+
+pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
+    let outages = facts.outages.iter().filter(|outage| outage.period.0 < period.1 && outage.resumed >= period.0);
+    let outages: Vec<&Outage> = outages.take(OUTAGES).collect();
+    let together = |one: &&Outage, other: &&Outage| one.period == other.period && one.what == other.what;
+    let mut found = Vec::new();
+    for group in outages.chunk_by(together) {
+        let hit = Hit { facts, group, first: group[0], asked: period };
+        let own = match hit.first.injected {
+            true if !hit.first.nodes.is_empty() => vec![hit.power_loss()],
+            true => {
+                vec![hit.election(), hit.commands(), hit.shortfall(), hit.catching_up(), hit.watches(), hit.lease()]
+            }
+            false => vec![hit.lease()],
+        };
+        let mut own: Vec<Finding> = own.into_iter().flatten().collect();
+        if own.is_empty() && hit.first.injected && within(hit.first.period.0, period) {
+            own.push(hit.harmless());
+        }
+        let components: Vec<usize> = group.iter().map(|outage| outage.component).collect();
+        found.extend(own.into_iter().map(|finding| Finding { components: components.clone(), ..finding }));
+    }
+    found
+}
+
+/// `etcd-0 down`, `worker-1 and worker-2 without power`.
+pub(super) fn phrase(facts: &Facts, group: &[&Outage]) -> String {
+    let names: Vec<&str> = group.iter().map(|outage| facts.components[outage.component].name.as_str()).collect();
+    let Some(first) = group.first() else { return String::new() };
+    let is_server =
+        |outage: &&Outage| matches!(facts.components[outage.component].part, Part::Process(Agent::ApiServer(_)));
+    let names =
+        if group.len() > 1 && group.iter().all(is_server) { count(group.len(), "API server") } else { list(&names) };
+    let whole = first.whole.clone().unwrap_or_else(|| format!("{names} {}", first.what));
+    // The error that clients get is a detail.
+    match whole.split_once(" unreachable (") {
+        Some((subject, _)) => format!("{subject} unreachable"),
+        None => whole,
+    }
+}
+
+/// Components that had the same outage at the same time.
+struct Hit<'a> {
+    facts: &'a Facts,
+    group: &'a [&'a Outage],
+    first: &'a Outage,
+    asked: Period,
+}
+
+impl Hit<'_> {
+    fn agent(&self) -> Option<Agent> {
+        match self.facts.components[self.first.component].part {
+            Part::Process(agent) => Some(agent),
+            _ => None,
+        }
+    }
+
+    fn period(&self) -> Period {
+        (self.first.period.0, self.first.period.1.min(self.asked.1))
+    }
+
+    /// `etcd down for 30 s`; without the time if it has not ended.
+    fn lasted(&self) -> String {
+        let ((start, end), what) = (self.first.period, phrase(self.facts, self.group));
+        let what = match what.split(' ').next() {
+            Some(
+                "scheduler" | "controller" | "all" | "the" | "slow" | "full" | "zone" | "webhook" | "clock"
+                | "pressure",
+            ) => what[..1].to_uppercase() + &what[1..],
+            _ => what,
+        };
+        if end < self.asked.1 && end > start { format!("{what} for {}", time(end - start)) } else { what }
+    }
+
+    fn finding(&self, effect: &str, weight: u32, end: u64) -> Finding {
+        let period = (self.first.period.0.max(self.asked.0), end.max(self.period().1).min(self.asked.1));
+        Finding::new(format!("{}: {effect}", self.lasted()), weight, Topic::Outage, period)
+    }
+
+    /// The pods that were ready all the time, if no workload lost one.
+    fn kept(&self) -> Option<(u64, Vec<usize>)> {
+        let period = self.period();
+        let running = self.facts.own_workloads().filter(|(_, workload)| workload.ready_at(period.0) > 0);
+        let whole = running.clone().all(|(_, workload)| workload.fewest_ready(period) >= workload.ready_at(period.0));
+        let pods: u64 = running.clone().map(|(_, workload)| workload.ready_at(period.0)).sum();
+        (whole && pods > 0).then(|| (pods, running.map(|(place, _)| place).collect()))
+    }
+
+    fn harmless(&self) -> Finding {
+        match self.kept() {
+            Some((pods, places)) => {
+                let verb = if pods == 1 { "stays" } else { "stay" };
+                self.finding(&format!("{} {verb} ready", count(pods as usize, "pod")), 52, 0).about(places)
+            }
+            None => Finding { text: self.lasted(), ..self.finding("", 50, 0) },
+        }
+    }
+
+    fn election(&self) -> Option<Finding> {
+        let Some(Agent::Etcd(member)) = self.agent() else { return None };
+        let (start, end) = self.period();
+        let leaders = &self.facts.leaders;
+        leaders.iter().rfind(|(at, _)| *at < start).filter(|(_, leader)| *leader == Some(member))?;
+        let (at, leader) =
+            leaders.iter().find_map(|(at, leader)| Some((*at, (*leader)?)).filter(|_| within(*at, (start, end))))?;
+        let what = phrase(self.facts, self.group);
+        let text = format!("The leader fails ({what}): etcd-{leader} is elected {} later", time(at - start));
+        Some(Finding::new(text, 76, Topic::Outage, (start, at)).measured())
+    }
+
+    /// Commands that failed or hung.
+    fn commands(&self) -> Option<Finding> {
+        if matches!(
+            self.agent(),
+            Some(Agent::ControllerManager(_) | Agent::Scheduler(_) | Agent::Custom(_) | Agent::Kubelet(_))
+        ) {
+            return None;
+        }
+        let (start, end) = self.period();
+        let hit = self
+            .facts
+            .commands_in((start.max(self.asked.0), end))
+            .iter()
+            .filter(|command| command.failed() || command.hung());
+        let command = hit.max_by_key(|command| (command.hung(), command.end - command.start))?;
+        let took = time(command.end - command.start);
+        let (effect, weight) = match (command.hung(), command.failed()) {
+            (true, true) => (format!("{} fails after {took}", command.name()), 78),
+            (true, false) => (
+                format!("{} waits {took}", command.name()),
+                if command.end - command.start > 5 * SECOND { 78 } else { 62 },
+            ),
+            _ => (format!("{} fails", command.name()), 77),
+        };
+        Some(match self.kept() {
+            Some((pods, places)) => {
+                let verb = if pods == 1 { "keeps" } else { "keep" };
+                self.finding(&format!("{effect}, {} {verb} running", count(pods as usize, "pod")), weight, command.end)
+                    .about(places)
+            }
+            None => self.finding(&effect, weight, command.end),
+        })
+    }
+
+    /// Workloads that lacked pods from some time in the outage until it was over.
+    fn shortfall(&self) -> Option<Finding> {
+        let ((start, end), resumed) = (self.period(), self.first.resumed.min(self.asked.1));
+        let waited = |unsettled: &&Period| {
+            (start..=end).contains(&unsettled.0)
+                && unsettled.1 >= resumed
+                && unsettled.1 - unsettled.0 > SECOND
+                && resumed - unsettled.0 > SECOND / 2
+        };
+        let short = self
+            .facts
+            .own_workloads()
+            .filter_map(|(place, workload)| Some((place, workload, *workload.unsettled.iter().find(waited)?)));
+        // Pods that are already bound start without the control plane, and most of etcd is as good as all of it.
+        let is_spare = matches!(self.agent(), Some(Agent::Etcd(_) | Agent::ApiServer(_) | Agent::Custom(_)));
+        let mut short: Vec<(usize, &Workload, Period)> = short.filter(|_| !is_spare).collect();
+        if matches!(self.agent(), Some(Agent::Scheduler(_))) {
+            short
+                .retain(|(_, workload, _)| workload.pods.iter().any(|pod| pod.before(resumed) == Some(State::Pending)));
+        }
+        short.shared_sort_by_key(|(.., wait)| Reverse(wait.1 - wait.0));
+        let (_, workload, wait) = *short.first()?;
+        let until = wait.1.min(self.asked.1);
+        let (name, fewest, wanted) =
+            (workload.name(), workload.fewest_ready((wait.0, until)), value_at(&workload.wanted, resumed));
+        let pending = workload
+            .pods
+            .iter()
+            .filter_map(|pod| pod.first(State::Pending))
+            .find(|pending| overlap(*pending, (resumed, resumed)));
+        let (effect, measure) = match pending {
+            Some(pending) if matches!(self.agent(), Some(Agent::Scheduler(_))) => {
+                let who = if workload.kind == Kind::Pod {
+                    format!("pod {name} is")
+                } else {
+                    format!("new pods of {name} are")
+                };
+                let pending = (pending.0, pending.1.min(until));
+                (format!("{who} pending for {}", time(pending.1 - pending.0)), pending)
+            }
+            _ if wanted == 0 => (format!("{name} is not ready for {}", time(until - wait.0)), (wait.0, until)),
+            _ if wait.1 >= self.asked.1 => {
+                (format!("{name} has {} of {wanted} replicas ready", workload.ready_at(until)), (0, 0))
+            }
+            _ if self.agent().is_none() && until > end + SECOND => (
+                format!(
+                    "{name} falls to {fewest} of {wanted} replicas, and recovers only {} after the fault",
+                    time(until - end)
+                ),
+                (end, until),
+            ),
+            _ => (
+                format!("{name} waits {} for its {}", time(until - wait.0), count(wanted as usize, "replica")),
+                (wait.0, until),
+            ),
+        };
+        let finding = self.finding(&effect, 80, until).about(short.iter().map(|one| one.0));
+        Some(Finding { measure: Some(measure).filter(|measure| measure.1 > 0), ..finding })
+    }
+
+    /// What controllers of the script do when they are back.
+    fn catching_up(&self) -> Option<Finding> {
+        let back = self.first.resumed;
+        if !matches!(self.agent(), Some(Agent::Custom(_))) || back >= self.asked.1 {
+            return None;
+        }
+        let next = self.facts.changes((back + 1, self.asked.1)).next().map_or(self.asked.1, |command| command.start);
+        let each = self.group.iter().map(|outage| {
+            let component = &self.facts.components[outage.component];
+            let actor = self.facts.actors.iter().find(|actor| Part::Process(actor.agent) == component.part);
+            let writes = actor.iter().flat_map(|actor| &actor.deeds).flat_map(|done| &done.times);
+            let writes: usize =
+                writes.filter(|(at, _)| within(at.0, (back, next.min(back + 5 * SECOND)))).map(|one| one.1).sum();
+            let name = if self.group.len() > 1 { &component.name } else { "it" };
+            match writes {
+                0 => (format!("{name} writes nothing"), 0),
+                _ => (format!("{name} catches up with {}", count(writes, "write")), 1),
+            }
+        });
+        let (texts, acted): (Vec<String>, Vec<u32>) = each.take(3).unzip();
+        let weight = 64 + acted.iter().sum::<u32>() + self.group.len().min(3) as u32;
+        Some(self.finding(&format!("after the restart {}", texts.join(", ")), weight, back))
+    }
+
+    fn watches(&self) -> Option<Finding> {
+        matches!(self.agent(), Some(Agent::ApiServer(_))).then_some(())?;
+        let (start, end) = self.period();
+        let next = self.facts.faults((start + 1, self.asked.1)).next().map_or(self.asked.1, |next| next.period.0);
+        let until = (end + RECONNECTED).min(next);
+        let points = &self.facts.panel("apiserver_watches")?.lines.first()?.points;
+        let opened: u64 =
+            points.iter().filter(|point| start < point.at && point.at <= until).filter_map(|point| point.value).sum();
+        let effect = format!("clients open {} again", count(opened as usize, "watch"));
+        let finding = self.finding(&effect, 60 + self.group.len().min(5) as u32, until);
+        (opened >= 500).then_some(Finding { topic: Topic::Watches, ..finding })
+    }
+
+    /// The wait for the lease.
+    fn lease(&self) -> Option<Finding> {
+        let (outage, name) = (self.first, &self.facts.components[self.first.component].name);
+        let ((ended, started), resumed) = (outage.period, outage.resumed);
+        if resumed >= self.asked.1 || resumed - started < 2 * SECOND {
+            return None;
+        }
+        let (text, weight, period) = match outage.lost_lease {
+            true => (
+                format!("The {name} loses its lease and exits; it leads again {} later", time(resumed - ended)),
+                63,
+                (ended, resumed),
+            ),
+            false => (
+                format!("After its restart, the {name} waits {} for the lease", time(resumed - started)),
+                68,
+                (started, resumed),
+            ),
+        };
+        Some(Finding::new(text, weight, Topic::Outage, period).measured())
+    }
+
+    fn power_loss(&self) -> Option<Finding> {
+        let (start, end) = self.period();
+        let is_hit = |workload: &Workload| {
+            let down = workload.pods.iter().flat_map(|pod| &pod.states).filter(|(_, state)| *state == State::NodeDown);
+            down.into_iter().any(|(period, _)| period.0 == start)
+        };
+        let mut hit: Vec<(usize, &Workload)> =
+            self.facts.own_workloads().filter(|(_, workload)| is_hit(workload)).collect();
+        // Nothing replaces a pod without a workload.
+        if hit.iter().any(|(_, workload)| workload.kind != Kind::Pod) {
+            hit.retain(|(_, workload)| workload.kind != Kind::Pod);
+        }
+        let had = |workload: &Workload| workload.ready_at(start.saturating_sub(1));
+        hit.shared_sort_by_key(|(_, workload)| workload.ready_at(start) * 1_000 / had(workload).max(1));
+        let recovered = |workload: &Workload| {
+            let steps = workload.ready.iter().find(|step| step.0 > start && step.1 >= had(workload));
+            steps.map(|step| step.0).filter(|at| *at <= self.asked.1)
+        };
+        let not_ready = self.facts.components[self.first.component].not_ready.iter().map(|period| period.0);
+        let noticed = not_ready.filter(|at| within(*at, (start, end))).min();
+        let names: Vec<&str> =
+            self.group.iter().map(|outage| self.facts.components[outage.component].name.as_str()).collect();
+        let subject = format!(
+            "{} {} power",
+            list(&names).replacen("zone ", "Zone ", 1),
+            if names.len() > 1 { "lose" } else { "loses" }
+        );
+        let last = hit
+            .iter()
+            .map(|(_, workload)| recovered(workload))
+            .collect::<Option<Vec<u64>>>()
+            .and_then(|all| all.into_iter().max());
+        let finding = |effect: String, topic| {
+            let period = (start.max(self.asked.0), last.unwrap_or(end));
+            Finding::new(format!("{subject}: {effect}"), 80, topic, period).about(hit.iter().map(|one| one.0))
+        };
+        if last.is_some_and(|last| last < self.asked.0) {
+            return None;
+        }
+        if let ([(_, first), .., (_, other)], 2..=4) = (&hit[..], hit.len()) {
+            let mut times: Vec<(u64, &str)> =
+                hit.iter().filter_map(|(_, one)| Some((recovered(one)? - start, one.name()))).collect();
+            times.sort_unstable();
+            if let [soon, .., late] = times[..]
+                && late.0 > soon.0 + soon.0 / 2
+                && had(first) == had(other)
+            {
+                let effect =
+                    format!("{} has its pods back after {}, {} after {}", soon.1, time(soon.0), late.1, time(late.0));
+                return Some(finding(effect, Topic::Comparison));
+            }
+            if had(first) == had(other) && first.ready_at(start) != other.ready_at(start) {
+                let rest =
+                    hit[1..].iter().map(|(_, one)| format!(", {} {} of {}", one.name(), one.ready_at(start), had(one)));
+                let effect = format!(
+                    "{} keeps {} of {} pods{}",
+                    first.name(),
+                    first.ready_at(start),
+                    had(first),
+                    rest.collect::<String>()
+                );
+                return Some(finding(effect, Topic::Comparison));
+            }
+        }
+        let lost = count(
+            hit.iter().map(|(_, workload)| had(workload).saturating_sub(workload.ready_at(start))).sum::<u64>()
+                as usize,
+            "pod",
+        );
+        let noticed = noticed
+            .map_or("still Ready for the cluster".to_owned(), |at| format!("NotReady after {}", time(at - start)));
+        Some(match last {
+            _ if hit.is_empty() => {
+                Finding { weight: 60, ..finding(format!("{noticed}; no pod is lost"), Topic::Outage) }
+            }
+            Some(last) => {
+                let how = if last < end { "replaced" } else { "back" };
+                finding(format!("{noticed}, {lost} {how} after {}", time(last - start)), Topic::Outage).measured()
+            }
+            None => finding(format!("{noticed}, {lost} not replaced after {}", time(end - start)), Topic::Outage),
+        })
+    }
+}

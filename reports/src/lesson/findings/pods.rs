@@ -1,0 +1,223 @@
+//! Pods that fail, wait or restart; and on which nodes pods run.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use kernel::sort::SharedSort;
+use objects::Kind;
+
+use super::{Finding, Topic, cause};
+use crate::duration::SECOND;
+use crate::lesson::facts::{Deed, Facts, Pod, State, Workload};
+use crate::lesson::model::value_at;
+use crate::lesson::words::{count, list, time, times};
+use crate::lesson::{Period, overlap, within};
+
+/// A pod that is not ready for this long will not become so by itself. [ns]
+const STUCK: u64 = 10 * SECOND;
+
+pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (place, workload) in facts.own_workloads() {
+        let own = [rejected(workload, period), unschedulable(facts, workload, period), stuck(facts, workload, period)];
+        found.extend(own.into_iter().flatten().map(|finding| finding.about([place])));
+    }
+    found.extend(restarts(facts, period));
+    found.extend(apart(facts, period).or_else(|| packed(facts, period)));
+    found
+}
+
+/// `Pod web`, `2 pods of web`.
+fn subject(workload: &Workload, pods: usize) -> String {
+    match workload.kind {
+        Kind::Pod => format!("Pod {}", workload.name()),
+        _ => format!("{} of {}", count(pods, "pod"), workload.name()),
+    }
+}
+
+fn rejected(workload: &Workload, period: Period) -> Option<Finding> {
+    let rejections = workload.pods.iter().filter_map(|pod| Some((pod, pod.incidents.rejected.as_ref()?)));
+    let rejections: Vec<(&Pod, &(u64, String))> = rejections.filter(|(_, (at, _))| within(*at, period)).collect();
+    let ((pod, (first, reason)), (_, (last, _))) = (*rejections.first()?, *rejections.last()?);
+    let (who, node) = (subject(workload, rejections.len()), pod.node.as_deref().unwrap_or_default());
+    let text = match reason.as_str() {
+        "Evicted" => format!("{who} evicted by the kubelet, for lack of resources"),
+        _ => format!("{who} bound to {node}, but rejected by its kubelet: {reason}"),
+    };
+    Some(Finding::new(text, 82, Topic::Pods, (*first.min(last), *last.max(first) + 1)))
+}
+
+/// Pods for which the scheduler found no node.
+fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
+    let waits = workload
+        .pods
+        .iter()
+        .filter_map(|pod| Some((pod.first(State::Pending)?, pod.incidents.unschedulable.as_ref()?, pod)));
+    let waits: Vec<_> =
+        waits.filter(|(wait, ..)| wait.1 - wait.0 >= SECOND / 2 && wait.0 < period.1 && wait.1 > period.0).collect();
+    let still: Vec<_> = waits.iter().filter(|(wait, _, pod)| wait.1 >= period.1 || pod.node.is_none()).collect();
+    if let Some((wait, message, _)) = still.first() {
+        let text = format!("{} pending: no node fits ({})", subject(workload, still.len()), reasons(message));
+        // In the sections after its own, a pod that still waits is no news.
+        let weight = if wait.0 >= period.0 { 56 } else { 15 };
+        return Some(Finding::new(text, weight, Topic::Pods, (wait.0.max(period.0), wait.1.min(period.1))));
+    }
+    let (wait, message, _) = waits.iter().max_by_key(|(wait, ..)| wait.1 - wait.0)?;
+    let last = facts.changes((wait.0.max(wait.1.saturating_sub(5 * SECOND)), wait.1)).next_back();
+    let until = last.map(|command| format!(", until {}", command.name())).unwrap_or_default();
+    let text = format!(
+        "{} pending for {} ({}){until}",
+        subject(workload, waits.len()),
+        time(wait.1 - wait.0),
+        reasons(message)
+    );
+    Some(Finding::new(text, 55, Topic::Pods, *wait).measured())
+}
+
+/// The reasons in `0/3 nodes are available: 3 Insufficient cpu. preemption: …`, without numbers and details.
+fn reasons(message: &str) -> String {
+    let listed = message.split_once("available: ").map_or(message, |(_, rest)| rest);
+    let listed = listed.split(". ").next().unwrap_or_default().trim_end_matches('.');
+    let each = listed.split(", ").map(|reason| {
+        let reason = reason.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == ' ');
+        let reason = reason.trim_start_matches("node(s) ").trim_start_matches("were ").trim_start_matches("had ");
+        reason.split(" {").next().unwrap_or(reason).trim_end_matches("(s)")
+    });
+    let mut each: Vec<&str> = each.collect();
+    // A control plane node has a taint in every message.
+    if each.len() > 1 {
+        each.retain(|reason| !reason.starts_with("untolerated taint"));
+    }
+    each.truncate(2);
+    each.join(", ")
+}
+
+/// A workload that has not recovered at the end.
+fn stuck(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
+    let since = workload.unsettled.iter().find(|unsettled| unsettled.0 < period.1 && unsettled.1 >= period.1)?.0;
+    let missed = || workload.pods.iter().filter(|pod| pod.before(period.1).is_some_and(State::is_missed));
+    let pulls = missed().filter(|pod| pod.incidents.pull_failed).count();
+    let refused = facts.actors.iter().flat_map(|actor| &actor.deeds).filter(|done| done.deed == Deed::FailsToCreate);
+    let is_refused = refused.flat_map(|done| &done.times).any(|(at, _)| overlap(*at, (since, period.1)));
+    let (ready, wanted) = (workload.ready_at(period.1), value_at(&workload.wanted, period.1));
+    let (after, _) = cause(facts, (period.0, since));
+    let not_ready = missed().filter(|pod| pod.before(period.1) == Some(State::NotReady)).count();
+    let text = if pulls > 0 {
+        let rest = if ready > 0 { format!(", {ready} still ready") } else { String::new() };
+        format!("{} cannot pull the image{after}{rest}", subject(workload, pulls))
+    } else if is_refused && ready < wanted && missed().next().is_none() {
+        format!("{} stays at {ready} of {wanted} replicas: the API server refuses more pods", workload.name())
+    } else if not_ready > 0 && period.1 - since >= STUCK {
+        format!("{} running, but not ready after {}", subject(workload, not_ready), time(period.1 - since))
+    } else {
+        return None;
+    };
+    Some(Finding::new(text, if since >= period.0 { 57 } else { 15 }, Topic::Pods, (since.max(period.0), period.1)))
+}
+
+fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
+    let of = |workload: &Workload| -> Vec<u64> {
+        workload.pods.iter().flat_map(|pod| &pod.incidents.restarts).copied().filter(|at| within(*at, period)).collect()
+    };
+    let alive = facts.own_workloads().filter(|(_, workload)| workload.pods_in(period).next().is_some());
+    let mut all: Vec<(usize, &Workload, Vec<u64>)> =
+        alive.map(|(place, workload)| (place, workload, of(workload))).collect();
+    all.shared_sort_by_key(|(.., restarts)| Reverse(restarts.len()));
+    let (place, worst, restarts) = all.first()?;
+    let last = restarts.iter().copied().max()?;
+    let first = restarts.iter().copied().min()?;
+    let began = worst
+        .unsettled
+        .iter()
+        .rfind(|unsettled| unsettled.0 <= first)
+        .map_or(first, |unsettled| unsettled.0)
+        .max(period.0);
+    let ended = worst
+        .unsettled
+        .iter()
+        .find(|unsettled| unsettled.1 >= last)
+        .map_or(last, |unsettled| unsettled.1)
+        .min(period.1);
+    let weight = if restarts.len() > 1 { 70 } else { 46 };
+    let text = format!("Containers of {} restarted {} in {}", worst.name(), times(restarts.len()), time(ended - began));
+    // Two workloads of one size are there to be compared.
+    let twin = all.get(1).filter(|(_, other, _)| all.len() == 2 && other.pods.len() == worst.pods.len());
+    Some(match twin {
+        Some((other_place, other, fewer)) => {
+            let text = format!("{text}, those of {} {}", other.name(), times(fewer.len()));
+            Finding::new(text, weight, Topic::Comparison, (began, ended)).about([*place, *other_place])
+        }
+        None => Finding::new(text, weight, Topic::Pods, (began, ended)).about([*place]),
+    })
+}
+
+/// The nodes of the pods that were created in a period and exist at its end.
+fn nodes_of(workload: &Workload, period: Period) -> Vec<&str> {
+    let pods =
+        workload.pods.iter().filter(|pod| pod.life().0 >= period.0 && pod.before(period.1) == Some(State::Ready));
+    pods.filter_map(|pod| pod.node.as_deref()).collect()
+}
+
+/// Workloads that keep to nodes of their own, although the scheduler spreads pods.
+fn apart(facts: &Facts, period: Period) -> Option<Finding> {
+    let placed = facts.own_workloads().map(|(place, workload)| (place, workload, nodes_of(workload, period)));
+    let placed: Vec<_> = placed.filter(|(.., nodes)| nodes.len() > 1).take(4).collect();
+    let sets: Vec<BTreeSet<&str>> = placed.iter().map(|(.., nodes)| nodes.iter().copied().collect()).collect();
+    let all: BTreeSet<&str> = sets.iter().flatten().copied().collect();
+    let is_crowded = placed.iter().zip(&sets).any(|((.., nodes), set)| nodes.len() >= 2 * set.len());
+    if !(2..=3).contains(&placed.len()) || !is_crowded || all.len() < sets.iter().map(BTreeSet::len).sum() {
+        return None;
+    }
+    let each = placed.iter().zip(&sets).enumerate().map(|(number, ((_, workload, _), set))| {
+        let verb = if number == 0 { " runs" } else { "" };
+        format!("{}{verb} on {}", workload.name(), list(&set.iter().collect::<Vec<_>>()))
+    });
+    let finding = Finding::new(
+        each.collect::<Vec<_>>().join("; "),
+        61,
+        Topic::Pods,
+        started(placed.iter().map(|one| one.1), period)?,
+    );
+    Some(finding.about(placed.iter().map(|one| one.0)))
+}
+
+/// From the first new pod of some workloads until the last one was ready.
+fn started<'w>(workloads: impl Iterator<Item = &'w Workload> + Clone, period: Period) -> Option<Period> {
+    let changes = || workloads.clone().flat_map(|workload| workload.changes(period));
+    changes().min().zip(changes().max())
+}
+
+/// Many pods whose requests fill nodes.
+fn packed(facts: &Facts, period: Period) -> Option<Finding> {
+    let nodes: Vec<&str> = facts.own_workloads().flat_map(|(_, workload)| nodes_of(workload, period)).collect();
+    let shares = facts.nodes.iter().filter_map(|node| {
+        let load = node.loads.iter().rfind(|load| load.at <= period.1)?;
+        Some(load.requests.cpu * 100 / node.allocatable?.cpu.max(1))
+    });
+    let fullest =
+        shares.max().filter(|share| *share >= 50 && facts.nodes.len() >= 4 && nodes.len() >= 2 * facts.nodes.len())?;
+    let used = nodes.iter().collect::<BTreeSet<_>>().len();
+    let pods = facts.own_workloads().flat_map(|(_, workload)| &workload.pods);
+    let pending = match pods.filter(|pod| pod.before(period.1) == Some(State::Pending)).count() {
+        0 => "none".to_owned(),
+        number => number.to_string(),
+    };
+    let (pods, all) = (count(nodes.len(), "pod"), count(facts.nodes.len(), "node"));
+    let text = format!("{pods} on {used} of {all}, {pending} pending; they request up to {fullest} % of a node's CPU");
+    let finding = Finding::new(text, 60, Topic::Placement, started(facts.own_workloads().map(|one| one.1), period)?);
+    Some(finding.about(facts.own_workloads().map(|one| one.0)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reasons_of_the_scheduler_are_shortened() {
+        let message =
+            "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 Insufficient cpu. preemption: 0/3";
+        assert_eq!(reasons(message), "Insufficient cpu");
+        assert_eq!(reasons("0/1 nodes are available: 1 node(s) were unschedulable."), "unschedulable");
+        assert_eq!(reasons("0/1 nodes are available: 1 node(s) had untolerated taint {a: b}."), "untolerated taint");
+    }
+}

@@ -1,0 +1,216 @@
+//! Quantities that changed: lost requests, replicas of autoscalers, memory of pods, size and latency of etcd.
+
+use std::cmp::Reverse;
+
+use kernel::sort::SharedSort;
+
+use super::{Finding, Topic, cause, outages};
+use crate::duration::{MILLISECOND, SECOND};
+use crate::lesson::facts::{Facts, Outage, Part};
+use crate::lesson::words::{count, time, times};
+use crate::lesson::{Period, overlap, within};
+use crate::series::Line;
+use crate::series::amounts::bytes;
+use crate::timeline::thousands;
+
+/// A database that stays smaller than this is no topic. [bytes]
+const LARGE: u64 = 32 << 20;
+/// Writes that take less than this are none either. [ns]
+const SLOW: u64 = 100 * MILLISECOND;
+
+pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
+    let rules = [traffic, autoscalers, memory, database, latency];
+    rules.into_iter().filter_map(|rule| rule(facts, period)).collect()
+}
+
+/// The values of a line in a period.
+fn values(line: &Line, period: Period) -> impl DoubleEndedIterator<Item = (u64, u64)> + Clone {
+    line.points
+        .iter()
+        .filter(move |point| overlap((point.at, point.at), period))
+        .filter_map(|point| Some((point.at, point.value?)))
+}
+
+/// The first instant with the largest value.
+fn peak(line: &Line, period: Period) -> Option<(u64, u64)> {
+    values(line, period).min_by_key(|(at, value)| (Reverse(*value), *at))
+}
+
+/// The workloads that have one of some names.
+fn named<'n>(facts: &Facts, names: impl Iterator<Item = &'n str>) -> Vec<usize> {
+    names
+        .filter_map(|name| facts.own_workloads().find(|(_, workload)| workload.name() == name).map(|one| one.0))
+        .collect()
+}
+
+fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
+    let flows = facts
+        .flows
+        .iter()
+        .map(|(name, losses)| (name.as_str(), losses.iter().filter(move |loss| within(loss.start, period))));
+    let losses = || flows.clone().flat_map(|(_, losses)| losses);
+    let sums = flows.clone().map(|(name, losses)| (name, losses.flat_map(|loss| &loss.lost).map(|lost| lost.1).sum()));
+    let mut sums: Vec<(&str, u64)> = sums.collect();
+    sums.shared_sort_by_key(|(_, lost)| Reverse(*lost));
+    let workloads = named(facts, sums.iter().map(|(name, _)| *name));
+    let Some(first) = losses().map(|loss| loss.start).min() else {
+        let (sent, _) = values(facts.panel("traffic_requests")?.lines.first()?, period).next()?;
+        let (after, at) = cause(facts, (sent.saturating_sub(SECOND).max(period.0), period.1));
+        let weight = if at.is_some() { 83 } else { 44 };
+        return Some(
+            Finding::new(format!("No request lost{after}"), weight, Topic::Traffic, (at.unwrap_or(sent), period.1))
+                .about(workloads),
+        );
+    };
+    let last = losses().map(|loss| loss.end).max()?.min(period.1);
+    let (after, at) = cause(facts, (period.0, first));
+    let text = match &sums[..] {
+        _ if losses().any(|loss| loss.lost.is_empty()) => {
+            format!("Requests are lost{after}, and still are {} later", time(last - first))
+        }
+        [(_, lost)] => format!("{} lost within {}{after}", count(*lost as usize, "request"), time(last - first)),
+        several => {
+            let each: Vec<String> =
+                several.iter().take(4).map(|(name, lost)| format!("{name} {}", thousands(*lost))).collect();
+            format!("Requests lost{after}: {}", each.join(", "))
+        }
+    };
+    let finding = Finding::new(text, 95, Topic::Traffic, (at.unwrap_or(first), last)).about(workloads);
+    Some(Finding { measure: (sums.len() == 1).then_some((first, last)), ..finding })
+}
+
+fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
+    let each = facts
+        .autoscalers
+        .iter()
+        .map(|one| (&*one.key.name, one.rescales.iter().filter(|step| within(step.0, period)).collect()));
+    let mut each: Vec<(&str, Vec<&(u64, i32, i32)>)> = each.collect();
+    each.shared_sort_by_key(|(_, rescales)| Reverse(rescales.len()));
+    let (name, rescales) = each.first()?;
+    let (first, last) = (rescales.first()?, rescales.last()?);
+    let most = rescales.iter().min_by_key(|step| Reverse(step.2))?;
+    let text = match &each[1..] {
+        [] if most.2 <= first.1 => format!(
+            "The autoscaler scales {name} down from {} to {}",
+            first.1,
+            count(last.2.max(0) as usize, "replica")
+        ),
+        [] if last.2 < most.2 => {
+            let later = time(last.0 - most.0);
+            format!(
+                "The autoscaler scales {name} from {} to {} replicas, and {later} later to {}",
+                first.1, most.2, last.2
+            )
+        }
+        [] => format!(
+            "The autoscaler scales {name} from {} to {} replicas in {}",
+            first.1,
+            most.2,
+            count(rescales.len(), "step")
+        ),
+        others => {
+            let others = others.iter().take(2).map(|(name, rescales)| format!(", {name} {}", times(rescales.len())));
+            format!(
+                "In {}, autoscalers rescale {name} {}{}",
+                time(last.0 - first.0),
+                times(rescales.len()),
+                others.collect::<String>()
+            )
+        }
+    };
+    // A new load is measured before it is acted on.
+    let start = first.0.saturating_sub(60 * SECOND).max(period.0);
+    let mut workloads = named(facts, each.iter().map(|one| one.0));
+    if workloads.is_empty() {
+        let rescaled = facts
+            .own_workloads()
+            .filter(|(_, workload)| workload.wanted.iter().any(|step| step.0.abs_diff(first.0) < SECOND));
+        workloads.extend(rescaled.map(|one| one.0));
+    }
+    Some(Finding::new(text, 90, Topic::Autoscaler, (start, last.0)).about(workloads))
+}
+
+fn memory(facts: &Facts, period: Period) -> Option<Finding> {
+    let growth = |line: &Line| {
+        Some(peak(line, period)?.1 - values(line, period).map(|point| point.1).filter(|value| *value > 0).min()?)
+    };
+    let line = facts
+        .panel("pod_memory")?
+        .lines
+        .iter()
+        .max_by_key(|line| growth(line))
+        .filter(|line| growth(line) > Some(0))?;
+    let (place, workload) = facts
+        .own_workloads()
+        .find(|(_, workload)| workload.pods.iter().any(|pod| pod.key.to_string() == line.subject))?;
+    let (top, most) = peak(line, period)?;
+    let start = values(line, period).next()?.0;
+    let pods = || workload.pods.iter().map(|pod| &pod.incidents);
+    let evicted = pods().filter_map(|pod| pod.rejected.as_ref()).filter(|(at, _)| within(*at, period)).count();
+    let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
+    let grows = format!("{} grows to {} of memory", workload.name(), bytes(most));
+    let (text, weight) = match (evicted, restarts) {
+        (0, 0) => (format!("{grows} in {}", time(top - start)), 53),
+        (0, _) => (format!("{grows} and is restarted {}", times(restarts)), 88),
+        _ => (format!("{grows} and is evicted {}", times(evicted)), 88),
+    };
+    Some(
+        Finding::new(text, weight, Topic::Memory, (workload.pods.first()?.life().0.max(period.0), period.1))
+            .about([place]),
+    )
+}
+
+fn database(facts: &Facts, period: Period) -> Option<Finding> {
+    let panel = facts.panel("etcd_db_size")?;
+    let line = panel.lines.iter().find(|line| line.statistic == "size")?;
+    let ((top, most), first) = (peak(line, period)?, values(line, period).next()?.1);
+    let (low, least) = values(line, (top, period.1)).min_by_key(|(at, value)| (*value, *at))?;
+    if most < LARGE || most < 2 * first.min(least) {
+        return None;
+    }
+    let start =
+        values(line, period).take_while(|point| point.1 <= first + most / 200).last().map_or(period.0, |point| point.0);
+    let quota = panel.limits.first().map(|limit| limit.value);
+    let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 500));
+    let defragments = facts.commands_in((top.min(low), low + 1)).iter().any(|command| command.verb == "defrag");
+    let shrinks = match (least * 2 < most, defragments) {
+        (false, _) => String::new(),
+        (true, true) => format!("; defragmenting shrinks it to {}", bytes(least)),
+        (true, false) => format!(", and shrinks to {}", bytes(least)),
+    };
+    let text = match (full, quota) {
+        (Some((at, _)), Some(quota)) => {
+            format!("etcd reaches its quota of {} after {}{shrinks}", bytes(quota), time(at - start))
+        }
+        _ if most < 2 * first => format!("etcd's database has {}{shrinks}", bytes(most)),
+        _ => format!("etcd's database grows to {}{shrinks}", bytes(most)),
+    };
+    Some(Finding::new(text, 92, Topic::Database, (start.min(top), period.1)))
+}
+
+/// Slow writes, unless a process was down meanwhile.
+fn latency(facts: &Facts, period: Period) -> Option<Finding> {
+    let lines = &facts.panel("apiserver_request_duration")?.lines;
+    let line = lines.iter().find(|line| line.subject == "writes" && line.statistic == "p50")?;
+    let (top, most) = peak(line, period)?;
+    let least = values(line, period).map(|point| point.1).min()?;
+    let near = (top.saturating_sub(10 * SECOND), top + 10 * SECOND);
+    let faults: Vec<_> =
+        facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, near)).collect();
+    let is_slowed = |outage: &&&Outage| {
+        outage.what.starts_with("slow") && matches!(facts.components[outage.component].part, Part::Process(_))
+    };
+    let slowed = faults.iter().find(is_slowed);
+    if most < least * 5 || slowed.is_none() && (most < SLOW || !faults.is_empty()) {
+        return None;
+    }
+    let slow = || values(line, period).filter(|point| point.1 * 4 > most).map(|point| point.0);
+    let with = slowed.map(|outage| format!(" with {}", outages::phrase(facts, &[outage]))).unwrap_or_default();
+    let text =
+        format!("The median write to the API server takes up to {} instead of {}{with}", time(most), time(least));
+    let period = slowed.map_or((slow().next()?, slow().next_back()?), |outage| {
+        (outage.period.0.max(period.0), outage.period.1.min(period.1))
+    });
+    let finding = Finding::new(text, if slowed.is_some() { 86 } else { 66 }, Topic::Latency, period);
+    Some(Finding { components: slowed.map(|outage| outage.component).into_iter().collect(), ..finding })
+}

@@ -1,0 +1,120 @@
+//! The time that a chart shows: from the first cause to the last effect, without the set-up before it.
+
+use super::facts::{Facts, Workload};
+use super::findings::{self, Finding};
+use super::{Period, within};
+use crate::duration::{MILLISECOND, SECOND};
+
+/// Time shown before the first event and after the last one, as parts of the time between them.
+const BEFORE: u64 = 25;
+const AFTER: u64 = 9;
+/// A section includes the effects of its commands for this long after its end. [ns]
+const EFFECTS: u64 = 60 * SECOND;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Frame {
+    pub shown: Period,
+    /// The part whose commands, marks and deeds are drawn. Those in the margins belong to something else.
+    pub told: Period,
+    /// The instant that the axis calls zero.
+    pub origin: u64,
+    /// Whether a heading stands above the chart, so that marks at its start would repeat it.
+    pub is_section: bool,
+}
+
+impl Frame {
+    /// `given`: whether the user has chosen the start, and the end.
+    pub fn of_run(facts: &Facts, found: &[Finding], asked: Period, given: (bool, bool)) -> Frame {
+        let main = found.iter().filter(|finding| finding.is_worth_a_chart());
+        let starts = found.first().into_iter().chain(findings::second(found)).map(|finding| finding.period.0);
+        let marks = facts.marks.iter().map(|mark| mark.at).filter(|at| within(*at, asked));
+        let faults = facts.faults(asked).map(|outage| outage.period.0);
+        // Without marks and faults, nothing says where the set-up ends.
+        let is_marked = marks.clone().next().is_some() || facts.faults(asked).next().is_some();
+        let others = main.map(|finding| finding.period.0).filter(|_| !is_marked);
+        let first =
+            starts.chain(marks).chain(faults).chain(others).min().unwrap_or(asked.0).clamp(asked.0, asked.1 - 1);
+        let (start, end) = padded(facts, found, (first, asked.1), asked.1);
+        let shown = (if given.0 { asked.0 } else { start.max(asked.0) }, if given.1 { asked.1 } else { end });
+        Frame { shown, told: (if given.0 { asked.0 } else { first }, shown.1 + 1), origin: 0, is_section: false }
+    }
+
+    pub fn of_section(facts: &Facts, found: &[Finding], asked: Period) -> Frame {
+        let commands = facts.changes(asked).map(|command| command.start).take(1);
+        let causes = commands.chain(facts.faults(asked).map(|outage| outage.period.0));
+        let first = causes.chain(found.first().map(|finding| finding.period.0)).min().unwrap_or(asked.0);
+        let first = first.clamp(asked.0, asked.1 - 1);
+        // The margin may reach into the next section, as long as nothing is changed there.
+        let limit = next_change(facts, asked.1).unwrap_or(facts.end).max(asked.1);
+        let shown = padded(facts, found, (first, asked.1), limit);
+        Frame { shown, told: (first, asked.1), origin: first, is_section: true }
+    }
+}
+
+/// From `first` to the last thing that happened before `until`, with margins that end at `limit`.
+fn padded(facts: &Facts, found: &[Finding], (first, until): Period, limit: u64) -> Period {
+    let period = (first, until);
+    let commands = facts.changes(period).map(|command| command.end);
+    let outages = facts.faults(period).map(|outage| outage.resumed).filter(|at| *at < until);
+    let pods = facts.own_workloads().flat_map(|(_, workload)| workload.changes(period));
+    let all = found.iter().map(|finding| finding.period.1).chain(commands).chain(outages).chain(pods);
+    let last = all.max().filter(|last| *last > first).unwrap_or(until).min(until);
+    let length = (last - first).max(MILLISECOND);
+    (first.saturating_sub(length / BEFORE), (last + length / AFTER).min(limit).max(first + 1))
+}
+
+fn next_change(facts: &Facts, at: u64) -> Option<u64> {
+    let rest = (at, u64::MAX);
+    let command = facts.changes(rest).next().map(|command| command.start);
+    command.into_iter().chain(facts.faults(rest).next().map(|outage| outage.period.0)).min()
+}
+
+/// A section, until the pods that it has set in motion are at rest, if that is before the next change.
+pub(super) fn with_effects(facts: &Facts, (start, end): Period) -> Period {
+    let limit = next_change(facts, end).unwrap_or(facts.end).min(end + EFFECTS);
+    let settles = |workload: &Workload| {
+        let open = workload.unsettled.iter().find(|period| within(period.0, (start, end)) && period.1 >= end);
+        open.map(|period| period.1 + 1).filter(|at| *at <= limit)
+    };
+    let has_cause = facts.changes((start, end)).next().is_some();
+    (
+        start,
+        facts.own_workloads().filter(|_| has_cause).filter_map(|(_, workload)| settles(workload)).fold(end, u64::max),
+    )
+}
+
+/// The periods that are cut out: the few that are longer than everything else together, and in which nothing is `busy`.
+pub(super) fn idle(mut busy: Vec<Period>, (start, end): Period) -> Vec<Period> {
+    const CUTS: usize = 3;
+    busy.sort_unstable();
+    let (mut gaps, mut at): (Vec<Period>, u64) = (Vec::new(), start);
+    for period in busy.into_iter().chain([(end, end)]) {
+        if period.0.min(end) > at {
+            gaps.push((at, period.0.min(end)));
+        }
+        at = at.max(period.1);
+    }
+    gaps.sort_unstable_by_key(|gap| (std::cmp::Reverse(gap.1 - gap.0), gap.0));
+    gaps.retain(|gap| gap.1 - gap.0 > 20 * SECOND);
+    let rest = |cuts: usize| (end - start) - gaps[..cuts].iter().map(|gap| gap.1 - gap.0).sum::<u64>();
+    let cuts =
+        (1..=CUTS.min(gaps.len())).rev().find(|cuts| gaps[cuts - 1].1 - gaps[cuts - 1].0 > rest(*cuts)).unwrap_or(0);
+    let air = (rest(cuts) / 8).max(SECOND);
+    let mut cut: Vec<Period> = gaps[..cuts].iter().map(|gap| (gap.0 + air, gap.1 - air / 3)).collect();
+    cut.sort_unstable();
+    cut
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_gap_that_is_longer_than_all_the_rest_is_cut_out() {
+        let seconds = |periods: &[Period]| periods.iter().map(|(start, end)| (start * SECOND, end * SECOND)).collect();
+        let cut = idle(seconds(&[(0, 10), (910, 924)]), (0, 924 * SECOND));
+        assert_eq!(cut, [(13 * SECOND, 909 * SECOND)]);
+        assert_eq!(idle(seconds(&[(0, 40), (70, 100)]), (0, 100 * SECOND)), []);
+        assert_eq!(idle(seconds(&[(0, 10), (5, 915), (910, 924)]), (0, 924 * SECOND)), []);
+    }
+}

@@ -1,0 +1,148 @@
+//! The chart of a lesson: the few things that a run shows, on one time axis, below a title that states the finding.
+//!
+//! An [`Observer`] reads the records once. The resulting [`Lessons`] draws the chart of the whole run, or of any part.
+//!
+//! * `facts` – commands, pods, workloads, components and what they did.
+//! * `findings` – rules that turn facts into sentences, each with a weight. The heaviest is the title.
+//! * `frame` – the time that is shown; `rows` – the rows that explain the findings, as many as fit.
+//! * `model` – the chart as plain values; `draw` lays it out.
+//! * `words` – numbers, durations and lists in sentences.
+
+mod draw;
+mod facts;
+mod findings;
+mod frame;
+mod model;
+mod rows;
+mod words;
+
+use self::facts::Facts;
+pub use self::facts::Observer;
+use self::findings::Finding;
+use self::frame::Frame;
+use crate::canvas::Scene;
+use crate::series::Panel;
+use crate::size::Size;
+use crate::theme::Theme;
+use crate::timeline::Mark;
+
+/// A period, from its start to its end. [ns]
+type Period = (u64, u64);
+
+/// Largest height of a chart that is not on a slide. [px]
+const TALLEST: f64 = 1_000.0;
+
+/// What the charts of a run are drawn from.
+#[derive(Clone, Debug)]
+pub struct Lessons {
+    facts: Facts,
+}
+
+/// How a chart is drawn.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Look {
+    pub size: Size,
+    /// Instead of the finding; an empty one leaves the heading out.
+    pub title: Option<String>,
+    /// Whether only the rows are drawn that the finding is about.
+    pub brief: bool,
+    /// Whether the last line says how to reproduce the run: seed, profile and version.
+    pub source: bool,
+}
+
+impl Look {
+    pub fn of(size: Size) -> Look {
+        Look { size, ..Look::default() }
+    }
+}
+
+impl Lessons {
+    /// `panels` are the measured quantities of the run, and `expectations` the texts of what its script expected.
+    pub fn new(observer: Observer<'_>, panels: Vec<Panel>, expectations: &[String]) -> Lessons {
+        Lessons { facts: observer.finish(panels, expectations) }
+    }
+
+    /// The marks of the script.
+    pub fn marks(&self) -> &[Mark] {
+        &self.facts.marks
+    }
+
+    /// Length of the run. [ns]
+    pub fn end(&self) -> u64 {
+        self.facts.end
+    }
+
+    /// The main finding between two instants; without them, of the whole run. [ns]
+    pub fn finding(&self, from: Option<u64>, to: Option<u64>) -> String {
+        let asked = self.asked(from, to);
+        findings::headline(&self.facts, &findings::of(&self.facts, asked, from.is_none()), asked).0
+    }
+
+    /// The chart between two instants. It chooses the ends that are not given. [ns]
+    pub fn scene(&self, from: Option<u64>, to: Option<u64>, look: &Look, theme: &Theme) -> Scene {
+        let asked = self.asked(from, to);
+        let found = findings::of(&self.facts, asked, from.is_none());
+        let frame = Frame::of_run(&self.facts, &found, asked, (from.is_some(), to.is_some()));
+        self.draw(&found, &frame, look, theme)
+    }
+
+    /// The main finding about the commands that were typed in a section; `None` if it has nothing to show. [ns]
+    pub fn section_finding(&self, from: u64, to: u64) -> Option<String> {
+        self.section(from, to).map(|(found, asked)| findings::headline(&self.facts, &found, asked).0)
+    }
+
+    /// The chart of that finding. Its time is counted from the first command that changes something. [ns]
+    pub fn section_scene(&self, from: u64, to: u64, look: &Look, theme: &Theme) -> Option<Scene> {
+        let (found, asked) = self.section(from, to)?;
+        Some(self.draw(&found, &Frame::of_section(&self.facts, &found, asked), look, theme))
+    }
+
+    fn asked(&self, from: Option<u64>, to: Option<u64>) -> Period {
+        let to = to.unwrap_or(u64::MAX).min(self.facts.end).max(1);
+        (from.unwrap_or(0).max(self.facts.complete_from).min(to - 1), to)
+    }
+
+    fn section(&self, from: u64, to: u64) -> Option<(Vec<Finding>, Period)> {
+        if from >= to.min(self.facts.end) {
+            return None;
+        }
+        let asked = frame::with_effects(&self.facts, self.asked(Some(from), Some(to)));
+        let found = findings::of(&self.facts, asked, false);
+        found.first().is_some_and(Finding::is_worth_a_chart).then_some((found, asked))
+    }
+
+    /// Draws with fewer and fewer rows until the chart fits into its place.
+    fn draw(&self, found: &[Finding], frame: &Frame, look: &Look, theme: &Theme) -> Scene {
+        let theme = look.size.theme(theme.clone());
+        let height = look.size.height().min(TALLEST);
+        let (title, subtitle) = match &look.title {
+            Some(title) => (title.clone(), String::new()),
+            None => findings::headline(&self.facts, found, frame.shown),
+        };
+        let source = if look.source { self.facts.source.clone() } else { String::new() };
+        let names_above = look.size == Size::Column;
+        let mut room = height / draw::smallest_row(&theme) - 4.0;
+        loop {
+            let chart = rows::chart(&self.facts, found, frame, room, look.brief);
+            let used: f64 = chart.rows.iter().map(model::Row::height).sum();
+            let chart =
+                model::Chart { title: title.clone(), subtitle: subtitle.clone(), source: source.clone(), ..chart };
+            let scene = draw::scene(&chart, &theme, height, names_above);
+            if scene.height <= height || room <= 1.0 {
+                return Scene { pixel: look.size.pixel(), ..scene };
+            }
+            room = room.min(used) - ((scene.height - height) / draw::smallest_row(&theme) / 2.0).max(0.5);
+        }
+    }
+}
+
+/// Whether two periods share an instant.
+fn overlap(one: Period, other: Period) -> bool {
+    one.0 <= other.1 && other.0 <= one.1
+}
+
+/// Whether an instant is in a period. One at its end belongs to the next period.
+fn within(at: u64, (start, end): Period) -> bool {
+    (start..end).contains(&at)
+}
