@@ -13,7 +13,7 @@ mod sheet;
 mod strokes;
 mod svg;
 
-pub use self::pdf::pdf;
+pub use self::pdf::{Layer, pdf, pdf_pages};
 pub use self::png::png;
 pub use self::svg::{description, svg};
 

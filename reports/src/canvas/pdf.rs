@@ -1,4 +1,4 @@
-//! Draws a scene as a PDF file of one page, without system libraries.
+//! Draws scenes as the pages of a PDF file, without system libraries.
 //!
 //! Glyphs are outlines in Type 3 fonts, made from the fonts that also measure the texts: the page looks the same
 //! everywhere, and its text can be searched and copied. The file has no date, so equal scenes give equal bytes.
@@ -23,21 +23,39 @@ const GLYPHS: usize = 255;
 /// Ratio of the control points of a quarter circle to its radius.
 const ARC: f64 = 0.552_285;
 
-/// The content of a PDF file.
+/// A scene at a place of a page.
+#[derive(Clone, Debug)]
+pub struct Layer {
+    pub scene: Scene,
+    /// Its top left corner. [px]
+    pub at: (f64, f64),
+    pub scale: f64,
+}
+
+/// The content of a PDF file of one page.
 pub fn pdf(scene: &Scene) -> Result<Vec<u8>, ReportError> {
-    let mut page = Page { out: String::new(), opacities: Vec::new(), letters: Letters::default() };
-    let (width, height) = (scene.width * scene.pixel, scene.height * scene.pixel);
-    let scale = number(scene.pixel);
-    let _ = writeln!(page.out, "{scale} 0 0 -{scale} 0 {} cm", number(height));
-    page.rectangle([0.0, 0.0, scene.width, scene.height], scene.background);
-    scene.shapes.iter().for_each(|shape| page.shape(shape));
-    scene.texts.iter().for_each(|text| page.text(text, &scene.fonts));
+    pdf_pages(&scene.title, &scene.description, &[vec![Layer { scene: scene.clone(), at: (0.0, 0.0), scale: 1.0 }]])
+}
+
+/// The content of a PDF file of several pages. The first layer of a page gives its size; the others lie above it.
+pub fn pdf_pages(title: &str, subject: &str, pages: &[Vec<Layer>]) -> Result<Vec<u8>, ReportError> {
     let mut file = File::default();
-    let (catalog, pages, sheet) = (file.reserve(), file.reserve(), file.reserve());
-    let content = file.stream(page.out.as_bytes())?;
+    let (catalog, tree, resources) = (file.reserve(), file.reserve(), file.reserve());
+    let mut page = Page { out: String::new(), opacities: Vec::new(), letters: Letters::default() };
+    let mut sheets = Vec::new();
+    for layers in pages {
+        let Some(Layer { scene: first, .. }) = layers.first() else { continue };
+        let (width, height) = (number(first.width * first.pixel), number(first.height * first.pixel));
+        let scale = number(first.pixel);
+        let _ = writeln!(page.out, "{scale} 0 0 -{scale} 0 {height} cm");
+        layers.iter().for_each(|layer| page.layer(layer));
+        let content = file.stream(std::mem::take(&mut page.out).as_bytes())?;
+        let parts = format!("/MediaBox [0 0 {width} {height}] /Contents {content} 0 R /Resources {resources} 0 R");
+        sheets.push(format!("{} 0 R", file.add(&format!("<< /Type /Page /Parent {tree} 0 R {parts} >>"))));
+    }
     let mut fonts = String::new();
     for (place, letters) in page.letters.all.chunks(GLYPHS).enumerate() {
-        let font = font(&mut file, letters, &scene.fonts)?;
+        let font = font(&mut file, letters)?;
         let _ = write!(fonts, "/F{place} {font} 0 R ");
     }
     let states = page.opacities.iter().fold(String::new(), |mut all, opacity| {
@@ -45,46 +63,52 @@ pub fn pdf(scene: &Scene) -> Result<Vec<u8>, ReportError> {
         let _ = write!(all, "/G{opacity} << /ca {part} /CA {part} >> ");
         all
     });
-    let resources = format!("<< /Font << {fonts}>> /ExtGState << {states}>> >>");
-    let size = format!("[0 0 {} {}]", number(width), number(height));
+    file.set(resources, &format!("<< /Font << {fonts}>> /ExtGState << {states}>> >>"));
     file.set(
         catalog,
-        &format!("<< /Type /Catalog /Pages {pages} 0 R /ViewerPreferences << /DisplayDocTitle true >> >>"),
+        &format!("<< /Type /Catalog /Pages {tree} 0 R /ViewerPreferences << /DisplayDocTitle true >> >>"),
     );
-    file.set(pages, &format!("<< /Type /Pages /Kids [{sheet} 0 R] /Count 1 >>"));
-    let parts = format!("/Parent {pages} 0 R /MediaBox {size} /Contents {content} 0 R /Resources {resources}");
-    file.set(sheet, &format!("<< /Type /Page {parts} >>"));
-    let information = format!("<< /Title {} /Subject {} >>", string(&scene.title), string(&scene.description));
-    let information = file.add(&information);
+    file.set(tree, &format!("<< /Type /Pages /Kids [{}] /Count {} >>", sheets.join(" "), sheets.len()));
+    let information = file.add(&format!("<< /Title {} /Subject {} >>", string(title), string(subject)));
     Ok(file.finish(catalog, information))
 }
 
-/// The drawing instructions of the page.
-struct Page {
+/// The drawing instructions of a page, and what all pages so far use.
+struct Page<'a> {
     out: String,
     /// [percent]
     opacities: Vec<u8>,
-    letters: Letters,
+    letters: Letters<'a>,
 }
 
 /// The characters used, in order of their first use.
 #[derive(Default)]
-struct Letters {
-    all: Vec<(char, Weight)>,
-    codes: BTreeMap<(char, bool), usize>,
+struct Letters<'a> {
+    all: Vec<(char, Weight, &'a Fonts)>,
+    /// By character, whether it is bold, and whether it is monospace.
+    codes: BTreeMap<(char, bool, bool), usize>,
 }
 
-impl Letters {
-    fn code(&mut self, character: char, weight: Weight) -> usize {
+impl<'a> Letters<'a> {
+    fn code(&mut self, character: char, weight: Weight, fonts: &'a Fonts) -> usize {
         let all = &mut self.all;
-        *self.codes.entry((character, weight == Weight::Bold)).or_insert_with(|| {
-            all.push((character, weight));
+        *self.codes.entry((character, weight == Weight::Bold, fonts.is_monospace())).or_insert_with(|| {
+            all.push((character, weight, fonts));
             all.len() - 1
         })
     }
 }
 
-impl Page {
+impl<'a> Page<'a> {
+    fn layer(&mut self, Layer { scene, at: (x, y), scale }: &'a Layer) {
+        let [x, y, scale] = [*x, *y, *scale].map(number);
+        let _ = writeln!(self.out, "q {scale} 0 0 {scale} {x} {y} cm");
+        self.rectangle([0.0, 0.0, scene.width, scene.height], scene.background);
+        scene.shapes.iter().for_each(|shape| self.shape(shape));
+        scene.texts.iter().for_each(|text| self.text(text, &scene.fonts));
+        self.out.push_str("Q\n");
+    }
+
     fn color(&mut self, color: Color, stroke: bool) {
         let (red, green, blue) = color.rgb;
         let part = |value: u8| number(f64::from(value) / 255.0);
@@ -140,13 +164,13 @@ impl Page {
         }
     }
 
-    fn text(&mut self, text: &Text, fonts: &Fonts) {
+    fn text(&mut self, text: &Text, fonts: &'a Fonts) {
         self.color(text.color, false);
         let (x, y, size) = (number(text.left(fonts)), number(text.baseline), number(text.size));
         let _ = write!(self.out, "BT 1 0 0 -1 {x} {y} Tm ");
         let mut chosen = None;
         for character in text.content.chars() {
-            let code = self.letters.code(character, text.weight);
+            let code = self.letters.code(character, text.weight, fonts);
             let font = code / GLYPHS;
             if chosen != Some(font) {
                 self.out.push_str(if chosen.is_some() { "> Tj " } else { "" });
@@ -160,9 +184,9 @@ impl Page {
 }
 
 /// Writes a Type 3 font with the outlines of these characters.
-fn font(file: &mut File, letters: &[(char, Weight)], fonts: &Fonts) -> Result<usize, ReportError> {
+fn font(file: &mut File, letters: &[(char, Weight, &Fonts)]) -> Result<usize, ReportError> {
     let (mut glyphs, mut names, mut widths, mut unicode) = (String::new(), String::new(), String::new(), String::new());
-    for (place, (character, weight)) in letters.iter().enumerate() {
+    for (place, (character, weight, fonts)) in letters.iter().enumerate() {
         let letter = fonts.letter(*character, *weight);
         let unit = 1_000.0 / f64::from(letter.font.units_per_em().unwrap_or(2_048.0));
         let width = number(letter.advance * 1_000.0);

@@ -35,7 +35,7 @@ pub fn svg(scene: &Scene) -> Result<String, ReportError> {
     let _ = writeln!(out, r#"<g transform="scale({})">"#, number(1.0 / f64::from(GRID)));
     out.push_str(&shapes(scene, (width * GRID, height * GRID))?);
     out.push_str("</g>\n");
-    texts(&mut out, &scene.texts);
+    texts(&mut out, &scene.texts, if scene.fonts.is_monospace() { font::MONOSPACE_FAMILIES } else { font::FAMILIES });
     hints(&mut out, &scene.hints);
     out.push_str("</svg>\n");
     Ok(out)
@@ -97,9 +97,8 @@ fn end_run(out: &mut String, run: Option<(&str, String)>) {
     }
 }
 
-fn texts(out: &mut String, texts: &[Text]) {
-    let _ =
-        writeln!(out, r#"<g font-family="{}" style="font-kerning:none;font-variant-ligatures:none">"#, font::FAMILIES);
+fn texts(out: &mut String, texts: &[Text], families: &str) {
+    let _ = writeln!(out, r#"<g font-family="{families}" style="font-kerning:none;font-variant-ligatures:none">"#);
     for text in texts {
         let anchor = match text.anchor {
             Anchor::Start => "",

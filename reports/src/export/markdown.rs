@@ -33,19 +33,12 @@ pub fn markdown(
             continue;
         }
         block(&mut out, &std::mem::take(&mut console));
-        let text = prose(&piece.text);
-        let _ = match piece.kind {
-            Kind::Mark => write!(out, "\n## {text}\n"),
-            Kind::Fault => write!(out, "\n> **Fault:** {text}\n"),
-            Kind::Remark => write!(out, "\n*{text}*\n"),
-            Kind::Passed => write!(out, "\n✓ {text}\n"),
-            Kind::Failed => write!(out, "\n**✗ {text}**\n"),
-            Kind::Chart => {
-                let text = describes(&piece.text).unwrap_or_else(|| named(&piece.text));
-                write!(out, "\n{}\n", image(&Picture { path: piece.text.clone(), text }))
-            }
-            _ => write!(out, "\n{text}\n"),
-        };
+        if piece.kind == Kind::Chart {
+            let text = describes(&piece.text).unwrap_or_else(|| named(&piece.text));
+            let _ = write!(out, "\n{}\n", image(&Picture { path: piece.text.clone(), text }));
+        } else {
+            out += &of_words(piece);
+        }
     }
     block(&mut out, &console);
     if !pictures.is_empty() {
@@ -57,6 +50,19 @@ pub fn markdown(
     out
 }
 
+/// A piece that is neither a command, an output nor a chart, behind an empty line.
+pub fn of_words(piece: &Piece) -> String {
+    let text = prose(&piece.text);
+    match piece.kind {
+        Kind::Mark => format!("\n## {text}\n"),
+        Kind::Fault => format!("\n> **Fault:** {text}\n"),
+        Kind::Remark => format!("\n*{text}*\n"),
+        Kind::Passed => format!("\n✓ {text}\n"),
+        Kind::Failed => format!("\n**✗ {text}**\n"),
+        _ => format!("\n{text}\n"),
+    }
+}
+
 /// A section that lists what a run assumed; empty without any.
 pub fn assumed(lines: &[String]) -> String {
     let items: String = lines.iter().map(|line| format!("- {}\n", prose(line))).collect();
@@ -64,7 +70,7 @@ pub fn assumed(lines: &[String]) -> String {
 }
 
 /// The alternative text of a chart, from the name of its file.
-fn named(path: &str) -> String {
+pub fn named(path: &str) -> String {
     let name = path.rsplit('/').next().unwrap_or(path);
     format!("Chart: {}", name.rsplit_once('.').map_or(name, |(stem, _)| stem))
 }
@@ -99,8 +105,20 @@ fn block(out: &mut String, console: &str) {
         let _ = write!(out, "\n<pre><code class=\"language-console\">{}\n</code></pre>\n", html(console));
         return;
     }
-    let fence = "`".repeat(3.max(longest_run(console) + 1));
+    let fence = fence(console);
     let _ = write!(out, "\n{fence}console\n{console}\n{fence}\n");
+}
+
+/// Commands with their output as a block of a page.
+pub fn console(text: &str) -> String {
+    let mut out = String::new();
+    block(&mut out, text);
+    out.trim_start().to_owned()
+}
+
+/// A fence that no line of the text ends.
+pub fn fence(text: &str) -> String {
+    "`".repeat(3.max(longest_run(text) + 1))
 }
 
 /// The length of the longest run of backticks.

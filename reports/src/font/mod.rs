@@ -17,6 +17,9 @@ pub use shorten::one_line;
 /// Font families of the SVG; all of them have the same widths.
 pub const FAMILIES: &str = "Arimo, 'Liberation Sans', Arial, Helvetica, sans-serif";
 
+/// The same for [`Fonts::monospace`].
+pub const MONOSPACE_FAMILIES: &str = "Cousine, 'Liberation Mono', 'Courier New', monospace";
+
 /// Height above the baseline, relative to the font size.
 pub const ASCENT: f64 = 0.76;
 /// Depth below the baseline, relative to the font size.
@@ -37,6 +40,8 @@ pub enum Weight {
 
 static REGULAR: LazyLock<FontArc> = LazyLock::new(|| parse(include_bytes!("../../assets/Arimo-Regular-subset.ttf")));
 static BOLD: LazyLock<FontArc> = LazyLock::new(|| parse(include_bytes!("../../assets/Arimo-Bold-subset.ttf")));
+static MONOSPACE: LazyLock<FontArc> =
+    LazyLock::new(|| parse(include_bytes!("../../assets/Cousine-Regular-subset.ttf")));
 
 fn parse(bytes: &'static [u8]) -> FontArc {
     FontArc::try_from_slice(bytes).expect("the embedded font is a font")
@@ -46,11 +51,13 @@ fn parse(bytes: &'static [u8]) -> FontArc {
 #[derive(Clone, Debug, Default)]
 pub struct Fonts {
     further: Vec<FontArc>,
+    is_monospace: bool,
 }
 
 impl PartialEq for Fonts {
     fn eq(&self, other: &Fonts) -> bool {
-        self.further.iter().map(FontArc::font_data).eq(other.further.iter().map(FontArc::font_data))
+        self.is_monospace == other.is_monospace
+            && self.further.iter().map(FontArc::font_data).eq(other.further.iter().map(FontArc::font_data))
     }
 }
 
@@ -79,9 +86,19 @@ impl Fonts {
         Some(self)
     }
 
+    /// The same further fonts behind an embedded one for terminals, whose letters are equally wide. It has one weight.
+    pub fn monospace(&self) -> Fonts {
+        Fonts { further: self.further.clone(), is_monospace: true }
+    }
+
+    pub(crate) fn is_monospace(&self) -> bool {
+        self.is_monospace
+    }
+
     /// The glyph of a character from the first font that has it; an empty box if there is none.
     pub(crate) fn letter(&self, character: char, weight: Weight) -> Letter<'_> {
         let font: &FontArc = match weight {
+            _ if self.is_monospace => &MONOSPACE,
             Weight::Regular => &REGULAR,
             Weight::Bold => &BOLD,
         };

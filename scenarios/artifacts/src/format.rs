@@ -27,7 +27,7 @@ impl Format {
             Format::Png => &[TIMELINE_PNG, "series.png", RESILIENCE_PNG, FUTURES_PNG],
             Format::Csv => &["series.csv", RESILIENCE_JSON],
             Format::Trace => &[TRACE],
-            Format::Transcript => &["transcript.txt", RESILIENCE_TXT],
+            Format::Transcript => &["transcript.txt", RESILIENCE_TXT, LESSON],
             Format::Html => &[PAGE],
         }
     }
@@ -36,6 +36,8 @@ impl Format {
 /// File name of a run's trace.
 pub const TRACE: &str = "trace.jsonl";
 pub(crate) const PAGE: &str = "run.html";
+/// Only of pages.
+pub(crate) const LESSON: &str = "lesson.json";
 pub(crate) const TIMELINE_SVG: &str = "timeline.svg";
 pub(crate) const TIMELINE_PNG: &str = "timeline.png";
 /// Only of runs with faults.

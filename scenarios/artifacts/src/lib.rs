@@ -4,6 +4,7 @@
 //! what it has produced so far.
 //!
 //! * `format` – the files; [`charts`] draws them, [`run_page`] builds `run.html`.
+//! * [`lesson`] – the text of a page or script with the results of its commands, for sites and slides.
 //! * `place` – selects the folder.
 //! * `folder` – replaces the previous files; `manifest` – the list that distinguishes them from the user's.
 //! * `inputs` – no output replaces a file that the command reads.
@@ -16,6 +17,7 @@ pub mod files;
 mod folder;
 mod format;
 mod inputs;
+pub mod lesson;
 mod manifest;
 mod place;
 pub mod run_page;
@@ -36,8 +38,8 @@ use script::{Run, SAVED};
 
 pub use self::charts::{Charts, NoCharts};
 use self::format::{
-    FUTURES_PNG, FUTURES_SVG, PAGE, RESILIENCE_JSON, RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT, TIMELINE_PNG,
-    TIMELINE_SVG,
+    FUTURES_PNG, FUTURES_SVG, LESSON, PAGE, RESILIENCE_JSON, RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT,
+    TIMELINE_PNG, TIMELINE_SVG,
 };
 pub use self::format::{Format, TRACE};
 
@@ -99,6 +101,15 @@ pub fn write(
             if format == Format::Trace {
                 if let Some(session) = &run.session {
                     output.add(name, |out| session.trace_jsonl(out));
+                }
+                continue;
+            }
+            if *name == LESSON {
+                let file = place.script_name().unwrap_or_else(|| title.to_owned());
+                if let Ok(Some(lesson)) = crash::contain(|| lesson::Lesson::of_page(run, title, &file))
+                    .inspect_err(|crash| output.lacks(name, crash))
+                {
+                    output.add(name, |out| out.write_all(&lesson.json()?));
                 }
                 continue;
             }

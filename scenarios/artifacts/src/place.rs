@@ -53,6 +53,10 @@ impl Place {
         Place { inputs, ..self }
     }
 
+    pub(super) fn script_name(&self) -> Option<String> {
+        Some(self.script.as_ref()?.file_name()?.to_string_lossy().into_owned())
+    }
+
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
         self.script.iter().chain(&self.inputs).cloned().collect()
     }

@@ -13,7 +13,7 @@ use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
 use wavetank_reports::series::{Panel, read_csv, read_expectations};
 
-use crate::format::TRACE;
+use crate::format::{LESSON, TRACE};
 use crate::manifest::Manifest;
 
 /// Folder with the runs of `wavetank run`.
@@ -131,7 +131,7 @@ impl Stored {
 
     /// The files from which other forms of the run are made.
     pub fn sources(&self) -> Vec<PathBuf> {
-        let others = ["transcript.txt", "series.csv", crate::RUN.manifest].map(|name| self.folder().join(name));
+        let others = ["transcript.txt", "series.csv", LESSON, crate::RUN.manifest].map(|name| self.folder().join(name));
         others.into_iter().chain([self.trace.clone()]).collect()
     }
 

@@ -1,180 +1,202 @@
-//! A Markdown page as HTML.
+//! The text of a lesson as HTML.
+//!
+//! Terminals and charts may stand within lists and quotes, so the Markdown is read as a whole, with an empty code block
+//! in the place of each.
 //!
 //! What follows a question that begins with "Predict" is hidden in a `<details>` element: the output of the next
 //! commands, and the explanation. The commands themselves stay visible.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd, html};
+use artifacts::lesson::Terminal;
+use pulldown_cmark::{CodeBlockKind, Event, Tag, TagEnd, html};
+use wavetank_reports::markup::escaped;
+
+use crate::links::{Anchors, Known};
+use crate::prose::{self, Paragraph, Sort};
+use crate::{highlight, terminal};
+
+/// A piece of a page.
+pub(crate) enum Piece<'a> {
+    Markdown(&'a str),
+    Terminal(&'a Terminal),
+    /// With what stands before its lines in a list or quote.
+    Html(String, &'a str),
+}
 
 /// A page as HTML.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Html {
-    /// The text of the first heading.
-    pub title: String,
-    /// The text of the first paragraph.
-    pub summary: String,
+pub(crate) struct Html {
     pub body: String,
+    pub headings: Vec<Heading>,
 }
 
-/// A block at the top level of a page.
-struct Block<'a> {
-    events: Vec<Event<'a>>,
-    sort: Sort,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Heading {
+    pub level: u8,
+    pub anchor: String,
+    pub title: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Sort {
-    Heading,
-    /// A paragraph that asks the reader to predict something.
-    Question,
-    Commands,
-    /// A comment, which readers do not see.
-    Comment,
-    Other,
-}
-
-/// Languages of code blocks that show commands without their output.
-const COMMANDS: [&str; 4] = ["sh", "bash", "shell", "zsh"];
-
-/// What a page refers to, as the site has it.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Known<'a> {
-    /// Names of the site's pages.
-    pub chapters: &'a BTreeSet<&'a str>,
-    /// Addresses of pictures, by those that the page has.
-    pub pictures: &'a BTreeMap<String, String>,
-}
+/// The language of a block that stands for a piece, before the number of that piece.
+const PLACEHOLDER: &str = "wavetank-piece-";
 
 /// Converts a page.
-pub(super) fn convert(text: &str, known: Known<'_>) -> Html {
-    let blocks = blocks(text);
-    let mut page = Html::default();
-    let first = |sort: Sort| blocks.iter().find(|block| block.sort == sort).map(|block| words(&block.events));
-    page.title = first(Sort::Heading).unwrap_or_default();
-    page.summary = blocks.iter().find(|block| is_prose(block)).map(|block| words(&block.events)).unwrap_or_default();
+pub(crate) fn convert(pieces: &[Piece<'_>], known: Known<'_>) -> Html {
+    // Where the readers of commands and of prose disagree about a list, a piece stands at the margin.
+    let found: BTreeSet<usize> =
+        prose::blocks(&joined(pieces, &|_| true)).iter().flatten().filter_map(number).collect();
+    let text = joined(pieces, &|number| found.contains(&number));
+    let mut page = Converting { pieces, known, anchors: Anchors::default(), html: Html::default() };
     let (mut asked, mut hidden) = (false, false);
-    for block in blocks {
-        let ends = matches!(block.sort, Sort::Heading | Sort::Question | Sort::Commands);
-        if hidden && ends {
-            page.body.push_str("</details>\n");
+    for events in prose::blocks(&text) {
+        let paragraph = Paragraph::of(&events);
+        let typed = match events.first().and_then(number).and_then(|number| pieces.get(number)) {
+            Some(Piece::Terminal(terminal)) if terminal::commands(terminal).next().is_some() => Some(*terminal),
+            _ => None,
+        };
+        let is_heading = matches!(paragraph.sort, Sort::Heading(_));
+        if hidden && (is_heading || paragraph.is_question() || typed.is_some()) {
+            page.html.body.push_str("</details>\n");
             (asked, hidden) = (false, false);
         }
-        match block.sort {
-            Sort::Comment => continue,
-            Sort::Heading => asked = false,
-            Sort::Question => asked = true,
-            Sort::Commands => {}
-            Sort::Other if asked && !hidden => {
-                page.body.push_str("<details class=\"answer\">\n<summary>Reveal</summary>\n");
-                hidden = true;
-            }
-            Sort::Other => {}
+        let is_silent = typed.is_some_and(|typed| terminal::commands(typed).all(|command| command.output.is_empty()));
+        if paragraph.sort == Sort::FrontMatter || is_comment(&events) {
+            continue;
+        } else if is_heading || paragraph.is_question() {
+            asked = !is_heading;
+        } else if asked && !hidden && !is_silent {
+            page.html.body.extend(typed.map(terminal::without_results));
+            page.html.body.push_str("<details class=\"answer\">\n<summary>Reveal</summary>\n");
+            hidden = true;
         }
-        push(&mut page.body, block, known);
+        page.push(events, paragraph);
     }
     if hidden {
-        page.body.push_str("</details>\n");
+        page.html.body.push_str("</details>\n");
     }
-    page
+    page.html
 }
 
-/// Whether a block is a paragraph of the author: scripts also have remarks of the simulator and expectations.
-fn is_prose(block: &Block<'_>) -> bool {
-    match &block.events[..] {
-        [Event::Start(Tag::Paragraph), Event::Start(Tag::Emphasis), ..] => false,
-        [Event::Start(Tag::Paragraph), Event::Text(text), ..] => !text.starts_with(['✓', '✗']),
-        [Event::Start(Tag::Paragraph), ..] => true,
-        _ => false,
-    }
-}
-
-fn options() -> Options {
-    Options::ENABLE_TABLES
-        | Options::ENABLE_STRIKETHROUGH
-        | Options::ENABLE_HEADING_ATTRIBUTES
-        | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS
-}
-
-fn blocks(text: &str) -> Vec<Block<'_>> {
-    let (mut blocks, mut events, mut depth) = (Vec::new(), Vec::new(), 0_usize);
-    for event in Parser::new_ext(text, options()) {
-        match &event {
-            Event::Start(_) => depth += 1,
-            Event::End(_) => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        events.push(event);
-        if depth == 0 {
-            let events = std::mem::take(&mut events);
-            blocks.push(Block { sort: sort(&events), events });
-        }
-    }
-    blocks
-}
-
-fn sort(events: &[Event<'_>]) -> Sort {
-    match &events[0] {
-        Event::Start(Tag::Heading { .. }) => Sort::Heading,
-        Event::Start(Tag::Paragraph) if words(events).starts_with("Predict") => Sort::Question,
-        Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => {
-            let language = info.split([' ', ',']).next().unwrap_or_default().to_lowercase();
-            if COMMANDS.contains(&&*language) { Sort::Commands } else { Sort::Other }
-        }
-        Event::Start(Tag::HtmlBlock) => {
-            let text: String = events.iter().filter_map(raw).collect();
-            if text.trim_start().starts_with("<!--") { Sort::Comment } else { Sort::Other }
-        }
-        Event::Start(Tag::MetadataBlock(_)) => Sort::Comment,
-        _ => Sort::Other,
-    }
-}
-
-fn raw<'e>(event: &'e Event<'_>) -> Option<&'e str> {
-    match event {
-        Event::Html(text) | Event::InlineHtml(text) => Some(text),
-        _ => None,
-    }
-}
-
-/// The text of a block without markup.
-fn words(events: &[Event<'_>]) -> String {
-    let mut words = String::new();
-    for event in events {
-        match event {
-            Event::Text(text) | Event::Code(text) => words.push_str(text),
-            Event::SoftBreak | Event::HardBreak => words.push(' '),
-            _ => {}
-        }
-    }
-    words
-}
-
-fn push(body: &mut String, block: Block<'_>, known: Known<'_>) {
-    let id = (block.sort == Sort::Heading).then(|| anchor(&words(&block.events)));
-    let mut dropped = false;
-    let events = block.events.into_iter().filter_map(|event| match event {
-        Event::Start(Tag::Heading { level, id: None, classes, attrs }) => {
-            Some(Event::Start(Tag::Heading { level, id: id.clone().map(Into::into), classes, attrs }))
-        }
-        Event::Start(Tag::Link { link_type, dest_url, title, id }) => match target(&dest_url, known.chapters) {
-            Some(url) => Some(Event::Start(Tag::Link { link_type, dest_url: url.into(), title, id })),
-            None => {
-                dropped = true;
-                None
+fn joined(pieces: &[Piece<'_>], is_nested: &dyn Fn(usize) -> bool) -> String {
+    let mut text = String::new();
+    for (number, piece) in pieces.iter().enumerate() {
+        let [first, prefix] = match piece {
+            Piece::Markdown(markdown) => {
+                text += markdown;
+                continue;
             }
-        },
-        Event::End(TagEnd::Link) if std::mem::take(&mut dropped) => None,
-        Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
-            let dest_url = known.pictures.get(&*dest_url).map_or(dest_url, |url| url.clone().into());
-            Some(Event::Start(Tag::Image { link_type, dest_url, title, id }))
+            _ if !is_nested(number) => ["", ""],
+            Piece::Terminal(terminal) => terminal.prefixes.each_ref().map(String::as_str),
+            Piece::Html(_, prefix) => [*prefix; 2],
+        };
+        text += &nested(&format!("```{PLACEHOLDER}{number}\n```"), first, prefix);
+    }
+    text
+}
+
+/// A block between empty lines, with what stands before its first line and before the others.
+pub(crate) fn nested(block: &str, first: &str, prefix: &str) -> String {
+    let blank = format!("{}\n", prefix.trim_end());
+    let prefixes = std::iter::once(first).chain(std::iter::repeat(prefix));
+    let lines: String = prefixes.zip(block.lines()).map(|(prefix, line)| format!("{prefix}{line}\n")).collect();
+    format!("{}{lines}{blank}", if first == prefix { &blank } else { "" })
+}
+
+/// The number of the piece for which a block stands.
+fn number(event: &Event<'_>) -> Option<usize> {
+    let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language))) = event else { return None };
+    language.strip_prefix(PLACEHOLDER)?.parse().ok()
+}
+
+fn is_comment(events: &[Event<'_>]) -> bool {
+    let markup: String =
+        events.iter().filter_map(|it| if let Event::Html(text) = it { Some(&**text) } else { None }).collect();
+    let markup = markup.trim();
+    matches!(events.first(), Some(Event::Start(Tag::HtmlBlock)))
+        && markup.starts_with("<!--")
+        && markup.find("-->").is_none_or(|end| end + "-->".len() == markup.len())
+}
+
+struct Converting<'a> {
+    pieces: &'a [Piece<'a>],
+    known: Known<'a>,
+    anchors: Anchors,
+    html: Html,
+}
+
+impl Converting<'_> {
+    fn push(&mut self, events: Vec<Event<'_>>, paragraph: Paragraph) {
+        let (mut converted, mut dropped) = (Vec::new(), false);
+        let mut events = events.into_iter();
+        let is_heading = matches!(paragraph.sort, Sort::Heading(_));
+        while let Some(event) = events.next() {
+            let piece = number(&event).and_then(|number| self.pieces.get(number));
+            converted.push(match event {
+                Event::Start(Tag::CodeBlock(kind)) => {
+                    let inside =
+                        events.by_ref().map_while(|it| if let Event::Text(text) = it { Some(text) } else { None });
+                    let text = inside.fold(String::new(), |all, text| all + &*text);
+                    Event::Html(code_block(piece, &kind, &text).into())
+                }
+                Event::Start(Tag::Heading { level, id, classes, attrs }) if is_heading => {
+                    let anchor = id.map_or_else(|| self.anchors.next(&paragraph.words), |id| id.to_string());
+                    let title = paragraph.words.clone();
+                    self.html.headings.push(Heading { level: level as u8, anchor: anchor.clone(), title });
+                    Event::Start(Tag::Heading { level, id: Some(anchor.into()), classes, attrs })
+                }
+                Event::Start(Tag::Link { link_type, dest_url, title, id }) => match self.known.target(&dest_url) {
+                    Some(url) => Event::Start(Tag::Link { link_type, dest_url: url.into(), title, id }),
+                    None => {
+                        dropped = true;
+                        continue;
+                    }
+                },
+                Event::End(TagEnd::Link) if std::mem::take(&mut dropped) => continue,
+                Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
+                    let dest_url = self.known.pictures.get(&*dest_url).map_or(dest_url, |url| url.clone().into());
+                    Event::Start(Tag::Image { link_type, dest_url, title, id })
+                }
+                Event::Html(text) => Event::Html(self.with_pictures(&text).into()),
+                // Courses write `<pod-name>` in their sentences.
+                Event::InlineHtml(text) if is_placeholder(&text) => Event::Text(text),
+                Event::InlineHtml(text) => Event::InlineHtml(self.with_pictures(&text).into()),
+                other => other,
+            });
         }
-        Event::Html(text) => Some(Event::Html(with_pictures(&text, known.pictures).into())),
-        Event::InlineHtml(text) => Some(Event::InlineHtml(with_pictures(&text, known.pictures).into())),
-        other => Some(other),
-    });
-    html::push_html(body, events);
+        html::push_html(&mut self.html.body, converted.into_iter());
+    }
+
+    fn with_pictures(&self, markup: &str) -> String {
+        let (mut out, mut from) = (String::new(), 0);
+        for place in sources(markup) {
+            let url = &markup[place.clone()];
+            out.push_str(&markup[from..place.start]);
+            out.push_str(self.known.pictures.get(url).map_or(url, |known| known));
+            from = place.end;
+        }
+        out + &markup[from..]
+    }
+}
+
+fn code_block(piece: Option<&Piece<'_>>, kind: &CodeBlockKind<'_>, text: &str) -> String {
+    let language = match (piece, kind) {
+        (Some(Piece::Terminal(terminal)), _) => return terminal::html(terminal),
+        (Some(Piece::Html(html, _)), _) => return html.clone(),
+        (_, CodeBlockKind::Fenced(info)) => info.split([' ', ',', '{']).next().unwrap_or_default().to_lowercase(),
+        _ => String::new(),
+    };
+    let code = highlight::html(&language, text);
+    let class = if language.is_empty() { language } else { format!(" class=\"language-{}\"", escaped(&language)) };
+    format!("<div class=\"code\"><pre tabindex=\"0\"><code{class}>{code}</code></pre></div>\n")
+}
+
+/// Whether a tag is no element of HTML, by its form: `<pod-name>`, `<NAME>`.
+fn is_placeholder(tag: &str) -> bool {
+    let name = tag.trim_matches(['<', '>']);
+    let is_word = name.chars().all(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
+    is_word && !name.starts_with('-') && (name.contains(['-', '_']) || matches!(name, "name" | "namespace" | "none"))
 }
 
 /// The places of `src` attributes in markup of the author.
@@ -188,21 +210,10 @@ fn sources(markup: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-fn with_pictures(markup: &str, pictures: &BTreeMap<String, String>) -> String {
-    let (mut out, mut from) = (String::new(), 0);
-    for place in sources(markup) {
-        let url = &markup[place.clone()];
-        out.push_str(&markup[from..place.start]);
-        out.push_str(pictures.get(url).map_or(url, |known| known));
-        from = place.end;
-    }
-    out + &markup[from..]
-}
-
 /// The addresses of a page's pictures.
-pub(super) fn pictures(text: &str) -> BTreeSet<String> {
+pub(crate) fn pictures(text: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    for event in blocks(text).into_iter().flat_map(|block| block.events) {
+    for event in prose::blocks(text).into_iter().flatten() {
         match event {
             Event::Start(Tag::Image { dest_url, .. }) => drop(found.insert(dest_url.to_string())),
             Event::Html(markup) | Event::InlineHtml(markup) => {
@@ -214,78 +225,58 @@ pub(super) fn pictures(text: &str) -> BTreeSet<String> {
     found
 }
 
-/// The places of the comments between the blocks of a page.
-pub(super) fn comments(text: &str) -> Vec<Range<usize>> {
-    let (mut comments, mut depth) = (Vec::new(), 0_usize);
-    for (event, place) in Parser::new_ext(text, options()).into_offset_iter() {
-        match &event {
-            Event::Start(Tag::HtmlBlock) if depth == 0 && text[place.clone()].trim_start().starts_with("<!--") => {
-                comments.push(place);
-                depth += 1;
-            }
-            Event::Start(_) => depth += 1,
-            Event::End(_) => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-    }
-    comments
-}
-
-/// Where a link leads within the site; `None` for files that are not part of it.
-fn target(url: &str, chapters: &BTreeSet<&str>) -> Option<String> {
-    if url.starts_with('#') || url.contains("://") || url.starts_with("mailto:") {
-        return Some(url.to_owned());
-    }
-    let (path, part) = url.split_once('#').map_or((url, None), |(path, part)| (path, Some(part)));
-    let name = path.strip_suffix(".md").or_else(|| path.strip_suffix(".rhai"))?;
-    let name = name.strip_prefix("./").unwrap_or(name);
-    chapters.contains(name).then(|| format!("{name}.html{}", part.map(|part| format!("#{part}")).unwrap_or_default()))
-}
-
-/// The anchor of a heading, as GitHub forms it.
-fn anchor(title: &str) -> String {
-    let letters = title.to_lowercase().replace(' ', "-");
-    letters.chars().filter(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_')).collect()
-}
-
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+    use std::path::Path;
+
+    use artifacts::lesson::{Command, Entry};
+
     use super::*;
+
+    fn body(pieces: &[Piece<'_>], pictures: &[(&str, &str)]) -> String {
+        let pictures = pictures.iter().map(|(own, site)| ((*own).to_owned(), (*site).to_owned())).collect();
+        convert(pieces, Known { folder: Path::new(""), chapters: &BTreeMap::new(), pictures: &pictures }).body
+    }
+
+    fn terminal(prefix: &str) -> Terminal {
+        let command = Command { text: "kubectl get pods".into(), output: "<NAME>".into(), ..Command::default() };
+        Terminal { prefixes: [prefix.into(), prefix.into()], entries: vec![Entry::Command(command)] }
+    }
+
+    fn assert_in_order(text: &str, parts: &[&str]) {
+        let rest = parts.iter().try_fold(text, |rest, part| Some(rest.split_once(part)?.1));
+        assert!(rest.is_some(), "{parts:?} in {text}");
+    }
 
     #[test]
     fn answers_are_hidden_and_commands_are_not() {
-        let text = "# Pods\n\nA [page](other.md#x), [gone](../README.md).\n\n<!-- wavetank: seed: 1 -->\n\n\
-                    **Predict first:** how many?\n\n```sh\nkubectl get pods\n```\n\n```text\nNAME\n```\n\nFive.\n\n## Next\n\nText.\n";
-        let (chapters, pictures) = (BTreeSet::from(["other"]), BTreeMap::new());
-        let page = convert(text, Known { chapters: &chapters, pictures: &pictures });
-        assert_eq!((page.title.as_str(), page.summary.as_str()), ("Pods", "A page, gone."));
-        let expected = "\
-<h1 id=\"pods\">Pods</h1>
-<p>A <a href=\"other.html#x\">page</a>, gone.</p>
-<p><strong>Predict first:</strong> how many?</p>
-<pre><code class=\"language-sh\">kubectl get pods
-</code></pre>
-<details class=\"answer\">
-<summary>Reveal</summary>
-<pre><code class=\"language-text\">NAME
-</code></pre>
-<p>Five.</p>
-</details>
-<h2 id=\"next\">Next</h2>
-<p>Text.</p>
-";
-        assert_eq!(page.body, expected);
+        let question =
+            "# Pods\n\n[gone](../README.md) <pod-name>\n\n<!-- wavetank: seed: 1 -->\n\n**Predict:** how many?\n";
+        let pieces = [Piece::Markdown(question), Piece::Terminal(&terminal("")), Piece::Markdown("Five.\n\n## Next\n")];
+        let body = body(&pieces, &[]);
+        assert!(body.starts_with("<h1 id=\"pods\">Pods</h1>\n<p>gone &lt;pod-name&gt;</p>\n<p><strong>"), "{body}");
+        let hidden =
+            ["kubectl", "<details class=\"answer\">", "&lt;NAME&gt;", "Five.", "</details>", "<h2 id=\"next\">"];
+        assert_in_order(&body, &hidden);
+        assert_eq!(body.matches("&lt;NAME&gt;").count(), 1);
+    }
+
+    #[test]
+    fn a_terminal_stays_in_its_list_and_never_shows_as_code() {
+        let pieces = [Piece::Markdown("1. Look:\n"), Piece::Terminal(&terminal("   ")), Piece::Markdown("2. Think.\n")];
+        assert_in_order(&body(&pieces, &[]), &["<ol>", "Look:", "class=\"terminal\"", "</li>", "Think.", "</ol>"]);
+        let body = body(&[Piece::Markdown("Look:\n"), Piece::Terminal(&terminal("      "))], &[]);
+        assert!(body.contains("class=\"terminal\"") && !body.contains(PLACEHOLDER), "{body}");
     }
 
     #[test]
     fn pictures_have_the_addresses_of_the_site() {
         let text = "![a *b*](../a.png) and <img alt=\"\" src=\"c.png\">\n\n<img src=\"https://x.org/d.png\">\n";
         assert_eq!(pictures(text).into_iter().collect::<Vec<_>>(), ["../a.png", "c.png", "https://x.org/d.png"]);
-        let known = BTreeMap::from([("../a.png", "pictures/a.png"), ("c.png", "pictures/c.png")]);
-        let known = known.into_iter().map(|(own, site)| (own.to_owned(), site.to_owned())).collect();
-        let page = convert(text, Known { chapters: &BTreeSet::new(), pictures: &known });
         let expected = "<p><img src=\"pictures/a.png\" alt=\"a b\" /> and <img alt=\"\" src=\"pictures/c.png\"></p>\n\
                         <img src=\"https://x.org/d.png\">\n";
-        assert_eq!(page.body, expected);
+        let known = [("../a.png", "pictures/a.png"), ("c.png", "pictures/c.png")];
+        assert_eq!(body(&[Piece::Markdown(text)], &known), expected);
     }
 }

@@ -1,9 +1,22 @@
-//! A static web site of pages and scripts that have been run. It works offline and without JavaScript.
+//! Publishes the lesson of a page or script: as a static web site, as slides, as Markdown.
 //!
-//! * `html` – a Markdown page as HTML, with answers hidden behind questions.
-//! * [`pictures`] – charts and other pictures in the text of a page.
-//! * [`site`] – the frame around a page, and the index.
+//! * [`site`] – the files of a site, which works offline and without JavaScript; `html` – the text of a lesson, with
+//!   answers hidden behind questions; `terminal` – its commands.
+//! * [`deck`] – slides; [`markdown`] – a page for site generators.
+//! * [`review`] – what the author should look at.
+//! * `sections` – the sections of a lesson and their times; [`figures`] – a chart for each; [`pictures`] – the author's
+//!   own pictures.
+//! * `highlight` – colours for code; `prose` – Markdown as plain words; `links` – addresses within a site.
 
+pub mod deck;
+pub mod figures;
+mod highlight;
 mod html;
+mod links;
+pub mod markdown;
 pub mod pictures;
+mod prose;
+pub mod review;
+mod sections;
 pub mod site;
+mod terminal;

@@ -1,188 +1,365 @@
-//! The files of a site: an index, a page for each chapter, one style sheet, charts and other pictures.
+//! The files of a site: an index, a page and a folder for each chapter, a page for the author, a style sheet, a script.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::path::{Path, PathBuf};
 
+use artifacts::lesson::{Lesson, Part};
 use wavetank_reports::markup::escaped;
 
-use super::html::{Html, Known, convert};
+use crate::figures::Figure;
+use crate::html::{Heading, Html, Piece, convert};
+use crate::links::{self, Known, address};
+use crate::pictures::Picture;
+use crate::prose::{Opening, opening};
+use crate::sections::sections;
+use crate::{review, terminal};
+
+/// The page with what the author should look at. No other page links to it.
+pub const REVIEW: &str = "review.html";
+/// Levels of headings in the contents of a chapter.
+const LEVELS: u8 = 2;
 
 /// A page or script that has run.
 pub struct Chapter {
-    /// File name without its ending.
-    name: String,
-    /// Markdown.
-    text: String,
-    /// Charts at its end.
-    figures: Vec<Figure>,
-    pictures: Vec<Picture>,
+    pub lesson: Lesson,
+    /// The file that it is made of.
+    pub source: PathBuf,
+    pub figures: Vec<Figure>,
+    pub pictures: Vec<Picture>,
+    /// The content of `run.html`.
+    pub viewer: Option<String>,
+    pub overviews: Vec<Overview>,
 }
 
-/// A picture that a page shows in its text.
-pub struct Picture {
-    /// Its address in the text.
-    pub url: String,
-    /// File name in the site.
-    pub name: String,
-    pub content: Vec<u8>,
-}
-
-/// A chart for light and for dark screens.
-pub struct Figure {
+/// A chart of the whole run, to which its chapter links.
+pub struct Overview {
     pub kind: &'static str,
-    /// Alternative text.
-    pub text: &'static str,
+    /// For light and for dark screens.
     pub pictures: (Vec<u8>, Vec<u8>),
 }
 
 pub struct Site {
     pub title: String,
     pub chapters: Vec<Chapter>,
+    /// Whether the index is the page of the first chapter, instead of a list.
+    pub is_one_page: bool,
 }
 
-impl Chapter {
-    pub fn new(name: String, text: String, figures: Vec<Figure>, pictures: Vec<Picture>) -> Chapter {
-        Chapter { name, text, figures, pictures }
-    }
-
-    fn html(&self, chapters: &BTreeSet<&str>) -> Html {
-        let pictures = self.pictures.iter().map(|picture| (picture.url.clone(), address(&picture.name)));
-        convert(&self.text, Known { chapters, pictures: &pictures.collect() })
-    }
+/// A chapter as HTML.
+struct Page<'a> {
+    name: &'a str,
+    opening: Opening,
+    html: Html,
 }
+
+type File = (String, Vec<u8>);
 
 impl Site {
     /// Names and contents of all files.
-    pub fn files(&self) -> Vec<(String, Vec<u8>)> {
+    pub fn files(&self) -> Vec<File> {
         let names = self.names();
-        let known: BTreeSet<&str> = names.iter().map(String::as_str).collect();
-        let pages: Vec<Html> = self.chapters.iter().map(|chapter| chapter.html(&known)).collect();
-        let titles: Vec<&str> = pages.iter().zip(&names).map(|(page, name)| title(page, name)).collect();
+        let named = || self.chapters.iter().zip(names.iter().map(String::as_str));
+        let known: BTreeMap<PathBuf, &str> = named().map(|(it, name)| (links::plain(&it.source), name)).collect();
         let mut files = vec![
-            ("index.html".to_owned(), self.index(&names, &pages).into_bytes()),
             ("style.css".to_owned(), include_bytes!("style.css").to_vec()),
+            ("book.js".to_owned(), include_bytes!("book.js").to_vec()),
         ];
-        for (place, (chapter, page)) in self.chapters.iter().zip(&pages).enumerate() {
-            let near = |place: Option<usize>| place.and_then(|place| Some((names.get(place)?.as_str(), titles[place])));
-            let way = self.way(near(place.checked_sub(1)), near(Some(place + 1)));
-            let figures: String = chapter.figures.iter().map(|figure| figure.html(&names[place])).collect();
-            let body = format!("{way}<main>\n{}{figures}</main>\n{way}", page.body);
-            let name = format!("{}.html", names[place]);
-            files.push((name, frame(&format!("{} – {}", titles[place], self.title), &body).into_bytes()));
-            for figure in &chapter.figures {
-                files.push((figure.file(&names[place], ""), figure.pictures.0.clone()));
-                files.push((figure.file(&names[place], "-dark"), figure.pictures.1.clone()));
-            }
+        let mut shared = BTreeMap::new();
+        let mut pages = Vec::new();
+        for (chapter, name) in named() {
+            let pictures = chapter.share_pictures(name, &mut shared);
+            let folder = chapter.source.parent().unwrap_or(Path::new(""));
+            let html =
+                convert(&chapter.pieces(name, &pictures), Known { folder, chapters: &known, pictures: &pictures });
+            pages.push(Page { name, opening: opening(&chapter.lesson), html });
+            files.extend(chapter.files(name));
         }
-        // Several pages may show the same picture.
-        let pictures = self.chapters.iter().flat_map(|chapter| &chapter.pictures);
-        let pictures: BTreeMap<&str, &[u8]> = pictures.map(|one| (one.name.as_str(), &*one.content)).collect();
-        files.extend(pictures.into_iter().map(|(name, content)| (name.to_owned(), content.to_vec())));
+        files.extend(shared.into_iter().map(|(name, content)| (name, content.to_vec())));
+        for (place, page) in pages.iter().enumerate() {
+            files.push((format!("{}.html", page.name), self.page(&pages, place).into_bytes()));
+        }
+        let index = if self.is_one_page && !pages.is_empty() { self.page(&pages, 0) } else { self.index(&pages) };
+        files.insert(0, ("index.html".to_owned(), index.into_bytes()));
+        files.extend(self.review(&pages).map(|page| (REVIEW.to_owned(), page.into_bytes())));
         files
+    }
+
+    /// Whether the site has the page [`REVIEW`].
+    pub fn needs_review(&self) -> bool {
+        let mut lessons = self.chapters.iter().map(|chapter| &chapter.lesson);
+        lessons.any(|lesson| review::findings(lesson).next().is_some() || !lesson.untyped.is_empty())
     }
 
     /// The names of the chapters' files; a script with the name of a page gets an ending.
     fn names(&self) -> Vec<String> {
-        let mut names: Vec<String> = Vec::new();
-        for chapter in &self.chapters {
-            let mut name = chapter.name.clone();
-            while name == "index" || names.contains(&name) {
+        let mut taken: BTreeSet<String> = ["index".to_owned()].into();
+        if self.needs_review() {
+            taken.insert("review".to_owned());
+        }
+        let name = |chapter: &Chapter| {
+            let mut name = chapter.lesson.name.clone();
+            while !taken.insert(name.clone()) {
                 name += "-script";
             }
-            names.push(name);
-        }
-        names
+            name
+        };
+        self.chapters.iter().map(name).collect()
     }
 
-    fn index(&self, names: &[String], pages: &[Html]) -> String {
-        let mut body = format!("<main>\n<h1>{}</h1>\n<ul class=\"chapters\">\n", escaped(&self.title));
-        for (name, page) in names.iter().zip(pages) {
-            let (title, summary) = (escaped(title(page, name)), escaped(&page.summary));
+    fn page(&self, pages: &[Page<'_>], place: usize) -> String {
+        let (Page { name, opening, html }, chapter) = (&pages[place], &self.chapters[place]);
+        let way = if self.is_one_page { String::new() } else { self.way(pages, place) };
+        let heading =
+            if opening.is_heading { String::new() } else { format!("<h1>{}</h1>\n", escaped(&opening.title)) };
+        let (beside, above) = match contents(html, "", LEVELS) {
+            list if list.is_empty() => Default::default(),
+            list => (
+                format!("<nav class=\"contents\" aria-label=\"Contents\">\n<p>Contents</p>\n{list}</nav>\n"),
+                format!("<details class=\"contents\">\n<summary>Contents</summary>\n{list}</details>\n"),
+            ),
+        };
+        let main = format!("<main>\n{heading}{}{}</main>\n", html.body, chapter.ending(name));
+        let body = format!("{beside}<div class=\"page\">\n{way}{above}{main}{way}</div>\n");
+        let title =
+            if self.is_one_page { opening.title.clone() } else { format!("{} – {}", opening.title, self.title) };
+        frame(&title, &body)
+    }
+
+    fn index(&self, pages: &[Page<'_>]) -> String {
+        let mut body = format!("<main class=\"page\">\n<h1>{}</h1>\n<ul class=\"chapters\">\n", escaped(&self.title));
+        for Page { name, opening, html } in pages {
+            let (title, summary, page) = (escaped(&opening.title), escaped(&opening.summary), address(name) + ".html");
             let summary = if summary.is_empty() { summary } else { format!("<p>{summary}</p>") };
-            let _ = writeln!(body, "<li><a href=\"{}.html\">{title}</a>{summary}</li>", address(name));
+            let _ = writeln!(body, "<li><a href=\"{page}\">{title}</a>{summary}{}</li>", contents(html, &page, 1));
         }
         body += "</ul>\n</main>\n";
         frame(&self.title, &body)
     }
 
     /// Links to the chapters before and after, and to the index.
-    fn way(&self, before: Option<(&str, &str)>, after: Option<(&str, &str)>) -> String {
-        let link = |near: Option<(&str, &str)>, rel: &str, mark: [&str; 2]| match near {
-            Some((name, title)) => {
-                let [left, right] = mark;
-                format!("<a rel=\"{rel}\" href=\"{}.html\">{left}{}{right}</a>\n", address(name), escaped(title))
+    fn way(&self, pages: &[Page<'_>], place: usize) -> String {
+        let link = |near: Option<usize>, rel: &str, [left, right]: [&str; 2]| match near.and_then(|it| pages.get(it)) {
+            Some(Page { name, opening, .. }) => {
+                format!(
+                    "<a rel=\"{rel}\" href=\"{}.html\">{left}{}{right}</a>\n",
+                    address(name),
+                    escaped(&opening.title)
+                )
             }
             None => "<span></span>\n".to_owned(),
         };
         format!(
-            "<nav>\n{}<a href=\"index.html\">{}</a>\n{}</nav>\n",
-            link(before, "prev", ["← ", ""]),
+            "<nav class=\"way\">\n{}<a href=\"index.html\">{}</a>\n{}</nav>\n",
+            link(place.checked_sub(1), "prev", ["← ", ""]),
             escaped(&self.title),
-            link(after, "next", ["", " →"])
+            link(Some(place + 1), "next", ["", " →"])
         )
+    }
+
+    fn review(&self, pages: &[Page<'_>]) -> Option<String> {
+        let mut body = String::new();
+        for (chapter, page) in self.chapters.iter().zip(pages) {
+            let found = review::html(&chapter.lesson, &format!("{}.html", address(page.name)));
+            if !found.is_empty() {
+                let _ = write!(body, "<h2>{}</h2>\n{found}", escaped(&page.opening.title));
+            }
+        }
+        let introduction = "<h1>For the author</h1>\n<p>Commands that failed or did not run, and what the text expects \
+                            beside what happened. No page of the site links to this one.</p>\n";
+        let page = || frame("For the author", &format!("<main class=\"page wide\">\n{introduction}{body}</main>\n"));
+        (!body.is_empty()).then(page)
     }
 }
 
-impl Figure {
-    fn file(&self, name: &str, ending: &str) -> String {
-        format!("{name}-{}{ending}.svg", self.kind)
+impl Chapter {
+    /// Adds the pictures to those of the site, and returns their addresses. Several chapters may show the same one, or
+    /// different ones of the same name.
+    fn share_pictures<'a>(&'a self, name: &str, shared: &mut BTreeMap<String, &'a [u8]>) -> BTreeMap<String, String> {
+        let mut share = |picture: &'a Picture| {
+            let is_free = shared.get(&picture.name).is_none_or(|content| *content == picture.content);
+            let file = if is_free { picture.name.clone() } else { format!("{name}/{}", picture.name) };
+            shared.insert(file.clone(), &picture.content);
+            (picture.url.clone(), address(&file))
+        };
+        self.pictures.iter().map(&mut share).collect()
     }
 
-    fn html(&self, name: &str) -> String {
-        let (light, dark) = (address(&self.file(name, "")), address(&self.file(name, "-dark")));
-        format!(
-            "<figure>\n<a href=\"{light}\"><picture>\
-             <source srcset=\"{dark}\" media=\"(prefers-color-scheme: dark)\">\
-             <img src=\"{light}\" alt=\"{text}\" loading=\"lazy\"></picture></a>\n\
-             <figcaption>{text}</figcaption>\n</figure>\n",
-            text = self.text
-        )
+    /// The parts of the lesson, with each section's chart behind its last terminal.
+    fn pieces(&self, name: &str, pictures: &BTreeMap<String, String>) -> Vec<Piece<'_>> {
+        let mut pieces = Vec::new();
+        let figures: BTreeMap<usize, &Figure> = self.figures.iter().map(|figure| (figure.section, figure)).collect();
+        for (number, section) in sections(&self.lesson).into_iter().enumerate() {
+            let mut place = None;
+            for part in &self.lesson.parts[section.parts] {
+                match part {
+                    Part::Text(text) => pieces.push(Piece::Markdown(text)),
+                    Part::Section { .. } => {}
+                    Part::Terminal(terminal) => {
+                        pieces.push(Piece::Terminal(terminal));
+                        place = Some((pieces.len(), terminal.prefixes[1].as_str()));
+                    }
+                    Part::Chart { path, text } => {
+                        let (url, text) = (pictures.get(path).cloned().unwrap_or_else(|| address(path)), escaped(text));
+                        let figure =
+                            format!("<figure><a href=\"{url}\"><img src=\"{url}\" alt=\"{text}\"></a></figure>\n");
+                        pieces.push(Piece::Html(figure, ""));
+                    }
+                }
+            }
+            let Some(time) = section.time else { continue };
+            let figure = figures.get(&number).map(|figure| figure_html(figure, name)).unwrap_or_default();
+            let moment = self.viewer.as_ref().filter(|_| place.is_some() || !figure.is_empty()).map(|_| {
+                // Rounded up, so that the moment lies within the section.
+                let (url, at) = (address(name), time.start.div_ceil(1_000_000));
+                let at = format!("{}.{:03}", at / 1_000, at % 1_000);
+                format!("<p class=\"moment\"><a href=\"{url}/run.html#t={at}\">Watch this step by step</a></p>\n")
+            });
+            let (place, prefix) = place.unwrap_or((pieces.len(), ""));
+            pieces.insert(place, Piece::Html(figure + moment.unwrap_or_default().as_str(), prefix));
+        }
+        pieces
+    }
+
+    /// What follows the author's text.
+    fn ending(&self, name: &str) -> String {
+        let mut out = String::new();
+        if let Some(error) = &self.lesson.error {
+            let _ = writeln!(out, "<p class=\"note failed\"><b>The run has stopped</b> {}</p>", terminal::code(error));
+        }
+        if !self.lesson.assumed.is_empty() {
+            let items: String =
+                self.lesson.assumed.iter().map(|it| format!("<li>{}</li>\n", terminal::code(it))).collect();
+            let heading = "<h2 id=\"what-the-simulator-assumed\">What the simulator assumed</h2>";
+            let _ = writeln!(out, "{heading}\n<ul>\n{items}</ul>");
+        }
+        let name = address(name);
+        let viewer = self.viewer.iter().map(|_| format!("<a href=\"{name}/run.html\">step by step</a>"));
+        let overviews =
+            self.overviews.iter().map(|Overview { kind, .. }| format!("<a href=\"{name}-{kind}.svg\">{kind}</a>"));
+        let links: Vec<String> = viewer.chain(overviews).collect();
+        if !links.is_empty() {
+            let links = links.join(" · ");
+            let _ = writeln!(
+                out,
+                "<p class=\"whole\">Outputs and charts come from a simulated cluster. The whole run: {links}</p>"
+            );
+        }
+        out
+    }
+
+    /// The files besides the page and the author's pictures.
+    fn files(&self, name: &str) -> Vec<File> {
+        let mut files =
+            Vec::from_iter(self.viewer.iter().map(|it| (format!("{name}/run.html"), it.clone().into_bytes())));
+        for figure in &self.figures {
+            let file = |ending: &str| figure_file(figure, name, ending);
+            files
+                .extend(figure.variants.iter().map(|variant| (file(variant.ending), variant.svg.clone().into_bytes())));
+        }
+        for Overview { kind, pictures: (light, dark) } in &self.overviews {
+            files.extend([
+                (format!("{name}-{kind}.svg"), light.clone()),
+                (format!("{name}-{kind}-dark.svg"), dark.clone()),
+            ]);
+        }
+        files
     }
 }
 
-fn title<'t>(page: &'t Html, name: &'t str) -> &'t str {
-    if page.title.is_empty() { name } else { &page.title }
+fn figure_file(figure: &Figure, chapter: &str, ending: &str) -> String {
+    format!("{chapter}/section-{}{ending}.svg", figure.section)
+}
+
+fn figure_html(figure: &Figure, chapter: &str) -> String {
+    let mut out = String::from("<figure><picture>\n");
+    for variant in &figure.variants {
+        // With its size the page does not move when a chart arrives.
+        let (url, (width, height)) = (address(&figure_file(figure, chapter, variant.ending)), variant.size);
+        let size = format!("width=\"{width}\" height=\"{height}\"");
+        let _ = match variant.media {
+            "" => writeln!(out, "<img src=\"{url}\" alt=\"{}\" {size} loading=\"lazy\">", escaped(&figure.text)),
+            media => writeln!(out, "<source srcset=\"{url}\" media=\"{media}\" {size}>"),
+        };
+    }
+    out + "</picture></figure>\n"
+}
+
+/// A list of links to the headings of so many levels below the title; empty if there are fewer than two.
+fn contents(html: &Html, page: &str, levels: u8) -> String {
+    let headings = match &html.headings[..] {
+        [title, rest @ ..] if rest.iter().all(|heading| heading.level > title.level) => rest,
+        all => all,
+    };
+    let top = headings.iter().map(|heading| heading.level).min().unwrap_or(1);
+    let item = |Heading { level, anchor, title }: &Heading| {
+        let class = if *level > top { " class=\"below\"" } else { "" };
+        format!("<li{class}><a href=\"{page}#{}\">{}</a></li>\n", escaped(anchor), escaped(title))
+    };
+    let items: Vec<String> = headings.iter().filter(|heading| heading.level < top + levels).map(item).collect();
+    if items.len() < 2 { String::new() } else { format!("<ol>\n{}</ol>\n", items.concat()) }
 }
 
 fn frame(title: &str, body: &str) -> String {
     format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta name=\"color-scheme\" content=\"light dark\">\n<title>{}</title>\n\
-         <link rel=\"stylesheet\" href=\"style.css\">\n</head>\n<body>\n{body}</body>\n</html>\n",
+         <meta name=\"color-scheme\" content=\"light dark\">\n<title>{}</title>\n<link rel=\"icon\" href=\"data:,\">\n\
+         <link rel=\"stylesheet\" href=\"style.css\">\n<script src=\"book.js\" defer></script>\n</head>\n\
+         <body>\n{body}</body>\n</html>\n",
         escaped(title)
     )
-}
-
-/// A file name as part of an address.
-fn address(name: &str) -> String {
-    let mut address = String::new();
-    for byte in name.bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'/' => address.push(char::from(byte)),
-            _ => {
-                let _ = write!(address, "%{byte:02X}");
-            }
-        }
-    }
-    address
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn chapter(name: &str, text: &str) -> Chapter {
+        Chapter {
+            lesson: Lesson::of_text(text, name),
+            source: format!("{name}.md").into(),
+            figures: Vec::new(),
+            pictures: Vec::new(),
+            viewer: None,
+            overviews: Vec::new(),
+        }
+    }
+
+    fn files(chapters: Vec<Chapter>) -> BTreeMap<String, String> {
+        let files = Site { title: "My <lab>".into(), chapters, is_one_page: false }.files();
+        files.into_iter().map(|(name, content)| (name, String::from_utf8(content).unwrap())).collect()
+    }
+
     #[test]
     fn chapters_are_linked_in_their_order() {
-        let chapter = |name: &str, text: &str| Chapter::new(name.into(), text.into(), Vec::new(), Vec::new());
-        let chapters = vec![chapter("1 a", "# One <1>\n\nFirst.\n"), chapter("b", "Text."), chapter("b", "# Three")];
-        let files = Site { title: "My <lab>".into(), chapters }.files();
-        let names: Vec<&str> = files.iter().map(|(name, _)| name.as_str()).collect();
-        assert_eq!(names, ["index.html", "style.css", "1 a.html", "b.html", "b-script.html"]);
-        let text = |place: usize| String::from_utf8(files[place].1.clone()).unwrap();
-        assert!(text(0).contains("<li><a href=\"1%20a.html\">One &lt;1&gt;</a><p>First.</p></li>"), "{}", text(0));
-        assert!(text(3).contains("<a rel=\"prev\" href=\"1%20a.html\">← One &lt;1&gt;</a>"), "{}", text(3));
-        assert!(text(3).contains("<a rel=\"next\" href=\"b-script.html\">Three →</a>"));
-        assert!(text(3).contains("<title>b – My &lt;lab&gt;</title>"));
+        let files =
+            files(vec![chapter("1 a", "# One <1>\n\nFirst.\n"), chapter("b", "Text."), chapter("b", "# Three")]);
+        let names: Vec<&str> = files.keys().map(String::as_str).collect();
+        assert_eq!(names, ["1 a.html", "b-script.html", "b.html", "book.js", "index.html", "style.css"]);
+        assert!(files["index.html"].contains("<li><a href=\"1%20a.html\">One &lt;1&gt;</a><p>First.</p></li>"));
+        let page = &files["b.html"];
+        assert!(page.contains("<a rel=\"prev\" href=\"1%20a.html\">← One &lt;1&gt;</a>"), "{page}");
+        assert!(page.contains("<a rel=\"next\" href=\"b-script.html\">Three →</a>"));
+        assert!(page.contains("<title>b – My &lt;lab&gt;</title>"));
+    }
+
+    #[test]
+    fn the_contents_have_two_levels_below_the_title() {
+        let files = files(vec![chapter("a", "# A\n\n## B\n\n### C\n\n#### D\n\n## E\n")]);
+        let list = "<li><a href=\"#b\">B</a></li>\n<li class=\"below\"><a href=\"#c\">C</a></li>\n<li><a href=\"#e\">E</a></li>";
+        assert!(files["a.html"].contains(list), "{}", files["a.html"]);
+        assert!(files["index.html"].contains("a.html#e") && !files["index.html"].contains("a.html#c"));
+    }
+
+    #[test]
+    fn different_pictures_of_one_name_stay_apart() {
+        let with = |name: &str, content: &str| {
+            let picture = Picture { url: "x.svg".into(), name: "pictures/x.svg".into(), content: content.into() };
+            Chapter { pictures: vec![picture], ..chapter(name, "![](x.svg)") }
+        };
+        let files = files(vec![with("a", "one"), with("b", "two"), with("c", "one")]);
+        assert_eq!([&files["pictures/x.svg"], &files["b/pictures/x.svg"]], ["one", "two"]);
+        assert!(files["b.html"].contains("\"b/pictures/x.svg\"") && files["c.html"].contains("\"pictures/x.svg\""));
     }
 }

@@ -17,10 +17,12 @@
 #[cfg(test)]
 mod author_tests;
 mod block;
+mod code_blocks;
 mod compare;
 #[cfg(test)]
 mod compare_tests;
 mod directive;
+pub mod expectation;
 mod extent;
 mod fence;
 mod files;
@@ -59,6 +61,7 @@ mod update_tests;
 mod variables;
 mod vocabulary;
 
+pub use code_blocks::{CodeBlock, code_blocks};
 pub use compare::{Comparison, Reason, compare, renamed};
 pub use directive::{Directive, Mistake};
 pub use markup::plain_markdown;

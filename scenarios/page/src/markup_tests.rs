@@ -54,7 +54,8 @@ fn plain_markdown_keeps_each_line_in_its_place() {
     assert_eq!(plain_markdown(MDX), expected);
     let hugo = "---\na: {{< b >}}\n---\n{{% alert title=\"Mind\" %}}\nType `ls <Name>`{{exec}}.\n{{% /alert %}}\n\
         {{< highlight Bash >}}\nls\n{{< /highlight >}}\n<details><summary>Solution</summary>";
-    let expected = "---\na: {{< b >}}\n---\n**Mind**\nType `ls <Name>`.\n\n````bash\nls\n````\n**Solution**";
+    let expected = "---\na: {{< b >}}\n---\n**Mind**\nType `ls <Name>`.\n\n````bash\nls\n````\n\
+        <details><summary>Solution</summary>";
     assert_eq!((plain_markdown(hugo).as_str(), typed(hugo)), (expected, vec!["ls <Name>".to_owned(), "ls".to_owned()]));
 }
 

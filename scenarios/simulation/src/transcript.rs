@@ -46,6 +46,8 @@ pub struct Transcript {
     after_prose: bool,
     /// Where the entries begin in `text`, and the length of their stamps.
     parts: Vec<Part>,
+    /// The line of the page whose step is being carried out; 0 if none is.
+    line: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -54,6 +56,7 @@ struct Part {
     kind: Kind,
     start: usize,
     indent: usize,
+    line: usize,
 }
 
 /// A text of the transcript, without stamps.
@@ -84,6 +87,16 @@ impl Transcript {
         })
     }
 
+    /// Notes that the next texts belong to the command or heading in a line of a page; 0 for none.
+    pub fn set_line(&mut self, line: usize) {
+        self.line = line;
+    }
+
+    /// The [entries](Self::entries), each with the line that was [set](Self::set_line) for it.
+    pub fn entries_with_lines(&self) -> impl Iterator<Item = (usize, Entry)> {
+        self.parts.iter().map(|part| part.line).zip(self.entries())
+    }
+
     /// Appends `text` and returns its lines with their stamps.
     pub fn push(&mut self, at: Nanos, kind: Kind, text: &str) -> Vec<Line> {
         let mut lines = Vec::new();
@@ -100,7 +113,7 @@ impl Transcript {
             });
         }
         let indent = if kind == Kind::Note { 2 } else { lines.first().map_or(0, |line| line.stamp.len()) };
-        self.parts.push(Part { at, kind, start: self.text.len(), indent });
+        self.parts.push(Part { at, kind, start: self.text.len(), indent, line: self.line });
         for line in &lines {
             let length = self.text.len();
             self.text.push_str(&line.stamp);

@@ -1,14 +1,15 @@
 //! `wavetank run`: runs one script, prints its transcript while it runs and a summary at the end, and writes the files.
 
+use std::ffi::OsStr;
 use std::mem::ManuallyDrop;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use artifacts::charts::Drawings;
 use artifacts::{self, Format, Place, Written};
-use clap::Args;
+use clap::{Args, Parser};
 use script::limits::Limits;
-use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script};
+use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
 use simulation::session::{Nanos, Overrides};
 use simulation::{chart_request, duration};
 use wavetank_reports::pictures::Detail;
@@ -228,6 +229,30 @@ pub(super) fn run(args: &RunArgs) -> u8 {
     }
 }
 
+/// The arguments of `run` as a whole command line.
+#[derive(Parser)]
+struct Typed {
+    #[command(flatten)]
+    args: RunArgs,
+}
+
+/// Runs a script as `wavetank run SCRIPT` does, without transcript and summary; returns its trace and exit code.
+pub(super) fn quietly(script: &Path) -> Result<(PathBuf, u8), String> {
+    let words = [OsStr::new("run"), OsStr::new("--"), script.as_os_str()];
+    let args = Typed::try_parse_from(words).map_err(|error| error.to_string())?.args;
+    let Prepared { script, options, place, drawings } = prepare(&args)?;
+    let run = script::run(&script, &options, Box::new(Unwatched));
+    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
+    run.checks.failed.iter().for_each(|check| write_stderr(&format!("✗ {}   {}", check.message, check.place)));
+    if run.session.is_none() {
+        return Err(format!("{} has not started a cluster", args.script.display()));
+    }
+    let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;
+    let code = terminal::report(&written).max(options.interrupt.signal().map_or(run.exit_code(), signals::exit_code));
+    let trace = written.files.iter().find(|file| file.extension().is_some_and(|ending| ending == "jsonl"));
+    Ok((trace.ok_or("the trace of the run could not be written")?.clone(), code))
+}
+
 /// Writes the files of a run and prints its summary; returns the exit code.
 fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     let Prepared { script, options, place, drawings } = prepared;
@@ -267,7 +292,6 @@ pub(super) fn clock() -> impl Fn() -> Duration {
 pub(super) mod tests {
     use std::fs;
 
-    use clap::Parser;
     use script::Watcher;
     use simulation::transcript::Line;
 
@@ -283,12 +307,6 @@ pub(super) mod tests {
         }
 
         fn progress(&mut self, _: Nanos, _: u64) {}
-    }
-
-    #[derive(Parser)]
-    struct Typed {
-        #[command(flatten)]
-        args: RunArgs,
     }
 
     #[test]

@@ -13,6 +13,7 @@ mod folder;
 #[cfg(unix)]
 mod keeping;
 mod load;
+mod publishing;
 #[cfg(unix)]
 mod reading;
 mod saved_clusters;

@@ -104,7 +104,8 @@ fn reason(shown: &Text, printed: &Text, command: &str) -> Option<Reason> {
     let fails = |lines: &[String]| {
         lines.iter().any(|line| line.contains("(NotFound)") || line.starts_with("No resources found"))
     };
-    let watches = command.split_whitespace().any(|word| matches!(word, "-w" | "--watch" | "-f" | "--follow"));
+    let has = |any: &[&str]| command.split_whitespace().any(|word| any.contains(&word));
+    let watches = has(&["-w", "--watch", "--follow"]) || has(&["-f"]) && has(&["logs", "tail", "journalctl"]);
     if fails(&printed) && !fails(&shown) {
         Some(Reason::EarlierFailure)
     } else if watches && !printed.is_empty() {

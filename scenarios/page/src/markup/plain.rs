@@ -1,5 +1,6 @@
 //! A page as plain CommonMark.
 
+use super::tag::FOLDING;
 use super::{Action, Cleaned, Syntax, Tag, front_matter, tags};
 use crate::lines::Lines;
 use crate::origins;
@@ -14,7 +15,7 @@ const BOXES: &[&str] = &[
 /// The page for readers, as plain CommonMark with the same number of lines, each in its place.
 ///
 /// Actions such as `{{exec}}`, imports of MDX, shortcodes and elements are removed or replaced by their text. Names of
-/// tabs and titles of admonitions become bold. Front matter and HTML comments stay.
+/// tabs and titles of admonitions become bold. Front matter, HTML comments and `<details>` stay.
 ///
 /// Lines of [`Page`](crate::Page), of this text and of the `text` of a script are the same. That text may be made from
 /// other files, such as the steps of a scenario. For the user's file and line, ask [`Origins::of`](crate::Origins::of)
@@ -34,12 +35,18 @@ pub fn plain_markdown(text: &str) -> String {
         let line = match line {
             _ if is_kept => line.to_owned(),
             _ if is_import || origins::is_entry(line) => String::new(),
+            // Browsers fold these themselves, and courses hide their solutions in them.
+            _ if tags(line).iter().any(is_folding) => without_actions(line),
             _ => admonition(line).unwrap_or_else(|| without_actions(&without_tags(line))),
         };
         plain.push_str(&line);
         plain.push_str(if line.is_empty() && end.is_empty() { "\n" } else { end });
     }
     plain
+}
+
+fn is_folding(tag: &Tag<'_>) -> bool {
+    tag.syntax == Syntax::Element && FOLDING.contains(&tag.name.as_str())
 }
 
 /// `import Tabs from '@theme/Tabs';`, or its first line.
@@ -76,23 +83,13 @@ pub(crate) fn without_tags(line: &str) -> String {
     }
     let indentation = &line[..line.len() - line.trim_start().len()];
     let (mut text, mut from) = (String::new(), 0);
-    let mut summary = None;
     for tag in found {
         text.push_str(&line[from..tag.range.start]);
         from = tag.range.end;
-        match (tag.name.as_str(), tag.closes) {
-            ("summary", false) => summary = Some(text.len()),
-            ("summary", true) => {
-                let title = text.split_off(summary.take().unwrap_or(text.len()));
-                let marks = ["<b>", "</b>", "<strong>", "</strong>", "**"];
-                text.push_str(&bold(&marks.iter().fold(title, |title, mark| title.replace(mark, ""))));
-            }
-            (_, true) => {}
-            (_, false) => {
-                let shown = text_of(tag);
-                let is_joined = shown.ends_with("**") && line[from..].starts_with(|c: char| !c.is_whitespace());
-                text.extend([shown.as_str(), if is_joined { " " } else { "" }]);
-            }
+        if !tag.closes {
+            let shown = text_of(tag);
+            let is_joined = shown.ends_with("**") && line[from..].starts_with(|c: char| !c.is_whitespace());
+            text.extend([shown.as_str(), if is_joined { " " } else { "" }]);
         }
     }
     text.push_str(&line[from..]);

@@ -6,7 +6,7 @@ use std::ops::Range;
 const LONGEST: usize = 600;
 
 /// Elements of HTML that hide a part of a page.
-const FOLDING: [&str; 2] = ["details", "summary"];
+pub(super) const FOLDING: [&str; 2] = ["details", "summary"];
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Syntax {

@@ -43,11 +43,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn mark(call: &Call<'_>) -> Fallible<Dynamic> {
-    let text = call.text(0, "text")?;
-    let mut host = borrow(call.host);
-    host.session()?.mark(&text);
-    host.say(Kind::Mark, &format!("── {} ──", one_line(&text)))?;
+    add_mark(call, &call.text(0, "text")?)?;
     Ok(Dynamic::UNIT)
+}
+
+pub(super) fn add_mark(call: &Call<'_>, text: &str) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    host.session()?.mark(text);
+    host.say(Kind::Mark, &format!("── {} ──", one_line(text)))
 }
 
 fn note(call: &Call<'_>) -> Fallible<Dynamic> {

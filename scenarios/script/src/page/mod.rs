@@ -7,12 +7,14 @@
 //! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
 //! * `nodes` – the nodes that it names; `guesses` – what is assumed for its reader; `report` – what became of it.
 //! * `blanks` – placeholders that their command explains; `readable` – outputs as text.
+//! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 
 mod blanks;
 mod cluster;
+mod compared;
 #[cfg(test)]
 mod course_tests;
 mod desk;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use page::{Comparison, compare};
+use page::Comparison;
 use script::page::Outcome;
 use script::{Options, PageRun, Script, Unwatched};
 use simulation::assumptions::Assumptions;
@@ -40,8 +40,7 @@ pub(super) fn check(
 /// The commands whose output differs from what the page shows, and those that fail without the page saying so.
 fn differences(run: &PageRun) -> String {
     let mut text = String::new();
-    // The output of a block may stand below its last command.
-    let mut block = (usize::MAX, Vec::<&Outcome>::new());
+    let comparisons = run.comparisons();
     for (number, command) in run.page.commands().enumerate() {
         if let Some(why) = run.outcomes.get(&number).and_then(Outcome::refused_file) {
             let first = command.text.lines().next().unwrap_or_default();
@@ -50,12 +49,8 @@ fn differences(run: &PageRun) -> String {
         let Some(outcome) = run.outcomes.get(&number).filter(|_| run.has_whole_output(number, command)) else {
             continue;
         };
-        if block.0 != command.block {
-            block = (command.block, Vec::new());
-        }
-        block.1.push(outcome);
         let first = command.text.lines().next().unwrap_or_default();
-        let Some(shown) = &command.shown else {
+        let Some(comparison) = comparisons.get(&number) else {
             if !command.fails && outcome.exit.is_some_and(|code| code != 0) {
                 let why = outcome.stderr.lines().next().unwrap_or("no message");
                 text.push_str(&format!(
@@ -66,17 +61,7 @@ fn differences(run: &PageRun) -> String {
             }
             continue;
         };
-        let last = block.1.len().saturating_sub(shown.commands.max(1));
-        let whole: String = block.1[last..].iter().map(|outcome| outcome.output.as_str()).collect();
-        let results =
-            [compare(&shown.text, &outcome.output, &command.text), compare(&shown.text, &whole, &command.text)];
-        // A page may have binary output as it was printed.
-        let raw = || compare(&shown.text, &outcome.stdout, &command.text);
-        let is_right = |result: &Comparison| !matches!(result, Comparison::Differs { .. });
-        if results.iter().any(is_right) || outcome.stdout.contains('\0') && is_right(&raw()) {
-            continue;
-        }
-        let [Comparison::Differs { reason, first: (wanted, found) }, _] = &results else { continue };
+        let Comparison::Differs { reason, first: (wanted, found) } = comparison else { continue };
         text.push_str(&format!("line {}: $ {first}\n", command.line));
         for (what, line) in [("the page shows", wanted), ("the run printed", found)] {
             let line = if line.is_empty() { "nothing there" } else { line };

@@ -15,6 +15,7 @@ use simulation::transcript::Kind;
 use self::lasting::{follows_container, line_lasts, program_lasts};
 use self::settle::{is_left_alone, settle};
 use self::terminals::{end_section, terminal_for};
+use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
 use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
@@ -39,14 +40,18 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
     let number = call.arg(0)?.as_int().ok().and_then(|number| usize::try_from(number).ok()).unwrap_or(usize::MAX);
     let page = with(call, |following| following.run.page.clone())?;
     match page.steps.get(number) {
-        Some(Step::Section { level, .. }) => {
+        Some(Step::Section { level, line, title }) => {
             end_section(call, *level)?;
+            // A page that starts its cluster by a directive has none at its first headings.
+            if !title.trim().is_empty() && borrow(call.host).session.is_some() {
+                of_line(call, *line, || add_mark(call, title.trim()))?;
+            }
             with(call, |following| following.level = *level)?;
         }
         Some(Step::Command(command)) => {
             let place = page.steps[..number].iter().filter(|step| matches!(step, Step::Command(_))).count();
             open(call)?;
-            carry_out(call, command, place)?;
+            of_line(call, command.line, || carry_out(call, command, place))?;
         }
         Some(Step::Directive { directive: Directive::Capture { name, pattern }, line }) => {
             capture(call, name, pattern, *line)?;
@@ -54,6 +59,14 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
         _ => {}
     }
     Ok(Dynamic::UNIT)
+}
+
+/// Carries out a step so that the transcript knows its line, with all that the step has assumed.
+fn of_line(call: &Call<'_>, line: usize, step: impl FnOnce() -> Fallible<()>) -> Fallible<()> {
+    borrow(call.host).transcript.set_line(line);
+    let done = step().and_then(|()| borrow(call.host).report_assumptions());
+    borrow(call.host).transcript.set_line(0);
+    done
 }
 
 fn with<T>(call: &Call<'_>, change: impl FnOnce(&mut Following) -> T) -> Fallible<T> {

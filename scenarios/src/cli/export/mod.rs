@@ -1,9 +1,12 @@
 //! `wavetank export --as FORMAT`: a finished run in the format of another tool.
 
+mod lesson;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use artifacts::lesson::{Lesson, LessonError};
 use artifacts::stored::Stored;
 use clap::{Args, ValueEnum};
 use wavetank_engine::objects::json;
@@ -15,13 +18,15 @@ use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 use wavetank_reports::export::{asciinema, counts};
 use wavetank_reports::{canvas, fill_whole, write_whole};
 
+use super::book::sources::is_source;
 use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
 
-/// Write a run in the format of another tool
+/// Write a run as slides, or in the format of another tool
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  wavetank export lab.md --as slides     runs the page; then open out/lab/slides.pdf
   wavetank export --as perfetto          then open the file in https://ui.perfetto.dev
   wavetank export --run my-lab --as markdown -o docs/my-lab.md
   wavetank export --run my-lab --as asciinema && asciinema play out/my-lab/session.cast
@@ -29,19 +34,25 @@ Examples:
 pub(super) struct ExportArgs {
     #[command(flatten)]
     run: WhichRun,
-    /// Older spelling of --run
-    #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
-    older_run: Option<PathBuf>,
+    /// A page or script that is run first, into out/
+    // A finished run is taken too: that is the older spelling of --run.
+    #[arg(value_name = "SCRIPT", conflicts_with = "run")]
+    script: Option<PathBuf>,
     /// The format
     #[arg(long = "as", value_enum, value_name = "FORMAT")]
     format: Format,
     /// The file to write, or - for the terminal [default: a file in the folder of the run]
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
+    /// For slides: TrueType or OpenType font for characters that the built-in fonts lack; may be repeated
+    #[arg(long, value_name = "FILE")]
+    font: Vec<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Format {
+    /// For each section its commands, output and chart, as Marp Markdown and PDF: slides.md, slides.pdf
+    Slides,
     /// A page with the commands, their output and the charts, for mdBook, Jekyll and others: NAME.md
     Markdown,
     /// A terminal recording with the virtual times: session.cast
@@ -63,10 +74,10 @@ const CHARTS: [(&str, &str); 3] = [
 
 /// Runs the command; returns the exit code.
 pub(super) fn export(args: &ExportArgs) -> u8 {
-    match written(args) {
-        Ok(files) => {
+    match opened(args).and_then(|(run, code)| Ok((written(args, &run)?, code))) {
+        Ok((files, code)) => {
             files.iter().for_each(|path| print(&format!("written       {}\n", path.display())));
-            FINE
+            code
         }
         Err(problem) => {
             write_stderr(&format!("error: {problem}"));
@@ -75,9 +86,20 @@ pub(super) fn export(args: &ExportArgs) -> u8 {
     }
 }
 
-fn written(args: &ExportArgs) -> Result<Vec<PathBuf>, String> {
-    let run = args.run.open(args.older_run.as_deref())?;
+/// The run, and its exit code if it was made just now.
+fn opened(args: &ExportArgs) -> Result<(Stored, u8), String> {
+    match args.script.as_deref() {
+        Some(script) if is_source(script) && !script.is_dir() => {
+            let (trace, code) = super::run::quietly(script)?;
+            Ok((Stored::open(Some(&trace))?, code))
+        }
+        older => Ok((args.run.open(older)?, FINE)),
+    }
+}
+
+fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {
     let name = match args.format {
+        Format::Slides => return lesson::slides(run, args.file.as_deref(), &args.font),
         Format::Markdown => format!("{}.md", run.name()),
         Format::Asciinema => "session.cast".to_owned(),
         Format::Audit => "audit.log".to_owned(),
@@ -85,15 +107,15 @@ fn written(args: &ExportArgs) -> Result<Vec<PathBuf>, String> {
         Format::Csv => "all-series.csv".to_owned(),
     };
     let path = args.file.clone().map_or_else(|| super::outputs::within(run.folder(), &name), Ok)?;
-    super::outputs::keep_run(&path, &run)?;
+    super::outputs::keep_run(&path, run)?;
     let to_terminal = is_terminal(&path);
     let mut files = Vec::new();
     if args.format == Format::Markdown && !to_terminal {
-        files = copy_charts(&run, &path)?;
+        files = copy_charts(run, &path)?;
     }
     let mut problem = None;
     let mut fill = |out: &mut dyn Write| {
-        fill(&run, args.format, &path, out).map_err(|why| {
+        fill(run, args.format, &path, out, &mut files).map_err(|why| {
             problem = Some(why);
             io::Error::other("it could not be written")
         })
@@ -110,8 +132,14 @@ fn written(args: &ExportArgs) -> Result<Vec<PathBuf>, String> {
     }
 }
 
-/// Writes the content; the error is a sentence.
-fn fill(run: &Stored, format: Format, path: &Path, out: &mut dyn Write) -> Result<(), String> {
+/// Writes the content, and adds further files that it needs to `files`; the error is a sentence.
+fn fill(
+    run: &Stored,
+    format: Format,
+    path: &Path,
+    out: &mut dyn Write,
+    files: &mut Vec<PathBuf>,
+) -> Result<(), String> {
     let plain = |result: io::Result<()>| match result {
         // As with `| head`.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
@@ -121,15 +149,23 @@ fn fill(run: &Stored, format: Format, path: &Path, out: &mut dyn Write) -> Resul
         Format::Markdown => {
             let pictures = CHARTS.iter().filter(|(file, _)| run.folder().join(file).is_file());
             let pictures = pictures.map(|(file, text)| Picture { path: link(run, path, file), text: (*text).into() });
+            let pictures: Vec<Picture> = pictures.collect();
+            if let Some(lesson) = Lesson::stored_page(run).map_err(|error| error.to_string())? {
+                let (page, copies) = lesson::markdown(run, &lesson, path, &pictures)?;
+                files.extend(copies);
+                return plain(out.write_all(page.as_bytes()));
+            }
             let (mut pieces, mut texts) = (transcript(run)?, BTreeMap::new());
             for piece in pieces.iter_mut().filter(|piece| piece.kind == Kind::Chart) {
                 let text = run.file(&piece.text).and_then(|svg| canvas::description(&svg));
                 piece.text = link(run, path, &piece.text);
                 texts.extend(text.map(|text| (piece.text.clone(), text)));
             }
-            let page = markdown(&pieces, &run.name(), &pictures.collect::<Vec<_>>(), &|path| texts.get(path).cloned());
+            let page = markdown(&pieces, &run.name(), &pictures, &|path| texts.get(path).cloned());
             plain(out.write_all(page.as_bytes()))
         }
+        // They are several files.
+        Format::Slides => Ok(()),
         Format::Asciinema => {
             let epoch = json::unix(run.setup().wall(run.zero())).div_euclid(1_000_000_000);
             plain(asciinema::write(&transcript(run)?, &run.name(), epoch, out))
@@ -165,10 +201,8 @@ fn each(run: &Stored, take: &mut dyn FnMut(&Record) -> io::Result<()>) -> Result
 }
 
 fn transcript(run: &Stored) -> Result<Vec<Piece>, String> {
-    let text = run.file("transcript.txt").ok_or_else(|| {
-        let help = "help: `wavetank run SCRIPT` writes one, unless --format leaves it out";
-        format!("{} has no transcript.txt\n{help}", run.folder().display())
-    })?;
+    let text =
+        run.file("transcript.txt").ok_or_else(|| LessonError::NoTranscript(run.folder().to_owned()).to_string())?;
     Ok(pieces(&text))
 }
 

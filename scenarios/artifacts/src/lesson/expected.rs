@@ -1,0 +1,75 @@
+//! What a page expects of a command, beside what happened.
+
+use page::expectation::{self, Evidence, Happened};
+use page::{Comparison, Reason, Shown};
+
+use super::{Command, Ending, Entry, Expected, Verdict};
+
+/// A command that takes longer, with the time in which the cluster settles, has kept its reader waiting. [ns]
+const QUICK: u64 = 15_000_000_000;
+
+/// Adds the output that the page shows below a command, if the run has printed another.
+pub(super) fn of_output(command: &mut Command, shown: &Shown, place: String, comparison: &Comparison) {
+    let is_error =
+        ["error", "forbidden", "denied", "invalid"].iter().any(|word| shown.text.to_lowercase().contains(word));
+    let Comparison::Differs { reason, first: (wanted, found) } = comparison else { return accept_failure(command) };
+    if is_error {
+        accept_failure(command);
+    }
+    let verdict = match reason {
+        None | Some(Reason::EarlierFailure) => Verdict::Differs,
+        Some(_) if matches!(command.ending, Ending::Failed(_)) => Verdict::Differs,
+        Some(_) => Verdict::Outdated,
+    };
+    let quoted = |line: &str| format!("\"{}\"", line.split_whitespace().collect::<Vec<_>>().join(" "));
+    let why = match (reason, wanted.is_empty(), found.is_empty()) {
+        (Some(reason), ..) => reason.to_string(),
+        (None, true, _) => format!("the page lacks {}", quoted(found)),
+        (None, _, true) => format!("the run did not print {}", quoted(wanted)),
+        _ => format!("the page has {} where the run printed {}", quoted(wanted), quoted(found)),
+    };
+    command.expected.push(Expected { place, text: shown.text.clone(), is_output: true, verdict, why });
+}
+
+/// Adds an expectation in words to the last command of a terminal. `until`: when the next step began. [ns]
+pub(super) fn of_words(entries: &mut [Entry], place: String, text: String, until: u64) {
+    let mut commands = entries.iter_mut().rev().filter_map(|entry| match entry {
+        Entry::Command(command) => Some(command),
+        _ => None,
+    });
+    let Some(command) = commands.next() else { return };
+    let exit = match command.ending {
+        Ending::Done => Some(0),
+        Ending::KeptRunning => None,
+        Ending::Failed(code) | Ending::ExitCode(code) => Some(code),
+        Ending::LeftOut(_) => return,
+    };
+    let is_quick = until.saturating_sub(command.at.unwrap_or(until)) <= QUICK;
+    let evidence =
+        expectation::judge(&text, Happened { command: &command.text, exit, output: &command.output, is_quick });
+    let has_failed = |command: &Command| matches!(command.ending, Ending::Failed(_));
+    let failed = match commands.find(|earlier| has_failed(earlier)) {
+        _ if has_failed(command) => Some("the command failed".to_owned()),
+        earlier => earlier.map(|earlier| format!("`{}` failed before", beginning(&earlier.text))),
+    };
+    let (verdict, why) = match (evidence, failed) {
+        (Evidence::FailedAsExpected, _) => return accept_failure(command),
+        (Evidence::Against(why), Some(failed)) => (Verdict::Differs, format!("{why}; {failed}")),
+        (Evidence::Against(why), None) => (Verdict::Differs, why),
+        (Evidence::None, Some(failed)) => (Verdict::Doubtful, failed),
+        (Evidence::None, None) => (Verdict::Unchecked, String::new()),
+    };
+    command.expected.push(Expected { place, text, is_output: false, verdict, why });
+}
+
+fn accept_failure(command: &mut Command) {
+    if let Ending::Failed(code) = command.ending {
+        command.ending = Ending::ExitCode(code);
+    }
+}
+
+/// The words of a command before its options.
+fn beginning(command: &str) -> String {
+    let is_plain = |word: &&str| !word.starts_with(['-', '$', '<', '|', '"', '\'', '`']);
+    command.split_whitespace().take_while(is_plain).take(4).collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,265 @@
+//! A lesson: the text of a page or script, with the results of its commands in their places. Sites, slides and exported
+//! pages are made of it.
+//!
+//! The run of a page stores it as `lesson.json`. That of a script is read from its transcript.
+//!
+//! * `of_page`, `of_transcript` – the two sources; `expected` – what a page expects of a command, beside what happened.
+
+mod expected;
+mod of_page;
+mod of_transcript;
+#[cfg(test)]
+mod tests;
+
+use std::path::PathBuf;
+
+use script::Run;
+use serde::{Deserialize, Serialize};
+use wavetank_reports::canvas;
+
+use crate::format::LESSON;
+use crate::stored::Stored;
+
+/// Version of `lesson.json`.
+const VERSION: u32 = 1;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lesson {
+    /// The name of the page or script.
+    pub name: String,
+    pub parts: Vec<Part>,
+    /// All that the run assumed, a line each.
+    pub assumed: Vec<String>,
+    /// The commands in a page's blocks that were not typed, each with its place and the reason.
+    pub untyped: Vec<String>,
+    /// The error that has stopped the run.
+    pub error: Option<String>,
+    /// Length of the run. [ns]
+    pub end: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Part {
+    /// Whole lines of Markdown. A list or quote may go on in the next part.
+    Text(String),
+    /// A section begins; its heading is in the text that follows.
+    Section {
+        title: String,
+        level: u8,
+        /// `None` if the run did not reach it. [ns]
+        at: Option<u64>,
+    },
+    Terminal(Terminal),
+    /// A chart that the author has asked for.
+    Chart {
+        /// Its path in the folder of the run.
+        path: String,
+        /// Alternative text.
+        text: String,
+    },
+}
+
+/// A block of commands.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Terminal {
+    /// What stands before its first line in a list or quote, and before the others.
+    pub prefixes: [String; 2],
+    pub entries: Vec<Entry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Entry {
+    /// Lines of the block that are not typed.
+    Comment(String),
+    Command(Command),
+    /// What a script prints itself, or the output of the last command where the page's prose announces it.
+    Output(String),
+    /// An output as the page has it, where the run has none or another.
+    Shown(String),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Command {
+    /// Line of the page or script; 0 if it is not known.
+    pub line: usize,
+    /// The same as its author finds it, `pods.md:12`; empty if it is not known.
+    pub place: String,
+    /// With the names of this run.
+    pub text: String,
+    /// When it was typed. [ns]
+    pub at: Option<u64>,
+    /// Both streams, as a terminal shows them.
+    pub output: String,
+    /// Whether an [`Entry::Output`] further down has the output.
+    pub is_output_below: bool,
+    pub ending: Ending,
+    /// What the run assumed for it.
+    pub assumed: Vec<String>,
+    /// Other remarks of the simulator.
+    pub remarks: Vec<String>,
+    pub expected: Vec<Expected>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Ending {
+    #[default]
+    Done,
+    /// It went on beside later commands, as a watch does.
+    KeptRunning,
+    /// With this exit code, which the author did not expect.
+    Failed(i32),
+    /// With this exit code, which is a result, or which the author shows or expects.
+    ExitCode(i32),
+    /// Why it did not run, or not as it would for a reader.
+    LeftOut(String),
+}
+
+/// Something that the page expects of a command, and that the run has not confirmed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expected {
+    /// Its file and line.
+    pub place: String,
+    pub text: String,
+    /// Whether it is an output, and not words about the result.
+    pub is_output: bool,
+    pub verdict: Verdict,
+    /// The reason for the verdict, as a clause; perhaps empty.
+    pub why: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Differs,
+    /// It relies on a command that has failed.
+    Doubtful,
+    /// The output differs for a harmless reason, such as an older version.
+    Outdated,
+    /// Words that only the author can compare with the run.
+    Unchecked,
+}
+
+/// Why a stored run gives no lesson.
+#[derive(Debug, thiserror::Error)]
+pub enum LessonError {
+    #[error(
+        "{} has no transcript.txt\nhelp: `wavetank run SCRIPT` writes one, unless --format leaves it out",
+        .0.display()
+    )]
+    NoTranscript(PathBuf),
+    #[error("{} is damaged: {}\nhelp: run the page again", .0.display(), .1)]
+    Damaged(PathBuf, serde_json::Error),
+    #[error("{} was written by a newer version of wavetank", .0.display())]
+    Newer(PathBuf),
+}
+
+#[derive(Serialize, Deserialize)]
+struct File<L> {
+    wavetank_lesson: u32,
+    #[serde(flatten)]
+    lesson: L,
+}
+
+/// The fields of a file that are not read.
+#[derive(Deserialize)]
+struct Unread {}
+
+impl Lesson {
+    /// The lesson of a page or script that has just run; `file` is the name of its file.
+    pub fn of(run: &Run, name: &str, file: &str) -> Lesson {
+        Lesson::of_page(run, name, file).unwrap_or_else(|| {
+            let chart = |path: &str| run.charts.iter().rev().find(|chart| path.ends_with(&format!("/{}", chart.file)));
+            let mut parts = of_transcript::parts(run.transcript.text(), name, &|path| Some(chart(path)?.text.clone()));
+            of_transcript::add_lines(&mut parts, &run.notices.failed);
+            Lesson::with_parts(run, name, parts)
+        })
+    }
+
+    /// `None` if the run is that of a script.
+    pub fn of_page(run: &Run, name: &str, file: &str) -> Option<Lesson> {
+        let page = run.page.as_ref()?;
+        let lesson = Lesson::with_parts(run, name, of_page::parts(run, page, file));
+        Some(Lesson { untyped: of_page::untyped(&page.page, file), ..lesson })
+    }
+
+    fn with_parts(run: &Run, name: &str, parts: Vec<Part>) -> Lesson {
+        Lesson {
+            name: name.to_owned(),
+            parts,
+            assumed: run.notices.assumptions.lines(),
+            untyped: Vec::new(),
+            error: run.reports.first().map(|report| report.message.clone()),
+            end: run.session.as_ref().map_or(0, |session| session.now()),
+        }
+    }
+
+    /// A page without commands.
+    pub fn of_text(text: &str, name: &str) -> Lesson {
+        Lesson { name: name.to_owned(), parts: vec![Part::Text(of_page::for_readers(text))], ..Lesson::default() }
+    }
+
+    /// The lesson that the run of a page has stored; `None` for a script, and for a page that an older version has run.
+    pub fn stored_page(run: &Stored) -> Result<Option<Lesson>, LessonError> {
+        let Some(text) = run.file(LESSON) else { return Ok(None) };
+        let path = run.folder().join(LESSON);
+        let damaged = |error| LessonError::Damaged(path.clone(), error);
+        if serde_json::from_str::<File<Unread>>(&text).map_err(damaged)?.wavetank_lesson > VERSION {
+            return Err(LessonError::Newer(path));
+        }
+        Ok(Some(serde_json::from_str::<File<Lesson>>(&text).map_err(damaged)?.lesson))
+    }
+
+    /// The lesson of any stored run.
+    pub fn stored(run: &Stored) -> Result<Lesson, LessonError> {
+        if let Some(lesson) = Lesson::stored_page(run)? {
+            return Ok(lesson);
+        }
+        let text = run.file("transcript.txt").ok_or_else(|| LessonError::NoTranscript(run.folder().to_owned()))?;
+        let parts = of_transcript::parts(&text, &run.name(), &|path| canvas::description(&run.file(path)?));
+        let lesson = Lesson { name: run.name(), parts, end: run.header().end.unwrap_or_default(), ..Lesson::default() };
+        Ok(Lesson { assumed: of_transcript::assumed(&text), ..lesson })
+    }
+
+    pub(crate) fn json(&self) -> serde_json::Result<Vec<u8>> {
+        serde_json::to_vec_pretty(&File { wavetank_lesson: VERSION, lesson: self })
+    }
+
+    pub fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.parts.iter().flat_map(Part::commands)
+    }
+}
+
+impl Part {
+    pub fn commands(&self) -> impl Iterator<Item = &Command> {
+        let entries = match self {
+            Part::Terminal(terminal) => &terminal.entries[..],
+            _ => &[],
+        };
+        entries.iter().filter_map(|entry| if let Entry::Command(command) = entry { Some(command) } else { None })
+    }
+}
+
+/// How the simulator's lines in a transcript begin; and, behind that, those that are no assumptions.
+const SIMULATOR: &str = "wavetank: ";
+const FAILED: &str = "the command failed with exit code ";
+const REMARKS: [&str; 3] = ["there is no namespace ", "the action planned for ", "/"];
+
+fn is_assumption(said: &str) -> bool {
+    !said.starts_with(FAILED) && !REMARKS.iter().any(|beginning| said.starts_with(beginning))
+}
+
+impl Command {
+    /// Takes a line of the simulator, without its `wavetank: `.
+    fn take_notice(&mut self, said: &str) {
+        if let Some(rest) = said.strip_prefix(FAILED) {
+            self.ending = Ending::Failed(rest.split(' ').next().and_then(|code| code.parse().ok()).unwrap_or(1));
+        } else if is_assumption(said) {
+            self.assumed.push(said.to_owned());
+        } else {
+            self.remarks.push(said.to_owned());
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! The parts of a page's lesson: its text, with a terminal in the place of each block of commands.
+
+use std::collections::BTreeMap;
+
+use page::expectation;
+use page::{CodeBlock, Comparison, Omission, Page, Step, Untyped};
+use script::{PageRun, Run, SAVED};
+use simulation::transcript::Kind;
+
+use super::{Command, Ending, Entry, Part, SIMULATOR, Terminal, Verdict, expected};
+
+/// The lines of prose below a block in which an expectation about it may stand.
+const NEAR: usize = 6;
+
+/// Parts that stand before a line of the page.
+#[derive(Default)]
+struct Before {
+    parts: Vec<Part>,
+    /// The last line that they replace.
+    replace: Option<usize>,
+}
+
+struct Building<'a> {
+    run: &'a PageRun,
+    file: &'a str,
+    lines: Vec<&'a str>,
+    blocks: Vec<CodeBlock>,
+    comparisons: BTreeMap<usize, Comparison>,
+    /// When the step in a line began. [ns]
+    times: BTreeMap<usize, u64>,
+    /// What the simulator said during it.
+    said: BTreeMap<usize, Vec<String>>,
+    end: u64,
+    before: BTreeMap<usize, Before>,
+}
+
+type Numbered<'a> = (usize, &'a page::Command);
+
+pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
+    let text = for_readers(&page.page.text);
+    let mut building = Building {
+        run: page,
+        file,
+        lines: text.lines().collect(),
+        blocks: page::code_blocks(&text),
+        comparisons: page.comparisons(),
+        times: BTreeMap::new(),
+        said: BTreeMap::new(),
+        end: run.session.as_ref().map_or(0, |session| session.now()),
+        before: BTreeMap::new(),
+    };
+    for (line, entry) in run.transcript.entries_with_lines().filter(|(line, _)| *line > 0) {
+        match (entry.kind, entry.text.split_once(SIMULATOR)) {
+            (Kind::Command | Kind::Mark, _) => drop(building.times.entry(line).or_insert(entry.at)),
+            (Kind::Simulator, Some((_, said))) => building.said.entry(line).or_default().push(said.to_owned()),
+            _ => {}
+        }
+    }
+    // The transcript has only the first few assumptions of a type.
+    for (line, text) in run.notices.assumptions.all().iter().filter_map(|one| Some((one.line()?, one.text()))) {
+        let said = building.said.entry(line).or_default();
+        said.extend((!said.contains(&text)).then_some(text));
+    }
+    let commands: Vec<Numbered<'_>> = page.page.commands().enumerate().collect();
+    let places: Vec<(Option<usize>, Numbered<'_>)> =
+        commands.iter().map(|numbered| (building.block_at(numbered.1.line), *numbered)).collect();
+    for group in places.chunk_by(|a, b| a.0.is_some() && a.0 == b.0) {
+        building.terminal(group[0].0, &group.iter().map(|(_, numbered)| *numbered).collect::<Vec<_>>());
+    }
+    for chart in &run.charts {
+        let comment = building.lines.iter().skip(chart.line.saturating_sub(1)).position(|line| line.contains("-->"));
+        let part = Part::Chart { path: format!("{SAVED}/{}", chart.file), text: chart.text.clone() };
+        // It stands before a terminal that follows at once.
+        let parts = &mut building.before.entry(chart.line + comment.unwrap_or(0) + 1).or_default().parts;
+        parts.insert(parts.iter().take_while(|part| matches!(part, Part::Chart { .. })).count(), part);
+    }
+    for step in &page.page.steps {
+        if let Step::Section { line, title, level } = step {
+            let section = Part::Section { title: title.clone(), level: *level, at: building.times.get(line).copied() };
+            building.before.entry(*line).or_default().parts.push(section);
+        }
+    }
+    building.finish()
+}
+
+/// A page as plain Markdown with the same lines, each ended by a line feed alone.
+pub(super) fn for_readers(text: &str) -> String {
+    page::plain_markdown(text).lines().flat_map(|line| [line, "\n"]).collect()
+}
+
+/// The commands that are not typed.
+pub(super) fn untyped(page: &Page, file: &str) -> Vec<String> {
+    let text = |Untyped { line, command, reason }: &Untyped| match (command, reason) {
+        (_, Omission::Missing(why)) => Some(format!("{}: {why}", place(page, file, *line))),
+        (command, _) => Some(format!("{}: {}: {reason}", place(page, file, *line), command.as_ref()?.lines().next()?)),
+    };
+    page.untyped.iter().filter_map(text).collect()
+}
+
+fn place(page: &Page, file: &str, line: usize) -> String {
+    let (file, line) = page.origins.place(line).unwrap_or((file, line));
+    format!("{file}:{line}")
+}
+
+impl Building<'_> {
+    fn place(&self, line: usize) -> String {
+        place(&self.run.page, self.file, line)
+    }
+
+    fn block_at(&self, line: usize) -> Option<usize> {
+        let place = self.blocks.partition_point(|block| block.close < line);
+        self.blocks.get(place).filter(|block| block.open <= line).map(|_| place)
+    }
+
+    /// Adds the terminal of a block, or of a command that stands within a sentence.
+    fn terminal(&mut self, block: Option<usize>, commands: &[Numbered<'_>]) {
+        let Some((&(_, first), &(last_number, last))) = commands.first().zip(commands.last()) else { return };
+        let block = block.map(|place| self.blocks[place].clone());
+        let mut entries = Vec::new();
+        let mut from = block.as_ref().map_or(first.line, |block| block.first);
+        for (place, (number, command)) in commands.iter().enumerate() {
+            let untyped = block.as_ref().map_or(&[][..], |block| content(block, from, command.line));
+            // A comment directly above a command is about that one.
+            let above = untyped.iter().rev().take_while(|line| !line.is_empty()).count();
+            let above = if above == untyped.len() && place > 0 { 0 } else { above };
+            let (earlier, own) = untyped.split_at(untyped.len() - above);
+            self.expect(&mut entries, earlier, from);
+            entries.extend([earlier, own].into_iter().filter_map(comment));
+            entries.push(Entry::Command(self.command(*number, command)));
+            self.expect(&mut entries, own, command.line - above);
+            let behind = command.text.rsplit_once(" # ").filter(|(_, text)| !text.contains('\n'));
+            self.expect(&mut entries, behind.map(|(_, text)| text).as_slice(), command.end);
+            let within = command.shown.as_ref().filter(|it| block.as_ref().is_some_and(|block| it.line <= block.close));
+            entries.extend(within.and_then(|shown| kept(entries.last(), shown)));
+            from = within.map_or(command.end, |shown| shown.end) + 1;
+        }
+        let (place, prefixes, close) = match &block {
+            Some(block) => {
+                let untyped = content(block, from, block.close + 1);
+                self.expect(&mut entries, untyped, from);
+                entries.extend(comment(untyped));
+                (block.open, [block.first_prefix.clone(), block.prefix.clone()], block.close)
+            }
+            None => self.below_sentence(last.end),
+        };
+        let next = self.blocks.partition_point(|block| block.open <= close);
+        let prose_end = self.blocks.get(next).map_or(self.lines.len(), |next| next.open - 1).min(close + NEAR);
+        let prose = self.lines.get(close..prose_end).unwrap_or_default();
+        let prose = &prose[..prose.iter().position(|line| line.starts_with('#')).unwrap_or(prose.len())];
+        self.expect(&mut entries, prose, close + 1);
+        if let Some(shown) = last.shown.as_ref().filter(|shown| shown.line > close) {
+            self.output_below(&mut entries, shown, close, last_number);
+        }
+        let before = self.before.entry(place).or_default();
+        before.parts.push(Part::Terminal(Terminal { prefixes, entries }));
+        before.replace = before.replace.or(block.map(|block| block.close));
+    }
+
+    /// The line before which a terminal stands whose command is part of a sentence, its prefixes, and the line above.
+    fn below_sentence(&self, line: usize) -> (usize, [String; 2], usize) {
+        let marker = |text: &str| {
+            let rest = text.trim_start().trim_start_matches(|letter: char| letter.is_ascii_digit());
+            let rest = ["- ", "* ", ". ", ") "].iter().find_map(|marker| rest.strip_prefix(marker))?;
+            Some(text.len() - rest.len())
+        };
+        let ends = |text: &&str| {
+            text.trim().is_empty()
+                || text.trim_start().starts_with(['#', '<'])
+                || text.contains("```")
+                || marker(text).is_some()
+        };
+        let last = line + self.lines.iter().skip(line).position(ends).unwrap_or(self.lines.len().saturating_sub(line));
+        let own = self.lines.get(line - 1).copied().unwrap_or_default();
+        let prefix = " ".repeat(marker(own).unwrap_or(own.len() - own.trim_start().len()));
+        (last + 1, [prefix.clone(), prefix], last)
+    }
+
+    /// Replaces the block in which the page shows the output of the commands above.
+    fn output_below(&mut self, entries: &mut Vec<Entry>, shown: &page::Shown, close: usize, number: usize) {
+        let Some(block) = self.block_at(shown.line).map(|place| &self.blocks[place]) else { return };
+        let between = self.lines.get(close..block.open - 1).unwrap_or_default();
+        let is_announced = between.iter().any(|line| !line.trim_matches(['>', ' ', '\t']).is_empty());
+        let last = entries.iter_mut().rfind(|entry| matches!(entry, Entry::Command(_)));
+        let kept = kept(last.as_deref(), shown);
+        let Some(Entry::Command(command)) = last else { return };
+        let differs = command.expected.iter().any(|it| it.is_output && it.verdict == Verdict::Differs);
+        let instead = if !is_announced {
+            entries.extend(kept);
+            None
+        } else if differs || !self.comparisons.contains_key(&number) || command.output.is_empty() {
+            // The sentence above the block would otherwise lead to nothing, or to something else than it says.
+            Some(Entry::Shown(shown.text.clone()))
+        } else {
+            command.is_output_below = true;
+            Some(Entry::Output(command.output.clone()))
+        };
+        let prefixes = [block.first_prefix.clone(), block.prefix.clone()];
+        let before = self.before.entry(block.open).or_default();
+        before.parts.extend(instead.map(|entry| Part::Terminal(Terminal { prefixes, entries: vec![entry] })));
+        before.replace = Some(block.close);
+    }
+
+    /// Adds the expectations in some lines, of which the first is `line`, to the last command.
+    fn expect(&self, entries: &mut [Entry], lines: &[impl AsRef<str>], line: usize) {
+        let Some(Entry::Command(last)) = entries.iter().rfind(|entry| matches!(entry, Entry::Command(_))) else {
+            return;
+        };
+        let until = self.times.range(last.line + 1..).next().map_or(self.end, |(_, at)| *at);
+        for (place, text) in expectation::find(lines.iter().map(AsRef::as_ref)) {
+            expected::of_words(entries, self.place(line + place), text, until);
+        }
+    }
+
+    fn command(&self, number: usize, typed: &page::Command) -> Command {
+        let mut command =
+            Command { line: typed.line, place: self.place(typed.line), text: typed.text.clone(), ..Command::default() };
+        let Some(outcome) = self.run.outcomes.get(&number) else {
+            return Command { ending: Ending::LeftOut("the run has ended before it".to_owned()), ..command };
+        };
+        command.text = page::translate(&typed.text, &outcome.names);
+        command.text.extend(typed.input.iter().map(|input| format!("\n{}", input.trim_end())));
+        (command.at, command.output) = (self.times.get(&typed.line).copied(), as_on_screen(&outcome.output));
+        command.ending = match outcome.exit {
+            None => Ending::KeptRunning,
+            Some(0) => Ending::Done,
+            Some(code) => Ending::ExitCode(code),
+        };
+        self.said.get(&typed.line).into_iter().flatten().for_each(|said| command.take_notice(said));
+        if let Some(reason) = &outcome.skipped {
+            command.ending = Ending::LeftOut(reason.clone());
+        }
+        if let Some((shown, comparison)) = typed.shown.as_ref().zip(self.comparisons.get(&number)) {
+            expected::of_output(&mut command, shown, self.place(shown.line), comparison);
+        }
+        command
+    }
+
+    fn finish(mut self) -> Vec<Part> {
+        let (mut parts, mut text, mut replaced) = (Vec::new(), String::new(), 0);
+        for number in 1..=self.lines.len().max(self.before.keys().next_back().copied().unwrap_or(0)) {
+            if let Some(before) = self.before.remove(&number) {
+                parts.extend((!text.is_empty()).then(|| Part::Text(std::mem::take(&mut text))));
+                parts.extend(before.parts);
+                replaced = before.replace.unwrap_or(replaced);
+            }
+            if let Some(line) = self.lines.get(number - 1).filter(|_| number > replaced) {
+                text.extend([*line, "\n"]);
+            }
+        }
+        parts.extend((!text.is_empty()).then_some(Part::Text(text)));
+        parts
+    }
+}
+
+/// The lines of a block from one line of the page to the one before another.
+fn content(block: &CodeBlock, from: usize, before: usize) -> &[String] {
+    let place = |line: usize| line.saturating_sub(block.first).min(block.content.len());
+    block.content.get(place(from)..place(before)).unwrap_or_default()
+}
+
+/// Lines that are not typed, without directives.
+fn comment(lines: &[String]) -> Option<Entry> {
+    let is_directive = |line: &&str| line.trim_start_matches(['#', ' ']).starts_with("wavetank:");
+    let text = lines.iter().map(String::as_str).filter(|line| !is_directive(line)).collect::<Vec<_>>().join("\n");
+    Some(text.trim_matches('\n')).filter(|text| !text.is_empty()).map(|text| Entry::Comment(text.to_owned()))
+}
+
+/// The page's own output of a command that has not run.
+fn kept(command: Option<&Entry>, shown: &page::Shown) -> Option<Entry> {
+    let is_left_out = matches!(command, Some(Entry::Command(Command { ending: Ending::LeftOut(_), .. })));
+    is_left_out.then(|| Entry::Shown(shown.text.clone()))
+}
+
+/// An output without colours. Binary bytes become dots, as in the transcript.
+fn as_on_screen(output: &str) -> String {
+    let mut parts = output.split("\u{1b}[");
+    let first = parts.next().unwrap_or_default();
+    let plain = parts.map(|part| part.split_once(|letter: char| letter.is_ascii_alphabetic()).map_or("", |it| it.1));
+    let plain: String = std::iter::once(first).chain(plain).collect();
+    let line = |line: &str| line.trim_end().replace(|letter: char| letter.is_control() && letter != '\t', ".");
+    plain.trim_end().lines().map(line).collect::<Vec<_>>().join("\n")
+}

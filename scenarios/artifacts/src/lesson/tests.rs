@@ -1,0 +1,99 @@
+use script::{Options, Script, Unwatched};
+
+use super::*;
+
+fn lesson(name: &str, text: &str) -> Lesson {
+    let script = Script { name: name.into(), folder: ".".into(), text: text.into() };
+    Lesson::of(&script::run(&script, &Options::default(), Box::new(Unwatched)), "a", name)
+}
+
+/// A line for each part and entry.
+fn outline(lesson: &Lesson) -> Vec<String> {
+    let entry = |entry: &Entry| match entry {
+        Entry::Comment(text) => text.clone(),
+        Entry::Command(command) if command.is_output_below => format!("$ {}", command.text),
+        Entry::Command(command) => format!("$ {} -> {}", command.text, command.output),
+        Entry::Output(text) => format!("output {text}"),
+        Entry::Shown(text) => format!("shown {text}"),
+    };
+    let part = |part: &Part| match part {
+        Part::Text(text) => Vec::from_iter(text.lines().filter(|line| !line.is_empty()).map(str::to_owned)),
+        Part::Section { title, .. } => vec![format!("section {title}")],
+        Part::Terminal(terminal) => terminal.entries.iter().map(entry).collect(),
+        Part::Chart { path, .. } => vec![path.clone()],
+    };
+    lesson.parts.iter().flat_map(part).collect()
+}
+
+#[test]
+fn each_output_stands_at_its_command_and_all_text_stays() {
+    let text = "# One\n\n```sh\n# Greet\necho a\necho b\n# Done\n```\n\n```text\na\nb\n```\n\n\
+        ## Two\n\n- A list:\n\n  ```sh\n  echo c\n  ```\n\n  The output is:\n\n  ```\n  c\n  ```\n\n\
+        ```console\n$ helm list\nNAME\n```\nEnd.\n";
+    let expected = [
+        "section One",
+        "# One",
+        "# Greet",
+        "$ echo a -> a",
+        "$ echo b -> b",
+        "# Done",
+        "section Two",
+        "## Two",
+        "- A list:",
+        "$ echo c",
+        "  The output is:",
+        "output c",
+        "$ helm list -> helm: this program is not simulated",
+        "shown NAME",
+        "End.",
+    ];
+    let lesson = lesson("a.md", text);
+    assert_eq!(outline(&lesson), expected);
+    let helm = lesson.commands().last().unwrap();
+    assert!(matches!(helm.ending, Ending::LeftOut(_)) && helm.assumed[0].contains("`helm`"), "{helm:?}");
+    let stored: File<Lesson> = serde_json::from_slice(&lesson.json().unwrap()).unwrap();
+    assert_eq!(stored.lesson, lesson);
+}
+
+#[test]
+fn failures_count_unless_the_page_expects_them() {
+    let text = "```sh\nkubectl get pod a\n```\n\n```sh\nkubectl get pod b\n# Expected error: not found\n```\n\n\
+        ```console\n$ kubectl get pod c\nError from server (NotFound): pods \"c\" not found\n```\n\n\
+        ```sh\nkubectl auth can-i get pods --as=guest\n```\n";
+    let endings: Vec<Ending> = lesson("a.md", text).commands().map(|command| command.ending.clone()).collect();
+    assert_eq!(endings, [Ending::Failed(1), Ending::ExitCode(1), Ending::ExitCode(1), Ending::ExitCode(1)]);
+}
+
+#[test]
+fn what_the_text_expects_is_judged_by_the_run() {
+    let text = "```sh\nkubectl run web --image=nginx:1.27\n\n# Should be Pending\nkubectl get pods\n```\n\n\
+        ```sh\nkubectl delete pod none\nkubectl get pods\n```\n\n**Expected:** a new pod.\n\n\
+        ```sh\necho a  # should print a letter\n```\n\n```console\n$ echo b\nc\n```\n";
+    let lesson = lesson("a.md", text);
+    let expected = lesson.commands().flat_map(|command| command.expected.iter().map(|it| (command.line, it)));
+    let found: Vec<_> = expected.map(|(command, it)| (command, &*it.place, it.verdict, it.why.as_str())).collect();
+    let wanted = [
+        (5, "a.md:4", Verdict::Differs, "the status is Running, not Pending"),
+        (10, "a.md:13", Verdict::Doubtful, "`kubectl delete pod none` failed before"),
+        (16, "a.md:16", Verdict::Unchecked, ""),
+        (20, "a.md:21", Verdict::Differs, "the page has \"c\" where the run printed \"b\""),
+    ];
+    assert_eq!(found, wanted);
+}
+
+#[test]
+fn headings_are_marks_with_the_times_of_their_sections() {
+    let text = "## Start\n\n```sh\nsleep 3\n```\n\n## Later\n\n<!-- wavetank: script: chart() -->\n```sh\ntrue\n```\n";
+    let lesson = lesson("a.md", text);
+    let times = lesson.parts.iter().filter_map(|part| if let Part::Section { at, .. } = part { *at } else { None });
+    assert_eq!(times.map(|at| at / 1_000_000_000).collect::<Vec<_>>(), [0, 3]);
+    assert_eq!(outline(&lesson)[6..], ["files/timeline.svg", "$ true -> "]);
+}
+
+#[test]
+fn a_script_has_notes_as_text_and_marks_as_sections() {
+    let lesson = lesson("a.rhai", "cluster(); note(\"Hello\"); mark(\"look\"); kubectl(\"get pod a\");");
+    let error = "$ kubectl get pod a -> Error from server (NotFound): pods \"a\" not found";
+    assert_eq!(outline(&lesson), ["# a", "Hello", "section look", "## look", error]);
+    assert_eq!(lesson.commands().next().unwrap().ending, Ending::Failed(1));
+}

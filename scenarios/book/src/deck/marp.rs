@@ -1,0 +1,95 @@
+//! A deck as Markdown for Marp. It has no HTML, which Marp does not show by default.
+
+use std::fmt::Write;
+
+use wavetank_reports::export::markdown::{fence, plain};
+use wavetank_reports::{ReportError, canvas};
+
+use super::rows::{Role, Row};
+use super::{Block, Body, Deck, SIDES};
+
+/// The Markdown, and the names and contents of its charts.
+pub struct Marp {
+    pub text: String,
+    pub charts: Vec<(String, String)>,
+}
+
+impl Deck {
+    /// `link` returns the address of a chart, by its name or, for one that the author has asked for, by its path.
+    pub fn marp(&self, link: &dyn Fn(&str) -> String) -> Result<Marp, ReportError> {
+        let style: String = include_str!("marp.css").lines().map(|line| format!("  {line}\n")).collect();
+        let title = self.title.replace('\\', "\\\\").replace('"', "\\\"");
+        let mut text = format!("---\nmarp: true\ntitle: \"{title}\"\npaginate: true\nstyle: |\n{style}");
+        let mut charts = Vec::new();
+        let picture = |name: &str| {
+            let url = link(name).replace('%', "%25").replace(' ', "%20").replace('(', "%28").replace(')', "%29");
+            // Marp takes words of an alternative text for options, so the description is in the notes.
+            format!("<!-- _paginate: false -->\n\n![bg fit]({url})\n")
+        };
+        for slide in &self.slides {
+            text += "---\n\n";
+            match &slide.body {
+                Body::Title(summary) => {
+                    let (title, summary) = (words(&self.title), words(summary));
+                    let _ =
+                        write!(text, "<!-- _class: title -->\n<!-- _paginate: false -->\n\n# {title}\n\n{summary}\n");
+                }
+                Body::Blocks { within, title, blocks } => {
+                    if blocks.iter().any(|block| matches!(block, Block::Sides(_))) {
+                        text += "<!-- _class: sides -->\n\n";
+                    }
+                    text.extend((!within.is_empty()).then(|| format!("###### {}\n\n", words(within))));
+                    let _ = writeln!(text, "## {}", words(title));
+                    text.extend(blocks.iter().map(|it| format!("\n{}", block(it))));
+                }
+                Body::Chart(scene) => {
+                    let name = format!("chart-{}.svg", charts.len() + 1);
+                    text += &picture(&name);
+                    charts.push((name, canvas::svg(scene)?));
+                }
+                Body::File(path) => text += &picture(path),
+            }
+            if !slide.notes.is_empty() {
+                // The first word keeps Marp from reading a note such as "color: red" as a directive.
+                let _ =
+                    write!(text, "\n<!--\nNotes\n\n{}\n-->\n", slide.notes.replace("-->", "→").replace("--!>", "→"));
+            }
+            text += "\n";
+        }
+        Ok(Marp { text, charts })
+    }
+}
+
+/// Text in which nothing is syntax, nor a formula.
+fn words(text: &str) -> String {
+    plain(text).replace('$', "\\$")
+}
+
+fn block(block: &Block) -> String {
+    match block {
+        Block::Prose(lines) => words(&lines.join(" ")) + "\n",
+        Block::Terminal(rows) => terminal(rows),
+        Block::Sides(sides) => {
+            let side = |(title, rows): (&str, &Vec<Row>)| {
+                format!("**{title}**\n{}", terminal(rows)).lines().map(|line| format!("> {line}\n")).collect::<String>()
+            };
+            SIDES.into_iter().zip(sides).map(side).collect::<Vec<_>>().join("\n")
+        }
+    }
+}
+
+/// A code block for each run of rows with one role. The style joins them.
+fn terminal(rows: &[Row]) -> String {
+    let block = |rows: &[Row]| {
+        let language = match rows[0].role {
+            Role::Typed => "bash",
+            Role::Output => "text",
+            Role::Failed => "failed",
+            Role::Assumed => "assumed",
+        };
+        let text = rows.iter().map(Row::text).collect::<Vec<_>>().join("\n");
+        let fence = fence(&text);
+        format!("{fence}{language}\n{text}\n{fence}\n")
+    };
+    rows.chunk_by(|a, b| a.role == b.role).map(block).collect()
+}

@@ -1,0 +1,54 @@
+//! The sizes on a slide of 13.33 by 7.5 inches, in pixels of 0.75 pt. No letter is smaller than 14 pt.
+
+use wavetank_reports::Fonts;
+use wavetank_reports::font::Weight;
+
+pub(super) const WIDTH: f64 = 1_280.0;
+pub(super) const HEIGHT: f64 = 720.0;
+pub(super) const MARGIN: f64 = 48.0;
+pub(super) const CONTENT_WIDTH: f64 = WIDTH - 2.0 * MARGIN;
+pub(super) const CONTENT_TOP: f64 = 116.0;
+pub(super) const CONTENT_HEIGHT: f64 = 572.0;
+
+pub(super) const SMALLEST: f64 = 18.75;
+pub(super) const TITLE_SIZE: f64 = 34.0;
+pub(super) const PROSE_SIZE: f64 = 22.0;
+pub(super) const PROSE_LINE: f64 = 29.0;
+pub(super) const PROSE_GAP: f64 = 10.0;
+
+/// Height of a row in a terminal, and the space around the rows.
+pub(super) const ROW: f64 = 24.0;
+pub(super) const PADDING: f64 = 14.0;
+pub(super) const GAP: f64 = 12.0;
+pub(super) const BLOCK_FRAME: f64 = 2.0 * PADDING + GAP;
+/// Characters of a row; a character is 0.6 times as wide as its size.
+pub(super) const COLUMNS: usize = 102;
+
+/// Two terminals side by side: the height of their titles, their widths, and their characters.
+pub(super) const SIDE_TITLE: f64 = 32.0;
+pub(super) const SIDE_WIDTHS: [f64; 2] = [420.0, CONTENT_WIDTH - 420.0 - GAP];
+pub(super) const SIDE_COLUMNS: [usize; 2] = [34, 64];
+
+/// The rows of a terminal of this height.
+pub(super) fn rows_in(height: f64) -> usize {
+    ((height - BLOCK_FRAME) / ROW) as usize
+}
+
+/// A text in lines as wide as a slide's content; an ellipsis ends it if it needs more than `maximum`.
+pub(super) fn lines(text: &str, fonts: &Fonts, (size, weight): (f64, Weight), maximum: usize) -> Vec<String> {
+    let width = |text: &str| fonts.text_width(text, size, weight);
+    let (mut lines, mut used) = (Vec::<String>::new(), 0.0);
+    // Scripts without spaces break anywhere.
+    for word in text.split_inclusive(|letter: char| letter == ' ' || letter >= '\u{2E80}') {
+        let is_last = lines.len() == maximum;
+        match lines.last_mut() {
+            Some(line) if is_last || used + width(word.trim_end()) <= CONTENT_WIDTH => line.push_str(word),
+            _ => {
+                lines.push(word.to_owned());
+                used = 0.0;
+            }
+        }
+        used += width(word);
+    }
+    lines.iter().map(|line| fonts.shorten_end(line.trim_end(), CONTENT_WIDTH, size, weight)).collect()
+}

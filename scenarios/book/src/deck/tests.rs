@@ -1,0 +1,69 @@
+use artifacts::lesson::{Ending, Expected};
+
+use super::*;
+
+fn command(text: &str, output: &str) -> Command {
+    Command { text: text.into(), output: output.into(), ..Command::default() }
+}
+
+/// A deck of one section.
+fn deck(above: &str, commands: Vec<Command>) -> Deck {
+    let terminal = Terminal { entries: commands.into_iter().map(Entry::Command).collect(), ..Terminal::default() };
+    let section = Part::Section { title: "🚀 Try <it>".into(), level: 2, at: Some(0) };
+    let parts = vec![
+        Part::Text("# Lab\n".into()),
+        section,
+        Part::Text(format!("## Try\n\n{above}\n")),
+        Part::Terminal(terminal),
+    ];
+    Deck::of(&Lesson { parts, ..Lesson::default() }, None, &Fonts::default())
+}
+
+fn slides(deck: &Deck) -> Vec<String> {
+    deck.marp(&str::to_owned).unwrap().text.split("\n---\n").skip(2).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_section_has_its_commands_with_their_outputs_and_its_prose_as_notes() {
+    let failed = Command { ending: Ending::Failed(1), ..command("cat a", "no ``` file") };
+    let deck = deck("- One --> two\n\nIt costs $5 *or* less:", vec![command("echo a", "a"), failed]);
+    let expected = "\n## Try &lt;it>\n\nIt costs \\$5 or less:\n\n```bash\n$ echo a\n```\n```text\na\n```\n\
+        ```bash\n$ cat a\n```\n````text\nno ``` file\n````\n```failed\n[failed] exit code 1\n```\n\n\
+        <!--\nNotes\n\n• One → two\n\nIt costs $5 or less:\n-->\n\n";
+    assert_eq!(slides(&deck), [expected]);
+    let (pdf, missing) = deck.pdf().unwrap();
+    assert!(missing.is_empty() && pdf.windows(8).any(|part| part == b"/Count 2"));
+}
+
+#[test]
+fn a_question_has_a_slide_before_its_answer() {
+    let slides = slides(&deck("**Predict:** what comes?", vec![command("echo a", "the answer")]));
+    let has = |text: &str| slides.iter().map(|slide| slide.contains(text)).collect::<Vec<_>>();
+    assert_eq!((has("$ echo a"), has("the answer")), (vec![true, true], vec![false, true]));
+}
+
+#[test]
+fn an_expectation_that_was_not_met_stands_beside_the_run() {
+    let (text, why) = ("Expected: it hangs".to_owned(), "it ended".to_owned());
+    let expected = vec![Expected { place: String::new(), text, is_output: false, verdict: Verdict::Differs, why }];
+    let slides = slides(&deck("", vec![Command { expected, ..command("echo a", "a") }]));
+    let sides =
+        "> **The text expects**\n> ```text\n> Expected: it hangs\n> ```\n\n> **This run**\n> ```bash\n> $ echo a\n";
+    assert!(slides[1].contains("It ended.") && slides[1].contains(sides), "{}", slides[1]);
+}
+
+#[test]
+fn nothing_is_larger_than_its_slide_and_what_is_left_out_is_counted() {
+    let table = format!("NAME    {}\n", "wide   ".repeat(40)).repeat(100);
+    let long = Command { assumed: vec!["much ".repeat(200)], ..command(&"x".repeat(5_000), &table) };
+    let deck =
+        deck(&"Many words. ".repeat(200), [vec![long; 2], vec![command("echo a", &"ä ".repeat(300)); 9]].concat());
+    for slide in &deck.slides[1..] {
+        let Body::Blocks { blocks, .. } = &slide.body else { panic!("a chart without a run") };
+        assert!(blocks.iter().map(Block::height).sum::<f64>() <= CONTENT_HEIGHT, "{blocks:?}");
+        let rows = blocks.iter().flat_map(|block| if let Block::Terminal(rows) = block { &rows[..] } else { &[] });
+        assert_eq!(rows.map(Row::text).find(|text| text.chars().count() > COLUMNS), None);
+    }
+    assert!(slides(&deck)[0].contains("… 96 more lines …"), "{}", slides(&deck)[0]);
+    assert_eq!(slides(&deck).concat().matches("$ echo a").count(), 9);
+}

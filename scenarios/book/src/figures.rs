@@ -1,0 +1,56 @@
+//! The chart of each section of a lesson.
+
+use artifacts::lesson::{Lesson, Part};
+use simulation::chart_request::Sections;
+use wavetank_reports::canvas;
+use wavetank_reports::{ReportError, Size, Theme};
+
+use crate::sections::sections;
+
+/// The chart of a section on a site.
+pub struct Figure {
+    /// Place of the section in its lesson.
+    pub(crate) section: usize,
+    /// Alternative text.
+    pub(crate) text: String,
+    /// The one for all other screens is the last.
+    pub(crate) variants: Vec<Variant>,
+}
+
+/// A chart for one kind of screen.
+pub(crate) struct Variant {
+    /// Ends the name of its file.
+    pub ending: &'static str,
+    /// The media query of these screens.
+    pub media: &'static str,
+    /// [px]
+    pub size: (u32, u32),
+    pub svg: String,
+}
+
+/// Ending, media query, size, and whether it is dark.
+const VARIANTS: [(&str, &str, Size, bool); 4] = [
+    ("-narrow-dark", "(max-width: 40rem) and (prefers-color-scheme: dark)", Size::Column, true),
+    ("-narrow", "(max-width: 40rem)", Size::Column, false),
+    ("-dark", "(prefers-color-scheme: dark)", Size::Page, true),
+    ("", "", Size::Page, false),
+];
+
+/// The figures of those sections that ask for no chart themselves.
+pub fn figures(lesson: &Lesson, charts: &Sections) -> Result<Vec<Figure>, ReportError> {
+    let mut figures = Vec::new();
+    for (place, section) in sections(lesson).into_iter().enumerate() {
+        let has_own = lesson.parts[section.parts].iter().any(|part| matches!(part, Part::Chart { .. }));
+        let Some(time) = section.time.filter(|_| !has_own) else { continue };
+        let mut figure = Figure { section: place, text: String::new(), variants: Vec::new() };
+        for (ending, media, size, is_dark) in VARIANTS {
+            let theme = if is_dark { Theme::dark() } else { Theme::light() };
+            let Some(scene) = charts.scene(time.start, time.end, size, &theme) else { break };
+            let size = (scene.width.ceil() as u32, scene.height.ceil() as u32);
+            figure.variants.push(Variant { ending, media, size, svg: canvas::svg(&scene)? });
+            figure.text = scene.description;
+        }
+        figures.extend((figure.variants.len() == VARIANTS.len()).then_some(figure));
+    }
+    Ok(figures)
+}

@@ -1,0 +1,74 @@
+//! The lesson of a page as Markdown for site generators: the author's text, with the outputs of the run.
+
+use std::fmt::Write;
+
+use artifacts::lesson::{Ending, Entry, Lesson, Part, Terminal};
+use wavetank_reports::export::markdown::{self, Picture};
+
+use crate::html::nested;
+use crate::terminal::commands;
+
+/// `link` returns the address of a chart or of a picture of the author, if the file has a new place. `pictures` stand
+/// at the end.
+pub fn page(lesson: &Lesson, pictures: &[Picture], link: &dyn Fn(&str) -> Option<String>) -> String {
+    let mut out = String::new();
+    for part in &lesson.parts {
+        match part {
+            Part::Text(text) => out += &with_links(text, link),
+            Part::Section { .. } => {}
+            Part::Terminal(terminal) => {
+                let [first, prefix] = &terminal.prefixes;
+                let block = nested(&block(terminal), first, prefix);
+                out += if out.ends_with("\n\n") { block.trim_start_matches('\n') } else { &block };
+            }
+            Part::Chart { path, text } => {
+                let picture = Picture { path: link(path).unwrap_or_else(|| path.clone()), text: text.clone() };
+                out += &nested(&markdown::image(&picture), "", "");
+            }
+        }
+    }
+    out.truncate(out.trim_end().len());
+    out += markdown::assumed(&lesson.assumed).trim_end();
+    if !pictures.is_empty() {
+        out += "\n\n## What happened when";
+    }
+    out.extend(pictures.iter().map(|picture| format!("\n\n{}", markdown::image(picture))));
+    out + "\n"
+}
+
+fn with_links(text: &str, link: &dyn Fn(&str) -> Option<String>) -> String {
+    crate::html::pictures(text).into_iter().fold(text.to_owned(), |text, url| match link(&url) {
+        Some(new) => {
+            let new = new.replace(' ', "%20");
+            ["](", "src=\""]
+                .iter()
+                .fold(text, |text, before| text.replace(&format!("{before}{url}"), &format!("{before}{new}")))
+        }
+        None => text,
+    })
+}
+
+/// The commands with their output; below them, those that failed or did not run.
+fn block(terminal: &Terminal) -> String {
+    let mut console = String::new();
+    for entry in &terminal.entries {
+        let _ = match entry {
+            Entry::Command(command) if command.is_output_below || command.output.is_empty() => {
+                writeln!(console, "$ {}", command.text)
+            }
+            Entry::Command(command) => writeln!(console, "$ {}\n{}", command.text, command.output),
+            Entry::Comment(text) | Entry::Output(text) => writeln!(console, "{text}"),
+            Entry::Shown(text) => writeln!(console, "# From the page, not from this run:\n{text}"),
+        };
+    }
+    let mut block = markdown::console(&console);
+    for command in commands(terminal) {
+        let first = markdown::plain(command.text.lines().next().unwrap_or_default());
+        let _ = match &command.ending {
+            Ending::Failed(code) => write!(block, "\n> **Failed** with exit code {code}: {first}\n"),
+            Ending::LeftOut(why) => write!(block, "\n> **Not run**, as {}: {first}\n", markdown::prose(why)),
+            _ => Ok(()),
+        };
+    }
+    block
+}

@@ -1,0 +1,134 @@
+//! A block of commands as HTML: each output under its command, with what failed, was assumed, or was expected otherwise.
+
+use std::fmt::Write;
+
+use artifacts::lesson::{Command, Ending, Entry, Expected, Terminal, Verdict};
+use wavetank_reports::markup::escaped;
+
+use crate::highlight;
+use crate::review::sentence;
+
+/// The commands with their results.
+pub(crate) fn html(terminal: &Terminal) -> String {
+    let mut out = String::from("<div class=\"terminal\">\n");
+    for entry in &terminal.entries {
+        out += &match entry {
+            Entry::Comment(text) => format!("<pre class=\"comment\">{}</pre>\n", escaped(text)),
+            Entry::Command(command) => step(command),
+            Entry::Output(text) => output(text),
+            Entry::Shown(text) => note("shown", "From the page", "not from this run") + output(text).as_str(),
+        };
+    }
+    out += "</div>\n";
+    for command in commands(terminal) {
+        for expected in unmet(command) {
+            // Readers have the run's output above; words that it contradicts need their attention.
+            let (open, summary) = match (expected.is_output, expected.verdict) {
+                (true, _) => ("", "The page shows another output"),
+                (_, Verdict::Doubtful) => (" open", "This may not be what the text expects"),
+                _ => (" open", "This is not what the text expects"),
+            };
+            let both = side_by_side(command, expected);
+            let _ = writeln!(out, "<details class=\"differs\"{open}>\n<summary>{summary}</summary>\n{both}</details>");
+        }
+    }
+    out
+}
+
+/// The expectations that readers see beside the run. A failed command needs no doubt to go with it.
+pub(crate) fn unmet(command: &Command) -> impl Iterator<Item = &Expected> {
+    command.expected.iter().filter(|expected| match expected.verdict {
+        Verdict::Differs | Verdict::Outdated => true,
+        Verdict::Doubtful => !matches!(command.ending, Ending::Failed(_)),
+        Verdict::Unchecked => false,
+    })
+}
+
+/// The commands alone, below a question.
+pub(crate) fn without_results(terminal: &Terminal) -> String {
+    let typed: String = commands(terminal).map(|it| format!("<div class=\"step\">{}</div>\n", typed(it))).collect();
+    format!("<div class=\"terminal\">\n{typed}</div>\n")
+}
+
+pub(crate) fn commands(terminal: &Terminal) -> impl Iterator<Item = &Command> {
+    terminal.entries.iter().filter_map(|entry| if let Entry::Command(command) = entry { Some(command) } else { None })
+}
+
+/// What the page expects, and what the run has done.
+pub(crate) fn side_by_side(command: &Command, expected: &Expected) -> String {
+    let side = |title: &str, body: String| format!("<div><h6>{title}</h6><div class=\"terminal\">{body}</div></div>\n");
+    let (title, text) = match expected.is_output {
+        true => ("The page shows", output(&expected.text)),
+        false => ("The text expects", format!("<pre class=\"output words\">{}</pre>", escaped(&expected.text))),
+    };
+    let happened = format!("{}{}{}", typed(command), output(&command.output), ending(command));
+    let why =
+        if expected.why.is_empty() { String::new() } else { format!("<p>{}</p>\n", code(&sentence(&expected.why))) };
+    format!("{why}<div class=\"sides\">\n{}{}</div>\n", side(title, text), side("This run", happened))
+}
+
+/// A command with its result.
+pub(crate) fn step(command: &Command) -> String {
+    let class = match command.ending {
+        Ending::Failed(_) => "step failed",
+        Ending::LeftOut(_) => "step left-out",
+        _ => "step",
+    };
+    let id = if command.line > 0 { format!(" id=\"line-{}\"", command.line) } else { String::new() };
+    let mut out = format!("<div class=\"{class}\"{id} data-command=\"{}\">\n", escaped(&command.text));
+    out += &typed(command);
+    if !command.is_output_below {
+        out += &output(&command.output);
+    }
+    out += &ending(command);
+    // The reason for which a command is left out is its assumption.
+    if !matches!(command.ending, Ending::LeftOut(_)) {
+        out.extend(command.assumed.iter().map(|text| note("assumed", "Assumed", text)));
+    }
+    out.extend(command.remarks.iter().map(|text| note("remark", "Note", text)));
+    out + "</div>\n"
+}
+
+fn typed(command: &Command) -> String {
+    format!("<pre class=\"command\"><code>{}</code></pre>\n", highlight::html("sh", &command.text))
+}
+
+fn ending(command: &Command) -> String {
+    match &command.ending {
+        Ending::Done => String::new(),
+        Ending::KeptRunning => note("remark", "Keeps running", "this is its own terminal"),
+        Ending::Failed(code) => note("failed", "Failed", &format!("exit code {code}")),
+        Ending::ExitCode(code) => note("remark", "Exit code", &code.to_string()),
+        Ending::LeftOut(why) => note("assumed", "Not run", why),
+    }
+}
+
+fn output(text: &str) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    // A table scrolls, which needs the focus of the keyboard; sentences wrap.
+    let class = if text.lines().any(is_row) { "output" } else { "output words" };
+    format!("<pre class=\"{class}\" tabindex=\"0\">{}</pre>\n", escaped(text.trim_start_matches('\n')))
+}
+
+/// Whether a line has columns.
+pub(crate) fn is_row(line: &str) -> bool {
+    line.trim().contains("  ") || line.starts_with(['|', '+'])
+}
+
+fn note(class: &str, label: &str, text: &str) -> String {
+    format!("<p class=\"note {class}\"><b>{label}</b> {}</p>\n", code(text))
+}
+
+/// A message of the simulator as HTML, with its words in backticks as code.
+pub(crate) fn code(text: &str) -> String {
+    if text.matches('`').count() % 2 == 1 {
+        return escaped(text);
+    }
+    let part = |(place, part): (usize, &str)| match place % 2 {
+        0 => escaped(part),
+        _ => format!("<code>{}</code>", escaped(part)),
+    };
+    text.split('`').enumerate().map(part).collect()
+}

@@ -1,0 +1,160 @@
+//! `wavetank book PATH… --out DIR`: a static site of pages and scripts, which works offline and without JavaScript.
+
+pub(super) mod sources;
+
+use std::path::{Path, PathBuf};
+
+use ::book::figures::figures;
+use ::book::site::{Chapter, Overview, REVIEW, Site};
+use ::book::{pictures, review};
+use artifacts::charts::Drawings;
+use artifacts::lesson::Lesson;
+use artifacts::{Charts, Output, Place, Source, run_page};
+use clap::Args;
+use script::{Interrupt, Run, Script, Unwatched};
+use simulation::chart_request::Sections;
+use wavetank_reports::Theme;
+
+use self::sources::Found;
+use super::page::has_nothing_to_run;
+use super::run::{CommonArgs, profile};
+use super::{ERROR, FINE, print, signals, terminal, write_stderr};
+
+/// Make a web site of pages and scripts
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Each page and script is run. Its web page has its text, each output below its command, and for each section a chart and a link \
+to that moment of the run. What follows a paragraph that begins with \"Predict\" is hidden until the reader opens it.
+
+Commands that fail, and what the text expects in vain, are printed with their lines; review.html shows them side by side.
+
+Examples:
+  wavetank book lab.md                         then open site/index.html
+  wavetank book my-course --out public --title \"Kubernetes under the hood\"")]
+pub(super) struct BookArgs {
+    /// Pages (*.md) and scripts (*.rhai), or folders with them
+    #[arg(value_name = "PATH", required = true)]
+    paths: Vec<PathBuf>,
+    /// Folder of the site; files of an earlier one are replaced, all others are kept
+    #[arg(long, short_alias = 'o', value_name = "DIR", default_value = "site")]
+    out: PathBuf,
+    /// Title of the site [default: the name of the folder]
+    #[arg(long, value_name = "TEXT")]
+    title: Option<String>,
+    /// Latency profile, instead of the scripts': laptop, production or slow-disk
+    #[arg(long, value_name = "NAME", value_parser = profile)]
+    profile: Option<String>,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+/// The files written.
+const BOOK: Source = Source { manifest: "wavetank-book.json", files: &[] };
+
+/// Runs the command; returns the exit code.
+pub(super) fn book(args: &BookArgs) -> u8 {
+    match written(args) {
+        Ok(code) => code,
+        Err(problem) => {
+            write_stderr(&format!("error: {problem}"));
+            ERROR
+        }
+    }
+}
+
+fn written(args: &BookArgs) -> Result<u8, String> {
+    let place = Place::folder(args.out.clone());
+    place.check()?;
+    args.common.allowed.apply()?;
+    let sources = sources::find(&args.paths).map_err(|error| error.to_string())?;
+    let is_one_page = matches!(&args.paths[..], [path] if path.is_file()) && args.title.is_none();
+    let title = args.title.clone().or_else(|| folder_name(args.paths.first()?)).unwrap_or_default();
+    let mut site = Site { title, chapters: Vec::new(), is_one_page };
+    let mut code = FINE;
+    let interrupt = signals::catch()?;
+    for source in &sources {
+        let made = crash::contain(|| chapter(args, source, &interrupt));
+        if let Some(signal) = interrupt.signal() {
+            write_stderr("interrupted: writing the site with the chapters that are done");
+            code = signals::exit_code(signal);
+            break;
+        }
+        let (chapter, worst, failed) = match made {
+            Ok(made) => made?,
+            Err(crash) => {
+                write_stderr(&crash.report());
+                print(&format!("{:<14}{}\n", "left out", source.path.display()));
+                code = super::CRASHED;
+                continue;
+            }
+        };
+        code = code.max(worst);
+        let state = match review::findings(&chapter.lesson).any(|finding| finding.is_problem()) {
+            _ if worst != FINE => "with errors",
+            true => "with problems",
+            false => "done",
+        };
+        print(&format!("{state:<14}{}\n{failed}{}", source.path.display(), review::text(&chapter.lesson)));
+        site.chapters.push(chapter);
+    }
+    let mut output = Output::open(&place, BOOK)?;
+    for (name, content) in site.files() {
+        output.add(&name, |out| out.write_all(&content));
+    }
+    let written = output.finish();
+    print(&format!("written       {}\n", args.out.join("index.html").display()));
+    if site.needs_review() {
+        print(&format!("to review     {}\n", args.out.join(REVIEW).display()));
+    }
+    let has_assumptions = site.chapters.iter().any(|chapter| !chapter.lesson.assumed.is_empty());
+    Ok(args.common.strict.exit_code(terminal::report(&written).max(code), has_assumptions))
+}
+
+/// The name of a folder, or of the one in which a file is.
+fn folder_name(path: &Path) -> Option<String> {
+    let path = path.canonicalize().ok()?;
+    let folder = if path.is_dir() { &path } else { path.parent()? };
+    Some(folder.file_name()?.to_string_lossy().into_owned())
+}
+
+/// Runs a page or script; returns it with the exit code of the run, and lines for its failed expectations.
+fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), String> {
+    let script = Script::read(&source.path)?;
+    let name = source.name.as_deref().unwrap_or(script.stem());
+    let mut options = args.common.options(script.is_page())?;
+    options.overrides.profile.clone_from(&args.profile);
+    options.overrides.for_page = true;
+    options.interrupt = interrupt.clone();
+    let runs = !script.is_page() || !has_nothing_to_run(&script.text);
+    let run = runs.then(|| script::run(&script, &options, Box::new(Unwatched)));
+    let lesson = match &run {
+        Some(run) if run.page.is_some() || !script.is_page() => Lesson::of(run, name, &script.name),
+        _ => Lesson::of_text(&script.text, name),
+    };
+    let (pictures, warnings) = pictures::find(&lesson, &script.folder, run.as_ref());
+    warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
+    let (source, overviews) = (source.path.clone(), Vec::new());
+    let mut chapter = Chapter { lesson, source, figures: Vec::new(), pictures, viewer: None, overviews };
+    let Some(run) = run else { return Ok((chapter, FINE, String::new())) };
+    run.reports.iter().for_each(|report| write_stderr(&report.render(false)));
+    if let Some(session) = run.session.as_ref().filter(|session| run.crash().is_none() && session.now() > 0) {
+        let charts = Sections::of(session).map_err(|error| error.to_string())?;
+        chapter.figures = figures(&chapter.lesson, &charts).map_err(|error| error.to_string())?;
+        chapter.viewer = run_page::html(&run, name)?;
+        chapter.overviews = whole_run(&run, name)?;
+    }
+    let failed =
+        run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));
+    Ok((chapter, run.exit_code(), failed.collect()))
+}
+
+/// The timeline of a run in both themes, and the resilience chart of a run with faults.
+fn whole_run(run: &Run, name: &str) -> Result<Vec<Overview>, String> {
+    let (light, mut dark) = (Drawings::default(), Drawings::with_fonts(&[])?);
+    dark.theme = Theme::dark();
+    let timelines = light.svg(run, name)?.zip(dark.svg(run, name)?);
+    let format = artifacts::Format::Svg;
+    let resilience = light.resilience(run, name, format)?.zip(dark.resilience(run, name, format)?);
+    let all = [("timeline", timelines), ("resilience", resilience)];
+    Ok(all.into_iter().filter_map(|(kind, pictures)| Some(Overview { kind, pictures: pictures? })).collect())
+}

@@ -1,0 +1,113 @@
+//! A page becomes a site, a deck and Markdown.
+
+use crate::folder::Folder;
+
+const PAGE: &str = "# Shop\n\nA <b>shop</b> runs on pods.\n\n![The plan](plan.svg)\n\n## Start\n\n\
+    ```sh\nkubectl create deployment web --image=nginx:1.27\necho '<script>'\n```\n\n\
+    ## Scale up\n\n```sh\nkubectl scale deployment web --replicas=3\nkubectl get pods\n\
+    # Expected: all stay Pending\nkubectl get deployment wep\n```\n\n## Think\n\nOnly words.\n";
+
+fn folder(name: &str) -> Folder {
+    let folder = Folder::new(name);
+    folder.write("shop.md", PAGE);
+    folder.write("plan.svg", "<svg/>");
+    folder
+}
+
+#[test]
+fn a_page_becomes_a_site_whose_links_lead_to_files() {
+    let folder = folder("site");
+    let made = folder.run("book shop.md").ends(0).says("with problems shop.md\n").says("site/review.html");
+    made.says("failed      shop.md:20: kubectl get deployment wep: exit code 1: Error from server (NotFound)")
+        .says("differs     shop.md:19: \"Expected: all stay Pending\": the status is Running, not Pending");
+    let page = folder.read("site/index.html");
+    assert_eq!(page, folder.read("site/shop.html"));
+    assert!(page.contains("runs on pods.") && page.contains("&lt;script&gt;</pre>") && !page.contains("review.html"));
+    let sections: Vec<&str> = page.split("<h2 ").skip(1).collect();
+    let has = |part: &str| sections.iter().map(|section| section.contains(part)).collect::<Vec<_>>();
+    assert_eq!([has("<picture>"), has("run.html#t=")], [[true, true, false]; 2]);
+    assert_eq!([has("<b>Failed</b>"), has("The text expects")], [[false, true, false]; 2]);
+    let named = ["href=\"", "src=\"", "srcset=\""].into_iter().flat_map(|before| page.split(before).skip(1));
+    let files =
+        named.filter_map(|rest| rest.split(['"', '#']).next()).filter(|url| !url.is_empty() && !url.contains(':'));
+    let files: Vec<&str> = files.inspect(|file| assert!(!folder.bytes(&format!("site/{file}")).is_empty())).collect();
+    assert!(files.len() > 12, "{files:?}");
+    assert!(folder.read("site/review.html").contains("<a href=\"shop.html#line-20\">shop.md:20</a>"));
+    folder.run("book shop.md --out again").ends(0);
+    for file in files {
+        assert_eq!(folder.bytes(&format!("site/{file}")), folder.bytes(&format!("again/{file}")), "{file}");
+    }
+}
+
+#[test]
+fn folders_of_a_course_are_its_chapters() {
+    let folder = Folder::new("course");
+    folder.write("course/README.md", "# Course\n\n[Nodes](nodes/) and [more](pods/more.md)\n");
+    folder.write("course/nodes/README.md", "# Nodes\n\n```sh\nkubectl get nodes -o name\n```\n");
+    folder.write("course/pods/more.md", "# More\n");
+    folder.write("course/pods/try.rhai", "cluster();\nkubectl(\"get pod none\");\n");
+    folder
+        .run("book course --out course/site")
+        .ends(0)
+        .says("done          course/nodes/README.md")
+        .says("try.rhai:2: ");
+    assert!(
+        folder
+            .read("course/site/README.html")
+            .contains("<a href=\"nodes.html\">Nodes</a> and <a href=\"pods-more.html\">")
+    );
+    assert!(folder.read("course/site/nodes.html").contains("node/kind-worker"));
+    folder.run("book none").ends(2).complains("there is no file or folder none");
+    folder.run("book course/site/style.css").ends(2).complains("neither a page");
+}
+
+#[test]
+fn a_page_becomes_a_deck_with_one_command() {
+    let folder = folder("deck");
+    folder.run("export shop.md --as slides").ends(0).says("out/shop/slides.pdf").says("failed      shop.md:20");
+    let (marp, pdf) = (folder.read("out/shop/slides.md"), folder.bytes("out/shop/slides.pdf"));
+    let slides: Vec<&str> = marp.split("\n---\n").skip(1).collect();
+    let beginnings =
+        ["# Shop", "$ kubectl create", "slides/chart-1.svg", "$ kubectl scale", "chart-2.svg", "The text expects"];
+    assert!(
+        slides.len() == beginnings.len() && slides.iter().zip(beginnings).all(|(slide, part)| slide.contains(part)),
+        "{marp}"
+    );
+    assert!(pdf.starts_with(b"%PDF") && pdf.windows(9).any(|part| part == b"/Count 6 "));
+    assert!(folder.read("out/shop/slides/chart-2.svg").contains("kubectl scale"));
+    folder.run("export --as slides -o talk.pdf").ends(0);
+    assert_eq!(folder.bytes("talk.pdf"), pdf);
+    folder.run("export --as slides -o shop.md").ends(2);
+    folder.run("export --as slides -o talk.pptx").ends(2).complains("neither .md nor .pdf");
+    assert_eq!(folder.read("shop.md"), PAGE);
+}
+
+#[test]
+fn the_run_of_a_page_keeps_its_text_and_has_its_headings_as_marks() {
+    let folder = folder("exported");
+    folder.run("run shop.md --format transcript,trace").ends(0).says("── Scale up ──");
+    folder.run_words(&["chart", "--kind", "pods", "--from", "Scale up"]).ends(0);
+    folder.run("export --as markdown -o docs/shop.md").ends(0);
+    let page = folder.read("docs/shop.md");
+    let start =
+        "## Start\n\n```console\n$ kubectl create deployment web --image=nginx:1.27\ndeployment.apps/web created\n";
+    assert!(
+        page.contains(start) && page.contains("Only words.") && page.contains("**Failed** with exit code 1"),
+        "{page}"
+    );
+    assert!(page.contains("![The plan](shop/pictures/plan.svg)"), "{page}");
+    assert_eq!(folder.read("docs/shop/pictures/plan.svg"), "<svg/>");
+    folder.write("out/shop/lesson.json", "{\"wavetank_lesson\": 2}");
+    folder.run("export --as slides").ends(2).complains("a newer version");
+}
+
+#[test]
+fn a_run_without_a_lesson_file_gives_slides_of_its_transcript() {
+    let folder = Folder::new("script-deck");
+    let script =
+        "cluster(); mark(\"start\"); note(\"One pod.\"); kubectl(\"run web --image=nginx:1.27\"); run_for(\"5s\");";
+    folder.write("a.rhai", script);
+    folder.run("run a.rhai --format transcript,trace").ends(0);
+    let printed = folder.run("export --as slides -o -").ends(0);
+    printed.says("## start\n\nOne pod.\n\n```bash\n$ kubectl run web").says("(out/a/slides/chart-1.svg)");
+}
