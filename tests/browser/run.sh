@@ -10,8 +10,9 @@ if [ "${1:-}" = --install ] && ! command -v chromium chromium-browser google-chr
 fi
 
 # With the features of the whole workspace, as for its other tests: nothing is compiled twice.
-cargo build -q --workspace --features wavetank-tests/browser --bin wavetank --example run_page --example live_page
-for page in run_page live_page; do
+cargo build -q --workspace --features wavetank-tests/browser --bin wavetank --example run_page --example live_page \
+  --example book_page
+for page in run_page live_page book_page; do
   code=0
   "${CARGO_TARGET_DIR:-target}/debug/examples/$page" || code=$?
   if [ "$code" = 77 ]; then

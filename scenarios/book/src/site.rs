@@ -228,8 +228,12 @@ impl Chapter {
             let _ = writeln!(out, "<p class=\"note failed\"><b>The run has stopped</b> {}</p>", terminal::code(error));
         }
         if !self.lesson.assumed.is_empty() {
-            let items: String =
-                self.lesson.assumed.iter().map(|it| format!("<li>{}</li>\n", terminal::code(it))).collect();
+            let items: String = self
+                .lesson
+                .assumed_for_readers()
+                .iter()
+                .map(|it| format!("<li>{}</li>\n", terminal::code(it)))
+                .collect();
             let heading = "<h2 id=\"what-the-simulator-assumed\">What the simulator assumed</h2>";
             let _ = writeln!(out, "{heading}\n<ul>\n{items}</ul>");
         }

@@ -1,5 +1,7 @@
 //! What a page expects of a command, beside what happened.
 
+use std::collections::BTreeSet;
+
 use page::expectation::{self, Evidence, Happened};
 use page::{Comparison, Reason, Shown};
 
@@ -31,12 +33,33 @@ pub(super) fn of_output(command: &mut Command, shown: &Shown, place: String, com
     command.expected.push(Expected { place, text: shown.text.clone(), is_output: true, verdict, why });
 }
 
+/// If the output below a block is more like that of a command which keeps running than like the last one's, it is about
+/// that command. Returns whether it is.
+pub(super) fn move_to_watch(entries: &mut [Entry], shown: &str) -> bool {
+    let words = |text: &str| BTreeSet::from_iter(text.split_whitespace().map(str::to_owned));
+    let wanted = words(shown);
+    let shared = |command: &Command| words(&command.output).intersection(&wanted).count();
+    let mut commands = latest_first(entries);
+    let Some(last) = commands.next() else { return false };
+    let Some(place) = last.expected.iter().position(|it| it.is_output && it.verdict == Verdict::Differs) else {
+        return false;
+    };
+    let watches = commands.filter(|command| command.ending == Ending::KeptRunning);
+    let Some(watch) = watches.max_by_key(|command| shared(command)).filter(|it| shared(it) > shared(last)) else {
+        return false;
+    };
+    let why = Reason::Watch.to_string();
+    watch.expected.push(Expected { verdict: Verdict::Outdated, why, ..last.expected.remove(place) });
+    true
+}
+
+fn latest_first(entries: &mut [Entry]) -> impl Iterator<Item = &mut Command> {
+    entries.iter_mut().rev().filter_map(|entry| if let Entry::Command(command) = entry { Some(command) } else { None })
+}
+
 /// Adds an expectation in words to the last command of a terminal. `until`: when the next step began. [ns]
 pub(super) fn of_words(entries: &mut [Entry], place: String, text: String, until: u64) {
-    let mut commands = entries.iter_mut().rev().filter_map(|entry| match entry {
-        Entry::Command(command) => Some(command),
-        _ => None,
-    });
+    let mut commands = latest_first(entries);
     let Some(command) = commands.next() else { return };
     let exit = match command.ending {
         Ending::Done => Some(0),

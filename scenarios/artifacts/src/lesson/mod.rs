@@ -11,6 +11,7 @@ mod of_transcript;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use script::Run;
@@ -28,7 +29,7 @@ pub struct Lesson {
     /// The name of the page or script.
     pub name: String,
     pub parts: Vec<Part>,
-    /// All that the run assumed, a line each.
+    /// What the run assumed, a line each, with the places and advice that its author needs.
     pub assumed: Vec<String>,
     /// The commands in a page's blocks that were not typed, each with its place and the reason.
     pub untyped: Vec<String>,
@@ -227,6 +228,12 @@ impl Lesson {
         serde_json::to_vec_pretty(&File { wavetank_lesson: VERSION, lesson: self })
     }
 
+    /// What the run assumed, each once, as readers need it.
+    pub fn assumed_for_readers(&self) -> Vec<&str> {
+        let mut seen = BTreeSet::new();
+        self.assumed.iter().map(|line| without_advice(line)).filter(|line| seen.insert(*line)).collect()
+    }
+
     pub fn commands(&self) -> impl Iterator<Item = &Command> {
         self.parts.iter().flat_map(Part::commands)
     }
@@ -251,13 +258,24 @@ fn is_assumption(said: &str) -> bool {
     !said.starts_with(FAILED) && !REMARKS.iter().any(|beginning| said.starts_with(beginning))
 }
 
+/// An assumption without the place at its start and the advice at its end, which are for the author.
+fn without_advice(line: &str) -> &str {
+    let line = ["; to change that: ", "; --json lists all"]
+        .iter()
+        .fold(line, |line, advice| line.split(advice).next().unwrap_or(line));
+    let is_place = |start: &str| {
+        start.rsplit_once(':').is_some_and(|(file, line)| script::is_page(file) && line.parse::<u32>().is_ok())
+    };
+    line.split_once(": ").filter(|(start, _)| is_place(start)).map_or(line, |(_, rest)| rest)
+}
+
 impl Command {
     /// Takes a line of the simulator, without its `wavetank: `.
     fn take_notice(&mut self, said: &str) {
         if let Some(rest) = said.strip_prefix(FAILED) {
             self.ending = Ending::Failed(rest.split(' ').next().and_then(|code| code.parse().ok()).unwrap_or(1));
         } else if is_assumption(said) {
-            self.assumed.push(said.to_owned());
+            self.assumed.push(without_advice(said).to_owned());
         } else {
             self.remarks.push(said.to_owned());
         }

@@ -180,6 +180,7 @@ impl Building<'_> {
         let Some(block) = self.block_at(shown.line).map(|place| &self.blocks[place]) else { return };
         let between = self.lines.get(close..block.open - 1).unwrap_or_default();
         let is_announced = between.iter().any(|line| !line.trim_matches(['>', ' ', '\t']).is_empty());
+        let is_of_watch = expected::move_to_watch(entries, &shown.text);
         let last = entries.iter_mut().rfind(|entry| matches!(entry, Entry::Command(_)));
         let kept = kept(last.as_deref(), shown);
         let Some(Entry::Command(command)) = last else { return };
@@ -187,7 +188,7 @@ impl Building<'_> {
         let instead = if !is_announced {
             entries.extend(kept);
             None
-        } else if differs || !self.comparisons.contains_key(&number) || command.output.is_empty() {
+        } else if differs || is_of_watch || !self.comparisons.contains_key(&number) || command.output.is_empty() {
             // The sentence above the block would otherwise lead to nothing, or to something else than it says.
             Some(Entry::Shown(shown.text.clone()))
         } else {

@@ -97,3 +97,22 @@ fn a_script_has_notes_as_text_and_marks_as_sections() {
     assert_eq!(outline(&lesson), ["# a", "Hello", "section look", "## look", error]);
     assert_eq!(lesson.commands().next().unwrap().ending, Ending::Failed(1));
 }
+
+#[test]
+fn an_output_below_a_block_may_be_that_of_its_watch() {
+    let text = "```sh\nkubectl get pods -w\nkubectl run web --image=nginx:1.27\n```\n\nYou see:\n\n\
+        ```\nweb   0/1   Pending   0   0s\nweb   1/1   Running   0   9s\n```\n";
+    let lesson = lesson("a.md", text);
+    let verdicts = lesson.commands().map(|command| command.expected.first().map(|expected| expected.verdict));
+    assert_eq!(verdicts.collect::<Vec<_>>(), [Some(Verdict::Outdated), None]);
+}
+
+#[test]
+fn readers_get_an_assumption_without_the_advice_for_the_author() {
+    let text = "```sh\nkubectl run web --image=nginx:1.27\nkubectl get pod <pod-name>\n```\n";
+    let lesson = lesson("a.md", text);
+    assert!(lesson.assumed[0].starts_with("a.md:3: ") && lesson.assumed[0].contains("to change that"), "{lesson:?}");
+    let short = "the reader has to fill in `<pod-name>`: it is assumed to be web";
+    assert_eq!(lesson.assumed_for_readers(), [short]);
+    assert_eq!(lesson.commands().last().unwrap().assumed, [short]);
+}

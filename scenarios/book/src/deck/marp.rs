@@ -24,7 +24,7 @@ impl Deck {
         let picture = |name: &str| {
             let url = link(name).replace('%', "%25").replace(' ', "%20").replace('(', "%28").replace(')', "%29");
             // Marp takes words of an alternative text for options, so the description is in the notes.
-            format!("<!-- _paginate: false -->\n\n![bg fit]({url})\n")
+            format!("<!-- _class: chart -->\n<!-- _paginate: false -->\n\n![Chart]({url})\n")
         };
         for slide in &self.slides {
             text += "---\n\n";

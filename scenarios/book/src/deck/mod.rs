@@ -93,8 +93,11 @@ impl Deck {
             deck.add_section(&section, &lesson.parts[section.parts.clone()], chart);
         }
         let mut last = Filling::new(&mut deck, "", "What the simulator assumed");
-        for text in
-            lesson.error.iter().map(|error| format!("The run has stopped: {error}")).chain(lesson.assumed.clone())
+        for text in lesson
+            .error
+            .iter()
+            .map(|error| format!("The run has stopped: {error}"))
+            .chain(lesson.assumed_for_readers().into_iter().map(str::to_owned))
         {
             let block = last.prose(&format!("• {}", text.replace('`', "")));
             last.add(vec![block]);

@@ -13,6 +13,8 @@ use super::rows::{Role, Row};
 use super::{Block, Body, Deck, SIDES};
 use crate::highlight::Token;
 
+/// Space above a low chart, so that its title stands where those of other slides do. [px]
+const CHART_TOP: f64 = 40.0;
 const TERMINAL: Color = Color::hex(0x1A222C);
 const OUTPUT: Color = Color::hex(0xC9D3DE);
 const ACCENT: Color = Color::hex(0x56B4E9);
@@ -27,7 +29,8 @@ impl Deck {
                 Body::Blocks { within, title, blocks } => self.page(within, title, blocks, pages.len() + 1),
                 Body::Chart(scene) => {
                     let scale = (HEIGHT / scene.height).min(1.0);
-                    let at = ((WIDTH - scene.width * scale) / 2.0, (HEIGHT - scene.height * scale) / 2.0);
+                    let at =
+                        ((WIDTH - scene.width * scale) / 2.0, ((HEIGHT - scene.height * scale) / 2.0).min(CHART_TOP));
                     vec![whole(self.sheet(scene.background)), Layer { scene: (**scene).clone(), at, scale }]
                 }
                 Body::File(_) => continue,

@@ -45,20 +45,20 @@ pub(super) fn of_command(comment: &str, command: &Command, columns: usize, room:
     let (notes, printed) = match &command.ending {
         Ending::LeftOut(why) => (note(Role::Assumed, format!("[not run] {why}")), ""),
         ending => {
-            let failed = if let Ending::Failed(code) = ending {
-                note(Role::Failed, format!("[failed] exit code {code}"))
-            } else {
-                Vec::new()
+            let ended = match ending {
+                Ending::KeptRunning => vec![Row::new(Role::Output, Token::Comment, "[keeps running]".to_owned())],
+                Ending::Failed(code) => note(Role::Failed, format!("[failed] exit code {code}")),
+                _ => Vec::new(),
             };
             // The last slide has all assumptions.
             let assumed =
                 command.assumed.iter().take(1).flat_map(|text| note(Role::Assumed, format!("[assumed] {text}")));
-            (failed.into_iter().chain(assumed).collect(), command.output.as_str())
+            (ended.into_iter().chain(assumed).collect(), command.output.as_str())
         }
     };
     let (printed, room) = (output(printed, columns), room.saturating_sub(comment.len() + notes.len()));
     let typed = at_most(typed(command, columns), room.saturating_sub(printed.len().min(OUTPUT_AT_LEAST)));
-    let printed = at_most(printed, room.saturating_sub(typed.len()).min(OUTPUT_AT_MOST));
+    let printed = at_most_of_tables(printed, room.saturating_sub(typed.len()).min(OUTPUT_AT_MOST));
     [comment, typed, printed, notes].concat()
 }
 
@@ -80,7 +80,7 @@ pub(super) fn output(text: &str, columns: usize) -> Vec<Row> {
     let text = without_emoji(text).replace('\t', "  ");
     let lines: Vec<&str> = text.lines().collect();
     let mut rows = Vec::new();
-    for group in lines.chunk_by(|a, b| is_row(a) && is_row(b)) {
+    for group in lines.chunk_by(|a, b| is_row(a) && is_row(b) && !is_header(b)) {
         match group {
             [line] if line.is_empty() => rows.push(Row::new(Role::Output, Token::Plain, String::new())),
             [line] if !is_row(line) => rows.extend(words(line, columns)),
@@ -141,6 +141,26 @@ fn cut_off(mut rows: Vec<Row>, columns: usize) -> Vec<Row> {
         *last = Row::new(last.role, Token::Plain, last.text().chars().take(columns - 1).chain(['…']).collect());
     }
     rows
+}
+
+/// The first and the last of several tables, as `watch` prints them; else as [`at_most`].
+fn at_most_of_tables(mut rows: Vec<Row>, maximum: usize) -> Vec<Row> {
+    let starts: Vec<usize> = (0..rows.len()).filter(|place| is_header(&rows[*place].text())).collect();
+    let has_same_columns =
+        |place: &usize| rows[*place].text().split_whitespace().take(3).eq(rows[0].text().split_whitespace().take(3));
+    if let [0, second, .., last] = starts[..]
+        && rows.len() > maximum
+        && starts.iter().all(has_same_columns)
+    {
+        let (from, count) =
+            if second + 1 + rows.len() - last <= maximum { (second, starts.len() - 2) } else { (0, starts.len() - 1) };
+        rows.splice(from..last, [Row::new(Role::Output, Token::Comment, format!("… {count} more tables …"))]);
+    }
+    at_most(rows, maximum)
+}
+
+fn is_header(line: &str) -> bool {
+    line.starts_with("NAME") && is_row(line)
 }
 
 /// The first and the last rows, with one between them that counts the others. The end of an output has its latest

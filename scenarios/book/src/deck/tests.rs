@@ -67,3 +67,10 @@ fn nothing_is_larger_than_its_slide_and_what_is_left_out_is_counted() {
     assert!(slides(&deck)[0].contains("… 96 more lines …"), "{}", slides(&deck)[0]);
     assert_eq!(slides(&deck).concat().matches("$ echo a").count(), 9);
 }
+
+#[test]
+fn of_many_tables_the_first_and_the_last_stay_whole() {
+    let tables: String = (1..=9).map(|round| format!("NAME   READY\na      {round}\nb      {round}\n")).collect();
+    let slides = slides(&deck("", vec![command("watch kubectl get pods", &tables)]));
+    assert!(slides[0].contains("b      1\n… 7 more tables …\nNAME   READY\na      9\n"), "{}", slides[0]);
+}

@@ -1,0 +1,53 @@
+//! Opens the site of a bundled lesson in a headless browser, as a laptop and as a phone. `tests/browser/run.sh` runs it.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use serde_json::json;
+use wavetank_tests::browser::Browser;
+
+/// Exit code when there is no browser.
+const NOT_RUN: i32 = 77;
+
+fn main() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let Some(mut browser) = Browser::start(&folder.path().join("profile")) else {
+        eprintln!("the browser test was not run: there is no Chromium");
+        std::process::exit(NOT_RUN);
+    };
+    let address = site(&folder.path().join("site"));
+    for (width, contents, chart) in
+        [(1_400, "nav.contents", "section-2.svg"), (360, "details.contents", "section-2-narrow.svg")]
+    {
+        let screen = json!({"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false});
+        browser.send("Emulation.setDeviceMetricsOverride", screen);
+        browser.open("about:blank");
+        browser.open(&format!("{address}#scale-up"));
+        browser.wait_for("document.querySelector('.copy')");
+        assert_eq!(browser.eval("document.documentElement.scrollWidth <= innerWidth"), true, "{width} px");
+        assert_eq!(browser.eval(&format!("document.querySelector('{contents}').checkVisibility()")), true);
+        let picture = "document.querySelector('#scale-up ~ figure img')";
+        browser.eval(&format!("{picture}.scrollIntoView()"));
+        browser.wait_for(&format!("{picture}.naturalWidth > 0 && {picture}.currentSrc.endsWith('{chart}')"));
+        println!("ok  at {width} px the page fits, and has its contents and charts");
+    }
+    browser.check_names(10);
+    browser.eval("navigator.clipboard.writeText = async (text) => { window.copied = text; }");
+    browser.eval("document.querySelector('.copy').click()");
+    assert_eq!(browser.text("window.copied"), "kubectl create deployment shop --image=nginx:1.29 --replicas=3");
+    println!("ok  a button copies its command");
+    browser.eval("document.querySelector('#scale-up ~ .moment a').click()");
+    browser.wait_for("location.pathname.endsWith('run.html') && document.getElementById('scrubber')?.value > 0");
+    println!("ok  a section leads to its moment of the run");
+    assert_eq!(browser.console(), Vec::<String>::new(), "the console is empty");
+}
+
+/// Writes the site with the program that was built together with this one, and returns its address.
+fn site(out: &Path) -> String {
+    let here = std::env::current_exe().expect("a path");
+    let mut command = Command::new(here.ancestors().nth(2).expect("the folder of the build").join("wavetank"));
+    let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/lab/2-controllers.md");
+    let made = command.arg("book").arg(lesson).arg("--out").arg(out).stdout(Stdio::null()).status();
+    assert!(made.expect("wavetank").success());
+    format!("file://{}", out.join("index.html").display())
+}
