@@ -36,6 +36,7 @@ const STATUSES: &[&str] = &[
 ];
 const ERRORS: &[&str] = &["denied", "error", "fail", "fails", "failure", "forbidden", "refused", "rejected", "timeout"];
 const HANGING: &[&str] = &["hang", "hangs"];
+const SILENCE: &[&str] = &["any output", "empty", "no output", "nothing"];
 const NEGATIONS: &[&str] = &["no", "not", "never", "without", "t", "instead"];
 /// Words of commands that print a state.
 const READING: &[&str] = &["cat", "curl", "describe", "exec", "get", "logs", "wget"];
@@ -97,22 +98,27 @@ pub fn judge(expected: &str, happened: Happened<'_>) -> Evidence {
     let is_about_command = !has(before_error, NEGATIONS) && !is_about_objects;
     let (fails, hangs) = (is_about_command && has(head, ERRORS), is_about_command && has(head, HANGING));
     let printed = happened.output.to_lowercase();
+    let quoted = QUOTED.iter().flat_map(|pattern| pattern.captures_iter(expected)).filter_map(|found| found.get(1));
+    let quoted: Vec<&str> = quoted.map(|text| text.as_str()).collect();
+    let names_result = quoted.iter().any(|text| printed.contains(&text.to_lowercase()))
+        || printed.is_empty() && SILENCE.iter().any(|words| lower.contains(words));
     match happened.exit {
         Some(0) if hangs && happened.is_quick => return Evidence::Against("the command succeeded at once".into()),
         Some(0) if fails && !ERRORS.iter().any(|word| printed.contains(word)) => {
             return Evidence::Against("the command succeeded".into());
         }
-        Some(code) if code != 0 && (fails || hangs && !happened.is_quick) => return Evidence::FailedAsExpected,
+        Some(code) if code != 0 && (fails || names_result || hangs && !happened.is_quick) => {
+            return Evidence::FailedAsExpected;
+        }
         _ => {}
     }
     if !words(happened.command).any(|word| READING.contains(&word)) || happened.output.trim().is_empty() {
         return Evidence::None;
     }
-    let mut quoted = QUOTED.iter().flat_map(|pattern| pattern.captures_iter(expected)).filter_map(|found| found.get(1));
     let is_missing = |text: &str| !text.contains(['…', '<']) && !text.contains("...") && !printed.contains(text);
     let is_negated = has(&words(&without_quotes(&lower)).collect::<Vec<_>>(), NEGATIONS);
-    if let Some(missing) = quoted.find(|text| !is_negated && is_missing(&text.as_str().to_lowercase())) {
-        return Evidence::Against(format!("the output has no \"{}\"", missing.as_str()));
+    if let Some(missing) = quoted.iter().find(|text| !is_negated && is_missing(&text.to_lowercase())) {
+        return Evidence::Against(format!("the output has no \"{missing}\""));
     }
     match (statuses(expected), statuses(happened.output)) {
         (wanted, found) if is_negated || wanted.is_empty() || found.is_empty() => Evidence::None,
@@ -161,6 +167,8 @@ mod tests {
         let quoted = judged("Should print \"no room\"", "kubectl describe pod web", 0, PODS);
         assert_eq!(quoted, against("the output has no \"no room\""));
         assert_eq!(judged("Expected error: invalid", "kubectl apply -f a", 1, "invalid"), Evidence::FailedAsExpected);
+        assert_eq!(judged("Should say \"NotFound\"", "kubectl get pod a", 1, "(NotFound)"), Evidence::FailedAsExpected);
+        assert_eq!(judged("You should see no output", "ls | grep a", 1, ""), Evidence::FailedAsExpected);
     }
 
     #[test]

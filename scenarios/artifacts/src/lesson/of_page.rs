@@ -266,10 +266,15 @@ fn comment(lines: &[String]) -> Option<Entry> {
     Some(text.trim_matches('\n')).filter(|text| !text.is_empty()).map(|text| Entry::Comment(text.to_owned()))
 }
 
-/// The page's own output of a command that has not run.
+/// What stays of the output that the page shows: all of it if the command has not run, else the author's comments.
 fn kept(command: Option<&Entry>, shown: &page::Shown) -> Option<Entry> {
-    let is_left_out = matches!(command, Some(Entry::Command(Command { ending: Ending::LeftOut(_), .. })));
-    is_left_out.then(|| Entry::Shown(shown.text.clone()))
+    let Some(Entry::Command(command)) = command else { return None };
+    if matches!(command.ending, Ending::LeftOut(_)) {
+        return Some(Entry::Shown(shown.text.clone()));
+    }
+    // If the output has such lines too, they are no comments.
+    let comments = shown.text.lines().filter(|line| line.starts_with("# ")).map(str::to_owned);
+    comment(&comments.collect::<Vec<_>>()).filter(|_| !command.output.lines().any(|line| line.starts_with('#')))
 }
 
 /// An output without colours. Binary bytes become dots, as in the transcript.

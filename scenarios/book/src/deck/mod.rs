@@ -145,6 +145,8 @@ impl Deck {
         if chart.is_some() && filling.blocks.is_empty() && filling.deck.slides.len() == first {
             let lead = filling.lead(&above);
             filling.add(lead);
+        } else {
+            filling.add_explanation(&above);
         }
         filling.end_slide();
         let chart = chart.map(|scene| Slide { notes: scene.description.clone(), body: Body::Chart(Box::new(scene)) });
@@ -213,6 +215,22 @@ impl<'a> Filling<'a> {
         blocks
     }
 
+    /// The sentences directly below the last terminal, if its slide has room for them.
+    fn add_explanation(&mut self, below: &[Paragraph]) {
+        let first = below.iter().find(|it| it.sort != Sort::Remark && !it.words.is_empty());
+        // With a colon they lead to a list or to code, which the slide does not have.
+        let first =
+            first.filter(|it| it.sort == Sort::Sentences && !it.words.ends_with(':') && !self.blocks.is_empty());
+        let Some(block) = first.map(|paragraph| self.prose(&paragraph.words)) else { return };
+        if self.has_room(block.height()) {
+            self.blocks.push(block);
+        }
+    }
+
+    fn has_room(&self, height: f64) -> bool {
+        self.blocks.iter().map(Block::height).sum::<f64>() + height <= CONTENT_HEIGHT
+    }
+
     fn add_terminal(&mut self, above: &[Paragraph], terminal: &Terminal) {
         let last = crate::terminal::commands(terminal).last();
         let awaited = std::mem::replace(&mut self.awaits_output, last.is_some_and(|command| command.is_output_below));
@@ -240,8 +258,7 @@ impl<'a> Filling<'a> {
                 // Comments at the end of a block explain its result.
                 Entry::Comment(text) if place + 1 == terminal.entries.len() => {
                     let rows = rows::comment(text, COLUMNS);
-                    let used: f64 = self.blocks.iter().map(Block::height).sum();
-                    if used + rows.len() as f64 * ROW > CONTENT_HEIGHT {
+                    if !self.has_room(rows.len() as f64 * ROW) {
                         continue;
                     }
                     rows
