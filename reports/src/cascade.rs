@@ -1,25 +1,32 @@
 //! The cascade: what one change sets off, from a command to a running pod. Each component has a swim lane, and arrows
 //! lead from each step to the one that it causes; dashed ones where the trace does not name the cause.
 //!
-//! Every step has a row of its own, so that its text has the whole width of the picture. Rows have equal heights: some
-//! steps take a millisecond and others a minute. Their times stand at the left.
+//! A step is a dot in the lane of its component; a write goes on to the lane of etcd. Every step has a row of its own,
+//! with its text beside the dot. Where that leaves too little room, the lanes are narrow and the texts form a column.
+//! Rows have equal heights: some steps take a millisecond and others a minute. Their times stand at the left.
 
 use crate::canvas::{Anchor, Area, Scene, Text};
 use crate::duration;
 use crate::font::{self, Weight};
-use crate::story::{self, Step, Story};
+use crate::meanings::SpanKind;
+use crate::story::{self, Arrow, Step, Story};
 use crate::theme::{Color, Theme};
 
 /// [px]
 const MARGIN: f64 = 24.0;
 /// Smallest and largest height of a row, relative to the font size.
-const ROW: (f64, f64) = (1.65, 2.6);
-/// Height of a step's box, relative to its text.
-const BOX: f64 = 1.42;
+const ROW: (f64, f64) = (1.5, 2.6);
+/// Radius of a step's dot, relative to its text.
+const DOT: f64 = 0.42;
+/// Width of a narrow lane, relative to the text.
+const NARROW: f64 = 1.25;
+/// Width of a picture from which on texts stand beside their dots, relative to the text.
+const WIDE: f64 = 50.0;
+const ETCD: &str = "etcd";
 /// Shortest time that is written behind a step's text. [ns]
 const NOTABLE: u64 = 50 * duration::MILLISECOND;
 /// With more lanes than this, the controllers share one.
-const LANES: usize = 6;
+const LANES: usize = 7;
 /// Half the width of an arrowhead. [px]
 const HEAD: f64 = 5.0;
 
@@ -29,35 +36,30 @@ pub fn scene(story: &Story, title: &str, theme: &Theme, height: f64) -> Scene {
     let width = f64::from(theme.width);
     let size = theme.text(0.9);
     let scene = Scene::new(width, 0.0, theme.background, title).with_fonts(&theme.fonts);
+    let scene = scene.described(story::description(story));
     let mut plan =
-        Plan { theme, scene: scene.described(story::description(story)), size, left: 0.0, right: width - MARGIN };
+        Plan { theme, scene, size, left: 0.0, right: width - MARGIN, lane_width: 0.0, is_narrow: width < size * WIDE };
     let mut top = plan.title(title);
     let start = story.steps.first().map_or(0, |step| step.at);
     let times: Vec<String> = story.steps.iter().map(|step| instant(step.at - start)).collect();
     let widest = times.iter().map(|time| theme.fonts.text_width(time, size, Weight::Regular)).fold(0.0, f64::max);
     plan.left = MARGIN + widest + size;
-    let header = Header::of(&lanes, (plan.right - plan.left) / lanes.names.len().max(1) as f64, (theme, size));
-    let head = header.height(size);
+    plan.lane_width =
+        if plan.is_narrow { size * NARROW } else { (plan.right - plan.left) / lanes.names.len().max(1) as f64 };
+    let head = size * if plan.is_narrow { 0.3 + 1.15 * lanes.names.len() as f64 } else { 2.9 };
     let room = (height - top - head - MARGIN * 0.8) / story.steps.len().max(1) as f64;
     let row = room.clamp(size * ROW.0, size * ROW.1);
     let bottom = top + head + row * story.steps.len() as f64;
-    plan.lanes(&lanes, &header, top, bottom);
+    plan.lanes(&lanes, (top, top + head), bottom);
     top += head;
-    let boxes: Vec<(f64, Area)> = story
-        .steps
-        .iter()
-        .enumerate()
-        .map(|(place, step)| {
-            let middle = top + row * (place as f64 + 0.5);
-            let x = plan.lane(lanes.number(&step.component), lanes.names.len());
-            (x, plan.area(&plan.words(step), x, middle))
-        })
-        .collect();
-    for (pair, step) in boxes.windows(2).zip(story.steps.iter().skip(1)) {
+    let dot =
+        |(place, step): (usize, &Step)| (plan.lane(lanes.number(&step.component)), top + row * (place as f64 + 0.5));
+    let dots: Vec<(f64, f64)> = story.steps.iter().enumerate().map(dot).collect();
+    for (pair, step) in dots.windows(2).zip(story.steps.iter().skip(1)) {
         plan.arrow(pair[0], pair[1], step.inferred);
     }
-    for ((step, time), (_, area)) in story.steps.iter().zip(&times).zip(&boxes) {
-        plan.step(step, time, *area);
+    for ((step, time), dot) in story.steps.iter().zip(&times).zip(dots) {
+        plan.step(step, time, dot, &lanes);
     }
     if story.steps.is_empty() {
         plan.text(
@@ -93,6 +95,9 @@ impl Lanes {
                 if !names.contains(&name) {
                     names.push(name);
                 }
+                if step.arrow == Arrow::Write && !names.iter().any(|name| name == ETCD) {
+                    names.push(ETCD.to_owned());
+                }
             }
             names
         };
@@ -110,41 +115,6 @@ fn lane_name(lane: &str, joined: bool) -> String {
     if joined && lane.ends_with("-controller") { "controllers".to_owned() } else { lane.to_owned() }
 }
 
-/// The names above the lanes: on one line, on two, or at alternating heights, whichever fits first.
-struct Header {
-    names: Vec<Vec<String>>,
-    staggered: bool,
-}
-
-impl Header {
-    fn of(lanes: &Lanes, width: f64, (theme, size): (&Theme, f64)) -> Header {
-        let fits = |names: &[Vec<String>]| {
-            let mut lines = names.iter().flatten();
-            lines.all(|name| theme.fonts.text_width(name, size, Weight::Bold) <= width - 6.0)
-        };
-        let whole: Vec<Vec<String>> = lanes.names.iter().map(|name| vec![name.clone()]).collect();
-        let split = lanes.names.iter().map(|name| match name.split_once([' ', '-']) {
-            Some((first, rest)) => vec![first.to_owned(), rest.to_owned()],
-            None => vec![name.clone()],
-        });
-        let split: Vec<Vec<String>> = split.collect();
-        if fits(&whole) {
-            return Header { names: whole, staggered: false };
-        }
-        if fits(&split) {
-            return Header { names: split, staggered: false };
-        }
-        let short = lanes.names.iter().map(|name| vec![name.trim_end_matches("-controller").to_owned()]);
-        Header { names: short.collect(), staggered: true }
-    }
-
-    /// [px]
-    fn height(&self, size: f64) -> f64 {
-        let lines = self.names.iter().map(Vec::len).max().unwrap_or(1).max(if self.staggered { 2 } else { 1 });
-        size * (0.5 + 1.2 * lines as f64)
-    }
-}
-
 struct Plan<'a> {
     theme: &'a Theme,
     scene: Scene,
@@ -153,6 +123,10 @@ struct Plan<'a> {
     /// Edges of the lanes. [px]
     left: f64,
     right: f64,
+    /// [px]
+    lane_width: f64,
+    /// Whether the texts form a column beside the lanes.
+    is_narrow: bool,
 }
 
 impl Plan<'_> {
@@ -182,78 +156,79 @@ impl Plan<'_> {
     }
 
     /// The middle of a lane. [px]
-    fn lane(&self, number: usize, count: usize) -> f64 {
-        self.left + (self.right - self.left) * (number as f64 + 0.5) / count.max(1) as f64
+    fn lane(&self, number: usize) -> f64 {
+        self.left + self.lane_width * (number as f64 + 0.5)
     }
 
-    /// Draws names and lines of the lanes below `top`.
-    fn lanes(&mut self, lanes: &Lanes, header: &Header, top: f64, bottom: f64) {
-        let (size, count) = (self.size, lanes.names.len());
-        let width = (self.right - self.left) / count.max(1) as f64;
-        let below = top + header.height(size);
-        for (number, lines) in header.names.iter().enumerate() {
-            let x = self.lane(number, count);
-            let area = Area::new(x - width / 2.0 + 2.0, top, x + width / 2.0 - 2.0, bottom);
-            self.scene.rectangle(area, self.theme.band);
-            self.scene.line((x, below), (x, bottom), 1.5, self.theme.grid);
-            let lower = if header.staggered && number % 2 == 1 { 1.2 } else { 0.0 };
-            for (line, name) in lines.iter().enumerate() {
-                let baseline = top + size * (1.15 + lower + 1.2 * line as f64);
-                let room = if header.staggered { width * 2.0 } else { width } - 6.0;
-                let words = self.theme.fonts.shorten_middle(name, room, size, Weight::Bold);
-                let half = self.theme.fonts.text_width(&words, size, Weight::Bold) / 2.0;
-                let x = x.clamp(self.left + half, self.right - half);
-                self.text(&words, x, baseline, Anchor::Middle, (size, Weight::Bold, self.theme.muted));
+    /// Draws the lanes, with their names between `top` and `below`. Those of narrow lanes form a stair.
+    fn lanes(&mut self, lanes: &Lanes, (top, below): (f64, f64), bottom: f64) {
+        let (size, theme, half) = (self.size, self.theme, self.lane_width / 2.0);
+        let style = (size, Weight::Bold, theme.muted);
+        for (number, name) in lanes.names.iter().enumerate() {
+            let x = self.lane(number);
+            if self.is_narrow {
+                let baseline = top + size * 1.15 * (number as f64 + 0.8);
+                self.scene.line((x, baseline - size * 0.7), (x, bottom), 1.5, theme.line);
+                let words = theme.fonts.shorten_middle(name, self.right - x - 6.0, size, Weight::Bold);
+                self.text(&words, x + 6.0, baseline, Anchor::Start, style);
+                continue;
+            }
+            self.scene.line((x, below), (x, bottom), 1.5, theme.grid);
+            self.scene.rectangle(Area::new(x - half + 2.0, top, x + half - 2.0, below), theme.band);
+            let room = self.lane_width - 8.0;
+            let lines =
+                match name.split_once([' ', '-']).filter(|_| theme.fonts.text_width(name, size, Weight::Bold) > room) {
+                    Some((first, rest)) => vec![(first, 1.15), (rest, 2.35)],
+                    None => vec![(name.as_str(), 1.75)],
+                };
+            for (line, down) in lines {
+                let words = theme.fonts.shorten_middle(line, room, size, Weight::Bold);
+                self.text(&words, x, top + size * down, Anchor::Middle, style);
             }
         }
     }
 
-    /// The text of a step, with its duration if that matters.
-    fn words(&self, step: &Step) -> String {
+    /// The text of a step, with its duration if that matters, at most `room` wide.
+    fn words(&self, step: &Step, room: f64) -> String {
         let took = if step.took >= NOTABLE { format!(" · {}", duration::short(step.took)) } else { String::new() };
-        let room = self.right - self.left - self.size * 1.4;
         let room = room - self.theme.fonts.text_width(&took, self.size, Weight::Regular);
         self.theme.fonts.shorten_end(&step.text, room, self.size, Weight::Regular) + &took
     }
 
-    /// The box of a text, as near to the middle of its lane as the picture permits.
-    fn area(&self, words: &str, x: f64, middle: f64) -> Area {
-        let half = self.theme.fonts.text_width(words, self.size, Weight::Regular) / 2.0 + self.size * 0.6;
-        let x = x.min(self.right - half).max(self.left + half);
-        Area::new(x - half, middle - self.size * BOX / 2.0, x + half, middle + self.size * BOX / 2.0)
-    }
-
-    /// An arrow from below one box to the top of the next.
-    fn arrow(&mut self, (from, above): (f64, Area), (to, below): (f64, Area), dashed: bool) {
-        let color = self.theme.ink;
-        let from = from.clamp(above.left + HEAD, above.right - HEAD);
-        let to = to.clamp(below.left + HEAD * 2.0, below.right - HEAD * 2.0);
-        let turn = (above.bottom + below.top) / 2.0 - HEAD * 0.5;
-        if (from - to).abs() > 0.5 {
-            self.scene.line((from, above.bottom), (from, turn), 2.0, color);
-            match dashed {
-                true => self.scene.dashed_across(turn, from.min(to) - 1.0, from.max(to) + 1.0, 2.0, color),
-                false => self.scene.line((from.min(to) - 1.0, turn), (from.max(to) + 1.0, turn), 2.0, color),
-            }
-            self.scene.line((to, turn), (to, below.top - HEAD), 2.0, color);
-        } else if dashed {
-            self.scene.dashed_down(to, above.bottom, below.top - HEAD, 2.0, color);
-        } else {
-            self.scene.line((to, above.bottom), (to, below.top - HEAD), 2.0, color);
+    /// An arrow from one dot down to the next.
+    fn arrow(&mut self, (from, above): (f64, f64), (to, below): (f64, f64), dashed: bool) {
+        let (color, tip) = (self.theme.ink, below - self.size * DOT);
+        let turn = (above + below) / 2.0;
+        self.scene.line((from, above), (from, turn), 2.0, color);
+        match (dashed, (from - to).abs() > 0.5) {
+            (true, true) => self.scene.dashed_across(turn, from.min(to) - 1.0, from.max(to) + 1.0, 2.0, color),
+            (false, true) => self.scene.line((from.min(to) - 1.0, turn), (from.max(to) + 1.0, turn), 2.0, color),
+            (true, false) => self.scene.line((to, turn - 3.0), (to, turn), 3.0, self.theme.background),
+            (false, false) => {}
         }
-        let head = vec![(to - HEAD, below.top - HEAD * 1.4), (to + HEAD, below.top - HEAD * 1.4), (to, below.top)];
-        self.scene.polygon(head, color);
+        self.scene.line((to, turn), (to, tip - HEAD), 2.0, color);
+        self.scene.polygon(vec![(to - HEAD, tip - HEAD * 1.3), (to + HEAD, tip - HEAD * 1.3), (to, tip)], color);
     }
 
-    fn step(&mut self, step: &Step, time: &str, area: Area) {
-        let (theme, size) = (self.theme, self.size);
-        let color = theme.span(step.kind);
-        self.scene.rectangle(area, color);
-        let fill = color.at(22).over(theme.background);
-        self.scene.rectangle(area.grown(-2.0, -2.0), fill);
-        let baseline = (area.top + area.bottom + font::CAPITAL * size) / 2.0;
-        let words = self.words(step);
-        self.text(&words, (area.left + area.right) / 2.0, baseline, Anchor::Middle, (size, Weight::Regular, theme.ink));
+    fn step(&mut self, step: &Step, time: &str, (x, middle): (f64, f64), lanes: &Lanes) {
+        let (theme, size, radius) = (self.theme, self.size, self.size * DOT);
+        let last = if step.arrow == Arrow::Write { self.lane(lanes.number(ETCD)) } else { x };
+        if step.arrow == Arrow::Write {
+            self.scene.line((x, middle), (last, middle), 3.0, theme.span(SpanKind::Write));
+            self.scene.circle((last, middle), radius, theme.span(SpanKind::Write));
+        }
+        self.scene.circle((x, middle), radius, theme.span(step.kind));
+        let after = if self.is_narrow { self.lane(lanes.names.len()) } else { x.max(last) + radius * 2.0 };
+        let (before, whole) =
+            (x.min(last) - radius * 2.0, theme.fonts.text_width(&self.words(step, f64::MAX), size, Weight::Regular));
+        let is_before = !self.is_narrow && whole > self.right - after && before - self.left > self.right - after;
+        let words = self.words(step, if is_before { before - self.left } else { self.right - after });
+        let width = theme.fonts.text_width(&words, size, Weight::Regular);
+        let left = if is_before { before - width } else { after };
+        let area = Area::new(left - 2.0, middle - size * 0.55, left + width + 2.0, middle + size * 0.6);
+        self.scene.rectangle(area, theme.background);
+        let baseline = middle + font::CAPITAL * size / 2.0;
+        self.text(&words, left, baseline, Anchor::Start, (size, Weight::Regular, theme.ink));
         self.text(time, self.left - size * 0.6, baseline, Anchor::End, (size, Weight::Regular, theme.muted));
         self.scene.hint(area, format!("{}: {}\n{}", step.component, step.text, duration::short(step.took)));
     }

@@ -17,8 +17,6 @@ const MARGIN: f64 = 26.0;
 const COLUMN: (f64, f64) = (5.2, 10.0);
 /// Limit on the rows of node names for one reason.
 const NAME_ROWS: usize = 4;
-/// Maximum score of a plugin.
-const BEST: i64 = 100;
 
 /// The heatmap as SVG.
 pub fn svg(why: &Explanation, theme: &Theme) -> Result<String, ReportError> {
@@ -51,6 +49,12 @@ pub fn scene(why: &Explanation, theme: &Theme) -> Scene {
     let widest = plan.scene.text_boxes().iter().fold(plan.widest, |widest, (_, area)| widest.max(area.right));
     plan.scene.width = (widest + MARGIN).ceil().max(480.0);
     plan.scene
+}
+
+/// How much more a plugin adds to a node than to the node that it rates lowest. Only this can decide.
+fn lead(why: &Explanation, score: &Score, plugin: usize) -> i64 {
+    let lowest = why.scores.iter().filter_map(|other| why.weighted(other, plugin)).min();
+    why.weighted(score, plugin).zip(lowest).map_or(0, |(own, lowest)| own - lowest)
 }
 
 struct Plan<'a> {
@@ -164,14 +168,15 @@ impl Plan<'_> {
         self.widest = left + column * columns;
         self.scene.width = self.scene.width.max(self.widest + MARGIN);
         self.column_heads(&distinguishing, left, column);
-        let most =
-            distinguishing.iter().filter_map(|place| why.plugins.get(*place)).map(|plugin| plugin.weight * BEST).max();
+        let leads =
+            why.scores.iter().flat_map(|score| distinguishing.iter().map(move |place| lead(why, score, *place)));
+        let most = leads.max().unwrap_or(0).max(1);
         let best = why.scores.iter().map(|score| score.total).max().unwrap_or(0);
         for score in &why.scores {
-            self.row(score, &distinguishing, (left, column), (most.unwrap_or(BEST).max(1), best.max(1)));
+            self.row(score, &distinguishing, (left, column), (most, best.max(1)));
         }
         self.y += self.size(0.35);
-        self.key(most.unwrap_or(BEST));
+        self.key(most);
         let more = why.fitting.saturating_sub(why.scores.len() as u32);
         if more > 0 {
             let words = format!("{} that fit, with no higher score", counted(more, "more node", "more nodes"));
@@ -236,7 +241,7 @@ impl Plan<'_> {
             let Some(weighted) = why.weighted(score, *place) else { continue };
             let x = left + column * column_number as f64;
             let area = Area::new(x, top, x + column - gap, bottom);
-            let fill = self.shade(weighted, most);
+            let fill = self.shade(lead(why, score, *place), most);
             self.scene.rectangle(area, fill);
             let look = Look { color: fill.text_on(), ..self.plain(0.92) };
             self.put(&weighted.to_string(), (area.left + area.right) / 2.0, baseline, Anchor::Middle, look);
@@ -275,7 +280,7 @@ impl Plan<'_> {
         let (width, height) = (self.size(1.6), self.size(0.8));
         let mut x = MARGIN;
         let baseline = self.y + look.size;
-        let words = "What a plugin adds to the total (score × weight):";
+        let words = "Numbers: score × weight. Shade: lead over the lowest node:";
         self.put(words, x, baseline, Anchor::Start, look);
         x += self.theme.fonts.text_width(words, look.size, look.weight) + self.size(0.6);
         self.put("0", x, baseline, Anchor::Start, look);

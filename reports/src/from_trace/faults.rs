@@ -7,11 +7,13 @@ use kernel::Instant;
 use kernel::sort::SharedSort;
 use protocol::client::Agent;
 use protocol::process::Process;
-use protocol::setup::Setup;
+use protocol::setup::{NodeSpec, Setup};
 use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use crate::timeline::Band;
+
+const ZONE: &str = "topology.kubernetes.io/zone";
 
 pub(super) struct Faults<'a> {
     window: Window,
@@ -19,6 +21,19 @@ pub(super) struct Faults<'a> {
     /// Active faults and their start.
     open: BTreeMap<String, Instant>,
     bands: Vec<Band>,
+}
+
+/// The nodes that have no power during a fault of this name: `node/worker-1 down`, `zone/a down`.
+pub(crate) fn nodes_without_power<'a>(fault: &'a str, setup: &'a Setup) -> Vec<&'a str> {
+    match fault.strip_suffix(" down").and_then(|subject| subject.split_once('/')) {
+        Some(("node", node)) => vec![node],
+        Some(("zone", zone)) => {
+            let is_in_zone =
+                |spec: &&NodeSpec| spec.labels.iter().any(|(key, value)| &**key == ZONE && &**value == zone);
+            setup.nodes.iter().filter(is_in_zone).map(|spec| &*spec.name).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 impl<'a> Faults<'a> {
@@ -57,7 +72,7 @@ impl<'a> Faults<'a> {
     fn without_power(&self, down: &str) -> bool {
         let Some(node) = down.strip_prefix("kubelet/") else { return false };
         let spec = self.setup.nodes.iter().find(|spec| node.strip_suffix(" down") == Some(&*spec.name));
-        let zone = spec.and_then(|spec| spec.labels.iter().find(|(key, _)| &**key == "topology.kubernetes.io/zone"));
+        let zone = spec.and_then(|spec| spec.labels.iter().find(|(key, _)| &**key == ZONE));
         self.open.contains_key(&format!("node/{node}"))
             || zone.is_some_and(|(_, zone)| self.open.contains_key(&format!("zone/{zone} down")))
     }

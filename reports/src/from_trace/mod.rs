@@ -43,6 +43,7 @@ use self::controllers::Controllers;
 use self::drawing::Window;
 use self::etcd::Etcd;
 use self::faults::Faults;
+pub(crate) use self::faults::nodes_without_power;
 use self::kubelets::Kubelets;
 pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
@@ -126,7 +127,16 @@ impl<'a> Builder<'a> {
         lanes.extend(self.controllers.finish());
         lanes.extend(self.schedulers.finish());
         lanes.extend(self.kubelets.finish());
-        let pods = self.pods.finish();
+        let (mut pods, bands) = (self.pods.finish(), self.faults.finish());
+        for band in &bands {
+            let nodes = nodes_without_power(&band.label, self.setup);
+            if !nodes.is_empty() {
+                let hit = pods
+                    .iter_mut()
+                    .filter(|pod| pod.count == 1 && pod.node.as_deref().is_some_and(|node| nodes.contains(&node)));
+                hit.for_each(|pod| pods::lose_power(pod, band));
+            }
+        }
         Timeline {
             title: title.to_owned(),
             subtitle: subtitle(self.setup),
@@ -136,7 +146,7 @@ impl<'a> Builder<'a> {
             lanes,
             pods,
             marks,
-            bands: self.faults.finish(),
+            bands,
         }
     }
 }

@@ -16,7 +16,7 @@ use protocol::trace::{Record, What};
 use super::drawing::Window;
 use super::merging;
 use super::workloads::Workloads;
-use crate::timeline::{PodBar, PodState, Segment};
+use crate::timeline::{Band, PodBar, PodState, Segment};
 
 pub(crate) struct Pods {
     window: Window,
@@ -63,6 +63,14 @@ impl Pods {
         let state = note::PodState { phase: Phase::Running, bound: true, ready: true, deleting: false, failing: false };
         self.tracked(key, state, false).bar.node = Some(node.to_owned());
         self.update(key, self.window.zero);
+    }
+
+    /// Counts a pod as ready whose report of that is under way.
+    pub fn ready(&mut self, key: &Key, at: Instant) {
+        if let Some(tracked) = self.existing.get(key).and_then(|number| self.tracked.get_mut(number)) {
+            tracked.known = note::PodState { phase: Phase::Running, ready: true, failing: false, ..tracked.known };
+        }
+        self.update(key, at);
     }
 
     pub fn take(&mut self, record: &Record) {
@@ -208,6 +216,21 @@ impl TrackedPod {
         }
         self.state = state.map(|state| (at, state));
     }
+}
+
+/// Shows a running pod as failed from the instant at which its node loses power, whatever the API server says of it.
+pub(super) fn lose_power(pod: &mut PodBar, band: &Band) {
+    let runs = |segment: &Segment| matches!(segment.state, PodState::Ready | PodState::RunningNotReady);
+    let Some(first) = pod.segments.iter().position(|one| runs(one) && (one.start..one.end).contains(&band.start))
+    else {
+        return;
+    };
+    let hit =
+        pod.segments[first..].iter().take_while(|segment| runs(segment) && segment.start < band.end).count().max(1);
+    let (before, after) = (pod.segments[first].clone(), pod.segments[first + hit - 1].clone());
+    let down = Segment { start: band.start, end: after.end.min(band.end), state: PodState::Failed };
+    let parts = [Segment { end: band.start, ..before }, down, Segment { start: band.end, ..after }];
+    pod.segments.splice(first..first + hit, parts.into_iter().filter(|part| part.start < part.end));
 }
 
 /// The owner of a pod whose workload is not in the trace, according to its name: `web` for `web-6c9d8f7b54-x2k9q`.

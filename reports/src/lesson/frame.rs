@@ -8,6 +8,8 @@ use crate::duration::{MILLISECOND, SECOND};
 /// Time shown before the first event and after the last one, as parts of the time between them.
 const BEFORE: u64 = 25;
 const AFTER: u64 = 9;
+/// A command may be the cause of what begins this long after it. [ns]
+const CAUSE: u64 = 10 * SECOND;
 /// A section includes the effects of its commands for this long after its end. [ns]
 const EFFECTS: u64 = 60 * SECOND;
 
@@ -32,11 +34,21 @@ impl Frame {
         // Without marks and faults, nothing says where the set-up ends.
         let is_marked = marks.clone().next().is_some() || facts.faults(asked).next().is_some();
         let others = main.map(|finding| finding.period.0).filter(|_| !is_marked);
-        let first =
-            starts.chain(marks).chain(faults).chain(others).min().unwrap_or(asked.0).clamp(asked.0, asked.1 - 1);
+        let first = starts
+            .chain(marks)
+            .chain(faults)
+            .chain(others)
+            .filter(|at| found.first().is_none_or(|main| !main.is_just_after(*at) || is_heading(facts, *at, main)))
+            .min()
+            .unwrap_or(asked.0)
+            .clamp(asked.0, asked.1 - 1);
+        // What pods do follows a little after the command that causes it.
+        let cause =
+            facts.changes((first.saturating_sub(CAUSE).max(asked.0), first + 1)).next_back().filter(|_| !is_marked);
+        let first = cause.map_or(first, |command| command.start);
         let (start, end) = padded(facts, found, (first, asked.1), asked.1);
         let shown = (if given.0 { asked.0 } else { start.max(asked.0) }, if given.1 { asked.1 } else { end });
-        Frame { shown, told: (if given.0 { asked.0 } else { first }, shown.1 + 1), origin: 0, is_section: false }
+        Frame { shown, told: (if given.0 { asked.0 } else { first }, shown.1), origin: 0, is_section: false }
     }
 
     pub fn of_section(facts: &Facts, found: &[Finding], asked: Period) -> Frame {
@@ -51,6 +63,11 @@ impl Frame {
     }
 }
 
+/// Whether an instant is that of the mark that introduces a finding.
+fn is_heading(facts: &Facts, at: u64, finding: &Finding) -> bool {
+    facts.marks.iter().rfind(|mark| mark.at <= finding.period.0).is_some_and(|mark| mark.at == at)
+}
+
 /// From `first` to the last thing that happened before `until`, with margins that end at `limit`.
 fn padded(facts: &Facts, found: &[Finding], (first, until): Period, limit: u64) -> Period {
     let period = (first, until);
@@ -60,7 +77,10 @@ fn padded(facts: &Facts, found: &[Finding], (first, until): Period, limit: u64) 
     let all = found.iter().map(|finding| finding.period.1).chain(commands).chain(outages).chain(pods);
     let last = all.max().filter(|last| *last > first).unwrap_or(until).min(until);
     let length = (last - first).max(MILLISECOND);
-    (first.saturating_sub(length / BEFORE), (last + length / AFTER).min(limit).max(first + 1))
+    // The end of the set-up is not drawn into the margin.
+    let margin = (first.saturating_sub(length / BEFORE), first.saturating_sub(length / BEFORE / 4));
+    let earlier = facts.own_workloads().flat_map(|(_, workload)| workload.changes((margin.0, first + 1))).max();
+    (earlier.map_or(margin.0, |at| at.min(margin.1)), (last + length / AFTER).min(limit).max(first + 1))
 }
 
 fn next_change(facts: &Facts, at: u64) -> Option<u64> {

@@ -68,21 +68,15 @@ impl Lessons {
         &self.facts.marks
     }
 
-    /// Length of the run. [ns]
-    pub fn end(&self) -> u64 {
-        self.facts.end
-    }
-
     /// The main finding between two instants; without them, of the whole run. [ns]
     pub fn finding(&self, from: Option<u64>, to: Option<u64>) -> String {
-        let asked = self.asked(from, to);
-        findings::headline(&self.facts, &findings::of(&self.facts, asked, from.is_none()), asked).0
+        let (found, asked) = self.lesson(from, to);
+        findings::headline(&self.facts, &found, asked).0
     }
 
     /// The chart between two instants. It chooses the ends that are not given. [ns]
     pub fn scene(&self, from: Option<u64>, to: Option<u64>, look: &Look, theme: &Theme) -> Scene {
-        let asked = self.asked(from, to);
-        let found = findings::of(&self.facts, asked, from.is_none());
+        let (found, asked) = self.lesson(from, to);
         let frame = Frame::of_run(&self.facts, &found, asked, (from.is_some(), to.is_some()));
         self.draw(&found, &frame, look, theme)
     }
@@ -103,13 +97,23 @@ impl Lessons {
         (from.unwrap_or(0).max(self.facts.complete_from).min(to - 1), to)
     }
 
+    /// The findings of a period, and that period without the clean-up at its end.
+    fn lesson(&self, from: Option<u64>, to: Option<u64>) -> (Vec<Finding>, Period) {
+        let asked = self.asked(from, to);
+        let found = findings::of(&self.facts, asked, from.is_none());
+        match findings::clean_up(&self.facts, &found, asked).filter(|_| to.is_none()) {
+            Some(end) => (findings::of(&self.facts, (asked.0, end), from.is_none()), (asked.0, end)),
+            None => (found, asked),
+        }
+    }
+
     fn section(&self, from: u64, to: u64) -> Option<(Vec<Finding>, Period)> {
         if from >= to.min(self.facts.end) {
             return None;
         }
         let asked = frame::with_effects(&self.facts, self.asked(Some(from), Some(to)));
         let found = findings::of(&self.facts, asked, false);
-        found.first().is_some_and(Finding::is_worth_a_chart).then_some((found, asked))
+        found.iter().any(Finding::is_worth_a_chart).then_some((found, asked))
     }
 
     /// Draws with fewer and fewer rows until the chart fits into its place.
@@ -122,9 +126,10 @@ impl Lessons {
         };
         let source = if look.source { self.facts.source.clone() } else { String::new() };
         let names_above = look.size == Size::Column;
+        let letters = (f64::from(theme.width) / theme.font_size * 1.55) as u64;
         let mut room = height / draw::smallest_row(&theme) - 4.0;
         loop {
-            let chart = rows::chart(&self.facts, found, frame, room, look.brief);
+            let chart = rows::chart(&self.facts, found, frame, rows::Room { rows: room, letters, brief: look.brief });
             let used: f64 = chart.rows.iter().map(model::Row::height).sum();
             let chart =
                 model::Chart { title: title.clone(), subtitle: subtitle.clone(), source: source.clone(), ..chart };

@@ -15,9 +15,13 @@ pub(super) struct Chart {
     pub shown: Period,
     /// The instant that the axis calls zero.
     pub origin: u64,
+    /// Whether the run ends with the chart, so that its last states need some room.
+    pub is_last: bool,
     /// Periods that are cut out of the axis, in order.
     pub idle: Vec<Period>,
     pub marks: Vec<Mark>,
+    /// Where the finding begins. The nearer a mark is to it, the sooner it gets room.
+    pub focus: u64,
     /// The period whose length the title states.
     pub measure: Option<Period>,
     pub rows: Vec<Row>,

@@ -3,6 +3,7 @@
 use objects::Kind;
 
 use crate::duration::{HOUR, MILLISECOND, MINUTE, SECOND, decimal};
+use crate::series::amounts;
 use crate::timeline::thousands;
 
 /// `80 ms`, `3.0 s`, `47 s`, `5 min 50 s`, `2 h 5 min`. Number and unit are never wrapped apart, see [`units`].
@@ -18,6 +19,16 @@ pub(super) fn time(length: u64) -> String {
         _ if length < HOUR => two((length + SECOND / 2) / SECOND, "min", "s"),
         _ => two(length.saturating_add(MINUTE / 2) / MINUTE, "h", "min"),
     }
+}
+
+/// A size with two or three digits: `150 MiB`, `1 GiB`, `2.6 GiB`.
+pub(super) fn size(bytes: u64) -> String {
+    let unit = 1_u64 << (bytes.max(1).ilog2() / 10 * 10);
+    amounts::bytes(match bytes / unit {
+        0..10 => bytes,
+        10..1_000 => (bytes + unit / 2) / unit * unit,
+        _ => unit.saturating_mul(1_024),
+    })
 }
 
 /// The words of a text, with each unit joined to its number.
@@ -99,6 +110,7 @@ mod tests {
         let lengths = [80, 949, 950, 3_040, 9_960, 47_400, 100_000, 349_600, 600_000, 7_500_000];
         let said = lengths.map(|length| time(length * MILLISECOND)).join(", ");
         assert_eq!(said, "80 ms, 949 ms, 1.0 s, 3.0 s, 10 s, 47 s, 1 min 40 s, 5 min 50 s, 10 min, 2 h 5 min");
+        assert_eq!([157_700_000, 1_073_400_000, 2_830_000_000].map(size), ["150 MiB", "1 GiB", "2.6 GiB"]);
         assert_eq!(units("after 5 min 50 s: 2 GiB"), ["after", "5 min", "50 s:", "2 GiB"]);
     }
 

@@ -28,7 +28,7 @@ use crate::series::{Chart, Panel};
 use crate::size::Size;
 use crate::story::{self, Story};
 use crate::theme::Theme;
-use crate::timeline::{PodGroups, Timeline};
+use crate::timeline::{LaneGroup, PodGroups, Tick, TickKind, Timeline};
 
 /// The kinds of pictures.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -227,6 +227,13 @@ impl Known {
         let mut model =
             Timeline { title: self.title(options), subtitle: String::new(), start, end, ..self.timeline.clone() };
         model.pod_groups = options.by.unwrap_or(model.pod_groups);
+        if options.detail != Detail::High {
+            model
+                .lanes
+                .iter_mut()
+                .filter(|lane| lane.group != LaneGroup::Client)
+                .for_each(|lane| lane.ticks.retain(|tick| !is_retry(tick)));
+        }
         if options.kind == Kind::Pods {
             model.lanes.clear();
             let names = model.pods.iter().map(|pod| pod.name.clone()).collect();
@@ -290,6 +297,13 @@ impl Known {
             _ => cascade::scene(&story, &title, theme, height),
         })
     }
+}
+
+/// Whether a failure is one with which a healthy controller finds that its cache is behind, and tries again.
+fn is_retry(tick: &Tick) -> bool {
+    let is_stale = ["404 ", "409 ", "read version"].iter().any(|start| tick.label.starts_with(start))
+        || tick.label.ends_with("not found");
+    tick.kind == TickKind::Conflict || tick.kind == TickKind::Error && is_stale
 }
 
 /// Why there is no such picture.

@@ -41,6 +41,16 @@ impl Amounts {
         Amounts { unit, foot: 0, top, logarithmic: false, ticks: vec![0, top] }
     }
 
+    /// The same with round ticks below it.
+    pub fn tight(most: u64, unit: Unit) -> Amounts {
+        let mut round = Amounts::linear(most, unit);
+        if most > 0 {
+            round.ticks.retain(|tick| *tick <= most);
+            round.top = most;
+        }
+        round
+    }
+
     fn linear(most: u64, unit: Unit) -> Amounts {
         // If all values are zero, the axis covers a typical range of the unit.
         let most = match (most, unit) {

@@ -92,12 +92,6 @@ pub(super) fn lay_out(chart: &Chart, theme: &Theme) -> Scene {
     bands.draw(&mut plan, axis_top);
     plan.y += plan.size(0.6);
     flags.draw_key(&mut plan);
-    if plan.left_out > 0 {
-        let (x, size, color) = (plan.margin, plan.text(SIZE), theme.muted);
-        let baseline = plan.y + size * 1.3;
-        plan.words(&format!("{} names left out for lack of space", plan.left_out), x, baseline, size, color);
-        plan.y = baseline + size * 0.4;
-    }
     plan.scene.limit_hints(HINTS);
     plan.scene.height = (plan.y + MARGIN * 0.7).ceil();
     plan.scene

@@ -120,10 +120,7 @@ impl Bands {
     pub fn draw(&self, plan: &mut Plan<'_>, bottom: f64) {
         let (height, size) = (Bands::row_height(plan), plan.text(SIZE));
         for band in &self.bands {
-            let Some((row, x)) = band.at else {
-                plan.left_out += 1;
-                continue;
-            };
+            let Some((row, x)) = band.at else { continue };
             let foot = bottom - row as f64 * height;
             let right = band.right.max(band.left + BAR).min(plan.right.max(band.right));
             plan.scene.rectangle(Area::new(band.left, foot - 3.0, right, foot - 0.5), plan.theme.fault());

@@ -182,9 +182,9 @@ impl Bars {
             }
         }
         for (kind, words, area) in outside {
-            let placed = label_beside(plan, &words, &area, label_row, room)
-                || label_inside(plan, kind, &words, &area, &breaks, true);
-            plan.left_out += usize::from(!placed);
+            if !label_beside(plan, &words, &area, label_row, room) {
+                label_inside(plan, kind, &words, &area, &breaks, true);
+            }
         }
     }
 }

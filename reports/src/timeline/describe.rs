@@ -1,5 +1,7 @@
 //! The alternative text of a timeline: what the picture shows, in a few sentences.
 
+use std::collections::BTreeMap;
+
 use super::model::{PodState, Timeline};
 use crate::duration::short;
 use crate::font::one_line;
@@ -39,13 +41,12 @@ pub(crate) fn list(heading: &str, names: impl Iterator<Item = String>) -> String
 
 /// The number of pods in each state at the end.
 fn states(timeline: &Timeline) -> Vec<(&'static str, usize)> {
-    let last = |state: PodState| {
-        let ends = |pod: &&super::PodBar| {
-            pod.segments
-                .iter()
-                .any(|part| part.state == state && part.start <= timeline.end && part.end >= timeline.end)
-        };
-        timeline.pods.iter().filter(ends).map(|pod| pod.count).sum()
-    };
-    PodState::ALL.into_iter().map(|state| (state.title(), last(state))).filter(|(_, count)| *count > 0).collect()
+    let mut numbers: BTreeMap<(Option<usize>, &str), usize> = BTreeMap::new();
+    for pod in &timeline.pods {
+        for part in pod.segments.iter().filter(|part| part.start <= timeline.end && part.end >= timeline.end) {
+            let place = PodState::ALL.iter().position(|state| *state == part.state);
+            *numbers.entry((place, timeline.state_title(part))).or_default() += pod.count;
+        }
+    }
+    numbers.into_iter().map(|((_, title), count)| (title, count)).collect()
 }

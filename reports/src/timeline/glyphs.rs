@@ -176,9 +176,9 @@ impl Glyphs {
         for glyph in order {
             let area = glyph.area(plan, style, top);
             let count = format!("×{}", glyph.count);
-            let placed = label_beside(plan, &glyph.text(), &area, label_row, room)
-                || (glyph.count > 1 && label_beside(plan, &count, &area, label_row, room));
-            plan.left_out += usize::from(!placed);
+            if !label_beside(plan, &glyph.text(), &area, label_row, room) && glyph.count > 1 {
+                label_beside(plan, &count, &area, label_row, room);
+            }
         }
     }
 }

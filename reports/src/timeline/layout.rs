@@ -41,8 +41,6 @@ pub(crate) struct Plan<'a> {
     pub y: f64,
     /// Positions of the vertical lines of marks. [px]
     pub mark_lines: Vec<f64>,
-    /// Number of labels that did not fit.
-    pub left_out: usize,
 }
 
 /// Lays out the chart.
@@ -112,7 +110,7 @@ impl<'a> Plan<'a> {
             axis.pieces().iter().flat_map(|part| [(part.start, part.left), (part.end, part.right)]).collect();
         let clock = Clock::until(timeline.end);
         let (margin, y, mark_lines) = (MARGIN, MARGIN * 0.8, Vec::new());
-        Plan { timeline, theme, scene, axis, clock, margin, left, right, y, mark_lines, left_out: 0 }
+        Plan { timeline, theme, scene, axis, clock, margin, left, right, y, mark_lines }
     }
 
     /// A size relative to the theme's font size. [px]

@@ -1,8 +1,10 @@
-//! The legend: explains the signs that occur in the chart, and counts omitted labels.
+//! The legend: explains the signs that occur in the chart.
+
+use std::collections::BTreeSet;
 
 use super::glyphs;
 use super::layout::Plan;
-use super::model::{PodState, Segment, SpanKind, TickKind};
+use super::model::{PodState, SpanKind, TickKind};
 use crate::canvas::{Anchor, Area, Text};
 use crate::font::{self, Weight};
 use crate::theme::Color;
@@ -53,12 +55,17 @@ fn activities(plan: &Plan<'_>) -> Vec<Item> {
 }
 
 fn pods(plan: &Plan<'_>) -> Vec<Item> {
-    let shown = |state: PodState, part: &Segment| part.state == state && plan.shows(part.start, part.end);
-    let occurs =
-        |state: &PodState| plan.timeline.pods.iter().any(|pod| pod.segments.iter().any(|part| shown(*state, part)));
-    let states = PodState::ALL.into_iter().filter(occurs);
-    let mut items: Vec<Item> =
-        states.map(|state| Item::Swatch(plan.theme.pod(state), state.is_running(), state.title())).collect();
+    let segments =
+        plan.timeline.pods.iter().flat_map(|pod| &pod.segments).filter(|part| plan.shows(part.start, part.end));
+    let states: BTreeSet<(PodState, &str)> =
+        segments.map(|part| (part.state, plan.timeline.state_title(part))).collect();
+    let swatch = |state: PodState| {
+        let mut titles = states.iter().filter(|one| one.0 == state).map(|one| one.1);
+        let first = titles.next()?;
+        let title = if titles.next().is_some() { "failed, node down" } else { first };
+        Some(Item::Swatch(plan.theme.pod(state), state.is_running(), title))
+    };
+    let mut items: Vec<Item> = PodState::ALL.into_iter().filter_map(swatch).collect();
     if !items.is_empty() {
         items.insert(0, Item::Heading("Pods"));
     }
@@ -78,10 +85,6 @@ fn notes(plan: &Plan<'_>) -> Vec<Item> {
         } else {
             items.extend([Item::Break("idle time cut out".to_owned()), Item::Note(scale.to_owned())]);
         }
-    }
-    if plan.left_out > 0 && !plan.theme.compact {
-        let noun = if plan.left_out == 1 { "label" } else { "labels" };
-        items.push(Item::Note(format!("{} {noun} left out for lack of space", plan.left_out)));
     }
     items
 }

@@ -133,10 +133,7 @@ impl Flags {
         let height = Flags::row_height(plan);
         let size = plan.text(SIZE);
         for flag in &self.flags {
-            let Some(row) = flag.row else {
-                plan.left_out += 1;
-                continue;
-            };
+            let Some(row) = flag.row else { continue };
             let top = bottom - (row + 1) as f64 * height;
             let area = Area::new(flag.left(), top + 1.5, flag.left() + flag.width, top + height - 1.5);
             plan.scene.line((flag.x, area.top), (flag.x, bottom), 1.5, plan.theme.mark);

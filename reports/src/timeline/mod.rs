@@ -3,8 +3,7 @@
 //! From top to bottom: title, the script's marks as flags, the time axis, a lane per component grouped by part of the
 //! cluster, a bar per pod grouped by node or owner, the legend. The height depends on the content.
 //!
-//! Nothing may overlap: a label that does not fit is shortened or left out, and the SVG still shows it on hover. Labels
-//! that are left out are counted in the legend.
+//! Nothing may overlap: a label that does not fit is shortened or left out, and the SVG still shows it on hover.
 //!
 //! * [`model`] – the content, as plain values.
 //! * `axis` – maps instants to positions; cuts out idle periods.

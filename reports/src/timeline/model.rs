@@ -28,6 +28,20 @@ pub struct Timeline {
     pub bands: Vec<Band>,
 }
 
+impl Timeline {
+    /// The name of a pod's state. One that has failed just as machines went down has lost its node.
+    pub(crate) fn state_title(&self, segment: &Segment) -> &'static str {
+        let is_cause = |band: &Band| {
+            band.start == segment.start && ["node/", "zone/"].iter().any(|kind| band.label.starts_with(kind))
+        };
+        if segment.state == PodState::Failed && self.bands.iter().any(is_cause) {
+            "node down"
+        } else {
+            segment.state.title()
+        }
+    }
+}
+
 /// A component and its activity.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lane {

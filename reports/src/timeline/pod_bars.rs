@@ -274,7 +274,7 @@ impl Pods {
             for segment in stacking_order(plan, pod) {
                 let area = draw_segment(plan, pod, segment, (top + air, top + height - air));
                 if self.density.states {
-                    write_state(plan, segment.state, &area, &mut room);
+                    write_state(plan, segment, &area, &mut room);
                 }
             }
             top += height;
@@ -289,18 +289,19 @@ fn draw_segment(plan: &mut Plan<'_>, pod: &PodBar, segment: &Segment, (top, bott
     plan.scene.rectangle(area, plan.theme.pod(segment.state));
     let length = duration::short(segment.end.saturating_sub(segment.start));
     let (start, end) = (plan.instant_text(segment.start), plan.instant_text(segment.end));
-    plan.scene.hint(area, format!("{}: {}\n{start} – {end} ({length})", pod.name, segment.state.title()));
+    plan.scene.hint(area, format!("{}: {}\n{start} – {end} ({length})", pod.name, plan.timeline.state_title(segment)));
     area
 }
 
-fn write_state(plan: &mut Plan<'_>, state: PodState, area: &Area, room: &mut Room) {
+fn write_state(plan: &mut Plan<'_>, segment: &Segment, area: &Area, room: &mut Room) {
+    let (state, title) = (segment.state, plan.timeline.state_title(segment));
     let size = plan.text(STATE_SIZE);
     let (left, right) = widest_clear(area.left, area.right, &plan.breaks());
-    let width = plan.theme.fonts.text_width(state.title(), size, Weight::Regular) + 10.0;
+    let width = plan.theme.fonts.text_width(title, size, Weight::Regular) + 10.0;
     let fits = width <= right - left && room.take(Area { left, right: left + width, ..*area });
     if fits && area.bottom - area.top >= size * (font::ASCENT + font::DESCENT) {
         let baseline = (area.top + area.bottom + font::CAPITAL * size) / 2.0;
-        plan.words(state.title(), left + 5.0, baseline, size, plan.theme.pod(state).text_on());
+        plan.words(title, left + 5.0, baseline, size, plan.theme.pod(state).text_on());
     }
 }
 

@@ -4,9 +4,12 @@ use super::{MARGIN, Plan};
 use crate::canvas::{Anchor, Area};
 use crate::duration::{Clock, HOUR, MILLISECOND, MINUTE, SECOND};
 use crate::lesson::Period;
+use crate::lesson::model::Chart;
 
 /// Width of a break. [px]
 const BREAK: f64 = 22.0;
+/// Width of the states in which a run ends. [px]
+const TAIL: f64 = 18.0;
 
 pub(super) struct Axis {
     /// The periods that are shown, each with the position of its start. [px]
@@ -19,11 +22,13 @@ pub(super) struct Axis {
 }
 
 impl Axis {
-    pub fn new((start, end): Period, idle: &[Period], (left, right): (f64, f64)) -> Axis {
+    pub fn new(chart: &Chart, (left, right): (f64, f64)) -> Axis {
+        let ((start, end), idle) = (chart.shown, &chart.idle);
+        let tail = if chart.is_last { TAIL } else { 0.0 };
         let starts = [start].into_iter().chain(idle.iter().map(|cut| cut.1));
         let periods: Vec<Period> = starts.zip(idle.iter().map(|cut| cut.0).chain([end])).collect();
         let length: u64 = periods.iter().map(|period| period.1.saturating_sub(period.0)).sum();
-        let scale = (right - left - BREAK * idle.len() as f64) / length.max(1) as f64;
+        let scale = (right - left - tail - BREAK * idle.len() as f64) / length.max(1) as f64;
         let mut x = left;
         let placed = periods.into_iter().map(|period| {
             let next = x + period.1.saturating_sub(period.0) as f64 * scale + BREAK;
@@ -34,13 +39,16 @@ impl Axis {
 
     /// The position of an instant; one that is not shown is at the nearest edge before it. [px]
     pub fn x(&self, at: u64) -> f64 {
+        if self.windows.last().is_some_and(|(period, _)| at >= period.1) {
+            return self.right;
+        }
         let window = self.windows.iter().rfind(|(period, _)| period.0 <= at);
         window.map_or(self.left, |(period, x)| x + (at.min(period.1).saturating_sub(period.0)) as f64 * self.scale)
     }
 
     /// Instants and their positions; the scale is linear between them.
     pub fn instants(&self) -> Vec<(u64, f64)> {
-        self.windows.iter().flat_map(|((start, end), x)| [(*start, *x), (*end, self.x(*end))]).collect()
+        self.windows.iter().flat_map(|((start, end), x)| [(*start, *x), (*end, self.x(end - 1))]).collect()
     }
 
     /// A round distance of ticks that is at least `room` wide. [ns]

@@ -114,7 +114,12 @@ impl Plan<'_> {
             moments.iter().filter(|moment| moment.failed).chain(moments.iter().filter(|moment| !moment.failed));
         for moment in failed_first {
             let (left, right) = self.extent(moment);
-            let after = if moment.waits { left + 2.0 * radius } else { right } + AIR;
+            let is_inside = moment.waits
+                && moment
+                    .labels
+                    .iter()
+                    .any(|label| left + 2.0 * radius + AIR + self.width(label) < right - radius && label.contains(' '));
+            let after = if is_inside { left + 2.0 * radius } else { right } + AIR;
             let fits = |from: f64, width: f64| {
                 from >= self.axis.left
                     && from + width <= self.scene.width - AIR
@@ -125,12 +130,14 @@ impl Plan<'_> {
             let to_the_left = moment.labels.iter().map(|label| (label, left - AIR - self.width(label)));
             let to_the_left = to_the_left.filter(|(_, from)| is_free(&taken, (from - 2.0 * self.size, *from)));
             let mut places: Vec<(&String, f64)> = to_the_right.chain(to_the_left).collect();
-            places.retain(|(label, from)| fits(*from, self.width(label)));
+            places.retain(|(label, from)| {
+                fits(*from, self.width(label)) && (!is_inside || from + self.width(label) < right)
+            });
             let longest = places.iter().map(|(label, _)| label.len()).max();
             let Some((label, from)) = places.into_iter().find(|(label, _)| Some(label.len()) == longest) else {
                 continue;
             };
-            match moment.waits && from == after {
+            match is_inside && from == after {
                 true => self.write(label, (from, middle), Anchor::Start, theme.ink),
                 false => self.write_clear(label, (from, middle), if moment.failed { theme.fault() } else { theme.ink }),
             }

@@ -8,6 +8,8 @@ mod plots;
 
 use std::collections::BTreeMap;
 
+use kernel::sort::SharedSort;
+
 use self::axis::Axis;
 use super::model::{Body, Chart, Row};
 use super::{overlap, words};
@@ -15,7 +17,7 @@ use crate::canvas::{Anchor, Area, Scene, Text};
 use crate::font::{self, Weight};
 use crate::meanings::Tone;
 use crate::theme::{Color, Theme};
-use crate::timeline::list;
+use crate::timeline::{Mark, list};
 
 /// [px]
 const MARGIN: f64 = 26.0;
@@ -23,6 +25,8 @@ const MARGIN: f64 = 26.0;
 const ROW: (f64, f64) = (1.36, 2.1);
 /// Limit on the entries of the legend.
 const LEGEND: usize = 8;
+/// Limit on the marks that are drawn.
+const MARKS: usize = 10;
 /// Limit on the hover texts of an SVG. [bytes]
 const HINTS: usize = 20_000;
 
@@ -59,7 +63,7 @@ fn lay_out(chart: &Chart, theme: &Theme, unit: f64, names_above: bool) -> Scene 
     let (width, size) = (f64::from(theme.width), theme.text(0.94));
     let scene =
         Scene::new(width, 0.0, theme.background, &chart.title).with_fonts(&theme.fonts).described(describe(chart));
-    let axis = Axis::new(chart.shown, &chart.idle, (MARGIN + gutter(chart, theme, size, names_above), width - MARGIN));
+    let axis = Axis::new(chart, (MARGIN + gutter(chart, theme, size, names_above), width - MARGIN));
     let mut plan = Plan { chart, theme, scene, axis, size, meanings: BTreeMap::new(), joined: joined(chart) };
     let y = plan.heading();
     let (flags, top) = plan.flags(y);
@@ -116,7 +120,7 @@ fn gutter(chart: &Chart, theme: &Theme, size: f64, names_above: bool) -> f64 {
         Body::Lane(_) if row.aside.is_empty() || !is_wide => measure(&row.name) + size * 0.7,
         Body::Lane(_) => measure(&row.name) + measure(&row.aside) + size * 1.4,
     };
-    chart.rows.iter().map(whole).fold(size * 0.6, f64::max).min(width * if is_wide { 0.25 } else { 0.3 }).round()
+    chart.rows.iter().map(whole).fold(size * 0.6, f64::max).min(width * if is_wide { 0.28 } else { 0.3 }).round()
 }
 
 /// The colours that are replaced by a related one if the legend would be too long.
@@ -235,39 +239,50 @@ impl Plan<'_> {
     /// Draws the marks that fit on two lines. Returns where the line of each begins, and the top of what follows.
     fn flags(&mut self, top: f64) -> (Vec<(f64, f64)>, f64) {
         let (size, height, theme) = (self.size, self.size * 1.4, self.theme);
-        let (mut ends, mut lines, mut used) = ([f64::MIN; 2], Vec::new(), 0.0);
-        let marks = &self.chart.marks;
-        for (number, mark) in marks.iter().enumerate() {
-            let x = self.axis.x(mark.at);
-            let whole = self.width(&mark.label).min(size * 17.0);
-            let Some(tier) = ends.iter().position(|end| *end + 4.0 <= x) else { continue };
-            // A label ends before the next mark that will need its line.
-            let next = marks
-                .get(number + 2 - tier)
-                .map(|next| self.axis.x(next.at) - 14.0)
-                .filter(|next| next - x > size * 5.0);
-            let right =
-                next.filter(|_| tier == 1 || marks.len() > number + 2).unwrap_or(f64::MAX).min(self.scene.width - 4.0);
-            let flips = x + whole + 10.0 > self.scene.width - 4.0 && x - whole - 14.0 > ends[tier].max(0.0);
-            let room = if flips { whole } else { whole.min(right - x - 10.0) };
-            let label = theme.fonts.shorten_end(&mark.label, room + 0.1, size, Weight::Regular);
-            if label.chars().count() < mark.label.chars().count().min(5) {
-                continue;
-            }
-            let (width, y) = (self.width(&label) + 10.0, top + tier as f64 * (height + 3.0));
-            let left = if flips { x - width } else { x };
-            let area = Area::new(left, y, left + width, y + height);
+        let mut marks: Vec<&Mark> = self.chart.marks.iter().collect();
+        marks.shared_sort_by_key(|mark| mark.at.abs_diff(self.chart.focus));
+        marks.truncate(MARKS);
+        let poles: Vec<f64> = marks.iter().map(|mark| self.axis.x(mark.at)).collect();
+        let (mut placed, mut lines): (Vec<Area>, Vec<(f64, f64)>) = (Vec::new(), Vec::new());
+        for (number, (mark, x)) in marks.iter().zip(poles.iter().copied()).enumerate() {
+            let labels = [22.0, 13.0, 8.0]
+                .map(|letters| theme.fonts.shorten_end(&mark.label, size * letters, size, Weight::Regular));
+            let places = labels
+                .iter()
+                .flat_map(|label| [(0.0, false), (0.0, true), (1.0, false), (1.0, true)].map(|place| (label, place)));
+            let areas = places.map(|(label, (tier, flips))| {
+                let (width, y) = (self.width(label) + 10.0, top + tier * (height + 3.0));
+                let left = if flips { x - width } else { x };
+                (label, Area::new(left, y, left + width, y + height))
+            });
+            let free: Vec<(&String, Area)> = areas
+                .filter(|(_, area)| {
+                    let inside = area.left >= 2.0 && area.right <= self.scene.width - 2.0;
+                    inside && !placed.iter().any(|other| other.overlaps(&area.grown(4.0, 0.0)))
+                })
+                .collect();
+            // A place that leaves the other marks theirs comes first.
+            let is_polite = |area: &Area| !poles[number + 1..].iter().any(|pole| area.grown(4.0, 0.0).crosses(*pole));
+            let polite = free.iter().find(|(label, area)| {
+                Some(label) == free.first().map(|first| &first.0) && area.top == top && is_polite(area)
+            });
+            let Some((label, area)) = polite.or(free.first()).copied() else { continue };
             self.scene.rectangle(area, theme.mark.at(13).over(theme.background));
-            self.scene.line((x, y), (x, y + height), 2.5, theme.mark);
-            self.write(&label, (left + 5.0, y + height / 2.0), Anchor::Start, theme.ink);
-            if label != mark.label {
+            self.scene.line((x, area.top), (x, area.bottom), 2.5, theme.mark);
+            self.write(label, (area.left + 5.0, area.top + height / 2.0), Anchor::Start, theme.ink);
+            if *label != mark.label {
                 self.scene.needed_hint(area, mark.label.clone());
             }
-            ends[tier] = area.right;
-            used = f64::max(used, y + height + size * 0.35 - top);
-            lines.push(x);
+            placed.push(area);
+            lines.push((x, area.bottom));
         }
-        (lines.into_iter().map(|x| (x, top + used - size * 0.35)).collect(), top + used)
+        let bottom = placed.iter().map(|area| area.bottom).fold(top, f64::max);
+        for (x, from) in &mut lines {
+            if placed.iter().any(|area| area.top > *from && area.crosses(*x)) {
+                *from = bottom;
+            }
+        }
+        (lines, if placed.is_empty() { top } else { bottom + size * 0.35 })
     }
 
     fn name(&mut self, row: &Row, (top, bottom): (f64, f64), above: bool) {
@@ -298,7 +313,10 @@ impl Plan<'_> {
         } else {
             self.write(&name, (MARGIN, middle), Anchor::Start, theme.ink);
         }
-        if !row.aside.is_empty() && self.width(&name) + self.width(&row.aside) + size * 0.5 <= right - MARGIN {
+        let fits = |row: &Row| {
+            row.aside.is_empty() || self.width(&row.name) + self.width(&row.aside) + size * 0.5 <= right - MARGIN
+        };
+        if !row.aside.is_empty() && self.chart.rows.iter().filter(|other| other.group == row.group).all(fits) {
             self.write_clear(&row.aside, (right - self.width(&row.aside), middle), theme.muted);
         }
     }
@@ -326,7 +344,9 @@ impl Plan<'_> {
         let (size, theme) = (self.size, self.theme);
         let (mut x, mut y) = (MARGIN, top);
         for (tone, meanings) in std::mem::take(&mut self.meanings) {
-            let label = meanings.iter().take(3).copied().collect::<Vec<_>>().join(" / ");
+            let is_implied = |word: &str| meanings.iter().any(|other| *other != word && word.ends_with(other));
+            let label =
+                meanings.iter().copied().filter(|word| !is_implied(word)).take(3).collect::<Vec<_>>().join(", ");
             let width = size * 1.35 + self.width(&label);
             if x == MARGIN || x + width > self.scene.width - MARGIN {
                 (x, y) = (MARGIN, y + size * 1.35);

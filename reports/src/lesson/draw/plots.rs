@@ -18,10 +18,11 @@ pub(super) fn ticks(plot: &Plot, shown: Period) -> (Amounts, Vec<(u64, String)>)
     let amounts = match plot.unit {
         Unit::Duration => Amounts::fit(plot.curves.iter().flat_map(|curve| curve.values(shown)), plot.unit),
         Unit::Count if plot.values.is_some() => Amounts::up_to(most, plot.unit),
-        unit => Amounts::fit([most].into_iter(), unit),
+        unit => Amounts::tight(most, unit),
     };
-    let every = (amounts.ticks.len() - 1).div_ceil((plot.height as usize / 2).max(1)).max(1);
-    let values = amounts.ticks.iter().rev().step_by(every).filter(|_| plot.height > 1.0);
+    let every =
+        (amounts.ticks.len() - 1).div_ceil((plot.height / 1.4) as usize + usize::from(plot.height < 1.4)).max(1);
+    let values = amounts.ticks.iter().step_by(every).filter(|_| plot.height > 1.0);
     let labels = values.map(|value| (*value, amounts.label(*value))).collect();
     (amounts, labels)
 }
@@ -62,8 +63,11 @@ impl Plan<'_> {
         // Each layer is drawn down to the floor, the highest first, so that no seam shows between two.
         for (layer, steps) in plot.layers.iter().zip(plot.stacked(self.chart.shown)).rev() {
             let own = cropped(&layer.steps, self.chart.shown);
-            let width: f64 =
-                self.plateaus(&own).filter(|(.., value)| *value > 0).map(|(left, right, _)| right - left).sum();
+            let width: f64 = self
+                .plateaus(&own)
+                .filter(|(.., value)| *value > 0)
+                .map(|(left, right, _)| right - left)
+                .fold(0.0, f64::max);
             let color = self.color(layer.tone, if width >= 3.0 { layer.meaning } else { "" });
             let corners = self
                 .plateaus(&steps)
@@ -78,8 +82,9 @@ impl Plan<'_> {
         field.ink = drawn.concat();
         self.notes(plot, &mut field);
         self.values(plot, &mut field);
-        for (curve, points) in plot.curves.iter().zip(&drawn).filter(|(curve, _)| !curve.label.is_empty()) {
-            self.curve_label(curve, points, plot, &mut field);
+        for (number, curve) in plot.curves.iter().enumerate().filter(|(_, curve)| !curve.label.is_empty()) {
+            let others = [&drawn[..number], &drawn[number + 1..]].concat().concat();
+            self.curve_label(curve, [&drawn[number], &others], plot, &mut field);
         }
     }
 
@@ -157,7 +162,8 @@ impl Plan<'_> {
                 if plot.height > 1.0 { field.bottom - self.size * 0.6 } else { (field.top + field.bottom) / 2.0 };
             let labels = [format!("{}{unit}", thousands(value)), thousands(value)];
             let fits = |label: &&String| {
-                left + self.width(label) + 8.0 <= right && field.is_free(&self.area(label, left + 6.0, middle))
+                left + self.width(label) + self.size * 0.9 <= right
+                    && field.is_free(&self.area(label, left + 6.0, middle))
             };
             let Some(label) =
                 labels.iter().find(fits).filter(|_| value > 0 || *at > self.chart.shown.0 || steps.len() == 1)
@@ -178,19 +184,19 @@ impl Plan<'_> {
     }
 
     /// Writes the name of a line where it is near to that line, and far from the others.
-    fn curve_label(&mut self, curve: &Curve, points: &[(f64, f64)], plot: &Plot, field: &mut Field) {
+    fn curve_label(&mut self, curve: &Curve, [points, others]: [&[(f64, f64)]; 2], plot: &Plot, field: &mut Field) {
         let (width, size) = (self.width(&curve.label), self.size);
         let stacked = plot.stacked(self.chart.shown).pop().unwrap_or_default();
         let filled: Vec<Area> = self
             .plateaus(&stacked)
             .map(|(left, right, value)| Area::new(left, field.y(value), right, field.bottom))
             .collect();
+        let distance = |points: &[(f64, f64)], area: &Area| {
+            let from = |(x, y): &(f64, f64)| (area.left - x).max(x - area.right).max(area.top - y).max(y - area.bottom);
+            points.iter().map(from).fold(f64::MAX, f64::min)
+        };
         let mut best: Option<(f64, (f64, f64))> = None;
         for (x, y) in points.iter().step_by((points.len() / 60).max(1)) {
-            // Lines that run together cannot be named there.
-            let together =
-                field.ink.iter().filter(|other| (other.0 - x).abs() < size && (other.1 - y).abs() < size).count();
-            let own = points.iter().filter(|other| (other.0 - x).abs() < size && (other.1 - y).abs() < size).count();
             for place in [
                 (x + 6.0, y - size * 0.75),
                 (x + 6.0, y + size * 0.8),
@@ -199,7 +205,7 @@ impl Plan<'_> {
             ] {
                 let area = self.area(&curve.label, place.0, place.1);
                 let covers = filled.iter().any(|filled| filled.bottom > filled.top && filled.overlaps(&area));
-                let cost = f64::from(u8::from(together > own)) * 3.0
+                let cost = f64::from(u8::from(distance(others, &area) < distance(points, &area) + 4.0)) * 3.0
                     + f64::from(u8::from(covers))
                     + (x - self.axis.left) / self.axis.right / 2.0;
                 if best.is_none_or(|best| cost < best.0) && self.has_room(field, &area) {

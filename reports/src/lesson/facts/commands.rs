@@ -65,6 +65,7 @@ pub(in crate::lesson) struct Write {
 /// A write that the API server did not carry out.
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Refusal {
+    pub at: u64,
     pub code: u16,
     pub reason: String,
     pub kind: Kind,
@@ -151,7 +152,7 @@ impl Reader {
                 let Some(command) = self.running.get(to).map(|place| &mut self.commands[*place]) else { return };
                 let (kind, eviction) = (*kind, *subresource == Subresource::Eviction);
                 if *code >= 400 && command.refusals.len() < REQUESTS {
-                    command.refusals.push(Refusal { code: *code, reason: reason.to_string(), kind, eviction });
+                    command.refusals.push(Refusal { at, code: *code, reason: reason.to_string(), kind, eviction });
                 } else if *code < 400 && command.writes.len() < REQUESTS && !command.line.contains("--dry-run=server") {
                     command.writes.push(Write {
                         at,

@@ -14,7 +14,7 @@ use protocol::trace::{Note, What};
 use trace_file::jsonl::agent_name;
 
 use super::deeds;
-use crate::from_trace::PRESSURES;
+use crate::from_trace::{PRESSURES, nodes_without_power};
 use crate::lesson::model::Bar;
 use crate::lesson::{Period, overlap};
 use crate::meanings::Tone;
@@ -22,7 +22,8 @@ use crate::series::Panel;
 
 /// The end of a period that has not ended yet.
 const OPEN: u64 = u64::MAX;
-const ZONE: &str = "topology.kubernetes.io/zone";
+/// The meaning of the bar of a node that accepts no new pods.
+pub(in crate::lesson) const CORDONED: &str = "cordoned";
 
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Component {
@@ -238,22 +239,16 @@ impl Assembly<'_> {
 
     /// Adds a fault if it is a loss of power; returns its nodes.
     fn power_loss(&mut self, fault: &str, periods: &[Period]) -> Vec<String> {
-        let (part, name, nodes) = match fault.strip_suffix(" down").and_then(|subject| subject.split_once('/')) {
-            Some(("node", node)) => (Part::Node, node.to_owned(), vec![node.to_owned()]),
-            Some(("zone", zone)) => (Part::Zone, format!("zone {zone}"), self.zone(zone)),
-            _ => return Vec::new(),
-        };
+        let nodes: Vec<String> = nodes_without_power(fault, self.setup).into_iter().map(str::to_owned).collect();
+        let subject = fault.trim_end_matches(" down");
+        let (part, name) = subject
+            .strip_prefix("node/")
+            .map_or((Part::Zone, subject.replacen('/', " ", 1)), |node| (Part::Node, node.to_owned()));
         if !nodes.is_empty() {
             let place = self.place(part, &name);
             periods.iter().for_each(|period| self.outage(place, *period, "without power").nodes = nodes.clone());
         }
         nodes
-    }
-
-    fn zone(&self, zone: &str) -> Vec<String> {
-        let nodes = self.setup.nodes.iter();
-        let nodes = nodes.filter(|spec| spec.labels.iter().any(|(key, value)| &**key == ZONE && &**value == zone));
-        nodes.map(|spec| spec.name.to_string()).collect()
     }
 
     fn process(&mut self, agent: Agent, process: &Process, (injected, off): (&[Period], &[Period]), full: bool) {
@@ -316,7 +311,7 @@ impl Assembly<'_> {
     fn node(&mut self, name: &str, node: &Node) {
         let not_ready: Vec<Period> = node.not_ready.iter().map(|period| self.closed(*period)).collect();
         let mut bars: Vec<Bar> =
-            node.cordoned.iter().map(|period| Bar::new(self.closed(*period), Tone::Waiting, "cordoned")).collect();
+            node.cordoned.iter().map(|period| Bar::new(self.closed(*period), Tone::Waiting, CORDONED)).collect();
         for (pressure, periods) in &node.pressures {
             bars.extend(
                 periods

@@ -13,9 +13,12 @@ use trace_file::jsonl::agent_name;
 
 use super::commands::stores;
 use crate::lesson::Period;
+use crate::lesson::words::{count, noun};
 
 /// Limit on the entries of one deed. Beyond it, neighbours are joined.
 const ENTRIES: usize = 4_000;
+/// All members of etcd as one actor.
+pub(in crate::lesson) const ETCD: Agent = Agent::Etcd(u8::MAX);
 
 /// A component that writes objects. All kubelets are one.
 #[derive(Clone, Debug)]
@@ -39,6 +42,35 @@ pub(in crate::lesson) enum Deed {
     Starts,
     Stops,
     Updates,
+    /// etcd has stored a change.
+    Stores,
+}
+
+impl Deed {
+    /// In a few words, and in fewer.
+    pub fn phrase(self, kind: Kind, number: usize) -> (String, String) {
+        let counted = |verb: &str, noun: &str| (format!("{verb} {}", count(number, noun)), verb.to_owned());
+        // The number of writes is not that of objects.
+        let repeated = |verb: &str| (format!("{verb} {}", noun(kind)), verb.to_owned());
+        match self {
+            Deed::Evicts => counted("evicts", "pod"),
+            Deed::Deletes => counted("deletes", noun(kind)),
+            Deed::Creates => counted("creates", noun(kind)),
+            Deed::Binds => counted("binds", "pod"),
+            Deed::Starts => counted("starts", "container"),
+            Deed::Stops => counted("stops", "pod"),
+            Deed::Stores => (format!("stores {}", count(number, "change")), format!("stores {number}")),
+            Deed::FailsToCreate => ("cannot create a pod".to_owned(), "fails".to_owned()),
+            Deed::FindsNoNode => ("no node fits".to_owned(), "no node".to_owned()),
+            Deed::Scales => repeated("scales"),
+            Deed::Updates => repeated("updates"),
+            Deed::Empties => (format!("deletes all {}", kind.plural()), "deletes".to_owned()),
+        }
+    }
+
+    pub fn is_failure(self) -> bool {
+        matches!(self, Deed::FailsToCreate | Deed::FindsNoNode)
+    }
 }
 
 /// One deed, done to objects of one kind.
@@ -64,6 +96,10 @@ impl Reader {
                     Some(deed) => (*to, deed, *kind),
                     None => return,
                 }
+            }
+            // Heartbeats and Events are stored all the time.
+            What::Committed { .. } if !matches!(kind, Kind::Lease | Kind::Event | Kind::Node) => {
+                (ETCD, Deed::Stores, Kind::Pod)
             }
             What::Pod { step: PodStep::ContainerStarted, .. } => (note.by, Deed::Starts, Kind::Pod),
             What::Pod { step: PodStep::Terminated, .. } => (note.by, Deed::Stops, Kind::Pod),
@@ -126,7 +162,7 @@ pub(super) fn name(setup: &Setup, agent: Agent) -> String {
     let name = agent_name(setup, agent);
     match agent {
         Agent::Kubelet(_) => if setup.nodes.len() > 1 { "kubelets" } else { "kubelet" }.to_owned(),
-        Agent::Etcd(_) if setup.etcd_members == 1 => "etcd".to_owned(),
+        Agent::Etcd(_) if setup.etcd_members == 1 || agent == ETCD => "etcd".to_owned(),
         Agent::ApiServer(_) => name.replace("kube-apiserver-", "API server ").replace("kube-apiserver", "API server"),
         Agent::ControllerManager(_) => name.trim_start_matches("kube-").replace('-', " "),
         Agent::Scheduler(_) => name.trim_start_matches("kube-").to_owned(),

@@ -11,14 +11,15 @@ mod workloads;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ::objects::Key;
-use kernel::Instant;
+use kernel::{Duration, Instant};
+use protocol::client::Agent;
 use protocol::setup::Setup;
 use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
 
-pub(super) use self::commands::Command;
-pub(super) use self::components::{Component, Outage, Part};
-pub(super) use self::deeds::{Actor, Deed};
+pub(super) use self::commands::{Command, Refusal};
+pub(super) use self::components::{CORDONED, Component, Outage, Part};
+pub(super) use self::deeds::{Actor, Deed, ETCD};
 pub(super) use self::objects::Object;
 pub(super) use self::workloads::{Pod, State, Workload, counts};
 use super::{Period, within};
@@ -29,6 +30,9 @@ use crate::from_trace::{self, Reported};
 use crate::series::Panel;
 use crate::timeline::Mark;
 
+/// A script often ends at the very instant of the change that it has waited for. That last state gets this length, so
+/// that it counts and can be drawn.
+const LAST: Duration = Duration::from_nanos(2);
 /// Limit on the words of marks, notes and expectations that are kept.
 const WORDS: usize = 20_000;
 
@@ -84,6 +88,15 @@ impl Facts {
         self.outages.iter().filter(move |outage| outage.injected && within(outage.period.0, period))
     }
 
+    pub fn is_api_server_down(&self, at: u64) -> bool {
+        let is_server =
+            |outage: &Outage| matches!(self.components[outage.component].part, Part::Process(Agent::ApiServer(_)));
+        self.outages
+            .iter()
+            .take_while(|outage| outage.period.0 <= at)
+            .any(|outage| at < outage.period.1 && is_server(outage))
+    }
+
     pub fn panel(&self, name: &str) -> Option<&Panel> {
         self.panels.iter().find(|panel| panel.name == name)
     }
@@ -116,6 +129,7 @@ pub struct Observer<'a> {
 impl<'a> Observer<'a> {
     /// `present` are the pods that exist when the script starts.
     pub fn new(setup: &'a Setup, zero: Instant, end: Instant, present: &[PresentPod]) -> Self {
+        let end = end + LAST;
         let window = Window { zero, end };
         let mut nodes = Nodes::new(setup, zero, end);
         nodes.start_with(present);

@@ -3,8 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use etcd::EtcdNote;
+use kernel::Instant;
+use kernel::out::RecordId;
 use kernel::sort::SharedSort;
 use objects::{Key, Kind};
+use protocol::client::Agent;
 use protocol::trace::note::{Change, PodStep};
 use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
@@ -23,6 +27,8 @@ use crate::timeline::PodBar;
 const PAUSE: u64 = 300 * MILLISECOND;
 /// Limit on the pods whose incidents are kept.
 const PODS: usize = 200_000;
+/// Limit on the records of reports that are kept.
+const REPORTS: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Workload {
@@ -202,6 +208,12 @@ pub(super) struct Reader {
     incidents: BTreeMap<Key, Vec<(u64, Incidents)>>,
     /// The containers of existing pods that have started.
     started: BTreeMap<Key, BTreeSet<Arc<str>>>,
+    /// Pods whose container has become ready, until their kubelet reports that.
+    reporting: BTreeSet<Key>,
+    /// The records of the way of such reports through etcd, and their pods.
+    report: BTreeMap<RecordId, Key>,
+    /// The pod whose report etcd has applied last, until the API server hears of that.
+    stored: Option<(Key, Instant)>,
 }
 
 impl Reader {
@@ -220,11 +232,15 @@ impl Reader {
             wanted: BTreeMap::new(),
             incidents: BTreeMap::new(),
             started: BTreeMap::new(),
+            reporting: BTreeSet::new(),
+            report: BTreeMap::new(),
+            stored: None,
         }
     }
 
     pub fn take(&mut self, at: u64, record: &Record) {
         self.pods.take(record);
+        self.follow_report(record);
         match (&record.note.what, &record.note.object) {
             (what, Some((Kind::Pod, key))) => self.pod(at, key, what),
             (What::Committed { change, .. }, Some((kind, key))) if self.owners.written(*kind, key).is_some() => {
@@ -238,6 +254,32 @@ impl Reader {
                     steps.push((at, wanted));
                 }
             }
+            _ => {}
+        }
+    }
+
+    /// A script that waits for a pod reads etcd, and may end before the API server hears of the write.
+    fn follow_report(&mut self, record: &Record) {
+        match (&record.note.what, &record.note.object) {
+            (What::Pod { step: PodStep::ContainerReady, .. }, Some((_, key))) => {
+                drop(self.reporting.insert(key.clone()))
+            }
+            (What::Request { from: Agent::Kubelet(_), verb, .. }, Some((Kind::Pod, key)))
+                if verb.mutating() && self.reporting.remove(key) =>
+            {
+                self.report.insert(record.id, key.clone());
+            }
+            (What::Etcd(step), _) => {
+                let Some(key) = self.report.get(&record.cause).cloned() else { return };
+                if matches!(step, EtcdNote::Applied { .. }) {
+                    self.stored = Some((key.clone(), record.at));
+                }
+                self.report.insert(record.id, key);
+                if self.report.len() > REPORTS {
+                    self.report.pop_first();
+                }
+            }
+            (What::Committed { .. }, Some((Kind::Pod, key))) => drop(self.stored.take_if(|(stored, _)| stored == key)),
             _ => {}
         }
     }
@@ -277,7 +319,15 @@ impl Reader {
     }
 
     /// The workloads in the order of their first pods, and the instant from which all their pods are known.
-    pub fn finish(self, commands: &[Command], components: &[Component], outages: &[Outage]) -> (Vec<Workload>, u64) {
+    pub fn finish(
+        mut self,
+        commands: &[Command],
+        components: &[Component],
+        outages: &[Outage],
+    ) -> (Vec<Workload>, u64) {
+        if let Some((key, at)) = &self.stored {
+            self.pods.ready(key, *at);
+        }
         let (merged, bars) = self.pods.finish_with_keys();
         let complete_from = merged.iter().flat_map(|bar| &bar.segments).map(|segment| segment.end).max().unwrap_or(0);
         let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();

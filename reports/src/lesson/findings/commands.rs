@@ -3,23 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::{Key, Kind};
+use protocol::client::Agent;
 
 use super::{Finding, Outcome, Topic};
-use crate::duration::SECOND;
-use crate::lesson::facts::{Command, Facts, Pod, State, Workload};
+use crate::duration::{MILLISECOND, SECOND};
+use crate::lesson::facts::{Actor, Command, Deed, Facts, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, noun, time, times};
 use crate::lesson::{Period, within};
 
 /// A controller has begun to act on a write within this time, if it runs. [ns]
 const REACTION: u64 = SECOND;
-/// The weight of the deletion with which a lesson ends.
-const CLEAN_UP: u32 = 30;
+/// The time from a write to its reply. [ns]
+const REPLY: u64 = 3 * MILLISECOND;
 /// Limit on the commands that are looked at.
 const COMMANDS: usize = 2_000;
 
-/// The lesson `begins` at an instant. A `whole` run may end with a clean-up.
-pub(super) fn findings(facts: &Facts, period: Period, begins: u64, whole: bool) -> Vec<Finding> {
+/// The lesson `begins` at an instant.
+pub(super) fn findings(facts: &Facts, period: Period, begins: u64) -> Vec<Finding> {
     let commands: Vec<&Command> = facts.changes(period).take(COMMANDS).collect();
     let mut named: BTreeMap<&Key, usize> = BTreeMap::new();
     for (place, workload) in facts.workloads.iter().enumerate() {
@@ -32,7 +33,7 @@ pub(super) fn findings(facts: &Facts, period: Period, begins: u64, whole: bool) 
         let mut own: Vec<Finding> = Vec::new();
         for place in touched[number].iter().take(20) {
             let later = commands.iter().zip(&touched).skip(number + 1).find(|(_, touched)| touched.contains(place));
-            let until = later.map_or(period.1, |(later, _)| later.start);
+            let until = later.map_or(period.1, |(later, _)| later.writes.first().map_or(later.start, |write| write.at));
             own.extend(effect(command, &facts.workloads[*place], until).map(|finding| finding.about([*place])));
         }
         own.extend(together(facts, command, &own));
@@ -41,21 +42,33 @@ pub(super) fn findings(facts: &Facts, period: Period, begins: u64, whole: bool) 
         own.extend(refused(command, is_first));
         own.extend(drained(command, period).map(|finding| finding.about(touched[number].iter().copied())));
         own.extend(deleted(facts, command, period));
+        own.extend(failed(command));
         own.extend(stored(command));
-        if whole
-            && command.verb == "delete"
-            && commands[number..].iter().all(|later| later.verb == "delete")
-            && command.start > begins
-        {
-            let is_clean_up = |finding: &&mut Finding| finding.outcome == Outcome::Gone;
-            own.iter_mut().filter(is_clean_up).for_each(|finding| finding.weight = finding.weight.min(CLEAN_UP));
-        }
         if command.start < begins {
             own.iter_mut().for_each(|finding| finding.weight = finding.weight.min(super::SET_UP));
         }
         found.extend(own);
     }
+    found.extend(facts.actors.iter().filter_map(|actor| custom(actor, (begins, period.1))));
     found
+}
+
+/// What a controller of the script has done.
+fn custom(actor: &Actor, period: Period) -> Option<Finding> {
+    let deeds = actor.deeds.iter().filter(|_| matches!(actor.agent, Agent::Custom(_)));
+    let each = deeds.filter_map(|done| {
+        let times = || done.times.iter().filter(|(at, _)| within(at.0, period));
+        let span = (times().next()?.0.0, times().next_back()?.0.1);
+        Some((done.deed, span, done.deed.phrase(done.kind, times().map(|one| one.1).sum()).0))
+    });
+    let each: Vec<(Deed, Period, String)> = each.collect();
+    let span = (each.iter().map(|one| one.1.0).min()?, each.iter().map(|one| one.1.1).max()?);
+    let telling = each.iter().enumerate().filter(|(place, (deed, ..))| *place == 0 || *deed != Deed::Updates);
+    let said = telling.take(3).map(|(place, (deed, _, words))| match words.split_once(' ') {
+        Some((_, object)) if place > 0 && each[place - 1].0 == *deed => object,
+        _ => words.as_str(),
+    });
+    Some(Finding::new(format!("{} {}", actor.name, list(&said.collect::<Vec<_>>())), 46, Topic::Objects, span))
 }
 
 /// The workloads that a command has written, or whose pods. A custom resource often has the name of its workload.
@@ -98,7 +111,17 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
         });
     }
     let written = command.writes.last()?.at;
-    let mut periods = workload.unsettled.iter().filter(|period| period.1 > start);
+    if workload.kind != Kind::Pod && command.writes.iter().all(|write| write.kind == Kind::Pod && !write.deletes) {
+        // Its controller counts pods by their labels.
+        let soon = |at: &u64| within(*at, (start, until.min(written + REACTION)));
+        let new = workload.pods.iter().map(|pod| pod.life().0).find(soon).map(|at| (at, "gets a new pod"));
+        let leaving = workload.pods.iter().filter_map(|pod| Some(pod.first(State::Terminating)?.0)).find(soon);
+        let (at, what) = new.or(leaving.map(|at| (at, "loses a surplus pod")))?;
+        return Some(finding(if new.is_some() { 45 } else { 44 }, at, format!("{name} {what}")));
+    }
+    // The reply to a write may come a little after its first effects.
+    let sent = command.writes.first()?.at.saturating_sub(REPLY).max(start);
+    let mut periods = workload.unsettled.iter().filter(|period| period.1 > sent);
     let first = periods.clone().next().filter(|period| period.0 <= written + REACTION)?;
     let is_old = |pod: &&Pod| pod.life().0 < start;
     let old: BTreeSet<&str> = workload.pods_in((start, start + 1)).map(|pod| pod.version()).collect();
@@ -167,7 +190,17 @@ fn refused(command: &Command, is_first: bool) -> Option<Finding> {
         _ if is_first => 58,
         _ => 32,
     };
-    Some(Finding::new(text, weight, Topic::Command, (command.start, command.end)))
+    Some(Finding::new(text, weight, Topic::Refusal, (command.start, command.end)))
+}
+
+/// That a command had no effect explains what follows it.
+fn failed(command: &Command) -> Option<Finding> {
+    let code = command
+        .code
+        .filter(|_| command.failed() && command.writes.is_empty() && command.refusals.is_empty() && !command.hung())?;
+    let text = format!("{} fails with exit code {code}, and changes nothing", command.name());
+    (command.tool == "kubectl")
+        .then(|| Finding::new(text, 39, Topic::Command, (command.start, command.end)).ending(Outcome::Failed))
 }
 
 fn drained(command: &Command, period: Period) -> Option<Finding> {

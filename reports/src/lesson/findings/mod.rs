@@ -12,15 +12,13 @@ use std::cmp::Reverse;
 
 use kernel::sort::SharedSort;
 
-use super::facts::Facts;
+use super::facts::{Command, Facts};
 use super::{Period, words};
 
 /// Findings that are lighter have no chart of their own in a book, and are no second finding.
 const WORTH: u32 = 25;
 /// The weight of anything that only prepares the lesson.
 const SET_UP: u32 = 20;
-/// Limit on the findings of a chart.
-const KEPT: usize = 12;
 
 #[derive(Clone, Debug)]
 pub(super) struct Finding {
@@ -43,8 +41,12 @@ pub(super) struct Finding {
 pub(super) enum Topic {
     /// The controllers that act on a command.
     Command,
+    /// The API server that refuses one.
+    Refusal,
     Outage,
     Pods,
+    /// Which nodes fit a pod.
+    Scheduling,
     /// Workloads side by side.
     Comparison,
     Objects,
@@ -62,6 +64,8 @@ pub(super) enum Topic {
 enum Outcome {
     Ready,
     Gone,
+    /// It has failed before it sent a write.
+    Failed,
     Other,
 }
 
@@ -91,24 +95,58 @@ impl Finding {
         Finding { workloads: workloads.into_iter().collect(), ..self }
     }
 
+    /// Whether an instant is before it, but so shortly that a chart would show both at one place.
+    pub fn is_just_after(&self, at: u64) -> bool {
+        at < self.period.0 && self.period.0 - at < self.period.1.saturating_sub(self.period.0) / 15
+    }
+
+    /// Whether it says no more than that pods have started.
+    pub fn is_start(&self) -> bool {
+        self.outcome == Outcome::Ready
+    }
+
     pub fn is_worth_a_chart(&self) -> bool {
-        self.weight >= WORTH
+        self.weight >= WORTH && self.outcome != Outcome::Failed
     }
 }
 
 /// The findings of a period, the heaviest first. If it has a `set_up`, that lasts until the first mark or fault.
 pub(super) fn of(facts: &Facts, period: Period, set_up: bool) -> Vec<Finding> {
     let begins = if set_up { lesson_begins(facts, period) } else { period.0 };
-    let mut found = commands::findings(facts, period, begins, set_up);
+    let mut found = commands::findings(facts, period, begins);
     found.extend(pods::findings(facts, period));
     found.extend(outages::findings(facts, period));
     found.extend(quantities::findings(facts, period));
     for finding in found.iter_mut().filter(|finding| finding.period.1 <= begins) {
         finding.weight = finding.weight.min(SET_UP);
     }
-    found.shared_sort_by_key(|finding| (Reverse(finding.weight), finding.period.0));
-    found.truncate(KEPT);
+    let length = |finding: &Finding| finding.period.1.saturating_sub(finding.period.0);
+    found.shared_sort_by_key(|finding| (Reverse(finding.weight), Reverse(length(finding)), finding.period.0));
+    if let Some(first) = found.first().cloned() {
+        // What happens just before the main finding, and is much shorter, could not be seen beside it.
+        found.retain(|finding| {
+            finding.period.1 > first.period.0
+                || !first.is_just_after(finding.period.0)
+                || finding.period == first.period
+        });
+    }
     found
+}
+
+/// The start of the deletions with which a lesson ends, if it has something to show before them.
+pub(super) fn clean_up(facts: &Facts, found: &[Finding], period: Period) -> Option<u64> {
+    let is_clean_up = |finding: &Finding| {
+        let is_tidying = |command: &Command| match command.verb.as_str() {
+            "delete" => command.writes.iter().all(|write| write.kind.definition().is_none()),
+            "label" | "uncordon" | "taint" | "defrag" => command.start > finding.period.1,
+            _ => false,
+        };
+        finding.outcome == Outcome::Gone && facts.changes((finding.period.0, period.1)).all(is_tidying)
+    };
+    let worthy = || found.iter().filter(|finding| finding.is_worth_a_chart());
+    let lesson = worthy().filter(|finding| !is_clean_up(finding)).map(|finding| finding.period.0).max()?;
+    let start = worthy().filter(|finding| is_clean_up(finding)).map(|finding| finding.period.0).min()?;
+    (lesson < start).then_some(start)
 }
 
 /// The first mark or fault; the start of the period if there is none, or if nothing was done after it.
@@ -136,15 +174,26 @@ pub(super) fn headline(facts: &Facts, found: &[Finding], period: Period) -> (Str
             (_, all) => (format!("{} in {length}", words::count(all, "command")), String::new()),
         };
     };
-    (first.text.clone(), second(found).map(|second| second.text.clone()).unwrap_or_default())
+    let second = second(found).map(|second| match (first.text.split_once(": "), second.text.split_once(": ")) {
+        (Some((cause, _)), Some((same, effect))) if cause == same => format!("Also, {effect}"),
+        _ => second.text.clone(),
+    });
+    (first.text.clone(), second.unwrap_or_default())
 }
 
 /// The finding that is written below the title.
 pub(super) fn second(found: &[Finding]) -> Option<&Finding> {
     let first = found.first()?;
-    // How pods start is no news beside a fault.
-    let adds =
-        |other: &&Finding| other.is_worth_a_chart() && other.text != first.text && other.weight + 35 >= first.weight;
+    let adds = |other: &&Finding| {
+        // That pods start is no news beside anything else.
+        let is_routine = other.is_start()
+            && (!matches!(first.topic, Topic::Command | Topic::Refusal)
+                || other.workloads == first.workloads && !first.is_start());
+        let repeats = other.text == first.text
+            || first.topic == Topic::Memory && other.workloads == first.workloads
+            || first.topic == Topic::Latency && other.weight < 60 && other.components == first.components;
+        other.weight >= WORTH && other.weight + 35 >= first.weight && !is_routine && !repeats
+    };
     found.iter().skip(1).find(adds)
 }
 
@@ -153,9 +202,6 @@ fn cause(facts: &Facts, (start, end): Period) -> (String, Option<u64>) {
     let period = (start, end + 1);
     let command =
         facts.changes(period).next_back().map(|command| (command.start, format!(" after {}", command.name())));
-    let fault = facts
-        .faults(period)
-        .last()
-        .map(|outage| (outage.period.0, format!(" with {}", outages::phrase(facts, &[outage]))));
+    let fault = facts.faults(period).last().map(|outage| (outage.period.0, outages::as_cause(facts, outage)));
     command.into_iter().chain(fault).max().map_or((String::new(), None), |(at, text)| (text, Some(at)))
 }

@@ -8,7 +8,7 @@ use protocol::client::Agent;
 
 use super::{Finding, Topic};
 use crate::duration::SECOND;
-use crate::lesson::facts::{Facts, Outage, Part, State, Workload};
+use crate::lesson::facts::{Component, Facts, Outage, Part, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, time};
 use crate::lesson::{Period, overlap, within};
@@ -28,7 +28,15 @@ pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
         let own = match hit.first.injected {
             true if !hit.first.nodes.is_empty() => vec![hit.power_loss()],
             true => {
-                vec![hit.election(), hit.commands(), hit.shortfall(), hit.catching_up(), hit.watches(), hit.lease()]
+                vec![
+                    hit.lost_node(),
+                    hit.election(),
+                    hit.commands(),
+                    hit.shortfall(),
+                    hit.catching_up(),
+                    hit.watches(),
+                    hit.lease(),
+                ]
             }
             false => vec![hit.lease()],
         };
@@ -55,6 +63,14 @@ pub(super) fn phrase(facts: &Facts, group: &[&Outage]) -> String {
     match whole.split_once(" unreachable (") {
         Some((subject, _)) => format!("{subject} unreachable"),
         None => whole,
+    }
+}
+
+/// ` after worker-1 loses power`, ` with etcd down`.
+pub(super) fn as_cause(facts: &Facts, outage: &Outage) -> String {
+    match outage.nodes.is_empty() {
+        true => format!(" with {}", phrase(facts, &[outage])),
+        false => format!(" after {} loses power", facts.components[outage.component].name),
     }
 }
 
@@ -122,8 +138,12 @@ impl Hit<'_> {
         leaders.iter().rfind(|(at, _)| *at < start).filter(|(_, leader)| *leader == Some(member))?;
         let (at, leader) =
             leaders.iter().find_map(|(at, leader)| Some((*at, (*leader)?)).filter(|_| within(*at, (start, end))))?;
-        let what = phrase(self.facts, self.group);
-        let text = format!("The leader fails ({what}): etcd-{leader} is elected {} later", time(at - start));
+        let fails = match self.first.what.split(' ').next() {
+            Some("down") => "goes down",
+            Some("cut") => "is cut off",
+            _ => "fails",
+        };
+        let text = format!("etcd-{leader} is the new leader {} after etcd-{member} {fails}", time(at - start));
         Some(Finding::new(text, 76, Topic::Outage, (start, at)).measured())
     }
 
@@ -141,6 +161,10 @@ impl Hit<'_> {
             .commands_in((start.max(self.asked.0), end))
             .iter()
             .filter(|command| command.failed() || command.hung());
+        // Of two outages at once, the later one has made the difference.
+        let hit = hit.filter(|command| {
+            self.facts.faults((start + 1, command.start + 1)).all(|later| later.period.1 <= command.start)
+        });
         let command = hit.max_by_key(|command| (command.hung(), command.end - command.start))?;
         let took = time(command.end - command.start);
         let (effect, weight) = match (command.hung(), command.failed()) {
@@ -151,14 +175,71 @@ impl Hit<'_> {
             ),
             _ => (format!("{} fails", command.name()), 77),
         };
-        Some(match self.kept() {
-            Some((pods, places)) => {
-                let verb = if pods == 1 { "keeps" } else { "keep" };
-                self.finding(&format!("{effect}, {} {verb} running", count(pods as usize, "pod")), weight, command.end)
-                    .about(places)
-            }
-            None => self.finding(&effect, weight, command.end),
+        let direct = self
+            .facts
+            .commands_in((start, end))
+            .iter()
+            .filter(|other| other.tool == "etcdctl" && other.code == Some(0));
+        let works = if direct.into_iter().any(|other| self.facts.is_api_server_down(other.start)) {
+            ", etcdctl works"
+        } else {
+            ""
+        };
+        let (pods, places) = self.kept().unwrap_or_default();
+        let running = match pods {
+            0 => String::new(),
+            1 => ", the pod keeps running".to_owned(),
+            _ => format!(", {} keep running", count(pods as usize, "pod")),
+        };
+        let effect = format!("{effect}{works}{running}");
+        let finding = self.finding(&effect, weight, command.end).about(places);
+        let alike = self
+            .facts
+            .faults((0, command.start + 1))
+            .filter(|other| other.period.1 > command.start && other.what == self.first.what);
+        let alike: Vec<&Outage> = alike.collect();
+        Some(match alike.len() > self.group.len() {
+            true => Finding { text: format!("{}: {effect}", phrase(self.facts, &alike)), ..finding },
+            false => finding,
         })
+    }
+
+    /// A node that the cluster takes for lost, although it has power.
+    fn lost_node(&self) -> Option<Finding> {
+        let (start, end) = self.period();
+        let own = &self.facts.components[self.first.component];
+        let names: Vec<&str> = own.name.split(' ').chain(self.first.what.split(' ')).collect();
+        let is_hit = |node: &&Component| {
+            node.part == Part::Node
+                && names.iter().any(|name| name.trim_end_matches(',').rsplit('/').next() == Some(&node.name))
+        };
+        let noticed =
+            |node: &Component| node.not_ready.iter().map(|period| period.0).find(|at| within(*at, (start, end)));
+        let (at, node) =
+            self.facts.components.iter().filter(is_hit).filter_map(|node| Some((noticed(node)?, &node.name))).min()?;
+        let is_evicted = |pod: &&Pod| {
+            pod.node.as_ref() == Some(node)
+                && pod.first(State::Terminating).is_some_and(|leaving| within(leaving.0, (at, end)))
+        };
+        let hit = self
+            .facts
+            .own_workloads()
+            .filter(|(_, workload)| workload.pods.iter().any(|pod| pod.node.as_ref() == Some(node)));
+        let evicted = hit
+            .clone()
+            .flat_map(|(_, workload)| &workload.pods)
+            .filter(is_evicted)
+            .filter_map(|pod| pod.first(State::Terminating));
+        let evicted: Vec<u64> = evicted.map(|leaving| leaving.0).collect();
+        let rest = match evicted.iter().max() {
+            Some(last) => format!("{} evicted after {}", count(evicted.len(), "pod"), time(last - start)),
+            None => "no pod evicted".to_owned(),
+        };
+        let subject = if own.name.ends_with(node.as_str()) { String::new() } else { format!("{node} ") };
+        Some(
+            self.finding(&format!("{subject}NotReady after {}, {rest}", time(at - start)), 82, end)
+                .about(hit.map(|one| one.0)),
+        )
     }
 
     /// Workloads that lacked pods from some time in the outage until it was over.
@@ -207,7 +288,7 @@ impl Hit<'_> {
             }
             _ if self.agent().is_none() && until > end + SECOND => (
                 format!(
-                    "{name} falls to {fewest} of {wanted} replicas, and recovers only {} after the fault",
+                    "{name} falls to {fewest} of {wanted} replicas, and recovers {} after the fault",
                     time(until - end)
                 ),
                 (end, until),
@@ -217,7 +298,7 @@ impl Hit<'_> {
                 (wait.0, until),
             ),
         };
-        let finding = self.finding(&effect, 80, until).about(short.iter().map(|one| one.0));
+        let finding = self.finding(&effect, 81, until).about(short.iter().map(|one| one.0));
         Some(Finding { measure: Some(measure).filter(|measure| measure.1 > 0), ..finding })
     }
 

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 
 use kernel::sort::SharedSort;
 use objects::Kind;
+use protocol::client::Agent;
 
 use super::{Finding, Topic, cause};
 use crate::duration::SECOND;
-use crate::lesson::facts::{Deed, Facts, Pod, State, Workload};
+use crate::lesson::facts::{CORDONED, Component, Deed, Facts, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, time, times};
 use crate::lesson::{Period, overlap, within};
@@ -19,10 +20,17 @@ const STUCK: u64 = 10 * SECOND;
 pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
     let mut found = Vec::new();
     for (place, workload) in facts.own_workloads() {
-        let own = [rejected(workload, period), unschedulable(facts, workload, period), stuck(facts, workload, period)];
+        let own = [
+            rejected(workload, period),
+            unschedulable(facts, workload, period),
+            stuck(facts, workload, period),
+            filtered(facts, workload, period),
+            failed(workload, period),
+        ];
         found.extend(own.into_iter().flatten().map(|finding| finding.about([place])));
     }
     found.extend(restarts(facts, period));
+    found.extend(scheduled_jobs(facts, period));
     found.extend(apart(facts, period).or_else(|| packed(facts, period)));
     found
 }
@@ -47,6 +55,47 @@ fn rejected(workload: &Workload, period: Period) -> Option<Finding> {
     Some(Finding::new(text, 82, Topic::Pods, (*first.min(last), *last.max(first) + 1)))
 }
 
+/// Pods whose containers ended with an error for good.
+fn failed(workload: &Workload, period: Period) -> Option<Finding> {
+    let pods = workload.pods.iter().filter(|pod| pod.incidents.rejected.is_none());
+    let failures =
+        pods.filter_map(|pod| Some((pod.life().0, pod.first(State::Failed)?.0))).filter(|(_, at)| within(*at, period));
+    let failures: Vec<Period> = failures.collect();
+    let period = (failures.first()?.0.max(period.0), failures.iter().map(|one| one.1).max()?);
+    let text = format!("{} failed within {}", subject(workload, failures.len()), time(period.1 - period.0));
+    Some(Finding::new(text, 51, Topic::Pods, period).measured())
+}
+
+/// The Jobs of CronJobs.
+fn scheduled_jobs(facts: &Facts, period: Period) -> Option<Finding> {
+    let actor = facts.actors.iter().find(|actor| actor.agent == Agent::CronJobController)?;
+    let created = actor.deeds.iter().filter(|done| done.deed == Deed::Creates).flat_map(|done| &done.times);
+    let created: Vec<&(Period, usize)> = created.filter(|(at, _)| within(at.0, period)).collect();
+    let (first, last) = (created.first()?.0.0, created.last()?.0.1);
+    let text = match created.iter().map(|one| one.1).sum() {
+        1 => "The CronJob controller starts a Job".to_owned(),
+        jobs => format!("The CronJob controller starts {} within {}", count(jobs, "Job"), time(last - first)),
+    };
+    Some(Finding::new(text, 50, Topic::Command, (first, last)))
+}
+
+/// A single pod that not every node fitted.
+fn filtered(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
+    let pod = workload.pods.iter().find(|pod| workload.kind == Kind::Pod && within(pod.life().0, period))?;
+    let (fitting, nodes) =
+        pod.incidents.fit.filter(|(fitting, nodes)| fitting < nodes && pod.incidents.unschedulable.is_none())?;
+    let fit = if fitting == 1 { "fits" } else { "fit" };
+    let is_cordoned =
+        |node: &&Component| node.bars.iter().any(|bar| bar.meaning == CORDONED && within(pod.life().0, bar.period));
+    let cordoned: Vec<&str> = facts.components.iter().filter(is_cordoned).map(|node| node.name.as_str()).collect();
+    let choice = format!("scheduler picks {} for {}", pod.node.as_ref()?, workload.name());
+    let (text, weight) = match cordoned.is_empty() {
+        true => (format!("The {choice}: {fitting} of {nodes} nodes {fit}"), 38),
+        false => (format!("With {} cordoned, the {choice}", list(&cordoned)), 45),
+    };
+    Some(Finding::new(text, weight, Topic::Scheduling, (pod.life().0, pod.first(State::Ready)?.0.min(period.1))))
+}
+
 /// Pods for which the scheduler found no node.
 fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
     let waits = workload
@@ -60,7 +109,7 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
         let text = format!("{} pending: no node fits ({})", subject(workload, still.len()), reasons(message));
         // In the sections after its own, a pod that still waits is no news.
         let weight = if wait.0 >= period.0 { 56 } else { 15 };
-        return Some(Finding::new(text, weight, Topic::Pods, (wait.0.max(period.0), wait.1.min(period.1))));
+        return Some(Finding::new(text, weight, Topic::Scheduling, (wait.0.max(period.0), wait.1.min(period.1))));
     }
     let (wait, message, _) = waits.iter().max_by_key(|(wait, ..)| wait.1 - wait.0)?;
     let last = facts.changes((wait.0.max(wait.1.saturating_sub(5 * SECOND)), wait.1)).next_back();
@@ -71,7 +120,7 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
         time(wait.1 - wait.0),
         reasons(message)
     );
-    Some(Finding::new(text, 55, Topic::Pods, *wait).measured())
+    Some(Finding::new(text, 55, Topic::Scheduling, *wait).measured())
 }
 
 /// The reasons in `0/3 nodes are available: 3 Insufficient cpu. preemption: …`, without numbers and details.
@@ -80,7 +129,11 @@ fn reasons(message: &str) -> String {
     let listed = listed.split(". ").next().unwrap_or_default().trim_end_matches('.');
     let each = listed.split(", ").map(|reason| {
         let reason = reason.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == ' ');
-        let reason = reason.trim_start_matches("node(s) ").trim_start_matches("were ").trim_start_matches("had ");
+        let reason = reason
+            .trim_start_matches("node(s) ")
+            .trim_start_matches("were ")
+            .trim_start_matches("had ")
+            .trim_start_matches("have ");
         reason.split(" {").next().unwrap_or(reason).trim_end_matches("(s)")
     });
     let mut each: Vec<&str> = each.collect();
@@ -103,7 +156,11 @@ fn stuck(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> 
     let (after, _) = cause(facts, (period.0, since));
     let not_ready = missed().filter(|pod| pod.before(period.1) == Some(State::NotReady)).count();
     let text = if pulls > 0 {
-        let rest = if ready > 0 { format!(", {ready} still ready") } else { String::new() };
+        let rest = if ready > 0 {
+            format!("; {} ready", if ready == 1 { "1 other stays".to_owned() } else { format!("{ready} others stay") })
+        } else {
+            String::new()
+        };
         format!("{} cannot pull the image{after}{rest}", subject(workload, pulls))
     } else if is_refused && ready < wanted && missed().next().is_none() {
         format!("{} stays at {ready} of {wanted} replicas: the API server refuses more pods", workload.name())
@@ -175,7 +232,7 @@ fn apart(facts: &Facts, period: Period) -> Option<Finding> {
     let finding = Finding::new(
         each.collect::<Vec<_>>().join("; "),
         61,
-        Topic::Pods,
+        Topic::Scheduling,
         started(placed.iter().map(|one| one.1), period)?,
     );
     Some(finding.about(placed.iter().map(|one| one.0)))

@@ -5,12 +5,11 @@ use std::cmp::Reverse;
 use kernel::sort::SharedSort;
 
 use super::{Finding, Topic, cause, outages};
-use crate::duration::{MILLISECOND, SECOND};
+use crate::duration::{MILLISECOND, MINUTE, SECOND};
 use crate::lesson::facts::{Facts, Outage, Part};
-use crate::lesson::words::{count, time, times};
+use crate::lesson::words::{count, size, time, times};
 use crate::lesson::{Period, overlap, within};
 use crate::series::Line;
-use crate::series::amounts::bytes;
 use crate::timeline::thousands;
 
 /// A database that stays smaller than this is no topic. [bytes]
@@ -148,7 +147,7 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
     let pods = || workload.pods.iter().map(|pod| &pod.incidents);
     let evicted = pods().filter_map(|pod| pod.rejected.as_ref()).filter(|(at, _)| within(*at, period)).count();
     let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
-    let grows = format!("{} grows to {} of memory", workload.name(), bytes(most));
+    let grows = format!("{} grows to {} of memory", workload.name(), size(most));
     let (text, weight) = match (evicted, restarts) {
         (0, 0) => (format!("{grows} in {}", time(top - start)), 53),
         (0, _) => (format!("{grows} and is restarted {}", times(restarts)), 88),
@@ -160,6 +159,11 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
     )
 }
 
+/// A duration between two samples: in whole minutes if it is long.
+fn about(length: u64) -> String {
+    time(if length > 10 * MINUTE { (length + MINUTE / 2) / MINUTE * MINUTE } else { length })
+}
+
 fn database(facts: &Facts, period: Period) -> Option<Finding> {
     let panel = facts.panel("etcd_db_size")?;
     let line = panel.lines.iter().find(|line| line.statistic == "size")?;
@@ -168,22 +172,24 @@ fn database(facts: &Facts, period: Period) -> Option<Finding> {
     if most < LARGE || most < 2 * first.min(least) {
         return None;
     }
-    let start =
-        values(line, period).take_while(|point| point.1 <= first + most / 200).last().map_or(period.0, |point| point.0);
+    let start = values(line, period)
+        .take_while(|point| point.1 <= first + most / 2_000)
+        .last()
+        .map_or(period.0, |point| point.0);
     let quota = panel.limits.first().map(|limit| limit.value);
-    let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 500));
+    let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 5_000));
     let defragments = facts.commands_in((top.min(low), low + 1)).iter().any(|command| command.verb == "defrag");
     let shrinks = match (least * 2 < most, defragments) {
         (false, _) => String::new(),
-        (true, true) => format!("; defragmenting shrinks it to {}", bytes(least)),
-        (true, false) => format!(", and shrinks to {}", bytes(least)),
+        (true, true) => format!("; defragmenting shrinks it to {}", size(least)),
+        (true, false) => format!(", and shrinks to {}", size(least)),
     };
     let text = match (full, quota) {
         (Some((at, _)), Some(quota)) => {
-            format!("etcd reaches its quota of {} after {}{shrinks}", bytes(quota), time(at - start))
+            format!("etcd reaches its quota of {} after {}{shrinks}", size(quota), about(at - start))
         }
-        _ if most < 2 * first => format!("etcd's database has {}{shrinks}", bytes(most)),
-        _ => format!("etcd's database grows to {}{shrinks}", bytes(most)),
+        _ if most < 2 * first => format!("etcd's database has {}{shrinks}", size(most)),
+        _ => format!("etcd's database grows to {}{shrinks}", size(most)),
     };
     Some(Finding::new(text, 92, Topic::Database, (start.min(top), period.1)))
 }
@@ -205,9 +211,13 @@ fn latency(facts: &Facts, period: Period) -> Option<Finding> {
         return None;
     }
     let slow = || values(line, period).filter(|point| point.1 * 4 > most).map(|point| point.0);
-    let with = slowed.map(|outage| format!(" with {}", outages::phrase(facts, &[outage]))).unwrap_or_default();
-    let text =
-        format!("The median write to the API server takes up to {} instead of {}{with}", time(most), time(least));
+    let (most, least) = (time(most), time(least));
+    let text = match slowed {
+        Some(outage) => {
+            format!("The median write takes up to {most} instead of {least}{}", outages::as_cause(facts, outage))
+        }
+        None => format!("The median write to the API server takes {most} at worst, and {least} at best"),
+    };
     let period = slowed.map_or((slow().next()?, slow().next_back()?), |outage| {
         (outage.period.0.max(period.0), outage.period.1.min(period.1))
     });

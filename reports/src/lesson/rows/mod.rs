@@ -42,14 +42,11 @@ struct Choice<'a> {
     /// The findings that the heading states.
     stated: Vec<&'a Finding>,
     topic: Option<Topic>,
+    /// Events that are closer to each other than this share a label: about three letters. [ns]
+    near: u64,
 }
 
 impl Choice<'_> {
-    /// Events that are closer to each other than this share a label. [ns]
-    fn near(&self) -> u64 {
-        (self.frame.shown.1 - self.frame.shown.0) / 30
-    }
-
     /// Whether a finding of the heading is about this topic.
     fn is_about(&self, topic: Topic) -> bool {
         self.stated.iter().any(|finding| finding.topic == topic)
@@ -62,10 +59,32 @@ impl Choice<'_> {
     }
 }
 
-/// The chart without its heading, with rows that are at most `room` high. [rows]
-pub(super) fn chart(facts: &Facts, found: &[Finding], frame: &Frame, room: f64, brief: bool) -> Chart {
+/// The place that a chart has.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Room {
+    pub rows: f64,
+    /// About as many letters fit along the time axis.
+    pub letters: u64,
+    /// Whether only the rows are wanted that the finding is about.
+    pub brief: bool,
+}
+
+/// The chart without its heading.
+pub(super) fn chart(facts: &Facts, found: &[Finding], frame: &Frame, room: Room) -> Chart {
+    let length = frame.shown.1 - frame.shown.0;
+    let chart = with_length(facts, found, frame, room, length);
+    match chart.idle.iter().map(|cut| cut.1 - cut.0).sum() {
+        0 => chart,
+        cut => with_length(facts, found, frame, room, length.saturating_sub(cut)),
+    }
+}
+
+/// `length` is the time that is left when idle periods are cut out. [ns]
+fn with_length(facts: &Facts, found: &[Finding], frame: &Frame, room: Room, length: u64) -> Chart {
+    let Room { rows: room, letters, brief } = room;
     let stated: Vec<&Finding> = found.first().into_iter().chain(findings::second(found)).collect();
-    let choice = Choice { facts, frame, topic: found.first().map(|finding| finding.topic), stated };
+    let (topic, near) = (found.first().map(|finding| finding.topic), length / letters * 3);
+    let choice = Choice { facts, frame, topic, stated, near };
     let mut offers = lanes::offers(&choice);
     offers.extend(plots::offers(&choice));
     offers.retain(|offer| !brief || offer.priority >= CAUSE);
@@ -95,7 +114,18 @@ pub(super) fn chart(facts: &Facts, found: &[Finding], frame: &Frame, room: f64, 
         marks.iter().map(|mark| (mark.at, mark.at)).chain(choice.stated.iter().filter_map(|finding| finding.measure)),
     );
     let idle = frame::idle(busy, frame.shown);
-    Chart { shown: frame.shown, origin: frame.origin, idle, marks, measure, rows, ..Chart::default() }
+    let focus = found.first().map_or(frame.told.0, |finding| finding.period.0);
+    Chart {
+        focus,
+        shown: frame.shown,
+        origin: frame.origin,
+        is_last: frame.shown.1 >= facts.end,
+        idle,
+        marks,
+        measure,
+        rows,
+        ..Chart::default()
+    }
 }
 
 /// The instants at which rows change, and the periods in which something is waited for.
@@ -134,7 +164,7 @@ fn busy(rows: &[Row], shown: Period) -> Vec<Period> {
 /// The marks after which something happens. Of the headings of a page, most have only text or reading commands.
 fn marks(facts: &Facts, frame: &Frame, busy: &[Period]) -> Vec<Mark> {
     const FEW: usize = 6;
-    let first = if frame.is_section { frame.told.0 + 1 } else { frame.shown.0 };
+    let first = if frame.is_section { frame.told.0 + 1 } else { frame.told.0 };
     let all = facts.marks.iter().filter(|mark| within(mark.at, (first, frame.told.1.min(frame.shown.1))));
     let all = all.map(|mark| Mark { at: mark.at, label: words::plain(&mark.label) });
     let mut all: Vec<Mark> = all.filter(|mark| !mark.label.is_empty()).collect();

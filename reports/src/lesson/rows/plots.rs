@@ -12,7 +12,7 @@ use crate::lesson::model::{Bar, Curve, Group, Lane, Layer, Note, Plot, Row, Step
 use crate::lesson::words::{count, time};
 use crate::lesson::{overlap, within};
 use crate::meanings::Tone;
-use crate::series::{Line, Panel, Unit};
+use crate::series::{Line, Panel, Point, Unit};
 
 pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
     let mut offers = Vec::new();
@@ -53,7 +53,10 @@ fn windows(line: &Line) -> Steps {
 
 /// For each stream of requests its rates; without samples, the periods with losses.
 fn traffic(choice: &Choice<'_>) -> Vec<Row> {
-    let flows = &choice.facts.flows;
+    let mut flows: Vec<&(String, Vec<LossPeriod>)> = choice.facts.flows.iter().collect();
+    flows.shared_sort_by_key(|(_, losses)| {
+        Reverse(losses.iter().flat_map(|loss| &loss.lost).map(|lost| lost.1).sum::<u64>())
+    });
     let height = if flows.len() > 3 { 2.0 } else { 3.5 };
     let rows = flows.iter().map(|(name, losses)| {
         let losses = losses.iter().filter(|loss| overlap((loss.start, loss.end), choice.frame.shown));
@@ -75,7 +78,7 @@ fn traffic(choice: &Choice<'_>) -> Vec<Row> {
         }
         let mut plot = Plot { height, unit: Unit::PerSecond, layers, ..Plot::default() };
         let (total, top) = (losses.clone().map(sum).sum::<u64>(), plot.largest(choice.frame.shown));
-        plot.reach = top + top / 3;
+        plot.reach = top + top / 4;
         let at = losses.clone().next().map_or(choice.frame.told.0, |loss| loss.start);
         if losses.clone().all(|loss| !loss.lost.is_empty()) {
             let label =
@@ -113,7 +116,11 @@ fn memory(choice: &Choice<'_>) -> Vec<Row> {
     let mut plot = Plot { height: 5.0, unit: panel.unit, ..Plot::default() };
     for pod in &workload.pods {
         let Some(line) = panel.lines.iter().find(|line| line.subject == pod.key.to_string()) else { continue };
-        plot.curves.push(curve(line, "", Stroke::Strong));
+        let mut used = curve(line, "", Stroke::Strong);
+        // The memory of a new container does not continue that of the old one.
+        used.points.extend(pod.incidents.restarts.iter().map(|at| Point { at: *at, value: None }));
+        used.points.shared_sort_by_key(|point| point.at);
+        plot.curves.push(used);
         let evicted = pod.incidents.rejected.iter().map(|(at, _)| (*at, "evicted"));
         let mut since = 0;
         for (at, label) in pod.incidents.restarts.iter().map(|at| (*at, "killed")).chain(evicted) {

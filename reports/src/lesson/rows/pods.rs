@@ -9,7 +9,7 @@ use objects::{Key, Kind};
 use super::{CAUSE, Choice, Offer};
 use crate::lesson::facts::{Pod, State, Workload, counts};
 use crate::lesson::findings::Topic;
-use crate::lesson::model::{Bar, Body, Curve, Group, Lane, Layer, Plot, Row, Stroke, value_at};
+use crate::lesson::model::{Bar, Body, Curve, Group, Lane, Layer, Plot, Row, Stroke, cropped, value_at};
 use crate::lesson::words::count;
 use crate::lesson::{overlap, within};
 
@@ -67,9 +67,16 @@ impl<'a> Pods<'a> {
             let stated = rank == Some(0);
             let is_short = workload.unsettled.iter().any(|period| overlap(*period, frame.shown));
             // Pods that do not exist have no row; only numbers show that they are missing.
-            let lacks_pods = is_short && stated && choice.topic == Some(Topic::Outage) && lacks_pods(workload, choice);
-            let counted =
-                workload.kind != Kind::Pod && (compares || pods.is_empty() || lacks_pods || !changes && pods.len() > 3);
+            let lacks_pods = is_short
+                && stated
+                && matches!(choice.topic, Some(Topic::Outage | Topic::Pods))
+                && lacks_pods(workload, choice);
+            let counted = workload.kind != Kind::Pod
+                && (compares
+                    || pods.is_empty()
+                    || lacks_pods
+                    || !changes && pods.len() > 3
+                    || choice.is_measured() && pods.len() > 4);
             (!pods.is_empty() || is_short).then_some((importance, Shown { place, workload, pods, stated, counted }))
         });
         let mut ranked: Vec<(usize, Shown<'a>)> = ranked.collect();
@@ -116,7 +123,8 @@ impl<'a> Pods<'a> {
             let rows = if shown.counted { vec![self.numbers(shown, tall)] } else { self.single(shown) };
             offers.extend(rows.into_iter().map(|row| Offer { row, priority: CAUSE, order: shown.place as u64 }));
         }
-        self.share_scale(&mut offers);
+        offers.shared_sort_by_key(|offer| offer.order);
+        self.harmonize(&mut offers);
         if !others.is_empty() {
             let pods: Vec<&Pod> = others.iter().flat_map(|shown| shown.pods.iter().copied()).collect();
             let row = Row::plot(count(pods.len(), "other pod"), Group::Pods, self.stacked(&pods, tall));
@@ -125,12 +133,14 @@ impl<'a> Pods<'a> {
         offers
     }
 
-    /// Gives workloads that are compared the same vertical axis.
-    fn share_scale(&self, offers: &mut [Offer]) {
+    /// Gives workloads that are compared the same vertical axis, and names the dashed line only once.
+    fn harmonize(&self, offers: &mut [Offer]) {
         let plots = offers
             .iter_mut()
             .filter_map(|offer| if let Body::Plot(plot) = &mut offer.row.body { Some(plot) } else { None });
         let mut plots: Vec<&mut Plot> = plots.collect();
+        let goals = plots.iter_mut().flat_map(|plot| &mut plot.curves).filter(|curve| curve.stroke == Stroke::Dashed);
+        goals.skip(1).for_each(|curve| curve.label.clear());
         let reach = plots.iter().map(|plot| plot.largest(self.choice.frame.shown)).max().unwrap_or(0);
         if matches!(self.choice.topic, Some(Topic::Comparison | Topic::Autoscaler)) {
             plots.iter_mut().for_each(|plot| plot.reach = reach);
@@ -151,6 +161,9 @@ impl<'a> Pods<'a> {
         let (facts, workload) = (self.choice.facts, shown.workload);
         let mut plot = self.stacked(&shown.pods, height);
         let autoscaler = facts.autoscalers.iter().find(|autoscaler| autoscaler.key == workload.key);
+        let frame = self.choice.frame.shown;
+        let is_full = cropped(&workload.wanted, frame).iter().all(|step| step.1 == plot.largest(frame))
+            && !lacks_pods(workload, self.choice);
         let is_measured = facts.panel("cpu_demand").is_some();
         match autoscaler.filter(|_| !is_measured) {
             Some(autoscaler) => plot.curves.push(Curve::of_steps(
@@ -159,7 +172,8 @@ impl<'a> Pods<'a> {
                 &autoscaler.proposed,
                 facts.end,
             )),
-            None if workload.wanted.is_empty() => {}
+            // A goal that is the upper edge of the plot all the time needs no line.
+            None if workload.wanted.is_empty() || is_full => {}
             None => plot.curves.push(Curve::of_steps("wanted", Stroke::Dashed, &workload.wanted, facts.end)),
         }
         if let [_, .., newest] = versions(shown)[..] {
@@ -173,19 +187,19 @@ impl<'a> Pods<'a> {
     fn single(&self, shown: &Shown<'_>) -> Vec<Row> {
         let (facts, frame) = (self.choice.facts, self.choice.frame);
         let versions = versions(shown);
-        let fits = || self.shown.iter().flat_map(|shown| &shown.pods).filter_map(|pod| pod.incidents.fit);
-        let fits_differ = fits().min() != fits().max();
+        let says_fit = self.choice.is_about(Topic::Scheduling);
         let mut rows: Vec<(&Key, Row)> = Vec::new();
         let mut pods = shown.pods.clone();
         // Pods that suffer the same stand together.
         pods.shared_sort_by_key(|pod| (pod.life().0.max(frame.shown.0), Reverse(pod.first(State::NodeDown).is_none())));
         for pod in pods {
+            let is_first = rows.is_empty();
             let version = versions.iter().position(|version| *version == pod.version()).filter(|_| versions.len() > 1);
             let bars = pod.states.iter().map(|(period, state)| {
-                let bar = Bar::new(*period, state.tone(), state.word());
+                let bar = Bar { thin: *state == State::Completed, ..Bar::new(*period, state.tone(), state.word()) };
                 match (state, &pod.incidents, version) {
                     (State::Ready, _, Some(version)) => bar.labelled(format!("ready, version {}", version + 1)),
-                    (State::Ready, incidents, _) if fits_differ && within(pod.life().0, frame.told) => {
+                    (State::Ready, incidents, _) if says_fit && is_first && within(pod.life().0, frame.told) => {
                         match incidents.fit {
                             Some((fitting, nodes)) => bar.labelled(format!("ready; {fitting} of {nodes} nodes fitted")),
                             None => bar,
@@ -230,7 +244,7 @@ fn lacks_pods(workload: &Workload, choice: &Choice<'_>) -> bool {
     let is_short = |at: u64| value_at(&existing, at) < value_at(&workload.wanted, at);
     let changes =
         existing.iter().chain(&workload.wanted).map(|step| step.0).filter(|at| within(*at, choice.frame.told));
-    changes.into_iter().any(|at| is_short(at) && is_short(at + choice.near()))
+    changes.into_iter().any(|at| is_short(at) && is_short(at + choice.near))
 }
 
 /// The ReplicaSets of a Deployment's pods, the oldest first.
