@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Draws the pictures of the documentation again: docs/pictures.sh [PROGRAM]
-# Charts are 1,600 pixels wide. Those that a page shows at half that width are cut to the part that matters, so that letters stay readable.
+# Charts that are 1,600 pixels wide, and that a page shows at half that width, are cut to the part that matters, so that letters stay readable.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 program=$(command -v "${1:-wavetank}")
@@ -15,6 +15,9 @@ cp "$out/loop/timeline.svg" docs/01-controller-loop.svg
 
 "$program" run -q scripts/lab/01-controller-loop.rhai --format trace --out "$out/cascade" >/dev/null
 "$program" chart --run "$out/cascade" --kind cascade --of deployment/nginx -o docs/cascade.svg >/dev/null
+
+"$program" run -q scripts/what-if/hpa-flapping.rhai --format trace,csv --out "$out/hpa" >/dev/null
+"$program" chart --run "$out/hpa" -o docs/hpa-flapping.svg >/dev/null
 
 "$program" run -q scripts/what-if/zone-loss.rhai --format svg --out "$out/zone-loss" >/dev/null
 cut "$out/zone-loss/resilience.svg" 0 76 880 440 >docs/zone-loss.svg

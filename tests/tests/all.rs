@@ -7,6 +7,7 @@ mod etcd_store;
 mod explore;
 mod kubectl_answers;
 mod lab_scripts;
+mod lessons;
 mod reference;
 mod released_paths;
 mod scheduler_speed;

@@ -17,9 +17,13 @@ fn scripts() -> Vec<PathBuf> {
 }
 
 fn scripts_in(name: &str) -> Vec<PathBuf> {
+    files_in(name, "rhai")
+}
+
+fn files_in(name: &str, ending: &str) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder(name)).expect("the folder of scripts");
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("an entry").path()).collect();
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "rhai"));
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == ending));
     paths.sort();
     assert!(paths.len() >= 2, "{paths:?}");
     paths
@@ -51,9 +55,10 @@ fn compared(path: &Path, run: &mut Run) -> Option<String> {
     difference(&stored.snapshot, &now).map(|difference| difference.text(false))
 }
 
-/// The same check as `wavetank test scripts/`.
+/// The same check as `wavetank test scripts/`. The same runs show that each default chart states the reviewed finding.
 #[test]
 fn every_script_does_what_its_snapshot_says() {
+    let mut findings = String::new();
     for path in ["lab", "what-if", "controllers"].into_iter().flat_map(scripts_in) {
         let mut run = run(&path, &recorded());
         let reports: Vec<String> = run.reports.iter().map(|report| report.render(false)).collect();
@@ -63,7 +68,20 @@ fn every_script_does_what_its_snapshot_says() {
         if let Some(difference) = compared(&path, &mut run) {
             panic!("{}:\n{difference}if this is right: wavetank test scripts --update", path.display());
         }
+        findings += &crate::lessons::check(&path, &run);
     }
+    for path in files_in("lab", "md") {
+        findings += &crate::lessons::check(&path, &run(&path, &Options::default()));
+    }
+    snapshots().bind(|| insta::assert_snapshot!("findings", findings));
+}
+
+fn snapshots() -> insta::Settings {
+    let mut settings = insta::Settings::clone_current();
+    settings.set_prepend_module_to_snapshot(false);
+    settings.set_snapshot_path("../snapshots/lab");
+    settings.set_omit_expression(true);
+    settings
 }
 
 /// Snapshots of the first release with its scripts: two with complete traces, two with digests.
@@ -97,11 +115,7 @@ fn a_snapshot_of_the_first_version_shows_another_outcome() {
 /// Charts of scripts that together cover most features.
 #[test]
 fn charts_of_lab_scripts_are_the_reviewed_ones() {
-    let mut settings = insta::Settings::clone_current();
-    settings.set_prepend_module_to_snapshot(false);
-    settings.set_snapshot_path("../snapshots/lab");
-    settings.set_omit_expression(true);
-    settings.bind(|| {
+    snapshots().bind(|| {
         for stem in ["01-controller-loop", "05-break-1-etcd-of-three", "05-break-4-nodes", "08-etcd-tuning"] {
             let run = run(&folder("lab").join(stem).with_extension("rhai"), &Options::default());
             let text = |svg: Vec<u8>| String::from_utf8(svg).expect("an SVG is text");

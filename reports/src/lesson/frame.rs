@@ -17,7 +17,7 @@ const EFFECTS: u64 = 60 * SECOND;
 pub(super) struct Frame {
     pub shown: Period,
     /// The part whose commands, marks and deeds are drawn. Those in the margins belong to something else.
-    pub told: Period,
+    pub own: Period,
     /// The instant that the axis calls zero.
     pub origin: u64,
     /// Whether a heading stands above the chart, so that marks at its start would repeat it.
@@ -48,7 +48,7 @@ impl Frame {
         let first = cause.map_or(first, |command| command.start);
         let (start, end) = padded(facts, found, (first, asked.1), asked.1);
         let shown = (if given.0 { asked.0 } else { start.max(asked.0) }, if given.1 { asked.1 } else { end });
-        Frame { shown, told: (if given.0 { asked.0 } else { first }, shown.1), origin: 0, is_section: false }
+        Frame { shown, own: (if given.0 { asked.0 } else { first }, shown.1), origin: 0, is_section: false }
     }
 
     pub fn of_section(facts: &Facts, found: &[Finding], asked: Period) -> Frame {
@@ -59,7 +59,7 @@ impl Frame {
         // The margin may reach into the next section, as long as nothing is changed there.
         let limit = next_change(facts, asked.1).unwrap_or(facts.end).max(asked.1);
         let shown = padded(facts, found, (first, asked.1), limit);
-        Frame { shown, told: (first, asked.1), origin: first, is_section: true }
+        Frame { shown, own: (first, asked.1), origin: first, is_section: true }
     }
 }
 

@@ -174,7 +174,7 @@ impl Sections {
 }
 
 impl Request {
-    /// Whether the chart chooses its rows by what the run shows. Whoever names lanes or groups means the timeline.
+    /// Whether the chart chooses its rows by what the run shows. Lanes and groups are those of the timeline.
     fn is_lesson(&self) -> bool {
         self.kind.is_none()
             && self.of.is_none()
@@ -205,7 +205,7 @@ impl Request {
         self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
     }
 
-    /// Lays out the chart. `title` is the name of the run: the title of a chart with all details, if the user gave none.
+    /// Lays out the chart. `title` is the name of the run, which a chart with all details has as its title.
     ///
     /// # Errors
     /// A sentence for the user.

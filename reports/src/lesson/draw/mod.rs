@@ -309,7 +309,7 @@ impl Plan<'_> {
         }
         let name = theme.fonts.shorten_middle(&row.name, right - MARGIN + 1.0, size, Weight::Regular);
         if above {
-            self.write_clear(&name, (MARGIN, middle), theme.ink);
+            self.write_clear(&name, (MARGIN, middle), theme.muted);
         } else {
             self.write(&name, (MARGIN, middle), Anchor::Start, theme.ink);
         }

@@ -197,6 +197,8 @@ impl Plan<'_> {
         };
         let mut best: Option<(f64, (f64, f64))> = None;
         for (x, y) in points.iter().step_by((points.len() / 60).max(1)) {
+            // Where lines run together, a name could mean either.
+            let is_shared = distance(others, &Area::new(*x, *y, *x, *y)) < size * 0.4;
             for place in [
                 (x + 6.0, y - size * 0.75),
                 (x + 6.0, y + size * 0.8),
@@ -205,7 +207,8 @@ impl Plan<'_> {
             ] {
                 let area = self.area(&curve.label, place.0, place.1);
                 let covers = filled.iter().any(|filled| filled.bottom > filled.top && filled.overlaps(&area));
-                let cost = f64::from(u8::from(distance(others, &area) < distance(points, &area) + 4.0)) * 3.0
+                let cost = f64::from(u8::from(distance(others, &area) < distance(points, &area) + 4.0)) * 2.0
+                    + f64::from(u8::from(is_shared)) * 3.0
                     + f64::from(u8::from(covers))
                     + (x - self.axis.left) / self.axis.right / 2.0;
                 if best.is_none_or(|best| cost < best.0) && self.has_room(field, &area) {

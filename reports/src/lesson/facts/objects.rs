@@ -45,7 +45,7 @@ impl Reader {
             _ => return,
         };
         let is_new = matches!(change, Some(Change::Created | Change::Workload { created: true, .. }));
-        // The reply to a write may come before or after the API server hears of it from etcd.
+        // The reply to a write may come before or after the API server learns of it from etcd.
         let known = self.latest.get(name).copied().filter(|place| !is_new || self.objects[*place].gone.is_none());
         let place = match known {
             Some(place) => place,

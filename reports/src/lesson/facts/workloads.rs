@@ -212,7 +212,7 @@ pub(super) struct Reader {
     reporting: BTreeSet<Key>,
     /// The records of the way of such reports through etcd, and their pods.
     report: BTreeMap<RecordId, Key>,
-    /// The pod whose report etcd has applied last, until the API server hears of that.
+    /// The pod whose report etcd has applied last, until the API server learns of that.
     stored: Option<(Key, Instant)>,
 }
 
@@ -258,7 +258,7 @@ impl Reader {
         }
     }
 
-    /// A script that waits for a pod reads etcd, and may end before the API server hears of the write.
+    /// A script that waits for a pod reads etcd, and may end before the API server learns of the write.
     fn follow_report(&mut self, record: &Record) {
         match (&record.note.what, &record.note.object) {
             (What::Pod { step: PodStep::ContainerReady, .. }, Some((_, key))) => {

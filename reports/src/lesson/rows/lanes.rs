@@ -32,7 +32,7 @@ pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
 /// The commands that change something, fail or hang; all commands if there are none of these.
 fn commands(choice: &Choice<'_>, tool: &str) -> Option<Offer> {
     let facts = choice.facts;
-    let all = facts.commands_in(choice.frame.told);
+    let all = facts.commands_in(choice.frame.own);
     let outages: Vec<Period> =
         facts.outages.iter().filter(|outage| outage.injected).map(|outage| outage.period).take(200).collect();
     let is_hit = |command: &Command| {
@@ -118,7 +118,7 @@ fn has_pods(kind: Kind) -> bool {
 
 /// The commands that the API server has refused.
 fn refused<'a>(choice: &Choice<'a>) -> impl Iterator<Item = (&'a Command, &'a Refusal)> + use<'a> {
-    let failed = choice.facts.changes(choice.frame.told).filter(|command| command.failed());
+    let failed = choice.facts.changes(choice.frame.own).filter(|command| command.failed());
     failed.filter_map(|command| Some((command, command.refusals.last()?)))
 }
 
@@ -189,7 +189,7 @@ fn components(choice: &Choice<'_>) -> Vec<(Part, Offer)> {
     let mut offers = Vec::new();
     for (place, component) in facts.components.iter().enumerate() {
         let stated = choice.stated.iter().position(|finding| finding.components.contains(&place));
-        if !component.bars.iter().any(|bar| overlap(bar.period, choice.frame.told))
+        if !component.bars.iter().any(|bar| overlap(bar.period, choice.frame.own))
             || stated.is_none() && in_zones.contains(&component.name)
         {
             continue;
@@ -252,11 +252,11 @@ fn bars(component: &Component, end: u64) -> Vec<Bar> {
 /// The lane of a controller, a scheduler or the kubelets.
 fn actor(choice: &Choice<'_>, actor: &Actor) -> Option<Offer> {
     let mut moments = moments(choice, actor);
-    let deeds = || actor.deeds.iter().filter(|done| done.times.iter().any(|(at, _)| overlap(*at, choice.frame.told)));
+    let deeds = || actor.deeds.iter().filter(|done| done.times.iter().any(|(at, _)| overlap(*at, choice.frame.own)));
     let is_of_pods = deeds().any(|done| has_pods(done.kind));
     let is_step = matches!(choice.topic, Some(Topic::Command | Topic::Refusal | Topic::Objects));
     // One command that starts pods has room for every station on the way.
-    let writing = choice.facts.changes(choice.frame.told).filter(|command| !command.writes.is_empty());
+    let writing = choice.facts.changes(choice.frame.own).filter(|command| !command.writes.is_empty());
     let is_simple = choice.stated.first().is_some_and(|finding| finding.is_start()) && writing.count() == 1;
     let is_hit = |is_it: fn(Agent) -> bool| {
         let outages = choice.facts.outages.iter().filter(|outage| overlap(outage.period, choice.frame.shown));
@@ -312,12 +312,12 @@ fn moments(choice: &Choice<'_>, actor: &Actor) -> Vec<Moment> {
         .deeds
         .iter()
         .flat_map(|done| done.times.iter().map(move |(at, number)| (*at, *number, done.deed, done.kind)));
-    let mut all: Vec<(Period, usize, Deed, Kind)> = all.filter(|(at, ..)| within(at.0, choice.frame.told)).collect();
+    let mut all: Vec<(Period, usize, Deed, Kind)> = all.filter(|(at, ..)| within(at.0, choice.frame.own)).collect();
     all.shared_sort_by_key(|(at, ..)| *at);
     // A command or a fault begins something new.
     let facts = choice.facts;
     let outages = facts.outages.iter().take(200).flat_map(|outage| [outage.period.0, outage.period.1]);
-    let mut causes: Vec<u64> = facts.changes(choice.frame.told).map(|command| command.start).chain(outages).collect();
+    let mut causes: Vec<u64> = facts.changes(choice.frame.own).map(|command| command.start).chain(outages).collect();
     causes.sort_unstable();
     let together = |one: &(Period, usize, Deed, Kind), next: &(Period, usize, Deed, Kind)| {
         let (gap, since) = (next.0.0.saturating_sub(one.0.1), causes.partition_point(|at| *at < one.0.1));
@@ -357,18 +357,18 @@ fn moments(choice: &Choice<'_>, actor: &Actor) -> Vec<Moment> {
 
 /// The lives of objects that commands or custom controllers have written, or that went with their namespace.
 fn objects(choice: &Choice<'_>) -> Vec<Offer> {
-    let (facts, told) = (choice.facts, choice.frame.told);
+    let (facts, own) = (choice.facts, choice.frame.own);
     if choice.is_measured() {
         return Vec::new();
     }
-    let writes = || facts.changes(told).flat_map(|command| &command.writes);
+    let writes = || facts.changes(own).flat_map(|command| &command.writes);
     let named: BTreeSet<(Kind, &Key)> = writes().map(|write| (write.kind, &write.key)).collect();
     let deleted: BTreeSet<(Kind, &Key)> =
         writes().filter(|write| write.deletes).map(|write| (write.kind, &write.key)).collect();
     let is_topic = choice.is_about(Topic::Objects);
     let mut lives: BTreeMap<(Kind, &Key), Vec<&Object>> = BTreeMap::new();
     for object in &facts.objects {
-        if [object.created, object.deleting, object.gone].into_iter().flatten().any(|at| within(at, told)) {
+        if [object.created, object.deleting, object.gone].into_iter().flatten().any(|at| within(at, own)) {
             lives.entry((object.kind, &object.key)).or_default().push(object);
         }
     }

@@ -114,7 +114,7 @@ fn with_length(facts: &Facts, found: &[Finding], frame: &Frame, room: Room, leng
         marks.iter().map(|mark| (mark.at, mark.at)).chain(choice.stated.iter().filter_map(|finding| finding.measure)),
     );
     let idle = frame::idle(busy, frame.shown);
-    let focus = found.first().map_or(frame.told.0, |finding| finding.period.0);
+    let focus = found.first().map_or(frame.own.0, |finding| finding.period.0);
     Chart {
         focus,
         shown: frame.shown,
@@ -164,8 +164,8 @@ fn busy(rows: &[Row], shown: Period) -> Vec<Period> {
 /// The marks after which something happens. Of the headings of a page, most have only text or reading commands.
 fn marks(facts: &Facts, frame: &Frame, busy: &[Period]) -> Vec<Mark> {
     const FEW: usize = 6;
-    let first = if frame.is_section { frame.told.0 + 1 } else { frame.told.0 };
-    let all = facts.marks.iter().filter(|mark| within(mark.at, (first, frame.told.1.min(frame.shown.1))));
+    let first = if frame.is_section { frame.own.0 + 1 } else { frame.own.0 };
+    let all = facts.marks.iter().filter(|mark| within(mark.at, (first, frame.own.1.min(frame.shown.1))));
     let all = all.map(|mark| Mark { at: mark.at, label: words::plain(&mark.label) });
     let mut all: Vec<Mark> = all.filter(|mark| !mark.label.is_empty()).collect();
     // Of headings at one instant, the last is the one above the command.
@@ -175,9 +175,9 @@ fn marks(facts: &Facts, frame: &Frame, busy: &[Period]) -> Vec<Mark> {
     if all.len() <= FEW && !frame.is_section {
         return all;
     }
-    let ends: Vec<u64> = all.iter().skip(1).map(|mark| mark.at).chain([frame.told.1]).collect();
+    let ends: Vec<u64> = all.iter().skip(1).map(|mark| mark.at).chain([frame.own.1]).collect();
     let is_caused = |period: Period| facts.changes(period).next().is_some() || facts.faults(period).next().is_some();
-    let has_causes = is_caused(frame.told);
+    let has_causes = is_caused(frame.own);
     let mut starts: Vec<u64> = busy.iter().map(|period| period.0).collect();
     starts.sort_unstable();
     let is_busy = |(from, to): Period| starts.partition_point(|at| *at < from) < starts.partition_point(|at| *at < to);

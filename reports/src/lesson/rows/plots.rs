@@ -79,7 +79,7 @@ fn traffic(choice: &Choice<'_>) -> Vec<Row> {
         let mut plot = Plot { height, unit: Unit::PerSecond, layers, ..Plot::default() };
         let (total, top) = (losses.clone().map(sum).sum::<u64>(), plot.largest(choice.frame.shown));
         plot.reach = top + top / 4;
-        let at = losses.clone().next().map_or(choice.frame.told.0, |loss| loss.start);
+        let at = losses.clone().next().map_or(choice.frame.own.0, |loss| loss.start);
         if losses.clone().all(|loss| !loss.lost.is_empty()) {
             let label =
                 if total == 0 { "none lost".to_owned() } else { format!("{} lost", count(total as usize, "request")) };

@@ -16,6 +16,9 @@ use crate::lesson::{overlap, within};
 /// Smallest and largest height of a plot of numbers. [rows]
 const COUNTED: (f64, f64) = (2.0, 4.5);
 
+/// More pods than this never get a row each, even if some have had the same name.
+const MANY: usize = 200;
+
 /// The workloads that a chart could show, the most important first.
 pub(super) struct Pods<'a> {
     choice: &'a Choice<'a>,
@@ -36,6 +39,8 @@ impl Shown<'_> {
     fn height(&self) -> f64 {
         if self.counted {
             COUNTED.0
+        } else if self.pods.len() > MANY {
+            self.pods.len() as f64
         } else {
             self.pods.iter().map(|pod| &pod.key).collect::<BTreeSet<_>>().len() as f64
         }
@@ -45,7 +50,7 @@ impl Shown<'_> {
 impl<'a> Pods<'a> {
     pub fn of(choice: &'a Choice<'a>, brief: bool) -> Pods<'a> {
         let (facts, frame) = (choice.facts, choice.frame);
-        let writes = facts.changes(frame.told).flat_map(|command| &command.writes);
+        let writes = facts.changes(frame.own).flat_map(|command| &command.writes);
         let named: BTreeSet<&Key> = writes.map(|write| &write.key).collect();
         let compares =
             matches!(choice.topic, Some(Topic::Comparison | Topic::Autoscaler | Topic::Traffic | Topic::Placement));
@@ -53,7 +58,7 @@ impl<'a> Pods<'a> {
             let rank = choice.stated.iter().position(|finding| finding.workloads.contains(&place));
             let is_named = named.contains(&workload.key);
             let changes =
-                workload.changes((frame.told.0.saturating_sub(1), frame.told.1.min(frame.shown.1))).next().is_some();
+                workload.changes((frame.own.0.saturating_sub(1), frame.own.1.min(frame.shown.1))).next().is_some();
             let importance = match rank {
                 Some(rank) => rank,
                 None if brief || workload.is_system() && !is_named => return None,
@@ -199,7 +204,7 @@ impl<'a> Pods<'a> {
                 let bar = Bar { thin: *state == State::Completed, ..Bar::new(*period, state.tone(), state.word()) };
                 match (state, &pod.incidents, version) {
                     (State::Ready, _, Some(version)) => bar.labelled(format!("ready, version {}", version + 1)),
-                    (State::Ready, incidents, _) if says_fit && is_first && within(pod.life().0, frame.told) => {
+                    (State::Ready, incidents, _) if says_fit && is_first && within(pod.life().0, frame.own) => {
                         match incidents.fit {
                             Some((fitting, nodes)) => bar.labelled(format!("ready; {fitting} of {nodes} nodes fitted")),
                             None => bar,
@@ -242,8 +247,7 @@ impl<'a> Pods<'a> {
 fn lacks_pods(workload: &Workload, choice: &Choice<'_>) -> bool {
     let existing = counts(workload.pods.iter(), choice.facts.end, |state| state != State::Terminating);
     let is_short = |at: u64| value_at(&existing, at) < value_at(&workload.wanted, at);
-    let changes =
-        existing.iter().chain(&workload.wanted).map(|step| step.0).filter(|at| within(*at, choice.frame.told));
+    let changes = existing.iter().chain(&workload.wanted).map(|step| step.0).filter(|at| within(*at, choice.frame.own));
     changes.into_iter().any(|at| is_short(at) && is_short(at + choice.near))
 }
 

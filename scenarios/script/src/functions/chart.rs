@@ -19,7 +19,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         options are those of `wavetank chart`:\n\n\
         | key | value |\n\
         |---|---|\n\
-        | `kind` | `timeline`, `cascade`, `waterfall`, `pods`, `replicas`, `nodes`, `queues`, `losses`, `series` |\n\
+        | `kind` | `timeline`, `cascade`, `waterfall`, `pods`, `replicas`, `nodes`, `queues`, `losses`, `series`; without it, the lesson |\n\
         | `title` | a text |\n\
         | `from`, `to` | a time, or the text of a mark |\n\
         | `lanes` | a list of names |\n\

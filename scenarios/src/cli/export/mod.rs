@@ -67,7 +67,7 @@ enum Format {
 
 /// The charts of a run that a page shows, with their alternative texts.
 const CHARTS: [(&str, &str); 3] = [
-    ("timeline.svg", "Timeline: the work of each component, and the state of each pod"),
+    ("timeline.svg", "Timeline: what the run shows"),
     ("series.svg", "Time series: latency and rate of requests, and the state of etcd"),
     ("resilience.svg", "Ready pods of each workload during the faults"),
 ];

@@ -1,0 +1,131 @@
+//! The default chart of a run: its title states what happened, and it fits its place without clutter.
+
+use std::path::Path;
+
+use wavetank::charts::request::{Request, Sections};
+use wavetank::script::{Options, Run, Script, Unwatched};
+use wavetank_reports::canvas::Scene;
+use wavetank_reports::pictures::{Detail, Kind};
+use wavetank_reports::{Size, Theme};
+
+const WEB: &str = r#"cluster(#{ nodes: 3 }); kubectl("create deployment web --image=nginx:1.25 --replicas=3");
+    wait("deployment/web", "Available");"#;
+
+fn run(text: &str) -> Run {
+    let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
+    let run = wavetank::script::run(&script, &Options::default(), Box::new(Unwatched));
+    assert_eq!(run.reports.iter().map(|report| report.render(false)).collect::<String>(), "");
+    run
+}
+
+fn draw(run: &Run, request: &Request) -> Scene {
+    request.scene(run.session.as_ref().expect("a session"), "x", &Theme::light()).expect("a chart")
+}
+
+fn texts(scene: &Scene) -> Vec<&str> {
+    scene.text_boxes().into_iter().map(|(text, _)| text).collect()
+}
+
+/// Checks the chart of a bundled script in all sizes; returns its heading as a line of the list of findings.
+pub fn check(path: &Path, run: &Run) -> String {
+    let name = path.file_stem().and_then(|stem| stem.to_str()).expect("a name");
+    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
+    let scenes = Size::ALL.map(|size| (size, sections.whole(size, &Theme::light())));
+    for (size, scene) in &scenes {
+        assert!(!scene.title.contains(name), "{name}: {}", scene.title);
+        is_tidy(scene, *size, name);
+    }
+    let heading = scenes[0].1.description.split(" Simulated time").next().unwrap_or_default();
+    format!("{name}: {heading}\n")
+}
+
+fn is_tidy(scene: &Scene, size: Size, name: &str) {
+    assert!(scene.height <= size.height(), "{name}, {size:?}: {} high", scene.height);
+    let boxes = scene.text_boxes();
+    for (number, (text, area)) in boxes.iter().enumerate() {
+        assert!(!text.contains("left out") && !text.contains("Conflict"), "{name}, {size:?}: {text}");
+        assert!(area.left >= 0.0 && area.right <= scene.width, "{name}, {size:?}: {text:?} leaves the picture");
+        for (other, other_area) in &boxes[number + 1..] {
+            assert!(!area.grown(0.0, -1.0).overlaps(other_area), "{name}, {size:?}: {text:?} overlaps {other:?}");
+        }
+    }
+    // The legend follows the last label of the time axis.
+    let legend = boxes.iter().rev().take_while(|(text, _)| !text.starts_with(|first: char| first.is_ascii_digit()));
+    assert!(legend.count() <= 8, "{name}, {size:?}: {:?}", texts(scene));
+}
+
+#[test]
+fn the_title_says_what_came_of_a_command_or_a_fault() {
+    for (then, title) in [
+        (r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("30s");"#, "3 replicas of web updated "),
+        (
+            r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");"#,
+            "1 pod of web cannot pull",
+        ),
+        (r#"kubectl("drain worker-1 --ignore-daemonsets"); run_for("5s");"#, "Draining worker-1 evicts 1 pod in "),
+        (r#"crash("kubelet/worker-1"); run_for("90s");"#, "kubelet worker-1 down: NotReady after "),
+        (r#"kubectl("create job bad --image=busybox -- false"); run_for("20s");"#, "2 pods of bad failed within "),
+        (r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#, "Containers of a restarted "),
+        (r#"run_for("20s"); disk("etcd-0", #{ fsync: "80ms" }); run_for("30s");"#, "The median write takes up to "),
+    ] {
+        let scene = draw(&run(&format!("{WEB}{then}")), &Request::default());
+        assert!(scene.title.starts_with(title), "{then}: {}", scene.title);
+        is_tidy(&scene, Size::Slide, then);
+    }
+}
+
+#[test]
+fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
+    let run = run(r#"cluster(); kubectl("run a --image=nginx"); run_until(|| get("pod", "a").ready, "1m");"#);
+    let title = draw(&run, &Request::default()).title;
+    assert!(title.starts_with("Pod a ready "), "{title}");
+}
+
+#[test]
+fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
+    const SECOND: u64 = 1_000_000_000;
+    let run = run(&format!(
+        r#"{WEB} run_for(`${{((10.0 - seconds()) * 1000.0).to_int() + 1}}ms`); mark("🔥 more");
+        kubectl("scale deployment web --replicas=5"); run_for("10s"); kubectl("get pods"); run_for("10s");"#
+    ));
+    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
+    let finding = |from, to| sections.finding(from * SECOND, to * SECOND).unwrap_or_default();
+    assert!(finding(0, 10).starts_with("3 replicas of web ready "), "{}", finding(0, 10));
+    assert!(finding(10, 20).ends_with(" after kubectl scale"), "{}", finding(10, 20));
+    assert_eq!([finding(20, 30), finding(12, 12), finding(40, 50)], ["", "", ""]);
+    for size in Size::ALL {
+        let scene = sections.scene(10 * SECOND, 20 * SECOND, size, &Theme::dark()).expect("a chart");
+        assert!(scene.description.starts_with(&finding(10, 20)));
+        is_tidy(&scene, size, "scale");
+    }
+    assert!(texts(&sections.whole(Size::Slide, &Theme::light())).contains(&"more"));
+}
+
+#[test]
+fn of_many_pods_those_that_an_expectation_names_keep_their_row() {
+    let run = run(r#"cluster(); for n in 0..30 { kubectl(`run p${n} --image=nginx`); } run_for("20s");
+        expect(get("pod", "p27").ready, "p27 is ready");"#);
+    let scene = draw(&run, &Request::default());
+    assert!(
+        texts(&scene).contains(&"p27") && texts(&scene).iter().any(|text| text.contains("other")),
+        "{:?}",
+        texts(&scene)
+    );
+}
+
+#[test]
+fn pods_on_a_node_without_power_are_not_shown_as_running() {
+    let run = run(&format!(r#"{WEB} run_for("5s"); crash("node/worker-1"); run_for("2m");"#));
+    for kind in [None, Some(Kind::Pods), Some(Kind::Timeline)] {
+        let scene = draw(&run, &Request { kind, ..Request::default() });
+        assert!(texts(&scene).contains(&"node down") && !texts(&scene).contains(&"running, not ready"), "{kind:?}");
+    }
+}
+
+#[test]
+fn retries_are_drawn_only_with_all_details_and_a_write_reaches_etcd() {
+    let run = run(WEB);
+    let has = |kind, detail, text| texts(&draw(&run, &Request { kind, detail, ..Request::default() })).contains(&text);
+    assert!(has(None, Detail::High, "conflict") && !has(Some(Kind::Timeline), Detail::Normal, "conflict"));
+    assert!(has(Some(Kind::Cascade), Detail::Normal, "etcd"));
+}
