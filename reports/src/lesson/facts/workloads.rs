@@ -261,9 +261,7 @@ impl Reader {
     /// A script that waits for a pod reads etcd, and may end before the API server learns of the write.
     fn follow_report(&mut self, record: &Record) {
         match (&record.note.what, &record.note.object) {
-            (What::Pod { step: PodStep::ContainerReady, .. }, Some((_, key))) => {
-                drop(self.reporting.insert(key.clone()))
-            }
+            (What::Pod { step: PodStep::ContainerReady, .. }, Some((_, key))) => self.reporting.extend([key.clone()]),
             (What::Request { from: Agent::Kubelet(_), verb, .. }, Some((Kind::Pod, key)))
                 if verb.mutating() && self.reporting.remove(key) =>
             {
