@@ -11,6 +11,7 @@
 //! * [`from_trace`] – builds a timeline from a run's trace.
 //! * [`series`] – time series, in panels above a common time axis; also as a table.
 //! * [`cascade`] – the steps from a command to a ready pod, in swim lanes or on a time axis.
+//! * [`architecture`] – the components of a cluster, and the messages between them, step by step.
 //! * [`pictures`] – all charts of a run for slides and pages; [`size`] – the places where they stand.
 //! * [`story`] – the steps that led to a state, and where two runs part.
 //! * [`export`] – runs in the formats of other tools.
@@ -30,6 +31,7 @@
 // Units are written in brackets, `[px]`, which rustdoc takes for links.
 #![allow(rustdoc::broken_intra_doc_links)]
 
+pub mod architecture;
 pub mod canvas;
 pub mod cascade;
 pub mod comparison;

@@ -13,6 +13,10 @@ function isWanted(step) {
 
 // Goes to the next event (1) or the previous one (-1).
 function stepBy(direction) {
+  if (byId("weight").value === "picture" && !clock.selected) {
+    architecture.stepBy(direction);
+    return;
+  }
   pause();
   const { times, size } = run.steps;
   let step = clock.step;

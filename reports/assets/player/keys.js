@@ -2,8 +2,9 @@
 
 const KEYS = [
   ["Space", "Play, pause", () => (clock.playing ? pause() : play())],
-  ["→", "Next event", () => stepBy(1)],
-  ["←", "Previous event", () => stepBy(-1)],
+  ["→", "Next step or event", () => stepBy(1)],
+  ["←", "Previous step or event", () => stepBy(-1)],
+  ["s", "Play the steps of the picture, one after the other", () => architecture.togglePlay()],
   ["c", "To the cause of the event", goToCause],
   ["t", "Ten seconds later (T: earlier)", () => goTo(clock.at + 10e6)],
   ["T", "", () => goTo(clock.at - 10e6)],

@@ -11,6 +11,23 @@ function switchTheme() {
   }
 }
 
+let architecture;
+
+function startArchitecture() {
+  architectureFilm.add(run.film);
+  const stopAt = (at) => {
+    pause();
+    goTo(at, lastUntil(run.steps.times, at));
+  };
+  architecture = new ArchitectureView(architectureFilm, { clock, goTo: stopAt, redraw, secondsText, durationText });
+  if (run.film) {
+    byId("weight").value = "picture";
+  } else {
+    byId("weight").options[0].remove();
+  }
+  addView((at) => architecture.draw(at));
+}
+
 async function start(history, parts) {
   byId("theme").addEventListener("click", switchTheme);
   run = await history;
@@ -19,7 +36,7 @@ async function start(history, parts) {
   ["cluster", "objects"].forEach((id) => {
     byId(id).hidden = run.tables.length === 0;
   });
-  [startScrubber, startStory, startEvents, startNodes, startTables, startControl, startCharts, startSearch, startKeys, ...parts].forEach((part) => part());
+  [startScrubber, startStory, startEvents, startArchitecture, startNodes, startTables, startControl, startCharts, startSearch, startKeys, ...parts].forEach((part) => part());
   byId("weight").addEventListener("change", redraw);
   window.addEventListener("hashchange", readAddress);
   window.addEventListener("popstate", readAddress);

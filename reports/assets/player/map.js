@@ -95,7 +95,7 @@ function drawMap(pods) {
     const tile = map.places.get(pod.node);
     if (tile) {
       const place = tile.pods.push(pod) - 1;
-      const color = colorOf(pod.workload);
+      const color = pod.phase === "failing" ? "bad" : colorOf(pod.workload);
       const path = paths.get(color) || paths.set(color, new Path2D()).get(color);
       const x = tile.x + (place % map.columns) * map.cell;
       SHAPES[pod.phase]?.(path, x, tile.y + Math.floor(place / map.columns) * map.cell, map.cell - 1);

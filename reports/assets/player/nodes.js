@@ -101,7 +101,7 @@ function podButton(pod) {
   const about = `${name}, ${PHASES[pod.phase]}, of ${workloadTitle(pod.workload)}${number}`;
   const chosen = { ...pod, number: numberOf(pod.table, pod.object) };
   const isSelected = clock.selected && clock.selected.number === chosen.number;
-  const button = make("button", { type: "button", class: `pod ${colorOf(pod.workload)} is-${pod.phase}`, title: about, "aria-label": about });
+  const button = make("button", { type: "button", class: `pod is-${pod.phase}${namespaceOf(pod.table, pod.object) === "kube-system" ? " of-system" : ""}`, title: about, "aria-label": about });
   button.dataset.key = name;
   button.setAttribute("aria-pressed", Boolean(isSelected));
   button.addEventListener("click", () => select(isSelected ? undefined : chosen));

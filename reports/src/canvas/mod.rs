@@ -6,6 +6,7 @@
 //! Lengths are in pixels of the unscaled picture; y grows downwards. Texts are drawn above all shapes.
 
 mod colors;
+mod gif;
 mod paint;
 mod pdf;
 mod png;
@@ -13,6 +14,7 @@ mod sheet;
 mod strokes;
 mod svg;
 
+pub(crate) use self::gif::Gif;
 pub use self::pdf::{Layer, pdf, pdf_pages};
 pub use self::png::png;
 pub use self::svg::{description, svg};

@@ -20,12 +20,25 @@ const SCALES: std::ops::RangeInclusive<f64> = 0.1..=16.0;
 /// The bytes of a PNG file with `scale` pixels for each pixel of the unscaled picture, or fewer if the picture would be
 /// too large.
 pub fn png(scene: &Scene, scale: f64) -> Result<Vec<u8>, ReportError> {
+    let Bitmap { width, height, palette, pixels } = bitmap(scene, scale)?;
+    encode(width as u32, height as u32, &palette, &pixels)
+}
+
+/// Rows of pixels, each a place in the palette.
+pub(super) struct Bitmap {
+    pub width: usize,
+    pub height: usize,
+    pub palette: Vec<Rgb>,
+    pub pixels: Vec<u8>,
+}
+
+pub(super) fn bitmap(scene: &Scene, scale: f64) -> Result<Bitmap, ReportError> {
     let (scale, width, height) = size(scene, scale)?;
     let mut picture = Picture { sheet: Sheet::new(width, height, scene.background), scale };
     scene.shapes.iter().for_each(|shape| picture.shape(shape));
     scene.texts.iter().for_each(|text| picture.text(text, &scene.fonts));
     let (palette, pixels) = picture.sheet.finish();
-    encode(width as u32, height as u32, &palette, &pixels)
+    Ok(Bitmap { width, height, palette, pixels })
 }
 
 /// The scale, reduced if the picture would be too large, and the width and height. [px]

@@ -170,6 +170,7 @@ fn groups(lanes: &[Lane], pods: &[PodBar]) -> PodGroups {
 
 /// The last revision of each object that was reported. With several API servers, each of them reports every write, but
 /// only the first report counts.
+#[derive(Clone, Debug)]
 pub(crate) struct Reported {
     /// Whether there are several API servers.
     several: bool,

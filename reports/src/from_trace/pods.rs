@@ -170,19 +170,7 @@ impl Pods {
 impl TrackedPod {
     /// Summarises what is known of the pod as one state.
     fn present(&self) -> PodState {
-        let pulling = !self.pulls.is_empty();
-        match self.known {
-            note::PodState { deleting: true, .. } => PodState::Terminating,
-            note::PodState { phase: Phase::Succeeded, .. } => PodState::Succeeded,
-            note::PodState { phase: Phase::Failed, .. } => PodState::Failed,
-            note::PodState { bound: false, .. } => PodState::Pending,
-            note::PodState { phase: Phase::Pending, .. } if pulling => PodState::PullingImage,
-            note::PodState { failing: true, .. } => PodState::BackOff,
-            note::PodState { phase: Phase::Pending, .. } if self.begun => PodState::ContainerCreating,
-            note::PodState { phase: Phase::Pending, .. } => PodState::Scheduled,
-            note::PodState { ready: true, .. } => PodState::Ready,
-            _ => PodState::RunningNotReady,
-        }
+        state_of(self.known, !self.pulls.is_empty(), self.begun)
     }
 
     fn step(&mut self, step: PodStep, detail: &Arc<str>) {
@@ -233,9 +221,25 @@ pub(super) fn lose_power(pod: &mut PodBar, band: &Band) {
     pod.segments.splice(first..first + hit, parts.into_iter().filter(|part| part.start < part.end));
 }
 
+/// The state of a pod, from what the API server knows and from whether its kubelet has begun, or pulls an image.
+pub(crate) fn state_of(known: note::PodState, pulling: bool, begun: bool) -> PodState {
+    match known {
+        note::PodState { deleting: true, .. } => PodState::Terminating,
+        note::PodState { phase: Phase::Succeeded, .. } => PodState::Succeeded,
+        note::PodState { phase: Phase::Failed, .. } => PodState::Failed,
+        note::PodState { bound: false, .. } => PodState::Pending,
+        note::PodState { phase: Phase::Pending, .. } if pulling => PodState::PullingImage,
+        note::PodState { failing: true, .. } => PodState::BackOff,
+        note::PodState { phase: Phase::Pending, .. } if begun => PodState::ContainerCreating,
+        note::PodState { phase: Phase::Pending, .. } => PodState::Scheduled,
+        note::PodState { ready: true, .. } => PodState::Ready,
+        _ => PodState::RunningNotReady,
+    }
+}
+
 /// The owner of a pod whose workload is not in the trace, according to its name: `web` for `web-6c9d8f7b54-x2k9q`.
 /// `None` if the name does not look like that of a Deployment's pod.
-fn owner(pod: &str) -> Option<String> {
+pub(crate) fn owner(pod: &str) -> Option<String> {
     let mut parts = pod.rsplitn(3, '-');
     let (suffix, hash, owner) = (parts.next()?, parts.next()?, parts.next()?);
     let generated = |part: &str| part.bytes().all(|byte| ALPHABET.contains(&byte));

@@ -15,11 +15,12 @@ pub(super) const LIVE: [(&str, &str); 3] = [
 ];
 
 /// In the order in which they use each other.
-const SCRIPTS: [&str; 15] = [
+const SCRIPTS: [&str; 16] = [
     include_str!("../../assets/player/dom.js"),
     include_str!("../../assets/player/data.js"),
     include_str!("../../assets/player/state.js"),
     include_str!("../../assets/player/clock.js"),
+    include_str!("../../assets/player/architecture.js"),
     include_str!("../../assets/player/events.js"),
     include_str!("../../assets/player/scrubber.js"),
     include_str!("../../assets/player/story.js"),
@@ -48,10 +49,11 @@ const RUNNING: [&str; 8] = [
     include_str!("../../assets/player/live/main.js"),
 ];
 
-const STYLES: [&str; 3] = [
+const STYLES: [&str; 4] = [
     include_str!("../../assets/player/colors.css"),
     include_str!("../../assets/player/page.css"),
     include_str!("../../assets/player/views.css"),
+    include_str!("../../assets/player/architecture.css"),
 ];
 
 /// Whether the page is that of a finished run, or of a cluster that is still running.
@@ -68,7 +70,7 @@ pub(super) fn script(of: Of) -> String {
 
 pub(super) fn style(of: Of) -> String {
     let last = if of == Of::Running { include_str!("../../assets/player/live/live.css") } else { "" };
-    STYLES.concat() + last
+    STYLES.concat() + &crate::architecture::page::colors() + last
 }
 
 /// The Content-Security-Policy: only this style and this script are used. A finished run loads nothing; the page of a

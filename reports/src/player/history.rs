@@ -13,6 +13,7 @@ pub use super::known::Known;
 
 pub use super::texts::TextId;
 use super::texts::Texts;
+use crate::architecture::Journal;
 
 /// An instant. [µs since the script's time zero]
 pub type Micros = u64;
@@ -64,6 +65,8 @@ pub struct History {
     lightest: Weight,
     /// Number of times that something was dropped.
     pub(super) drops: u64,
+    /// The steps of the picture of the architecture, if the page has one.
+    pub(super) journal: Option<Journal>,
 }
 
 /// The head of a table of objects.
@@ -142,6 +145,11 @@ pub(super) struct Track {
 }
 
 impl History {
+    /// The steps of the picture of the architecture. Without them, the page has no such picture.
+    pub fn journal(&mut self) -> &mut Option<Journal> {
+        &mut self.journal
+    }
+
     /// The number of a text. It is valid until the next call that records something with other texts.
     pub fn text(&mut self, text: &str) -> TextId {
         self.texts.number(text)

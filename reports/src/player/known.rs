@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::history::{History, Micros};
 
-/// The part of a history that a reader has. As a text, `7.120.60000000.12.40`, it makes a round through the browser.
+/// The part of a history that a reader has. As a text, `7.120.60000000.12.40.9`, it makes a round through a browser.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Known {
     /// Value of [`History::drops`] at that time: what was dropped since cannot be taken back from the reader.
@@ -15,13 +15,16 @@ pub struct Known {
     pub(super) until: Micros,
     pub(super) tables: usize,
     pub(super) tracks: usize,
+    /// The version of the steps of the picture.
+    pub(super) journal: u64,
 }
 
 impl Known {
     /// What a reader has that gets everything up to `now`.
     pub fn all(history: &History, now: Micros) -> Self {
         let (steps, tables, tracks) = (history.steps.len(), history.tables.len(), history.tracks.len());
-        Known { drops: history.drops, steps, until: now, tables, tracks }
+        let journal = history.journal.as_ref().map_or(0, |journal| journal.version());
+        Known { drops: history.drops, steps, until: now, tables, tracks, journal }
     }
 
     /// Whether the rest is enough for the reader; otherwise it has to begin anew.
@@ -35,7 +38,7 @@ impl Known {
 
 impl fmt::Display for Known {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}.{}.{}.{}", self.drops, self.steps, self.until, self.tables, self.tracks)
+        write!(f, "{}.{}.{}.{}.{}.{}", self.drops, self.steps, self.until, self.tables, self.tracks, self.journal)
     }
 }
 
@@ -44,9 +47,14 @@ impl FromStr for Known {
 
     fn from_str(text: &str) -> Result<Self, ()> {
         let numbers: Vec<u64> = text.split('.').map(str::parse).collect::<Result<_, _>>().map_err(drop)?;
-        let [drops, steps, until, tables, tracks] = *numbers.as_slice() else { return Err(()) };
+        let [drops, steps, until, tables, tracks, ref rest @ ..] = *numbers.as_slice() else { return Err(()) };
+        let journal = match rest {
+            [] => 0,
+            [journal] => *journal,
+            _ => return Err(()),
+        };
         let count = |number| usize::try_from(number).map_err(drop);
-        Ok(Known { drops, steps: count(steps)?, until, tables: count(tables)?, tracks: count(tracks)? })
+        Ok(Known { drops, steps: count(steps)?, until, tables: count(tables)?, tracks: count(tracks)?, journal })
     }
 }
 
@@ -56,10 +64,12 @@ mod tests {
 
     #[test]
     fn it_makes_a_round_as_text() {
-        let known = Known { drops: 1, steps: 2, until: 3, tables: 4, tracks: 5 };
+        let known = Known { drops: 1, steps: 2, until: 3, tables: 4, tracks: 5, journal: 6 };
         assert_eq!(known.to_string().parse(), Ok(known));
         assert!(
-            ["", "1.2.3.4", "1.2.3.4.5.6", "a.2.3.4.5", "-1.2.3.4.5"].iter().all(|text| text.parse::<Known>().is_err())
+            ["", "1.2.3.4", "1.2.3.4.5.6.7", "a.2.3.4.5", "-1.2.3.4.5"]
+                .iter()
+                .all(|text| text.parse::<Known>().is_err())
         );
     }
 

@@ -74,7 +74,7 @@ mod tests {
         let first = rest(&history, None, 0, 1_000);
         assert!(first.whole && first.history.len() > 1_000);
         let nothing = rest(&history, Some(first.known), 0, 1_000);
-        assert!(!nothing.whole && nothing.history.len() < 150, "{}", nothing.history.len());
+        assert!(!nothing.whole && nothing.history.len() < 170, "{}", nothing.history.len());
         create(&mut history, 1_000);
         let second = rest(&history, Some(first.known), 0, 2_000);
         assert!(!second.whole && second.history.len() < 300, "{}", second.history.len());

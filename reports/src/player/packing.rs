@@ -16,6 +16,7 @@ use kernel::sort::SharedSort;
 use serde_json::{Value, json};
 
 use super::history::{History, Known, ObjectId, Shown, TextId, Version};
+use crate::architecture::page;
 
 /// The packed history: zlib.
 pub(super) fn pack(history: &History, zero: i64, end: u64) -> Vec<u8> {
@@ -28,8 +29,10 @@ pub(super) fn pack_rest(history: &History, known: &Known, zero: i64, end: u64) -
         Packer { history, known, body: Bytes::default(), texts: Vec::new(), places: Vec::new(), head: Head::default() };
     packer.all();
     let Packer { body, texts, head, .. } = packer;
-    let head = json!({"zero": zero, "end": end, "interval": history.interval,
+    let film = history.journal.as_ref().and_then(|journal| page::part(journal, known.journal));
+    let mut head = json!({"zero": zero, "end": end, "interval": history.interval,
         "tables": head.tables, "tracks": head.tracks});
+    head["film"] = film.unwrap_or_default();
     let mut whole = Bytes::default();
     whole.text(&head.to_string());
     whole.numbers(texts.iter().map(|text| history.words(*text).encode_utf16().count() as u64));

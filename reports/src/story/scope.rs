@@ -54,7 +54,11 @@ impl Scope {
 
     /// Whether a record belongs to it.
     pub fn has(&self, record: &Record) -> bool {
-        let place = record.id.0.checked_sub(self.first).and_then(|place| usize::try_from(place).ok());
+        self.has_id(record.id.0)
+    }
+
+    pub(crate) fn has_id(&self, record: u64) -> bool {
+        let place = record.checked_sub(self.first).and_then(|place| usize::try_from(place).ok());
         place.and_then(|place| self.records.get(place)).is_some_and(|belongs| *belongs)
     }
 }

@@ -307,7 +307,7 @@ fn subject(kind: Kind) -> &'static str {
     }
 }
 
-fn log(run: &dyn Source) -> Result<Log<'_>, String> {
+pub(crate) fn log(run: &dyn Source) -> Result<Log<'_>, String> {
     let mut log = Log::new(run.setup(), run.zero());
     run.each(&mut |record| log.take(record))?;
     Ok(log)
@@ -325,7 +325,7 @@ fn has_something(known: &Known, kind: Kind, name: &str) -> Result<(), String> {
 }
 
 /// A time such as `12s`, or the time of a mark.
-fn moment(text: Option<&str>, marks: &[Mark]) -> Result<Option<u64>, String> {
+pub(crate) fn moment(text: Option<&str>, marks: &[Mark]) -> Result<Option<u64>, String> {
     let Some(text) = text else { return Ok(None) };
     if let Some(mark) = marks.iter().find(|mark| mark.label == text) {
         return Ok(Some(mark.at));

@@ -25,6 +25,7 @@ pub mod coroutine;
 pub mod duration;
 pub mod explaining;
 pub mod files;
+pub mod film_request;
 pub mod hints;
 pub mod history;
 pub mod ignored;

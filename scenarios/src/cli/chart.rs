@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use artifacts::charts::Drawings;
 use clap::Args;
 use simulation::chart_request::{self, Grouping, Picture, Request};
+use simulation::film_request::{AnyKind, FilmError};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, write_whole};
 
+use super::architecture::{self, Files};
 use super::object;
 use super::which_run::WhichRun;
 use super::{ERROR, FINE, print, write_stderr};
@@ -28,6 +30,8 @@ Kinds:
   queues     what waits, and how much
   losses     requests that were lost
   series     measured quantities of etcd, the API server and traffic
+  architecture
+             the components, with requests, watch events and writes moving between them, step by step
 
 On a slide of 13.33 inches, all text is at least 14 pt.
 
@@ -35,7 +39,9 @@ Examples:
   wavetank chart
   wavetank chart --run my-lab --kind cascade -o cascade.pdf
   wavetank chart --kind pods --by version --from \"the update\" --size half-slide -o update.svg
-  wavetank chart --of pod/web-0 --dark -o web-0.png")]
+  wavetank chart --of pod/web-0 --dark -o web-0.png
+  wavetank chart --kind architecture -o cluster.svg -o cluster.gif
+  wavetank chart --kind architecture --frames -o slides/step.png")]
 pub(super) struct ChartArgs {
     #[command(flatten)]
     run: WhichRun,
@@ -43,8 +49,8 @@ pub(super) struct ChartArgs {
     #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
     /// What to draw [default: the lesson; timeline with --lanes, --by or --detail high; cascade with --of]
-    #[arg(long, short, value_name = "KIND", value_parser = chart_request::kind)]
-    kind: Option<Kind>,
+    #[arg(long, short, value_name = "KIND", value_parser = AnyKind::parse)]
+    kind: Option<AnyKind>,
     /// Title of the chart; an empty one leaves it out [default: the finding]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
@@ -75,9 +81,13 @@ pub(super) struct ChartArgs {
     /// Where the chart will appear: slide, half-slide, page or column
     #[arg(long, value_name = "PLACE", default_value = "slide", value_parser = chart_request::size)]
     size: Size,
-    /// File to write: .svg, .png or .pdf; may be repeated [default: KIND.svg in the folder of the run]
+    /// File to write: .svg, .png or .pdf, for architecture also .gif; may be repeated [default: KIND.svg in the
+    /// folder of the run]
     #[arg(long, short, value_name = "FILE")]
     output: Vec<PathBuf>,
+    /// For architecture: a numbered file for each step, instead of one animation
+    #[arg(long)]
+    frames: bool,
     /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
@@ -98,13 +108,17 @@ pub(super) fn chart(args: &ChartArgs) -> u8 {
 }
 
 fn drawn(args: &ChartArgs) -> Result<String, String> {
-    let formats = args.output.iter().map(|path| Picture::of(&path.to_string_lossy()));
+    let moves = args.kind == Some(AnyKind::Architecture);
+    if args.frames && !moves {
+        return Err(FilmError::NoFrames.to_string());
+    }
+    let formats = args.output.iter().filter(|_| !moves).map(|path| Picture::of(&path.to_string_lossy()));
     let formats = formats.collect::<Result<Vec<Picture>, String>>()?;
     let theme = Drawings::with_fonts(&args.font)?.theme;
     let target = args.of.as_deref().map(|of| object::parse(of, args.namespace.as_deref())).transpose()?;
     let run = args.run.open(args.older_run.as_deref())?;
     let request = Request {
-        kind: args.kind,
+        kind: args.kind.and_then(AnyKind::still),
         title: args.title.clone(),
         from: args.from.clone(),
         to: args.to.clone(),
@@ -116,6 +130,10 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
         dark: args.dark,
         size: args.size,
     };
+    if moves {
+        let files = Files { paths: &args.output, has_frames: args.frames, inputs: &args.font };
+        return architecture::write(&request, &run, &theme, &files).map_err(|error| error.to_string());
+    }
     let scene = request.scene(&run, &run.name(), &theme)?;
     let mut files: Vec<(PathBuf, Picture)> = args.output.iter().cloned().zip(formats).collect();
     if files.is_empty() {

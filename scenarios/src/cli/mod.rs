@@ -5,6 +5,7 @@
 //! relied on an assumption; 130 and 143 the run was interrupted by Ctrl-C or SIGTERM.
 
 mod allow_read;
+mod architecture;
 mod asking;
 mod bench;
 mod book;

@@ -45,6 +45,7 @@ async function update() {
     await passes(50);
   }
   [link.known, link.state] = [known, state];
+  architectureFilm.add(part.film);
   if (!whole) {
     merge(part, until);
     return;

@@ -10,17 +10,22 @@ use std::sync::Arc;
 use kubectl::Discovered;
 use kubectl::rows::RowPrinter;
 use wavetank_engine::World;
+use wavetank_engine::apiserver::change_note;
 use wavetank_engine::etcd::{KeyRange, KeyValue, RangeRequest};
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Key, Kind, Object};
 use wavetank_engine::trace::{Record, TraceLevel};
+use wavetank_reports::architecture::Narrator;
 use wavetank_reports::player::history::{Column, History, Micros, ObjectId, Shown, Table, TableId};
 
 use super::gauges::Gauges;
 use super::printed::Printed;
 use super::steps::Steps;
 use super::stored::{Bookmark, bookmark, latest, written_since};
+
+/// Limit on the steps of the picture of the architecture; beyond it, some are folded.
+const PICTURED: usize = 3_000;
 
 #[derive(Clone, Debug)]
 pub struct States {
@@ -31,6 +36,8 @@ pub struct States {
     history: History,
     tables: Tables,
     steps: Steps,
+    /// Writes the steps of the picture into the history.
+    narrator: Option<Narrator>,
     gauges: Gauges,
     printed: Printed,
     /// The Deployment that each ReplicaSet belongs to.
@@ -47,12 +54,28 @@ impl States {
             history: History::default(),
             tables: Tables::default(),
             steps: Steps::new(world),
+            narrator: None,
             gauges: Gauges::default(),
             printed: Printed::default(),
             deployments: BTreeMap::new(),
         };
         states.read_all(world, 0);
+        if world.setup().trace == TraceLevel::Full && !world.setup().only_etcd {
+            states.start_picture(world);
+        }
         states
+    }
+
+    fn start_picture(&mut self, world: &World) {
+        let (mut narrator, mut journal) = Narrator::new(world.setup(), self.zero, PICTURED);
+        for object in [Kind::Node, Kind::Pod].into_iter().flat_map(|kind| world.objects(kind)) {
+            narrator.start_with(
+                &object.meta().key(),
+                &change_note(false, &Some(object.clone()), &object),
+                &mut journal,
+            );
+        }
+        (self.narrator, *self.history.journal()) = (Some(narrator), Some(journal));
     }
 
     /// Reads what was written since the last call.
@@ -92,6 +115,9 @@ impl States {
         for record in records.iter().filter(|record| !is_full || record.id >= next) {
             let at = self.micros(record.at);
             self.steps.take(record, at, world, &mut self.tables, &mut self.history);
+            if let (Some(narrator), Some(journal)) = (&mut self.narrator, self.history.journal()) {
+                narrator.take(record, world.setup(), journal);
+            }
         }
     }
 

@@ -1,0 +1,314 @@
+// @ts-check
+// The picture of the architecture. The Rust module `architecture::page` has drawn its frames and worded its steps;
+// this file chooses the frame for an instant and shows it.
+
+/* exported ArchitectureView, architectureFilm */
+
+/** @typedef {[at: number, sentence: string, isImpulse: boolean]} FilmStep The instant is in microseconds. */
+/** @typedef {[layer: number, isOfStep: boolean, tag: string, attributes: Record<string, string>, text: string, way: string]} FilmShape */
+/** @typedef {{ root: Record<string, string>, shapes: FilmShape[], cuts: number[][] }} FilmReel Each cut names the shapes that come or go. */
+/** @typedef {{ first: number, steps: FilmStep[], reels: [wide: FilmReel, narrow: FilmReel] }} FilmPart */
+/**
+ * @typedef {object} FilmHost The rest of the page.
+ * @property {{ at: number, follows: boolean, playing: boolean }} clock
+ * @property {(at: number) => void} goTo Stops the clock at an instant.
+ * @property {() => void} redraw
+ * @property {(at: number) => string} secondsText
+ * @property {(micros: number) => string} durationText
+ */
+
+/** The steps of the run so far. */
+class ArchitectureFilm {
+  /** @type {FilmStep[]} */
+  steps = [];
+  /** @type {FilmPart[]} */
+  parts = [];
+  changes = 0;
+
+  /** @param {FilmPart | null} part It replaces the steps from its first one on. */
+  add(part) {
+    if (part) {
+      this.steps = this.steps.slice(0, part.first).concat(part.steps);
+      this.parts = [...this.parts.filter(({ first }) => first < part.first), part];
+      this.changes += 1;
+    }
+  }
+
+  /** @param {number} step */
+  timeOf(step) {
+    return this.steps[step]?.[0] ?? 0;
+  }
+
+  /**
+   * The step to show at an instant, or -1. Of several at one instant it is the command or fault that starts them.
+   * @param {number} at
+   */
+  stepAt(at) {
+    // A link may have rounded its instant to milliseconds.
+    for (const tolerance of at % 1000 === 0 ? [0, 999] : [0]) {
+      const impulse = this.steps.findIndex(([time, , isImpulse]) => isImpulse && Math.abs(time - at) <= tolerance);
+      if (impulse >= 0) {
+        return impulse;
+      }
+    }
+    return this.steps.findLastIndex(([time]) => time <= at);
+  }
+}
+
+const architectureFilm = new ArchitectureFilm();
+
+/** Shows the frames of reels in an SVG element, and changes only what differs between them. */
+class ArchitectureScreen {
+  /** Time of a packet's way. [ms] */
+  static TRAVEL = 900;
+
+  /** @type {FilmReel | undefined} */
+  reel = undefined;
+  frame = -1;
+  /** @type {Set<number>} The shapes of the frame. */
+  wanted = new Set();
+  /** @type {Map<number, SVGElement>} */
+  elements = new Map();
+  /** @type {SVGElement[]} */
+  layers = [];
+
+  /** @param {Element} svg */
+  constructor(svg) {
+    this.svg = svg;
+  }
+
+  /**
+   * @param {FilmReel} reel
+   * @param {number} frame
+   * @param {boolean} moves Whether the step is played.
+   */
+  show(reel, frame, moves) {
+    if (reel === this.reel && frame === this.frame) {
+      return;
+    }
+    const fades = moves && reel === this.reel;
+    if (reel !== this.reel) {
+      this.load(reel);
+    }
+    while (this.frame !== frame) {
+      const isForward = this.frame < frame;
+      reel.cuts[isForward ? this.frame + 1 : this.frame].forEach((shape) => this.wanted.delete(shape) || this.wanted.add(shape));
+      this.frame += isForward ? 1 : -1;
+    }
+    for (const [shape, element] of this.elements) {
+      if (!this.wanted.has(shape)) {
+        element.remove();
+        this.elements.delete(shape);
+      }
+    }
+    for (const shape of this.wanted) {
+      const element = this.elements.get(shape) ?? this.add(shape, reel.shapes[shape], fades);
+      if (moves && element.classList.contains("packet")) {
+        const way = [{ offsetDistance: "0%", opacity: 1 }, { opacity: 1, offset: 0.9 }, { offsetDistance: "100%", opacity: 0 }];
+        element.animate(way, { duration: ArchitectureScreen.TRAVEL, easing: "ease-in-out" });
+      }
+    }
+  }
+
+  /** @param {FilmReel} reel */
+  load(reel) {
+    [this.reel, this.frame, this.layers] = [reel, -1, []];
+    this.wanted.clear();
+    this.elements.clear();
+    this.svg.replaceChildren();
+    Object.entries(reel.root).forEach(([name, value]) => this.svg.setAttribute(name, value));
+  }
+
+  /**
+   * @param {number} number
+   * @param {FilmShape} shape
+   * @param {boolean} fades
+   */
+  add(number, [layer, isOfStep, tag, attributes, text, way], fades) {
+    const create = (/** @type {string} */ name) => document.createElementNS("http://www.w3.org/2000/svg", name);
+    while (this.layers.length <= layer) {
+      this.layers.push(this.svg.appendChild(create("g")));
+    }
+    const element = create(tag);
+    for (const [name, value] of Object.entries(attributes)) {
+      // Colours depend on the theme, which only styles can.
+      if (name === "fill" || name === "stroke") {
+        element.style.setProperty(name, value);
+      } else {
+        element.setAttribute(name, value);
+      }
+    }
+    element.textContent = text;
+    if (way) {
+      element.classList.add("packet");
+      element.style.offsetPath = `path("${way}")`;
+    } else if (fades && isOfStep) {
+      element.animate([{ opacity: 0 }, { opacity: 1 }], 200);
+    }
+    this.layers[layer].classList.toggle("of-step", isOfStep);
+    this.layers[layer].append(element);
+    this.elements.set(number, element);
+    return element;
+  }
+}
+
+/** The picture with its sentence and its buttons. */
+class ArchitectureView {
+  /** Time for a step while steps are played, and for all that a running cluster has made at once. [ms] */
+  static PACE = 2400;
+  static CATCH_UP = 8000;
+  /** More new steps of a running cluster than this are skipped. */
+  static MOST_BEHIND = 120;
+  /** After this time a step is over, and its message disappears. [µs] */
+  static OVER = 3e6;
+  /** Number of earlier sentences that stay in view. */
+  static EARLIER = 3;
+
+  step = -1;
+  /** The instant and the state of the film for which the step was chosen. */
+  at = NaN;
+  changes = 0;
+  /** The timers of played steps, and of those that follow a running cluster. */
+  player = 0;
+  follower = 0;
+  /** Time between the latter. [ms] */
+  interval = 0;
+  followed = false;
+  listed = "";
+  calm = matchMedia("(prefers-reduced-motion: reduce)");
+  narrow = matchMedia("(max-width: 44rem)");
+
+  /**
+   * @param {ArchitectureFilm} film
+   * @param {FilmHost} host
+   */
+  constructor(film, host) {
+    this.film = film;
+    this.host = host;
+    this.screen = new ArchitectureScreen(this.part("picture"));
+    this.part("architecture").hidden = film.parts.length === 0;
+    this.part("step-back").addEventListener("click", () => this.stepBy(-1));
+    this.part("step-on").addEventListener("click", () => this.stepBy(1));
+    this.part("step-play").addEventListener("click", () => this.togglePlay());
+    this.narrow.addEventListener("change", host.redraw);
+  }
+
+  /** @param {string} id */
+  part(id) {
+    const element = document.getElementById(id);
+    if (!element) {
+      throw new Error(`the page has no element ${id}`);
+    }
+    return element;
+  }
+
+  /** @param {number} direction 1 or -1 */
+  stepBy(direction) {
+    this.stop();
+    // Between two steps, the previous one is the one that is shown.
+    const isBetween = direction < 0 && !this.follower && this.host.clock.at >= this.film.timeOf(this.step) + 1000;
+    const step = isBetween ? this.step : this.step + direction;
+    if (step >= -1 && step < this.film.steps.length) {
+      this.goTo(step);
+    }
+  }
+
+  /** @param {number} step */
+  goTo(step) {
+    [this.step, this.at] = [step, this.film.timeOf(step)];
+    this.host.goTo(this.at);
+  }
+
+  togglePlay() {
+    if (this.player) {
+      this.stop();
+      return;
+    }
+    const { steps } = this.film;
+    // At the end it starts again with the last command or fault that something has followed.
+    const again = steps.findLastIndex(([, , isImpulse], step) => isImpulse && step + 3 < steps.length && !steps[step + 3][2]);
+    const isAtEnd = this.step + 1 >= steps.length;
+    this.goTo(Math.min(isAtEnd ? Math.max(0, again) : this.step + 1, steps.length - 1));
+    this.player = setInterval(() => (this.step + 1 < this.film.steps.length ? this.goTo(this.step + 1) : this.stop()), ArchitectureView.PACE);
+  }
+
+  stop() {
+    clearInterval(this.player);
+    this.player = 0;
+    this.host.redraw();
+  }
+
+  /** @param {number} at The instant of the page. */
+  draw(at) {
+    const { film, host } = this;
+    if (film.parts.length === 0) {
+      return;
+    }
+    const { follows } = host.clock;
+    if (follows) {
+      this.follow();
+    } else if (at !== this.at || (film.changes !== this.changes && film.timeOf(this.step) !== at)) {
+      this.step = film.stepAt(at);
+    }
+    if (this.player && (at !== this.at || host.clock.playing)) {
+      this.stop();
+    }
+    if (!follows) {
+      clearTimeout(this.follower);
+      this.follower = 0;
+    }
+    [this.at, this.changes, this.followed] = [at, film.changes, follows];
+    const part = film.parts.findLast(({ first }) => first <= this.step) ?? film.parts[0];
+    const since = this.follower || this.step < 0 ? 0 : at - film.timeOf(this.step);
+    const isOver = since > ArchitectureView.OVER;
+    this.screen.show(part.reels[this.narrow.matches ? 1 : 0], this.step - part.first + 1, !this.calm.matches && !isOver);
+    this.part("architecture").classList.toggle("over", isOver);
+    this.tell(isOver ? since : 0);
+  }
+
+  /** A running cluster makes its steps in milliseconds: they are shown one after the other, a little later. */
+  follow() {
+    const last = this.film.steps.length - 1;
+    const behind = last - this.step;
+    if (!this.followed || behind < 0 || behind > ArchitectureView.MOST_BEHIND || this.calm.matches) {
+      this.step = last;
+    } else if (behind > 0) {
+      if (this.film.changes !== this.changes) {
+        this.interval = Math.min(ArchitectureScreen.TRAVEL, ArchitectureView.CATCH_UP / behind);
+      }
+      if (!this.follower) {
+        this.step += 1;
+        this.follower = setTimeout(() => {
+          this.follower = 0;
+          this.host.redraw();
+        }, this.interval);
+      }
+    }
+  }
+
+  /** @param {number} since Time since the step, if it is over. [µs] */
+  tell(since) {
+    const { film, host, step } = this;
+    const write = (/** @type {string} */ id, /** @type {string} */ text) => {
+      // Screen readers read a text again whenever it is set.
+      if (this.part(id).textContent !== text) {
+        this.part(id).textContent = text;
+      }
+    };
+    const count = film.steps.length.toLocaleString("en");
+    const when = since > 0 ? `${host.durationText(since)} ago` : `at ${host.secondsText(film.timeOf(step))}`;
+    const start = film.steps.length > 0 ? "The cluster before its first step." : "Nothing but leases and heartbeats has moved so far.";
+    this.part("sentence").setAttribute("aria-live", host.clock.playing || this.followed ? "off" : "polite");
+    write("sentence", film.steps[step]?.[1] ?? start);
+    write("step-number", step < 0 ? `${count} steps` : `Step ${(step + 1).toLocaleString("en")} of ${count}, ${when}`);
+    write("step-play", this.player ? "Pause" : "Play steps");
+    this.part("step-back").setAttribute("aria-disabled", String(step < 0));
+    this.part("step-on").setAttribute("aria-disabled", String(step + 1 >= film.steps.length));
+    if (this.listed !== `${step} ${film.changes}`) {
+      this.listed = `${step} ${film.changes}`;
+      const earlier = film.steps.slice(Math.max(0, step - ArchitectureView.EARLIER), Math.max(0, step)).reverse();
+      const items = earlier.map(([, sentence]) => Object.assign(document.createElement("li"), { textContent: sentence }));
+      this.part("earlier").replaceChildren(...items);
+    }
+  }
+}

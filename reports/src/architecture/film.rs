@@ -1,0 +1,212 @@
+//! One story as a film: a frame for each step, and a last one that sums them up.
+
+use kernel::sort::SharedSort;
+
+use super::cluster::Cluster;
+use super::frame::{Reel, Replay, Stage};
+use super::journal::Journal;
+use super::layout::{Format, Layout, NARROW, WIDE};
+use super::pen::Pen;
+use super::selection::{NoStory, Selection};
+use super::shape::{Align, Form, Layer, Paint, Rect, Shape, Style};
+use super::step::{Act, Step};
+use super::svg::{Document, LAST, STEP, TRAVEL};
+use super::words::{self, counted};
+use super::{motion, scene};
+use crate::canvas::{Gif, Scene};
+use crate::duration::{SECOND, decimal, short};
+use crate::error::ReportError;
+use crate::meanings::PodState;
+use crate::size::Size;
+use crate::theme::Theme;
+
+/// Places of a packet on its way through a GIF.
+const MOVES: usize = 8;
+
+/// The frames of one story.
+#[derive(Clone, Debug)]
+pub struct Film {
+    title: String,
+    /// One for each frame.
+    sentences: Vec<String>,
+    reel: Reel,
+    layout: Layout,
+    /// Length of a pixel in print. [pt]
+    pixel: f64,
+    theme: Theme,
+}
+
+impl Film {
+    /// Draws a story. Its own title is used unless one is given; an empty one is left out.
+    ///
+    /// # Errors
+    /// The selection has no step.
+    pub fn new(
+        journal: &Journal,
+        selection: &Selection<'_>,
+        title: Option<&str>,
+        size: Size,
+        theme: &Theme,
+    ) -> Result<Film, NoStory> {
+        let story = selection.story(journal)?;
+        let steps: Vec<&Step> = story.places.iter().map(|place| &journal.steps[*place]).collect();
+        let shown_title = title.unwrap_or(&story.title);
+        let paper = size.theme(theme.clone()).width as i32;
+        let (width, height) = match size {
+            Size::Slide | Size::HalfSlide => (paper, Some(size.height() as i32)),
+            Size::Page => (WIDE, None),
+            Size::Column => (NARROW, None),
+        };
+        let format = Format { width, height, has_title: !shown_title.is_empty(), has_caption: true };
+        let stage = Stage::new(format, journal, steps.iter().copied());
+        let (mut replay, mut reel, mut sentences) = (Replay::new(journal), Reel::default(), Vec::new());
+        let mut shoot = |mut pen: Pen<'_>, sentence: String, at: u64| {
+            let number = (sentences.len() + 1, steps.len() + 1);
+            surround(&mut pen, &stage.layout, shown_title, &sentence, number, at);
+            sentences.push(sentence);
+            reel.add(pen);
+        };
+        for (place, step) in journal.steps[..=story.end].iter().enumerate() {
+            replay.apply(step);
+            if story.places.binary_search(&place).is_ok() {
+                let mut pen = Pen::new(&theme.fonts);
+                replay.look_at(step, &journal.roster);
+                replay.draw(&mut pen, &stage, Some(step));
+                shoot(pen, words::sentence(step, &journal.roster), step.at);
+            }
+        }
+        let mut pen = Pen::new(&theme.fonts);
+        replay.draw(&mut pen, &stage, None);
+        motion::summary(&mut pen, &stage.layout, &steps);
+        let during = &journal.steps[story.places[0]..=story.end];
+        shoot(pen, summary(&steps, during, replay.cluster()), journal.steps[story.end].at);
+        let title = if shown_title.is_empty() { story.title.clone() } else { shown_title.to_owned() };
+        let pixel = size.pixel() * f64::from(paper) / f64::from(width);
+        Ok(Film { title, sentences, reel, layout: stage.layout, pixel, theme: theme.clone() })
+    }
+
+    /// The sentence of each frame.
+    pub fn sentences(&self) -> &[String] {
+        &self.sentences
+    }
+
+    /// What the film shows, for readers who do not see it.
+    pub fn description(&self) -> String {
+        let last = self.sentences.last().map_or("", String::as_str);
+        format!("The components of a cluster, in {}. {}. {last}", counted(self.sentences.len(), "frame"), self.title)
+    }
+
+    /// All frames as an animated SVG file. Where animation is off, it shows the last frame.
+    pub fn animated_svg(&self) -> String {
+        self.document(&self.description()).animated(&self.reel)
+    }
+
+    /// One frame as an SVG file.
+    ///
+    /// # Panics
+    /// If there is no such frame.
+    pub fn svg(&self, frame: usize) -> String {
+        self.document(&self.sentences[frame]).still(self.shapes(frame).into_iter())
+    }
+
+    /// One frame, for a bitmap or a PDF.
+    ///
+    /// # Panics
+    /// If there is no such frame.
+    pub fn scene(&self, frame: usize) -> Scene {
+        self.scene_with(frame, None)
+    }
+
+    /// All frames as an animated GIF file.
+    ///
+    /// # Errors
+    /// If it cannot be encoded.
+    pub fn gif(&self) -> Result<Vec<u8>, ReportError> {
+        let mut gif = Gif::default();
+        for frame in 0..self.sentences.len() {
+            let mut stays = if frame + 1 == self.sentences.len() { LAST * STEP } else { STEP };
+            if self.shapes(frame).iter().any(|shape| matches!(shape.form, Form::Packet(..))) {
+                for part in 0..MOVES {
+                    gif.add(&self.scene_with(frame, Some((part as f64 + 0.5) / MOVES as f64)), TRAVEL / MOVES)?;
+                }
+                stays -= TRAVEL;
+            }
+            gif.add(&self.scene(frame), stays)?;
+        }
+        gif.finish()
+    }
+
+    fn shapes(&self, frame: usize) -> Vec<&Shape> {
+        let mut shapes: Vec<&Shape> = self.reel.frames[frame].iter().map(|number| &self.reel.shapes[*number]).collect();
+        shapes.shared_sort_by_key(|shape| shape.layer);
+        shapes
+    }
+
+    fn scene_with(&self, frame: usize, way: Option<f64>) -> Scene {
+        let (width, height) = (f64::from(self.layout.width), f64::from(self.layout.height));
+        let scene = Scene::new(width, height, self.theme.background, &self.title).with_fonts(&self.theme.fonts);
+        let mut scene = Scene { pixel: self.pixel, ..scene.described(self.sentences[frame].clone()) };
+        self.shapes(frame).into_iter().for_each(|shape| scene::add(&mut scene, shape, way, &self.theme));
+        scene
+    }
+
+    fn document<'a>(&'a self, description: &'a str) -> Document<'a> {
+        // Browsers count 96 pixels an inch, of 0.75 points each.
+        let (size, scale) = ((self.layout.width, self.layout.height), self.pixel / 0.75);
+        Document { size, scale, title: &self.title, description, theme: &self.theme }
+    }
+}
+
+/// Draws the title, and the caption with the number and the time of the frame.
+fn surround(pen: &mut Pen<'_>, layout: &Layout, title: &str, sentence: &str, (number, of): (usize, usize), at: u64) {
+    let style = Style { size: if layout.is_narrow { 22 } else { 28 }, ..Style::HEADING };
+    let line = pen.wrapped(title, layout.title.width, style, 1).concat();
+    pen.text(Layer::Text, (layout.title.x, layout.title.center().1), style, line);
+    let (band, margin) = (layout.caption, layout.title.x);
+    pen.fill(Layer::Ground, band, 0, Paint::Panel);
+    let done = Rect { width: (band.width as usize * number / of) as i32, height: 4, ..band };
+    pen.fill(Layer::Mark, done, 0, Paint::Step);
+    let side = Style::PLAIN.painted(Paint::Muted).aligned(Align::End);
+    let time = if at < 100 * SECOND { format!("{} s", decimal(at, SECOND, 3)) } else { short(at) };
+    let middle = band.center().1 + 2;
+    pen.text(Layer::Text, (band.right() - margin, middle - 12), side, format!("{number} / {of}"));
+    pen.text(Layer::Text, (band.right() - margin, middle + 12), side, time);
+    // A long sentence gets smaller letters and more lines.
+    let width = band.width - 2 * margin - 92;
+    let most = |size: i32| ((band.height - 10) / (size + 5)) as usize;
+    let sized = |size| Style { size, ..Style::PLAIN };
+    let sizes = if layout.is_narrow { [21, 20] } else { [25, 22] };
+    let fits = |size: &i32| pen.wrapped(sentence, width, sized(*size), usize::MAX).len() <= most(*size);
+    let size = sizes.into_iter().find(fits).unwrap_or(Style::PLAIN.size);
+    let lines = pen.wrapped(sentence, width, sized(size), most(size));
+    let top = middle - (lines.len() as i32 - 1) * (size + 5) / 2;
+    for (place, line) in (0..).zip(lines) {
+        pen.text(Layer::Text, (margin, top + place * (size + 5)), sized(size), line);
+    }
+}
+
+/// The sentence of the last frame. `during` has all steps of the story's time.
+fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster) -> String {
+    let count = |test: fn(&Act) -> bool, noun| (shown.iter().filter(|step| test(&step.act)).count(), noun);
+    let messages = [
+        count(|act| matches!(act, Act::Request { .. }), "request"),
+        count(|act| matches!(act, Act::Write { .. }), "write"),
+        count(|act| matches!(act, Act::Watch { .. } | Act::Pod { is_news: true, .. }), "watch event"),
+    ];
+    let messages = messages.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun));
+    let mut text = listed(messages.collect()).map_or(String::new(), |list| format!("That took {list}. "));
+    let (counts, off) = cluster.counts();
+    let states = PodState::ALL.into_iter().map(PodState::title).zip(counts).chain([("without power", off)]);
+    let states = states.filter(|(_, count)| *count > 0).map(|(state, count)| format!("{count} {state}"));
+    text += &listed(states.collect()).map_or("There are no pods.".to_owned(), |list| format!("Pods now: {list}."));
+    match during.iter().map(Step::count).sum::<usize>() - shown.len() {
+        0 => text,
+        others => format!("{text} Not shown: {} in this time.", counted(others, "other step")),
+    }
+}
+
+/// `a, b and c`.
+fn listed(mut parts: Vec<String>) -> Option<String> {
+    let last = parts.pop()?;
+    Some(if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) })
+}

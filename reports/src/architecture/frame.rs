@@ -1,0 +1,183 @@
+//! Draws frames: the cluster after a step, the step itself, the legend.
+
+use indexmap::IndexSet;
+use objects::Kind;
+use protocol::client::Agent;
+
+use super::cluster::{Cluster, Home, Roster, Update};
+use super::journal::Journal;
+use super::layout::{Format, LINE, Layout};
+use super::pen::Pen;
+use super::shape::{Layer, Paint, Rect, Shape, Style};
+use super::step::{Place, Step};
+use super::words::{counted, quoted};
+use super::{control_plane, motion, nodes};
+use crate::meanings::PodState;
+
+/// The controllers that are named even if they do nothing.
+const USUAL: [Agent; 3] = [Agent::DeploymentController, Agent::ReplicaSetController, Agent::NodeController];
+
+/// What all frames of a film have in common.
+#[derive(Clone, Debug)]
+pub(super) struct Stage {
+    pub layout: Layout,
+    pub roster: Roster,
+    /// In the order of their first steps.
+    pub controllers: Vec<Agent>,
+    /// The states of pods that occur.
+    states: Vec<PodState>,
+    lacks_pods: bool,
+}
+
+impl Stage {
+    pub fn new<'a>(format: Format, journal: &Journal, steps: impl Iterator<Item = &'a Step>) -> Stage {
+        let (mut controllers, mut states) = (IndexSet::new(), Vec::new());
+        for step in steps {
+            let is_controller = |agent: &Agent| Place::of(*agent) == Place::Controllers;
+            controllers.extend(
+                step.agent().filter(is_controller).filter(|agent| !matches!(agent, Agent::ControllerManager(_))),
+            );
+            for update in &step.updates {
+                match update {
+                    Update::Pod(_, Some(pod)) if !states.contains(&pod.state) => states.push(pod.state),
+                    _ => {}
+                }
+            }
+        }
+        for usual in USUAL {
+            if controllers.len() < USUAL.len() {
+                controllers.insert(usual);
+            }
+        }
+        let (layout, roster) = (Layout::new(format, journal.roster.nodes.len()), journal.roster.clone());
+        Stage { layout, roster, controllers: controllers.into_iter().collect(), states, lacks_pods: journal.lacks_pods }
+    }
+}
+
+/// The cluster as it goes through the steps of a journal.
+pub(super) struct Replay {
+    cluster: Cluster,
+    /// The node that the latest step on a node concerned.
+    focus: u32,
+}
+
+impl Replay {
+    pub fn new(journal: &Journal) -> Replay {
+        Replay { cluster: journal.start.clone(), focus: 0 }
+    }
+
+    pub fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
+    pub fn apply(&mut self, step: &Step) {
+        step.updates.iter().for_each(|update| self.cluster.apply(update));
+    }
+
+    /// Turns to the node that a step concerns, if there is one.
+    pub fn look_at(&mut self, step: &Step, roster: &Roster) {
+        let hit = step.updates.iter().find_map(|update| match update {
+            Update::Fault(_, Some(fault)) => fault.hits.first().map(|process| process.agent()),
+            Update::Process(process, _) => Some(process.agent()),
+            _ => None,
+        });
+        let node = match (step.agent().or(hit).map(Place::of), &step.object) {
+            (Some(Place::Node(node)), _) => Some(node),
+            (_, Some((Kind::Node, key))) => roster.node(&key.name),
+            (_, Some((Kind::Pod, key))) => match self.cluster.pod(key).map(|pod| pod.home) {
+                Some(Home::Node(node)) => Some(node),
+                _ => None,
+            },
+            _ => None,
+        };
+        self.focus = node.unwrap_or(self.focus);
+    }
+
+    /// Draws the cluster as it is now, with a step in it.
+    pub fn draw(&self, pen: &mut Pen<'_>, stage: &Stage, step: Option<&Step>) {
+        let frame = Frame { stage, cluster: &self.cluster, step, focus: self.focus };
+        control_plane::draw(pen, &frame);
+        nodes::draw(pen, &frame);
+        motion::draw(pen, &frame);
+        frame.legend(pen);
+    }
+}
+
+pub(super) struct Frame<'a> {
+    pub stage: &'a Stage,
+    pub cluster: &'a Cluster,
+    pub step: Option<&'a Step>,
+    /// The node that has the card in a large cluster.
+    pub focus: u32,
+}
+
+impl Frame<'_> {
+    pub fn agent(&self) -> Option<Agent> {
+        self.step?.agent()
+    }
+
+    /// The colours of pods, and below them what the picture does not show elsewhere.
+    fn legend(&self, pen: &mut Pen<'_>) {
+        let (room, style) = (self.stage.layout.legend, Style::PLAIN.painted(Paint::Muted));
+        let (counts, off) = self.cluster.counts();
+        let entries = |with_others: bool| -> Vec<(Option<PodState>, &str)> {
+            let states = PodState::ALL.into_iter().zip(counts);
+            let states = states.filter(|(state, count)| *count > 0 || with_others && self.stage.states.contains(state));
+            let states = states.map(|(state, _)| (Some(state), state.title()));
+            states.chain((off > 0).then_some((None, "on a node without power"))).collect()
+        };
+        let length = |pen: &Pen<'_>, title: &str| pen.width(title, style) + 42;
+        // A legend that stays the same is calmer.
+        let all = entries(true);
+        let fits = all.iter().map(|(_, title)| length(pen, title)).sum::<i32>() - 20 <= room.width;
+        let (mut x, mut line) = (0, 0);
+        let notes = self.notes();
+        for (state, title) in if fits { all } else { entries(false) } {
+            if x + length(pen, title) - 20 > room.width {
+                (x, line) = (0, line + 1);
+            }
+            if line > i32::from(notes.is_empty()) {
+                break;
+            }
+            let y = room.y + line * LINE + LINE / 2;
+            nodes::dot(pen, (room.x + x + 7, y), state);
+            pen.text(Layer::Text, (room.x + x + 21, y), style, title.to_owned());
+            x += length(pen, title);
+        }
+        if let Some(text) = pen.wrapped(&notes.join(" · "), room.width, style, 1).pop() {
+            pen.write(Rect::new(room.x, room.y + LINE, room.width + 1, LINE), style, &[&text]);
+        }
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let faults = self.cluster.faults.iter().filter(|(_, fault)| fault.hits.is_empty());
+        let mut notes: Vec<String> = faults.take(3).map(|(name, _)| format!("Fault: {}", quoted(name))).collect();
+        if self.cluster.system_pods > 0 {
+            notes.push(format!("Not drawn: {}", counted(self.cluster.system_pods, "ready system pod")));
+        }
+        if let Some(group) = self.cluster.group(Home::Elsewhere) {
+            notes.push(format!("Not drawn: {} on nodes without a machine", counted(group.pods.len(), "pod")));
+        }
+        if self.stage.lacks_pods {
+            notes.push("Not drawn: pods that have not changed since the start".to_owned());
+        }
+        notes
+    }
+}
+
+/// Frames that share their shapes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reel {
+    pub shapes: IndexSet<Shape>,
+    /// The shapes of each frame, by their places, in ascending order.
+    pub frames: Vec<Vec<usize>>,
+}
+
+impl Reel {
+    pub fn add(&mut self, pen: Pen<'_>) {
+        let mut frame: Vec<usize> = pen.shapes.into_iter().map(|shape| self.shapes.insert_full(shape).0).collect();
+        frame.sort_unstable();
+        frame.dedup();
+        self.frames.push(frame);
+    }
+}

@@ -1,0 +1,88 @@
+//! The steps of a run with their frames, as the script `architecture.js` of its page reads them.
+//!
+//! A part has the steps from some place on, and their frames in a wide and a narrow layout. Each frame is the list of
+//! the shapes that come or go with it; the first one is the cluster before the part's first step.
+
+use serde_json::{Map, Value, json};
+
+use super::frame::{Reel, Replay, Stage};
+use super::journal::Journal;
+use super::layout::{Format, NARROW, WIDE};
+use super::pen::{Pen, SMALL};
+use super::shape::{Form, Paint, Shape};
+use super::svg::{Element, element, hex};
+use super::words;
+use crate::font::{FAMILIES, Fonts};
+use crate::meanings::PodState;
+use crate::theme::Theme;
+
+/// What is new to a page that knows this version of the journal, or 0; `None` if nothing is.
+pub(crate) fn part(journal: &Journal, known: u64) -> Option<Value> {
+    let first = journal.new_since(known)?;
+    let steps = journal.steps[first..].iter();
+    let steps = steps.map(|step| json!([step.at / 1_000, words::sentence(step, &journal.roster), step.is_impulse()]));
+    let reels = [WIDE, NARROW].map(|width| reel(journal, first, width));
+    Some(json!({"first": first, "steps": steps.collect::<Vec<_>>(), "reels": reels}))
+}
+
+fn reel(journal: &Journal, first: usize, width: i32) -> Value {
+    let format = Format { width, height: None, has_title: false, has_caption: false };
+    let (stage, fonts) = (Stage::new(format, journal, journal.steps.iter()), Fonts::default());
+    let (mut replay, mut reel, mut cuts) = (Replay::new(journal), Reel::default(), Vec::new());
+    for frame in 0..=journal.steps.len() {
+        let step = frame.checked_sub(1).map(|place| &journal.steps[place]);
+        if let Some(step) = step {
+            replay.apply(step);
+            replay.look_at(step, &journal.roster);
+        }
+        if frame >= first {
+            let mut pen = Pen::new(&fonts);
+            replay.draw(&mut pen, &stage, step);
+            let before = reel.frames.pop().unwrap_or_default();
+            reel.add(pen);
+            cuts.push(changed(&before, &reel.frames[0]));
+        }
+    }
+    let themes = [Theme::light(), Theme::dark()];
+    let shapes: Vec<Value> = reel.shapes.iter().map(|shape| self::shape(shape, &themes)).collect();
+    let root = json!({"viewBox": format!("0 0 {width} {}", stage.layout.height), "font-family": FAMILIES, "font-size": SMALL.to_string()});
+    json!({"root": root, "shapes": shapes, "cuts": cuts})
+}
+
+/// The numbers that only one of two sorted lists has.
+fn changed(before: &[usize], now: &[usize]) -> Vec<usize> {
+    let only = |list: &[usize], other: &[usize]| -> Vec<usize> {
+        list.iter().copied().filter(|number| other.binary_search(number).is_err()).collect()
+    };
+    [only(before, now), only(now, before)].concat()
+}
+
+/// Layer, whether it belongs to the step, tag, attributes, text, and the way of a packet.
+fn shape(shape: &Shape, themes: &[Theme; 2]) -> Value {
+    let Element { tag, attributes, text } = element(shape, &|paint| both(paint, themes));
+    let attributes: Map<_, _> = attributes.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
+    let way = if let Form::Packet(curve, _) = shape.form { curve.path() } else { String::new() };
+    json!([shape.layer as u8, shape.layer.is_of_step(), tag, attributes, text, way])
+}
+
+fn both(paint: Paint, [light, dark]: &[Theme; 2]) -> String {
+    format!("light-dark({},{})", hex(paint.color(light)), hex(paint.color(dark)))
+}
+
+/// The colours of steps and of the states of pods, for the style of the page.
+pub(crate) fn colors() -> String {
+    let themes = [Theme::light(), Theme::dark()];
+    let states = [
+        ("pending", PodState::Pending),
+        ("starting", PodState::ContainerCreating),
+        ("unready", PodState::RunningNotReady),
+        ("ready", PodState::Ready),
+        ("ending", PodState::Terminating),
+        ("done", PodState::Succeeded),
+        ("failing", PodState::Failed),
+    ];
+    let rule = |(phase, state)| {
+        format!(".pod.is-{phase} {{ --color: {}; }}\n", both(Paint::Pod(super::shape::number_of(state)), &themes))
+    };
+    format!(":root {{ --step: {}; }}\n{}", both(Paint::Step, &themes), states.map(rule).concat())
+}

@@ -1,0 +1,197 @@
+//! Follows processes through the trace: faults, starts and ends, and which of them lead.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use etcd::EtcdNote;
+use protocol::client::Agent;
+use protocol::process::{Ending, Process};
+use protocol::setup::Setup;
+use protocol::trace::{Record, What};
+
+use super::cluster::{Fault, Role, Roster, Trouble, Update};
+use super::journal::Journal;
+use super::step::{Act, Step};
+
+const ZONE: &str = "topology.kubernetes.io/zone";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Processes {
+    /// The roles that records have shown.
+    roles: BTreeMap<Process, Role>,
+    /// Whether it is too late to learn which member led etcd at the start.
+    knows_leader: bool,
+}
+
+impl Processes {
+    /// Of several replicas, each is on standby until it is seen to work.
+    pub fn new(journal: &mut Journal) -> Processes {
+        for first in [Process::ControllerManager(0), Process::Scheduler(0)] {
+            let replicas = journal.roster.like(first);
+            for replica in replicas.iter().filter(|_| replicas.len() > 1) {
+                journal.learn(&Update::Process(*replica, Role::Standby));
+            }
+        }
+        let mut processes = Processes::default();
+        if journal.roster.members == 1 {
+            processes.led_from_the_start(0, journal);
+        }
+        processes
+    }
+
+    /// Handles the next record; `at` is its time since the script's start. [ns]
+    pub fn take(&mut self, record: &Record, at: u64, setup: &Setup, journal: &mut Journal) {
+        let Some((act, updates)) = self.news(record, setup, journal) else { return };
+        for update in &updates {
+            if let Update::Process(process, role) = update {
+                self.roles.insert(*process, *role);
+            }
+        }
+        let mut step = Step { record: record.id.0, cause: 0, at, act, object: None, updates };
+        // A fault and the ends or starts of the processes that it hits are one step, in whichever order they come.
+        if let Act::Fault { name, is_over } = &step.act {
+            let (hits, is_over) = (fault(name, setup, &journal.roster).hits, *is_over);
+            let is_part = |other: &Step| match other.act {
+                Act::Starts(process) => is_over && other.at == at && hits.contains(&process),
+                Act::Ends(process, _) => !is_over && other.at == at && hits.contains(&process),
+                _ => false,
+            };
+            while let Some(part) = journal.pop_if(is_part) {
+                step.updates.extend(part.updates);
+            }
+        } else if let Act::Ends(process, _) = step.act
+            && let Some(last) = journal.steps.last().filter(|last| last.at == at)
+            && matches!(last.updates.first(), Some(Update::Fault(_, Some(fault))) if fault.hits.contains(&process))
+            && let Some(last) = journal.edit(last.record)
+        {
+            last.updates.extend(step.updates);
+            return;
+        }
+        journal.add(step);
+    }
+
+    fn news(&mut self, record: &Record, setup: &Setup, journal: &mut Journal) -> Option<(Act, Vec<Update>)> {
+        let becomes = |act, process, role| Some((act, vec![Update::Process(process, role)]));
+        match (&record.note.what, process(record.note.by)) {
+            (What::FaultBegan { fault: name }, _) => {
+                let update = Update::Fault(name.clone(), Some(fault(name, setup, &journal.roster)));
+                Some((Act::Fault { name: name.clone(), is_over: false }, vec![update]))
+            }
+            (What::FaultEnded { fault: name }, _) => {
+                Some((Act::Fault { name: name.clone(), is_over: true }, vec![Update::Fault(name.clone(), None)]))
+            }
+            (What::Request { from, verb, .. }, _) if verb.mutating() => {
+                let process = process(*from).filter(|process| journal.start.role(*process) == Role::Standby)?;
+                if !self.roles.contains_key(&process) {
+                    journal.learn(&Update::Process(process, Role::Running));
+                }
+                None
+            }
+            (What::Etcd(note), Some(Process::Etcd(member))) => self.etcd(member, *note, journal),
+            (_, Some(Process::Etcd(_))) => match record.note.what {
+                // The reason is all that this record adds to `EtcdNote::Stopped`.
+                What::Ended { how: how @ Ending::DiskFull } => {
+                    let member = process(record.note.by)?;
+                    journal.pop_if(|last| matches!(last.act, Act::Ends(other, _) if other == member));
+                    becomes(Act::Ends(member, how), member, Role::Down)
+                }
+                _ => None,
+            },
+            (What::Started, Some(process)) => {
+                let is_elected = matches!(process, Process::ControllerManager(_) | Process::Scheduler(_));
+                becomes(Act::Starts(process), process, if is_elected { Role::Standby } else { Role::Running })
+            }
+            (What::Ended { how }, Some(process)) => becomes(Act::Ends(process, *how), process, Role::Down),
+            (What::Leading, Some(process)) => becomes(Act::Leads(process), process, Role::Running),
+            _ => None,
+        }
+    }
+
+    fn etcd(&mut self, member: u8, note: EtcdNote, journal: &mut Journal) -> Option<(Act, Vec<Update>)> {
+        let process = Process::Etcd(member);
+        let role = self.roles.get(&process).copied().unwrap_or(journal.start.role(process));
+        let becomes = |act, role| Some((act, vec![Update::Process(process, role)]));
+        let act = Act::Etcd(member, note);
+        match note {
+            EtcdNote::Proposed { .. } if !self.knows_leader => {
+                self.led_from_the_start(member, journal);
+                None
+            }
+            EtcdNote::Started => becomes(Act::Starts(process), Role::Follower),
+            EtcdNote::Stopped if role != Role::Down => becomes(Act::Ends(process, Ending::Killed), Role::Down),
+            // Without a majority it campaigns again and again.
+            EtcdNote::Campaigned { .. } if role != Role::Candidate => becomes(act, Role::Candidate),
+            EtcdNote::LeaderLost { .. } if role == Role::Leader => becomes(act, Role::Follower),
+            EtcdNote::Leader { member: leader, .. } if leader == member => {
+                self.knows_leader = true;
+                becomes(act, Role::Leader)
+            }
+            EtcdNote::Leader { .. } if role != Role::Follower => becomes(act, Role::Follower),
+            EtcdNote::SnapshotSent { .. } | EtcdNote::Defragmented { .. } | EtcdNote::NoSpace => {
+                Some((act, Vec::new()))
+            }
+            _ => None,
+        }
+    }
+
+    fn led_from_the_start(&mut self, leader: u8, journal: &mut Journal) {
+        self.knows_leader = true;
+        for member in 0..journal.roster.members {
+            let role = if member == leader { Role::Leader } else { Role::Follower };
+            journal.learn(&Update::Process(Process::Etcd(member), role));
+        }
+    }
+}
+
+fn process(agent: Agent) -> Option<Process> {
+    Some(match agent {
+        Agent::Etcd(member) => Process::Etcd(member),
+        Agent::ApiServer(number) => Process::ApiServer(number),
+        Agent::ControllerManager(number) => Process::ControllerManager(number),
+        Agent::Scheduler(number) => Process::Scheduler(number),
+        Agent::Kubelet(node) => Process::Kubelet(node),
+        Agent::KubeProxy(node) => Process::Proxy(node),
+        Agent::Custom(number) => Process::Custom(number),
+        _ => return None,
+    })
+}
+
+/// What a fault does to which processes. The trace has only its name, such as `slow disk of etcd-0 (fsync 1s)`.
+fn fault(name: &str, setup: &Setup, roster: &Roster) -> Fault {
+    let is_machine = name.starts_with("node/") || name.starts_with("zone/");
+    // The other side of a cut works as before.
+    let cut = name.split_once(" cut off from ").or_else(|| name.split_once(" cannot send to "));
+    let trouble = match () {
+        () if name.ends_with(" down") && is_machine => Trouble::NoPower,
+        () if name.ends_with(" down") => Trouble::Down,
+        () if name.starts_with("shutdown of ") => Trouble::ShutsDown,
+        () if name.ends_with(" hangs") => Trouble::Hangs,
+        () if cut.is_some() => Trouble::Other("cut off".to_owned()),
+        () if name.contains(" between ") => Trouble::Other("bad link".to_owned()),
+        () => Trouble::Other(name.split_once(" of ").map_or("fault", |(what, _)| what).to_owned()),
+    };
+    let words = cut.map_or(name, |(side, _)| side).split([' ', ',']);
+    let hits: BTreeSet<Process> = words.flat_map(|word| named(word, setup, roster)).collect();
+    Fault { trouble, hits: hits.into_iter().collect() }
+}
+
+/// The processes that a word names: one, all replicas of one, or the kubelets of a node or a zone.
+fn named(word: &str, setup: &Setup, roster: &Roster) -> Vec<Process> {
+    let (kind, name) = word.split_once('/').unwrap_or(("node", word));
+    match (kind, roster.node(name)) {
+        ("node" | "kubelet", Some(node)) => vec![Process::Kubelet(node)],
+        ("kube-proxy", Some(node)) => vec![Process::Proxy(node)],
+        ("zone", _) => {
+            let nodes = (0..).zip(&setup.nodes);
+            let within =
+                nodes.filter(|(_, node)| node.labels.iter().any(|(key, zone)| &**key == ZONE && &**zone == name));
+            within.map(|(number, _)| Process::Kubelet(number)).collect()
+        }
+        _ => {
+            let is_replica = |rest: &str| rest.strip_prefix('-').is_some_and(|number| number.parse::<u8>().is_ok());
+            let is_named = |process: &Process| {
+                process.name(setup).strip_prefix(word).is_some_and(|rest| rest.is_empty() || is_replica(rest))
+            };
+            roster.processes.keys().copied().chain((0..roster.members).map(Process::Etcd)).filter(is_named).collect()
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Puts the shapes of a frame on the canvas, for bitmaps and PDF.
+
+use super::shape::{Curve, Form, Rect, Shape, Stroke};
+use crate::canvas::{Area, Scene, Text};
+use crate::theme::Theme;
+
+type Point = (f64, f64);
+
+/// Sines of 0, 15, … 90 degrees.
+const SINES: [f64; 7] = [0.0, 0.2588, 0.5, std::f64::consts::FRAC_1_SQRT_2, 0.866, 0.9659, 1.0];
+
+/// Adds a shape. A packet is drawn if `way` says how far it has come, from 0 to 1.
+pub(super) fn add(scene: &mut Scene, shape: &Shape, way: Option<f64>, theme: &Theme) {
+    let exact = |(x, y): (i32, i32)| (f64::from(x), f64::from(y));
+    match &shape.form {
+        Form::Box { rect, radius, fill, stroke } => {
+            let mut points = outline(*rect, *radius);
+            if let Some(fill) = fill.map(|fill| fill.color(theme)) {
+                match radius {
+                    0 => {
+                        let ((left, top), (right, bottom)) =
+                            (exact((rect.x, rect.y)), exact((rect.right(), rect.bottom())));
+                        scene.rectangle(Area::new(left, top, right, bottom), fill);
+                    }
+                    _ => scene.polygon(points.clone(), fill),
+                }
+            }
+            if let Some(stroke) = stroke {
+                points.push(points[0]);
+                line(scene, points, *stroke, theme);
+            }
+        }
+        Form::Curve(curve, stroke) => line(scene, flattened(*curve), *stroke, theme),
+        Form::Triangle(points, paint) => scene.polygon(points.map(exact).into(), paint.color(theme)),
+        Form::Text(at, style, content) => {
+            let ((x, baseline), size, color) = (exact(*at), f64::from(style.size), style.paint.color(theme));
+            let (anchor, weight) = (style.align.into(), style.weight());
+            scene.text(Text { content: content.clone(), x, baseline, anchor, size, weight, color });
+        }
+        Form::Packet(curve, paint) => {
+            if let Some(way) = way {
+                scene.circle(curve.at(way), f64::from(Form::PACKET), paint.color(theme));
+            }
+        }
+    }
+}
+
+fn outline(rect: Rect, radius: i32) -> Vec<Point> {
+    let inner = rect.grown(-radius);
+    let [left, top, right, bottom, radius] = [inner.x, inner.y, inner.right(), inner.bottom(), radius].map(f64::from);
+    let arc = || SINES.into_iter().zip(SINES.into_iter().rev()).map(|(sine, cosine)| (sine * radius, cosine * radius));
+    let mut points: Vec<Point> = arc().map(|(sine, cosine)| (right + sine, top - cosine)).collect();
+    points.extend(arc().map(|(sine, cosine)| (right + cosine, bottom + sine)));
+    points.extend(arc().map(|(sine, cosine)| (left - sine, bottom + cosine)));
+    points.extend(arc().map(|(sine, cosine)| (left - cosine, top - sine)));
+    points.dedup();
+    points
+}
+
+fn flattened(curve: Curve) -> Vec<Point> {
+    (0..=32).map(|part| curve.at(f64::from(part) / 32.0)).collect()
+}
+
+fn line(scene: &mut Scene, points: Vec<Point>, stroke: Stroke, theme: &Theme) {
+    let (width, color) = (f64::from(stroke.width), stroke.paint.color(theme));
+    if !stroke.is_dashed {
+        return scene.path(points, width, color);
+    }
+    // The canvas rounds the ends of lines, which makes them longer.
+    let (period, dash) = (f64::from(2 * Stroke::DASH), f64::from(Stroke::DASH) - width);
+    let mut before = 0.0;
+    for pair in points.windows(2) {
+        let (from, (dx, dy)) = (pair[0], (pair[1].0 - pair[0].0, pair[1].1 - pair[0].1));
+        let length = (dx * dx + dy * dy).sqrt();
+        let at = |way: f64| (from.0 + dx * way / length, from.1 + dy * way / length);
+        let mut start = -(before % period);
+        while start < length {
+            if start + dash > 0.0 && length > 0.0 {
+                scene.path(vec![at(start.max(0.0)), at((start + dash).min(length))], width, color);
+            }
+            start += period;
+        }
+        before += length;
+    }
+}

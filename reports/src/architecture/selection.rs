@@ -1,0 +1,211 @@
+//! Chooses the steps that tell one story: how a command led to a ready pod, or what followed a change or a fault.
+
+use std::collections::BTreeSet;
+
+use protocol::request::Verb;
+
+use super::journal::{Journal, PAUSE};
+use super::step::{Act, Effect, Place, Step};
+use super::words::quoted;
+use crate::duration::short;
+use crate::meanings::PodState;
+use crate::pictures::Detail;
+use crate::story::Scope;
+
+/// Limit on the steps of a story.
+const MOST: usize = 36;
+/// The same with all details.
+const MOST_OF_ALL: usize = 300;
+/// Limit on the faults that are shown before a story, as they are active when it begins.
+const EARLIER_FAULTS: usize = 2;
+
+/// The part of a run to tell.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Selection<'a> {
+    /// First instant. [ns]
+    pub from: Option<u64>,
+    /// Last instant. [ns]
+    pub to: Option<u64>,
+    /// The object that the story is about.
+    pub scope: Option<&'a Scope>,
+    /// Low: without writes and watch events. High: all steps, not only those of one pod.
+    pub detail: Detail,
+}
+
+/// Why there is nothing to show.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum NoStory {
+    #[error("nothing but leases and heartbeats moved in this run, so there is no step to show")]
+    Idle,
+    #[error("there is no step in this time: the steps of the run are between {} and {}", short(*.first), short(*.last))]
+    Elsewhen {
+        /// [ns]
+        first: u64,
+        /// [ns]
+        last: u64,
+    },
+    #[error("no step in this time concerns {0}")]
+    Untouched(String),
+}
+
+/// The chosen steps, by their places in the journal.
+pub(super) struct Story {
+    pub title: String,
+    /// Not empty.
+    pub places: Vec<usize>,
+    /// The last step before the cluster is at rest, or something else begins.
+    pub end: usize,
+}
+
+impl Selection<'_> {
+    pub(super) fn story(&self, journal: &Journal) -> Result<Story, NoStory> {
+        let steps = &journal.steps;
+        let within = self.within(journal)?;
+        let chain = self.chain(journal, &within);
+        let is_short = (self.from.is_some() || self.to.is_some()) && within.len() <= MOST;
+        let mut places = match &chain {
+            _ if self.detail == Detail::High || is_short => within,
+            Some(chain) => self.with_faults(steps, &within, chain),
+            None => changes(journal, &within),
+        };
+        let is_detail = |place: &usize| matches!(steps[*place].act, Act::Write { .. } | Act::Watch { .. });
+        if self.detail == Detail::Low && !places.iter().all(is_detail) {
+            places.retain(|place| !is_detail(place));
+        }
+        match &chain {
+            _ if self.detail == Detail::High => places.truncate(MOST_OF_ALL),
+            Some(_) if places.len() > MOST => drop(places.drain(MOST / 3..places.len() - 2 * MOST / 3)),
+            _ => places.truncate(MOST),
+        }
+        let last = places[places.len() - 1];
+        let ready = chain.and_then(|chain| chain.last().copied()).filter(|ready| *ready <= last || is_detail(ready));
+        let title = title(&steps[places[0]], ready.map(|ready| &steps[ready]));
+        Ok(Story { title, end: self.end(steps, last), places })
+    }
+
+    fn within(&self, journal: &Journal) -> Result<Vec<usize>, NoStory> {
+        let steps = &journal.steps;
+        let (Some(first), Some(last)) = (steps.first(), steps.last()) else { return Err(NoStory::Idle) };
+        let time = self.from.unwrap_or(0)..=self.to.unwrap_or(u64::MAX);
+        let mut places: Vec<usize> = (0..steps.len()).filter(|place| time.contains(&steps[*place].at)).collect();
+        if places.is_empty() {
+            return Err(NoStory::Elsewhen { first: first.at, last: last.at });
+        }
+        let Some(scope) = self.scope else { return Ok(places) };
+        let is_its = |step: &Step| step.object.is_some() && scope.has_id(step.record);
+        let causes: BTreeSet<u64> = steps.iter().filter(|step| is_its(step)).map(|step| step.cause).collect();
+        places.retain(|place| {
+            let step = &steps[*place];
+            is_its(step) || step.is_notable() || step.is_impulse() && causes.contains(&step.record)
+        });
+        match places.iter().any(|place| is_its(&steps[*place])) {
+            true => Ok(places),
+            false => Err(NoStory::Untouched(scope.name.clone())),
+        }
+    }
+
+    /// The steps that led to the first new pod that became ready.
+    fn chain(&self, journal: &Journal, within: &[usize]) -> Option<Vec<usize>> {
+        let steps = &journal.steps;
+        let mut new = BTreeSet::new();
+        let mut ready = within.iter().filter(|place| match (&steps[**place].act, steps[**place].pod()) {
+            (Act::Write { effect: Effect::Created | Effect::Bound(_), .. }, Some(pod)) => {
+                new.insert(pod);
+                false
+            }
+            (Act::Write { effect: Effect::Pod(PodState::Ready), .. }, Some(pod)) => new.contains(pod),
+            _ => false,
+        });
+        let chain_of = |last: &usize| {
+            let mut chain: Vec<usize> = causes(journal, *last).collect();
+            chain.retain(|place| steps[*place].at >= self.from.unwrap_or(0));
+            chain.reverse();
+            chain
+        };
+        let first = chain_of(ready.next()?);
+        let is_commanded = |chain: &Vec<usize>| matches!(steps[chain[0]].act, Act::Command { .. });
+        if self.from.is_some() || is_commanded(&first) {
+            return Some(first);
+        }
+        Some(ready.take(1_000).map(chain_of).find(is_commanded).unwrap_or(first))
+    }
+
+    /// A chain with the faults under which it happens, and with what happens to processes meanwhile.
+    fn with_faults(&self, steps: &[Step], within: &[usize], chain: &[usize]) -> Vec<usize> {
+        let mut active: Vec<(&str, usize)> = Vec::new();
+        for place in within.iter().take_while(|place| **place < chain[0]) {
+            match &steps[*place].act {
+                Act::Fault { name, is_over: false } => active.push((name, *place)),
+                Act::Fault { name, .. } => active.retain(|(other, _)| *other != &**name),
+                _ => {}
+            }
+        }
+        let earliest = active.iter().rev().take(EARLIER_FAULTS).map(|(_, place)| *place).min();
+        let start = if self.from.is_some() { 0 } else { earliest.unwrap_or(chain[0]) };
+        let meanwhile = |place: &usize| (start..chain[chain.len() - 1]).contains(place) && steps[*place].is_notable();
+        let all: BTreeSet<usize> = within.iter().copied().filter(meanwhile).chain(chain.iter().copied()).collect();
+        all.into_iter().collect()
+    }
+
+    fn end(&self, steps: &[Step], last: usize) -> usize {
+        let goes_on = |pair: &&[Step]| {
+            let (before, step) = (&pair[0], &pair[1]);
+            let is_new = matches!(step.act, Act::Fault { .. }) || is_change(step);
+            !is_new && step.at - before.at < PAUSE && self.to.is_none_or(|to| step.at <= to)
+        };
+        let windows: Vec<&[Step]> = steps[last..].windows(2).collect();
+        let mut end = last + windows.into_iter().take_while(goes_on).count();
+        // Commands that only look belong to no story.
+        while end > last && is_of_client(&steps[end]) {
+            end -= 1;
+        }
+        end
+    }
+}
+
+/// A step and its causes, the nearest first.
+fn causes(journal: &Journal, place: usize) -> impl Iterator<Item = usize> + '_ {
+    std::iter::successors(Some(place), |place| journal.place(journal.steps[*place].cause))
+}
+
+fn is_of_client(step: &Step) -> bool {
+    step.agent().is_some_and(|agent| Place::of(agent) == Place::Client)
+}
+
+/// Whether a client asks for a change.
+fn is_change(step: &Step) -> bool {
+    is_of_client(step) && matches!(step.act, Act::Request { verb, .. } if Verb::mutating(verb))
+}
+
+/// The steps from the first change or fault on, without the commands that only look. All steps if there is neither.
+fn changes(journal: &Journal, within: &[usize]) -> Vec<usize> {
+    let steps = &journal.steps;
+    let requests: Vec<&Step> = within.iter().map(|place| &steps[*place]).filter(|step| is_change(step)).collect();
+    let changing: BTreeSet<u64> = requests.iter().flat_map(|request| [request.cause, request.record]).collect();
+    let matters = |step: &Step| match step.act {
+        Act::Reply { .. } if is_of_client(step) => changing.contains(&step.cause),
+        _ => !is_of_client(step) || changing.contains(&step.record),
+    };
+    let kept: Vec<usize> = within.iter().copied().filter(|place| matters(&steps[*place])).collect();
+    match kept.iter().position(|place| steps[*place].is_impulse()) {
+        Some(first) => kept[first..].to_vec(),
+        None if kept.is_empty() => within.to_vec(),
+        None => kept,
+    }
+}
+
+fn title(first: &Step, ready: Option<&Step>) -> String {
+    let start = match &first.act {
+        Act::Command { line, .. } => {
+            let words = line.split_whitespace().take_while(|word| !word.starts_with('-')).take(2);
+            quoted(&words.collect::<Vec<_>>().join(" "))
+        }
+        Act::Fault { name, is_over: false } => format!("“{}”", quoted(name)),
+        _ => return format!("The cluster from {} on", short(first.at)),
+    };
+    match ready {
+        Some(ready) => format!("From {start} to a ready pod in {}", short(ready.at.saturating_sub(first.at))),
+        None => format!("What follows {start}"),
+    }
+}

@@ -1,0 +1,170 @@
+//! Writes frames as SVG: one of them, or all as an animation that needs no script.
+//!
+//! A shape is written once for each run of frames that has it. Without animation, only the last frame is visible.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use super::frame::Reel;
+use super::pen::SMALL;
+use super::shape::{Align, Curve, Form, Layer, Paint, Shape, Stroke};
+use crate::font::FAMILIES;
+use crate::markup::escaped;
+use crate::theme::{Color, Theme};
+
+/// Time for a step, for the way of its packet, and for the change between two frames. [ms]
+pub(super) const STEP: usize = 2_800;
+pub(super) const TRAVEL: usize = 1_100;
+const FADE: usize = 200;
+/// The last frame stays as long as so many steps.
+pub(super) const LAST: usize = 3;
+
+/// An element of SVG.
+pub(super) struct Element {
+    pub tag: &'static str,
+    pub attributes: Vec<(&'static str, String)>,
+    pub text: String,
+}
+
+/// The element for a shape; `color` spells its colours.
+pub(super) fn element(shape: &Shape, color: &dyn Fn(Paint) -> String) -> Element {
+    let numbers = |all: &[(&'static str, i32)]| all.iter().map(|(name, value)| (*name, value.to_string())).collect();
+    let (tag, mut attributes, fill, stroke): (_, Vec<_>, _, _) = match &shape.form {
+        Form::Box { rect, radius, fill, stroke } => {
+            let all = [("x", rect.x), ("y", rect.y), ("width", rect.width), ("height", rect.height), ("rx", *radius)];
+            ("rect", numbers(&all), *fill, *stroke)
+        }
+        Form::Curve(curve, stroke) => ("path", vec![("d", curve.path())], None, Some(*stroke)),
+        Form::Triangle(points, paint) => {
+            let points = points.map(|(x, y)| format!("{x} {y}")).join(" ");
+            ("path", vec![("d", format!("M{points}z"))], Some(*paint), None)
+        }
+        Form::Packet(_, paint) => ("circle", numbers(&[("r", Form::PACKET)]), Some(*paint), None),
+        Form::Text((x, y), style, _) => {
+            let mut all: Vec<_> = numbers(&[("x", *x), ("y", *y)]);
+            all.extend((style.size != SMALL).then(|| ("font-size", style.size.to_string())));
+            all.extend(style.is_bold.then(|| ("font-weight", "bold".to_owned())));
+            all.extend(match style.align {
+                Align::Start => None,
+                Align::Middle => Some(("text-anchor", "middle".to_owned())),
+                Align::End => Some(("text-anchor", "end".to_owned())),
+            });
+            ("text", all, Some(style.paint), None)
+        }
+    };
+    attributes.push(("fill", fill.map_or_else(|| "none".to_owned(), color)));
+    if let Some(Stroke { paint, width, is_dashed }) = stroke {
+        attributes.extend([("stroke", color(paint)), ("stroke-width", width.to_string())]);
+        attributes.extend(is_dashed.then(|| ("stroke-dasharray", Stroke::DASH.to_string())));
+    }
+    let text = if let Form::Text(_, _, text) = &shape.form { text.clone() } else { String::new() };
+    Element { tag, attributes, text }
+}
+
+pub(super) fn hex(color: Color) -> String {
+    let (red, green, blue) = color.rgb;
+    format!("#{red:02x}{green:02x}{blue:02x}")
+}
+
+/// The outer element of a file.
+pub(super) struct Document<'a> {
+    /// Of the drawing. [px]
+    pub size: (i32, i32),
+    /// Pixels of the browser for each of the drawing.
+    pub scale: f64,
+    pub title: &'a str,
+    pub description: &'a str,
+    pub theme: &'a Theme,
+}
+
+impl Document<'_> {
+    pub fn still<'a>(&self, shapes: impl Iterator<Item = &'a Shape>) -> String {
+        let shapes = shapes.filter(|shape| !matches!(shape.form, Form::Packet(..)));
+        self.around(&shapes.map(|shape| self.markup(shape, "") + "\n").collect::<String>())
+    }
+
+    pub fn animated(&self, reel: &Reel) -> String {
+        let frames = reel.frames.len();
+        let total = (frames - 1 + LAST) * STEP;
+        let share = |time: usize| format!("{:.2}%", 100.0 * time as f64 / total as f64);
+        let (mut body, mut lengths, mut ways) = (String::new(), BTreeSet::new(), Vec::new());
+        for ((_, first, end), shapes) in runs(reel) {
+            let length = end - first + if end == frames { LAST - 1 } else { 0 };
+            let hidden = if end == frames { "" } else { " opacity=\"0\"" };
+            if end - first == frames {
+                body.push_str("<g>");
+            } else {
+                lengths.insert(length);
+                let delay = total - first * STEP;
+                let _ = write!(body, "<g{hidden} style=\"animation:s{length} {total}ms -{delay}ms infinite\">");
+            }
+            for shape in shapes {
+                let mut style = String::new();
+                if let Form::Packet(curve, _) = shape.form {
+                    let way = ways.iter().position(|way| *way == curve).unwrap_or(ways.len());
+                    ways.extend((way == ways.len()).then_some(curve));
+                    style = format!(" style=\"animation:w{way} {STEP}ms linear infinite\"");
+                }
+                body.push_str(&self.markup(shape, &style));
+            }
+            body.push_str("</g>\n");
+        }
+        let mut style = String::from("<style>\n@media (prefers-reduced-motion:reduce){*{animation:none!important}}\n");
+        for length in lengths {
+            let (shown, ends, gone) = (share(FADE), share(length * STEP), share(length * STEP + FADE));
+            let _ = writeln!(style, "@keyframes s{length}{{0%,{gone},100%{{opacity:0}}{shown},{ends}{{opacity:1}}}}");
+        }
+        for (number, way) in ways.into_iter().enumerate() {
+            let _ = writeln!(style, "@keyframes w{number}{{{}}}", travel(way));
+        }
+        self.around(&format!("{style}</style>\n{body}"))
+    }
+
+    fn markup(&self, shape: &Shape, more: &str) -> String {
+        let Element { tag, attributes, text } = element(shape, &|paint| hex(paint.color(self.theme)));
+        let attributes: String = attributes.iter().map(|(name, value)| format!(" {name}=\"{value}\"")).collect();
+        match text.is_empty() {
+            true => format!("<{tag}{attributes}{more}/>"),
+            false => format!("<{tag}{attributes}>{}</{tag}>", escaped(&text)),
+        }
+    }
+
+    fn around(&self, body: &str) -> String {
+        let (width, height) = self.size;
+        let [outer_width, outer_height] = [width, height].map(|length| (f64::from(length) * self.scale).round());
+        format!(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{outer_width}\" height=\"{outer_height}\" \
+             viewBox=\"0 0 {width} {height}\" role=\"img\" font-family=\"{FAMILIES}\" font-size=\"{SMALL}\">\n\
+             <title>{}</title>\n<desc>{}</desc>\n<rect width=\"{width}\" height=\"{height}\" fill=\"{}\"/>\n{body}</svg>\n",
+            escaped(self.title),
+            escaped(self.description),
+            hex(self.theme.background)
+        )
+    }
+}
+
+/// The shapes by their layer, the frame in which they appear, and the first one that does not have them.
+fn runs(reel: &Reel) -> BTreeMap<(Layer, usize, usize), Vec<&Shape>> {
+    let mut runs: BTreeMap<_, Vec<&Shape>> = BTreeMap::new();
+    let has = |frame: usize, shape: &usize| reel.frames[frame].binary_search(shape).is_ok();
+    for (first, frame) in reel.frames.iter().enumerate() {
+        for number in frame.iter().filter(|shape| first == 0 || !has(first - 1, shape)) {
+            let end = (first..reel.frames.len()).find(|frame| !has(*frame, number)).unwrap_or(reel.frames.len());
+            let shape = &reel.shapes[*number];
+            runs.entry((shape.layer, first, end)).or_default().push(shape);
+        }
+    }
+    runs
+}
+
+/// The key frames of a packet: it travels, and disappears into its receiver.
+fn travel(way: Curve) -> String {
+    const PARTS: usize = 8;
+    let at = |part: usize| {
+        let (x, y) = way.at(part as f64 / PARTS as f64);
+        format!("transform:translate({x:.0}px,{y:.0}px)")
+    };
+    let share = |part: usize| 100 * (FADE + TRAVEL * part / PARTS) / STEP;
+    let between: String = (0..=PARTS).map(|part| format!("{}%{{{};opacity:1}}", share(part), at(part))).collect();
+    format!("0%{{{};opacity:0}}{between}{}%,100%{{{};opacity:0}}", at(0), share(PARTS + 1), at(PARTS))
+}

@@ -1,0 +1,164 @@
+//! The chart `architecture`, which has many frames: as `wavetank chart` and the script function `chart` ask for it.
+
+use wavetank_engine::kernel::Duration;
+use wavetank_engine::trace::{TraceLevel, What};
+use wavetank_reports::architecture::{Film, Narrator, NoStory, Selection};
+use wavetank_reports::font::MissingGlyphs;
+use wavetank_reports::pictures::Kind;
+use wavetank_reports::story::Scope;
+use wavetank_reports::{ReportError, Theme, from_trace};
+
+use crate::chart_request::{self, Picture, Request, Source};
+
+/// The spelling of the kind.
+pub const ARCHITECTURE: &str = "architecture";
+/// Limit on the steps among which a story is chosen; beyond it, some are folded.
+const MOST_STEPS: usize = 200_000;
+
+/// A kind of chart, also the one that moves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AnyKind {
+    Still(Kind),
+    Architecture,
+}
+
+impl AnyKind {
+    /// Reads a kind; the error lists all.
+    pub fn parse(text: &str) -> Result<AnyKind, String> {
+        let all: Vec<&str> = Kind::ALL.into_iter().map(Kind::as_str).chain([ARCHITECTURE]).collect();
+        let parse = |text: &str| {
+            Kind::parse(text).map(AnyKind::Still).or((text == ARCHITECTURE).then_some(AnyKind::Architecture))
+        };
+        chart_request::word(text, parse, &all)
+    }
+
+    pub fn still(self) -> Option<Kind> {
+        match self {
+            AnyKind::Still(kind) => Some(kind),
+            AnyKind::Architecture => None,
+        }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum FilmError {
+    #[error("{0} does not end with .svg, .gif, .png or .pdf, so its format is unknown")]
+    Format(String),
+    #[error("single frames are written as .svg, .png or .pdf, not as {0}")]
+    FramesOfGif(String),
+    #[error("only the kind `{ARCHITECTURE}` has frames")]
+    NoFrames,
+    #[error("the chart `{ARCHITECTURE}` shows all components, so it has no option `{0}`")]
+    Option(&'static str),
+    #[error("this run has etcd alone, so there is no architecture to draw")]
+    OnlyEtcd,
+    #[error("the chart `{ARCHITECTURE}` is drawn from the trace, and this cluster keeps only its fingerprint")]
+    NoTrace,
+    #[error(transparent)]
+    NoStory(#[from] NoStory),
+    #[error(transparent)]
+    Report(#[from] ReportError),
+    /// What all charts say of a run that cannot be read, or of an object or a mark that it lacks.
+    #[error("{0}")]
+    Chart(String),
+}
+
+/// Draws the story that a request asks for.
+pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, FilmError> {
+    let (setup, zero) = (run.setup(), run.zero());
+    match () {
+        () if !request.lanes.is_empty() => return Err(FilmError::Option("lanes")),
+        () if request.by.is_some() => return Err(FilmError::Option("by")),
+        () if setup.trace != TraceLevel::Full => return Err(FilmError::NoTrace),
+        () => {}
+    }
+    let (from, to) = window(request, run).map_err(FilmError::Chart)?;
+    let scope = |of: &String| Scope::of(&chart_request::log(run)?, of, request.namespace.as_deref());
+    let scope = request.of.as_ref().map(scope).transpose().map_err(FilmError::Chart)?;
+    let (mut narrator, mut journal) = Narrator::new(setup, zero, MOST_STEPS);
+    narrator.start_with_header(run.present(), setup, &mut journal);
+    let mut has_server = !setup.nodes.is_empty() && !setup.only_etcd;
+    let read = run.each(&mut |record| {
+        has_server |= matches!(record.note.what, What::Request { .. });
+        narrator.take(record, setup, &mut journal);
+    });
+    read.map_err(FilmError::Chart)?;
+    if !has_server {
+        return Err(FilmError::OnlyEtcd);
+    }
+    let selection = Selection { from, to, scope: scope.as_ref(), detail: request.detail };
+    let theme = if request.dark { Theme::dark().with_fonts(theme.fonts.clone()) } else { theme.clone() };
+    Ok(Film::new(&journal, &selection, request.title.as_deref(), request.size, &theme)?)
+}
+
+/// The first and the last instant, if they are given. [ns]
+fn window(request: &Request, run: &dyn Source) -> Result<(Option<u64>, Option<u64>), String> {
+    if request.from.is_none() && request.to.is_none() {
+        return Ok((None, None));
+    }
+    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+    let mut marks = from_trace::Builder::new(run.setup(), run.zero(), end);
+    run.each(&mut |record| {
+        if matches!(record.note.what, What::Mark { .. }) {
+            marks.take(record);
+        }
+    })?;
+    let marks = marks.finish("");
+    let moment = |text: &Option<String>| chart_request::moment(text.as_deref(), &marks.marks);
+    Ok((moment(&request.from)?, moment(&request.to)?))
+}
+
+/// What is written under a file's name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Output {
+    name: String,
+    /// `None`: GIF.
+    picture: Option<Picture>,
+    has_frames: bool,
+}
+
+impl Output {
+    /// With `has_frames`, each frame gets a file, and the name a number.
+    pub fn new(name: &str, has_frames: bool) -> Result<Output, FilmError> {
+        let picture = match Picture::of(name) {
+            Ok(picture) => Some(picture),
+            Err(_) if !name.to_lowercase().ends_with(".gif") => return Err(FilmError::Format(name.to_owned())),
+            Err(_) if has_frames => return Err(FilmError::FramesOfGif(name.to_owned())),
+            Err(_) => None,
+        };
+        Ok(Output { name: name.to_owned(), picture, has_frames })
+    }
+
+    /// The names of the files.
+    pub fn names(&self, film: &Film) -> Vec<String> {
+        match self.has_frames {
+            true => (0..film.sentences().len()).map(|frame| self.name_of_frame(film, frame)).collect(),
+            false => vec![self.name.clone()],
+        }
+    }
+
+    /// `step-01.png` for `step.png` and the frame 0.
+    pub fn name_of_frame(&self, film: &Film, frame: usize) -> String {
+        let (stem, ending) = self.name.rsplit_once('.').unwrap_or((&self.name, ""));
+        let digits = film.sentences().len().to_string().len().max(2);
+        format!("{stem}-{:0digits$}.{ending}", frame + 1)
+    }
+
+    /// The content of a file, by its place among the names. A single PNG or PDF has the last frame.
+    pub fn draw(&self, film: &Film, file: usize) -> Result<Vec<u8>, FilmError> {
+        let frame = if self.has_frames { file } else { film.sentences().len() - 1 };
+        match self.picture {
+            None => Ok(film.gif()?),
+            Some(Picture::Svg) if self.has_frames => Ok(film.svg(frame).into_bytes()),
+            Some(Picture::Svg) => Ok(film.animated_svg().into_bytes()),
+            Some(picture) => picture.draw(&film.scene(frame)).map_err(FilmError::Chart),
+        }
+    }
+
+    /// Adds the letters that the files cannot show.
+    pub fn find_missing_glyphs(&self, film: &Film, missing: &mut MissingGlyphs) {
+        if self.picture != Some(Picture::Svg) {
+            (0..film.sentences().len()).for_each(|frame| film.scene(frame).find_missing_glyphs(missing));
+        }
+    }
+}

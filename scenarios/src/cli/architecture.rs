@@ -1,0 +1,69 @@
+//! `wavetank chart --kind architecture`: writes the animation of a run, or its frames.
+
+use std::error::Error;
+use std::path::{Path, PathBuf};
+
+use artifacts::stored::Stored;
+use simulation::chart_request::Request;
+use simulation::film_request::{self, ARCHITECTURE, Output};
+use wavetank_reports::font::MissingGlyphs;
+use wavetank_reports::{Theme, write_whole};
+
+use super::{outputs, write_stderr};
+
+/// The files that the options ask for.
+pub(super) struct Files<'a> {
+    /// Empty: one in the folder of the run.
+    pub paths: &'a [PathBuf],
+    pub has_frames: bool,
+    /// Fonts, which must not be overwritten.
+    pub inputs: &'a [PathBuf],
+}
+
+/// Writes the files; returns what to print.
+pub(super) fn write(
+    request: &Request,
+    run: &Stored,
+    theme: &Theme,
+    files: &Files<'_>,
+) -> Result<String, Box<dyn Error>> {
+    let usual = [run.folder().join(format!("{ARCHITECTURE}.svg"))];
+    let paths = if files.paths.is_empty() { &usual } else { files.paths };
+    let output =
+        |path: &PathBuf| Output::new(&path.file_name().unwrap_or_default().to_string_lossy(), files.has_frames);
+    let wanted = paths.iter().map(output).collect::<Result<Vec<Output>, _>>()?;
+    let film = film_request::film(request, run, theme)?;
+    let mut planned: Vec<Vec<PathBuf>> = Vec::new();
+    for (path, output) in paths.iter().zip(&wanted) {
+        let place = |name: String| match files.paths.is_empty() {
+            true => outputs::within(run.folder(), &name),
+            false => Ok(if files.has_frames { path.with_file_name(name) } else { path.clone() }),
+        };
+        planned.push(output.names(&film).into_iter().map(place).collect::<Result<_, _>>()?);
+    }
+    for path in planned.iter().flatten() {
+        outputs::keep_run(path, run)?;
+        artifacts::keep_inputs(path, files.inputs)?;
+    }
+    let (mut text, mut missing) = (String::new(), MissingGlyphs::default());
+    for (paths, output) in planned.iter().zip(&wanted) {
+        for (file, path) in paths.iter().enumerate() {
+            write_whole(path, output.draw(&film, file)?)?;
+            let sentence = if files.has_frames { format!("  {}", film.sentences()[file]) } else { String::new() };
+            text += &format!("written       {}{sentence}\n", path.display());
+        }
+        output.find_missing_glyphs(&film, &mut missing);
+        if files.has_frames {
+            warn_of_stale(&paths[0].with_file_name(output.name_of_frame(&film, paths.len())));
+        }
+    }
+    missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
+    Ok(format!("{text}description   {}\n", film.description()))
+}
+
+/// Frames of an earlier, longer story would end up on the slides.
+fn warn_of_stale(next: &Path) {
+    if next.exists() {
+        write_stderr(&format!("warning: {} and later frames are left from an earlier chart", next.display()));
+    }
+}
