@@ -17,7 +17,7 @@ pub(super) fn draw(pen: &mut Pen<'_>, frame: &Frame<'_>) {
     pen.fill(Layer::Ground, layout.panel, 18, Paint::Panel);
     pen.fill(Layer::Notch, layout.notch, 18, Paint::Page);
     let free = layout.panel.right() - layout.server.right() - 40;
-    if free > 130 {
+    if free > 120 {
         let rect = Rect::new(layout.server.right() + 20, layout.panel.bottom() - 40, free, 30);
         pen.write(rect, Style::PLAIN.painted(Paint::Muted).aligned(Align::End), &["control plane"]);
     }
@@ -134,6 +134,10 @@ fn controllers(pen: &mut Pen<'_>, frame: &Frame<'_>) {
             pen.glow_chip(chip);
         }
     }
+    if all.len() < places {
+        let style = Style::PLAIN.painted(Paint::Muted).aligned(Align::Middle);
+        pen.write(room.cell(all.len() as i32, grid, GAP), style, &["and others"]);
+    }
 }
 
 fn scheduler(pen: &mut Pen<'_>, frame: &Frame<'_>) {
@@ -196,7 +200,7 @@ fn member(pen: &mut Pen<'_>, cluster: &Cluster, chip: Rect, member: u8) {
     let style = Style { is_bold: role == Role::Leader, ..Style::PLAIN }.painted(paint).aligned(Align::Middle);
     let (name, room) = (format!("etcd-{member}"), chip.grown(-4));
     if chip.height < 50 {
-        let texts = [format!("{name} {state}"), format!("{member} {state}"), name, member.to_string()];
+        let texts = [format!("{name} {state}"), name, member.to_string()];
         return pen.write(room, style, &texts.each_ref().map(|text| text.trim_end()));
     }
     let line = |offset: i32| Rect { y: room.y + offset, ..room };

@@ -1,8 +1,9 @@
 //! One story as a film: a frame for each step, and a last one that sums them up.
 
 use kernel::sort::SharedSort;
+use protocol::process::Process;
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, Role};
 use super::frame::{Reel, Replay, Stage};
 use super::journal::Journal;
 use super::layout::{Format, Layout, NARROW, WIDE};
@@ -79,7 +80,7 @@ impl Film {
         replay.draw(&mut pen, &stage, None);
         motion::summary(&mut pen, &stage.layout, &steps);
         let during = &journal.steps[story.places[0]..=story.end];
-        shoot(pen, summary(&steps, during, replay.cluster()), journal.steps[story.end].at);
+        shoot(pen, summary(&steps, during, replay.cluster(), journal.roster.members), journal.steps[story.end].at);
         let title = if shown_title.is_empty() { story.title.clone() } else { shown_title.to_owned() };
         let pixel = size.pixel() * f64::from(paper) / f64::from(width);
         Ok(Film { title, sentences, reel, layout: stage.layout, pixel, theme: theme.clone() })
@@ -160,6 +161,8 @@ impl Film {
 /// Draws the title, and the caption with the number and the time of the frame.
 fn surround(pen: &mut Pen<'_>, layout: &Layout, title: &str, sentence: &str, (number, of): (usize, usize), at: u64) {
     let style = Style { size: if layout.is_narrow { 22 } else { 28 }, ..Style::HEADING };
+    let style =
+        if pen.width(title, style) > layout.title.width { Style { size: style.size * 7 / 8, ..style } } else { style };
     let line = pen.wrapped(title, layout.title.width, style, 1).concat();
     pen.text(Layer::Text, (layout.title.x, layout.title.center().1), style, line);
     let (band, margin) = (layout.caption, layout.title.x);
@@ -186,7 +189,7 @@ fn surround(pen: &mut Pen<'_>, layout: &Layout, title: &str, sentence: &str, (nu
 }
 
 /// The sentence of the last frame. `during` has all steps of the story's time.
-fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster) -> String {
+fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, members: u8) -> String {
     let count = |test: fn(&Act) -> bool, noun| (shown.iter().filter(|step| test(&step.act)).count(), noun);
     let messages = [
         count(|act| matches!(act, Act::Request { .. }), "request"),
@@ -194,14 +197,21 @@ fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster) -> String {
         count(|act| matches!(act, Act::Watch { .. } | Act::Pod { is_news: true, .. }), "watch event"),
     ];
     let messages = messages.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun));
-    let mut text = listed(messages.collect()).map_or(String::new(), |list| format!("That took {list}. "));
+    let mut text =
+        listed(messages.collect()).map_or(String::new(), |list| format!("All through the API server: {list}. "));
+    if shown.iter().any(|step| matches!(step.act, Act::Etcd(..))) {
+        let leads = |member: &u8| cluster.role(Process::Etcd(*member)) == Role::Leader;
+        text += &(0..members)
+            .find(leads)
+            .map_or("No member leads etcd. ".to_owned(), |member| format!("Now etcd-{member} leads. "));
+    }
     let (counts, off) = cluster.counts();
     let states = PodState::ALL.into_iter().map(PodState::title).zip(counts).chain([("without power", off)]);
     let states = states.filter(|(_, count)| *count > 0).map(|(state, count)| format!("{count} {state}"));
     text += &listed(states.collect()).map_or("There are no pods.".to_owned(), |list| format!("Pods now: {list}."));
     match during.iter().map(Step::count).sum::<usize>() - shown.len() {
         0 => text,
-        others => format!("{text} Not shown: {} in this time.", counted(others, "other step")),
+        others => format!("{text} Not shown: {}.", counted(others, "other step")),
     }
 }
 

@@ -22,7 +22,7 @@ const USUAL: [Agent; 3] = [Agent::DeploymentController, Agent::ReplicaSetControl
 pub(super) struct Stage {
     pub layout: Layout,
     pub roster: Roster,
-    /// In the order of their first steps.
+    /// In the order of their first steps, the usual ones first.
     pub controllers: Vec<Agent>,
     /// The states of pods that occur.
     states: Vec<PodState>,
@@ -49,8 +49,10 @@ impl Stage {
                 controllers.insert(usual);
             }
         }
+        let (usual, others): (Vec<Agent>, Vec<Agent>) =
+            controllers.into_iter().partition(|agent| USUAL.contains(agent));
         let (layout, roster) = (Layout::new(format, journal.roster.nodes.len()), journal.roster.clone());
-        Stage { layout, roster, controllers: controllers.into_iter().collect(), states, lacks_pods: journal.lacks_pods }
+        Stage { layout, roster, controllers: [usual, others].concat(), states, lacks_pods: journal.lacks_pods }
     }
 }
 

@@ -70,10 +70,7 @@ impl Layout {
         // Names of controllers and members need more room than the scheduler's queue.
         let side = (row.width - 2 * gap) * either(36, 34) / 100;
         let server_y = row.bottom() + way;
-        let server = match is_narrow {
-            true => Rect::new(row.right() - 230 - 16, server_y, 230, hub),
-            false => Rect::new(width / 2 - 150, server_y, 300, hub),
-        };
+        let server = Rect::around((width / 2, server_y + hub / 2), either(300, 164), hub);
         let client = Rect::new(margin, server_y, either(150, 104), hub);
         let panel = Rect::new(margin, top, inner, server.bottom() + either(16, 10) - top);
         let nodes_row = Rect::new(margin, server.bottom() + way + TAG / 2, inner, cards);

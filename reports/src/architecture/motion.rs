@@ -50,17 +50,15 @@ pub(super) fn summary(pen: &mut Pen<'_>, layout: &Layout, steps: &[&Step]) {
         let Some(curve) = step.route().and_then(|(from, to)| layout.route(from, to)) else { continue };
         arrow(pen, curve, Stroke::solid(Paint::Step, 3));
         let words = match step.act {
-            Act::Write { .. } => "store changes".to_owned(),
+            Act::Write { .. } => "store".to_owned(),
             Act::Pod { step: PodStep::Seen, .. } => "run Pod".to_owned(),
             _ => words::label(step),
         };
         let verb = words.split([' ', ':']).next().unwrap_or_default();
         let texts = [format!("{number} · {words}"), format!("{number} · {verb}"), number.to_string()];
-        let places = texts
-            .iter()
-            .skip(usize::from(layout.is_narrow))
-            .map(|text| (place_of_label(pen, layout, curve, text), text));
-        let places: Vec<(Rect, &String)> = places.collect();
+        let is_short = curve.0[0].1 == curve.0[3].1;
+        let texts = texts.iter().skip(if layout.is_narrow { 1 + usize::from(is_short) } else { 0 });
+        let places: Vec<(Rect, &String)> = texts.map(|text| (place_of_label(pen, layout, curve, text), text)).collect();
         if let Some((rect, text)) =
             places.into_iter().find(|(rect, _)| !taken.iter().any(|other| other.overlaps(*rect)))
         {
@@ -71,30 +69,31 @@ pub(super) fn summary(pen: &mut Pen<'_>, layout: &Layout, steps: &[&Step]) {
 }
 
 fn arrow(pen: &mut Pen<'_>, curve: Curve, stroke: Stroke) {
-    let [start, first, second, tip] = curve.0;
-    // Wires end at right angles to their boxes.
-    let (dx, dy) = ((tip.0 - second.0).signum(), (tip.1 - second.1).signum());
-    let base = (tip.0 - dx * HEAD, tip.1 - dy * HEAD);
-    let wing = |side: i32| (base.0 + side * dy * HEAD * 2 / 3, base.1 + side * dx * HEAD * 2 / 3);
-    let shaft = Curve([start, first, second, (base.0 + dx * 2, base.1 + dy * 2)]);
+    let tip = curve.0[3];
+    let parts = (1..100).rev().map(|percent| f64::from(percent) / 100.0);
+    let is_far = |shaft: &Curve| (shaft.0[3].0 - tip.0).pow(2) + (shaft.0[3].1 - tip.1).pow(2) >= HEAD * HEAD;
+    let shaft = parts.map(|part| curve.until(part)).find(is_far).unwrap_or(curve);
+    let (dx, dy) = (tip.0 - shaft.0[3].0, tip.1 - shaft.0[3].1);
+    // The head overlaps the end of the shaft.
+    let base = (tip.0 - dx * 9 / 8, tip.1 - dy * 9 / 8);
+    let wing = |side: i32| (base.0 - side * dy * 2 / 3, base.1 + side * dx * 2 / 3);
     pen.add(Layer::Route, Form::Curve(shaft, stroke));
     pen.add(Layer::Route, Form::Triangle([tip, wing(1), wing(-1)], stroke.paint));
 }
 
 const LABEL: Style = Style { is_bold: true, paint: Paint::Page, align: Align::Middle, ..Style::PLAIN };
 
-/// On the middle of a long way; beside a short one, which it would hide.
+/// On the way of a message, or above one that is too short for it.
 fn place_of_label(pen: &Pen<'_>, layout: &Layout, curve: Curve, text: &str) -> Rect {
     let width = (pen.width(text, LABEL) + 24).min(layout.width / 2);
     let ([start, .., end], middle) = (curve.0, curve.at(0.5));
     let (x, y, reach) = (middle.0 as i32, middle.1 as i32, (end.0 - start.0).abs());
     let center = match () {
-        () if reach > width + 60 => (x, y),
-        () if start.1 == end.1 => (x, y - TAG),
-        () if start.0.max(end.0) + 16 + width < layout.width => (start.0.max(end.0) + 16 + width / 2, y),
-        () => (start.0.min(end.0) - 16 - width / 2, y),
+        () if reach > width + 50 => (x, y),
+        () if start.1 == end.1 => (x, layout.server.y - TAG / 2 - 4),
+        // It leaves room for the head.
+        () => (x, y - (end.1 - start.1).signum() * HEAD / 2),
     };
-    let center = if reach > width / 2 + 40 && start.1 != end.1 { (x, y) } else { center };
     let rect = Rect::around(center, width, TAG);
     Rect { x: rect.x.clamp(2, layout.width - width - 2), ..rect }
 }

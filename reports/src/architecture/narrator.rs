@@ -218,7 +218,8 @@ impl Reading<'_> {
         draft.is_shown = true;
         let step = draft.step.clone();
         self.reveal(step.cause, most - 1);
-        if let Some(pod) = step.pod() {
+        let is_progress = !step.updates.is_empty() || matches!(step.act, Act::Pod { .. });
+        if let Some(pod) = step.pod().filter(|_| is_progress) {
             self.narrator.objects.note_step(pod, record);
         }
         self.journal.add(step);
@@ -235,6 +236,8 @@ impl Reading<'_> {
                 }
             }
             () if is_client => self.show(act, None),
+            // The namespace controller asks for each kind, whether it has objects or not.
+            () if verb == Verb::DeleteCollection => self.draft(act, None),
             () if matches!(subresource, Subresource::Status | Subresource::Token) => self.draft(act, None),
             () => self.show(act, None),
         }

@@ -17,6 +17,8 @@ use crate::meanings::PodState;
 /// Size of a pod's dot, and the distance between two. [px]
 const DOT: i32 = 14;
 const DOTS: i32 = 19;
+/// Width from which a chip has the state of its pod in words. [px]
+const WORDY: i32 = 220;
 /// Limit on the tiles, and the distance between the smallest ones. [px]
 const MOST_TILES: usize = 200;
 const SMALLEST_TILE: i32 = 16;
@@ -126,7 +128,7 @@ fn chip(pen: &mut Pen<'_>, rect: Rect, key: &Key, state: Option<PodState>, is_su
     let room = Rect::new(rect.x + 28, rect.y, rect.width - 34, rect.height);
     pen.write(room, Style::PLAIN.painted(if state.is_some() { Paint::Ink } else { Paint::Muted }), &[&name]);
     let word = state.map_or("no power", PodState::title);
-    if pen.width(&name, Style::PLAIN) + pen.width(word, Style::PLAIN) + 16 <= room.width {
+    if rect.width >= WORDY && pen.width(&name, Style::PLAIN) + pen.width(word, Style::PLAIN) + 16 <= room.width {
         pen.write(
             Rect { width: room.width - 3, ..room },
             Style::PLAIN.painted(Paint::Muted).aligned(Align::End),
@@ -182,8 +184,9 @@ fn tiles(pen: &mut Pen<'_>, frame: &Frame<'_>, rect: Rect) {
     let short = format!("{}, {}", counted(existing, "node"), counted(pods, "pod"));
     let tile = if each == 1 { "a tile for each node".to_owned() } else { format!("a tile for {each} nodes") };
     pen.write(heading, Style::HEADING, &[&short]);
+    let brief = format!("{each} per tile");
     let free = heading.width - pen.width(&short, Style::HEADING) - 12;
-    let hint = pen.fitting(&[&tile, &format!("{each} a tile"), ""], free, Style::PLAIN);
+    let hint = pen.fitting(&[&tile, if each > 1 { &brief } else { "" }, ""], free, Style::PLAIN);
     pen.write(heading, Style::PLAIN.painted(Paint::Muted).aligned(Align::End), &[&hint]);
     if failing > 0 {
         pen.tag(rect, rect.bottom() + 2, Paint::Fault, &[&format!("{} with a fault", counted(failing, "node"))]);
@@ -199,7 +202,7 @@ fn tiles(pen: &mut Pen<'_>, frame: &Frame<'_>, rect: Rect) {
         let height = ((inner.height as usize * counts.iter().sum::<usize>()).div_ceil(full) as i32).max(3);
         shares(pen, Rect { y: inner.bottom() - height, height, ..inner }, counts, true);
         if place as usize == frame.focus as usize / each {
-            pen.outline(Layer::Mark, tile.grown(1), 4, Stroke::solid(Paint::Ink, 2));
+            pen.outline(Layer::Mark, tile.grown(2), 5, Stroke::solid(Paint::Ink, 1));
         }
     }
 }

@@ -26,7 +26,7 @@ struct Followed {
     shown: Pod,
     /// The last thing that its kubelet has done.
     work: Option<PodStep>,
-    /// The record of the last step about it.
+    /// The record of the last step that has brought it further.
     last: u64,
 }
 
@@ -153,7 +153,7 @@ impl Objects {
         (pod.shown.state != before).then(|| Update::Pod(key.clone(), Some(pod.shown)))
     }
 
-    /// The record of the last step about a pod; 0: none.
+    /// The record of the last step that has brought a pod further; 0: none.
     pub fn last_step(&self, key: &Key) -> u64 {
         self.pods.get(key).map_or(0, |pod| pod.last)
     }

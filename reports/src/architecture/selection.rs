@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::request::Verb;
+use protocol::client::Agent;
 
 use super::journal::{Journal, PAUSE};
 use super::step::{Act, Effect, Place, Step};
@@ -18,6 +18,9 @@ const MOST: usize = 36;
 const MOST_OF_ALL: usize = 300;
 /// Limit on the faults that are shown before a story, as they are active when it begins.
 const EARLIER_FAULTS: usize = 2;
+
+/// The commands of etcdctl that change something.
+const ETCD_CHANGES: [&str; 7] = ["put", "del", "txn", "compact", "compaction", "defrag", "move-leader"];
 
 /// The part of a run to tell.
 #[derive(Clone, Copy, Debug, Default)]
@@ -149,13 +152,12 @@ impl Selection<'_> {
     }
 
     fn end(&self, steps: &[Step], last: usize) -> usize {
-        let goes_on = |pair: &&[Step]| {
-            let (before, step) = (&pair[0], &pair[1]);
+        let goes_on = |place: &usize| {
+            let (before, step) = (&steps[place - 1], &steps[*place]);
             let is_new = matches!(step.act, Act::Fault { .. }) || is_change(step);
             !is_new && step.at - before.at < PAUSE && self.to.is_none_or(|to| step.at <= to)
         };
-        let windows: Vec<&[Step]> = steps[last..].windows(2).collect();
-        let mut end = last + windows.into_iter().take_while(goes_on).count();
+        let mut end = (last + 1..steps.len()).take_while(goes_on).last().unwrap_or(last);
         // Commands that only look belong to no story.
         while end > last && is_of_client(&steps[end]) {
             end -= 1;
@@ -175,7 +177,11 @@ fn is_of_client(step: &Step) -> bool {
 
 /// Whether a client asks for a change.
 fn is_change(step: &Step) -> bool {
-    is_of_client(step) && matches!(step.act, Act::Request { verb, .. } if Verb::mutating(verb))
+    match &step.act {
+        Act::Request { verb, .. } => is_of_client(step) && verb.mutating(),
+        Act::Command { by: Agent::Etcdctl(_), line } => line.split(' ').any(|word| ETCD_CHANGES.contains(&word)),
+        _ => false,
+    }
 }
 
 /// The steps from the first change or fault on, without the commands that only look. All steps if there is neither.

@@ -65,6 +65,15 @@ impl Curve {
         (sum(|point| point.0), sum(|point| point.1))
     }
 
+    /// Its beginning, up to a part of the way.
+    pub fn until(self, part: f64) -> Curve {
+        let [a, b, c, _] = self.0.map(|(x, y)| (f64::from(x), f64::from(y)));
+        let mix = |from: (f64, f64), to: (f64, f64)| (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part);
+        Curve(
+            [a, mix(a, b), mix(mix(a, b), mix(b, c)), self.at(part)].map(|(x, y)| (x.round() as i32, y.round() as i32)),
+        )
+    }
+
     pub fn reversed(self) -> Curve {
         let [a, b, c, d] = self.0;
         Curve([d, c, b, a])

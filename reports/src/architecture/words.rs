@@ -27,9 +27,11 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
         Act::Reply { to, code: 409, reason } if *reason == *"Conflict" => {
             format!("the API server answers 409 Conflict: {object} has changed since {} read it", name(*to))
         }
-        Act::Reply { to, code: ..400, .. } => format!("the API server answers {}; nothing is changed", name(*to)),
+        Act::Reply { to, code: ..400, .. } => {
+            format!("the API server answers {} with what it has asked for", name(*to))
+        }
         Act::Reply { to, code, reason } => {
-            format!("the API server answers the request of {} for {object} with {code} {}", name(*to), &**reason)
+            format!("the API server answers {} with {code} {}, for {object}", name(*to), &**reason)
         }
         Act::Write { effect, .. } if step.cause == 0 => {
             format!("etcd reports to the API server that {}", news(effect, &object))
@@ -297,6 +299,7 @@ pub(super) fn controller(agent: Agent, roster: &Roster) -> String {
         Agent::EndpointSliceController => "EndpointSlice",
         Agent::HorizontalPodAutoscaler => "autoscaler",
         Agent::GarbageCollector => "garbage collector",
+        Agent::RootCaCertPublisher => "root CA",
         _ => return agent.name().trim_end_matches("-controller").replace('-', " "),
     };
     name.to_owned()
