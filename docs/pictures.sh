@@ -19,6 +19,14 @@ cp "$out/loop/timeline.svg" docs/01-controller-loop.svg
 "$program" run -q scripts/what-if/hpa-flapping.rhai --format trace,csv --out "$out/hpa" >/dev/null
 "$program" chart --run "$out/hpa" -o docs/hpa-flapping.svg >/dev/null
 
+cat >"$out/web.rhai" <<'SCRIPT'
+cluster(#{ nodes: 3, etcd: 3 });
+kubectl("create deployment web --image=nginx --replicas=3");
+run_for("10s");
+SCRIPT
+"$program" run -q "$out/web.rhai" --format trace --out "$out/web" >/dev/null
+"$program" chart --run "$out/web" --kind architecture --size page -o docs/architecture.svg >/dev/null
+
 "$program" run -q scripts/what-if/zone-loss.rhai --format svg --out "$out/zone-loss" >/dev/null
 cut "$out/zone-loss/resilience.svg" 0 76 880 440 >docs/zone-loss.svg
 

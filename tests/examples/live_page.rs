@@ -112,12 +112,18 @@ fn breaks_a_node(browser: &mut Browser, _: &Cluster) {
     wait_for_text(browser, "#broken", "etcd-0 down");
     click(browser, "#broken [aria-label='Restart etcd-0']");
     browser.wait_for("document.querySelector('#broken').textContent === ''");
+    let offered = "[...document.querySelectorAll('#targets button')].some((button) => button.checkVisibility())";
+    assert_eq!(browser.eval(offered), false, "the first screen is for the picture");
+    click(browser, "#breaking summary");
+    assert_eq!(browser.eval(offered), true);
     click(browser, "#faults [aria-label='Crash node/worker-2']");
+    wait_for_text(browser, "#picture", "no power");
     wait_for_text(browser, "#answer", "node/worker-2 loses power");
     wait_for_text(browser, "#broken", "node/worker-2 down");
     wait_for_text(browser, "#story", "node/worker-2 down");
     click(browser, "#running [value='step 1m']");
     wait_for_text(browser, "#nodes .node.bad", "NotReady");
+    wait_for_text(browser, "#picture", "no power, NotReady");
     click(browser, "#broken [aria-label='Restart node/worker-2']");
     wait_for_text(browser, "#answer", "node/worker-2 is started");
     browser.wait_for("document.querySelector('#broken').textContent === ''");
@@ -171,12 +177,26 @@ fn pieces_make_the_whole(browser: &mut Browser, cluster: &Cluster) {
         })
     };
     let pieces = all(browser);
+    // The steps of the picture, backwards from the last one.
+    let walk = |browser: &mut Browser| {
+        browser.wait_for(r"/^Step (\S+) of \1,/.test(document.getElementById('step-number').textContent)");
+        let steps = [(); 30].map(|()| {
+            click(browser, "#step-back");
+            browser.settle();
+            browser.text("document.getElementById('sentence').textContent")
+        });
+        browser.press("l");
+        steps.join("\n")
+    };
+    let steps = walk(browser);
     browser.send("Page.reload", serde_json::json!({}));
     wait_for_text(browser, "#summary", "3 nodes");
     wait_for_text(browser, "#pace", "paused");
     for (piece, whole) in pieces.iter().zip(all(browser)) {
         assert_eq!(*piece, whole);
     }
+    assert_eq!(steps, walk(browser));
+    click(browser, "#breaking summary");
     cluster.ctl("go on");
 }
 

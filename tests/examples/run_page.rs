@@ -25,10 +25,14 @@ fn main() {
     let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("browser/page.rhai");
     let run = run(&Script::read(&script).expect("the script"));
     let address = write(&run, &folder.join("run.html"));
-    let checks: [(&str, Check); 8] = [
+    let checks: [(&str, Check); 12] = [
         ("text of users is text", text_is_text),
         ("tables are what kubectl printed", tables_are_what_kubectl_printed),
         ("the keyboard steps from event to event and to causes", keyboard_steps),
+        ("the picture walks from a command's link through what followed", picture_walks),
+        ("the picture follows the scrubber, and shows faults and failing pods", picture_follows),
+        ("steps are played, without motion if the reader wants none", picture_plays),
+        ("the picture is on the first screen of a laptop and of a phone", picture_fits),
         ("time passes while the page plays", plays),
         ("objects are found and selected", finds_objects),
         ("the address holds the instant", address_holds_the_instant),
@@ -177,6 +181,83 @@ fn keyboard_steps(browser: &mut Browser, _: &Run) {
     assert_eq!(now(browser), before + 10e6);
     browser.press("n");
     assert!(browser.eval("document.querySelectorAll('#story [aria-current]').length == 1").as_bool() == Some(true));
+}
+
+const SENTENCE: &str = "document.getElementById('sentence').textContent";
+/// The texts in the picture.
+const PICTURE: &str =
+    "[...document.querySelectorAll('#picture text')].map((text) => text.textContent).sort().join('|')";
+
+fn click(browser: &mut Browser, id: &str) {
+    browser.eval(&format!("document.getElementById('{id}').click()"));
+    browser.settle();
+}
+
+fn picture_walks(browser: &mut Browser, run: &Run) {
+    let typed = run.transcript.entries().find(|entry| entry.text.contains("kubectl set image")).expect("a command");
+    // As in a link that was written by hand: in milliseconds.
+    browser.eval(&format!("(() => {{ location.hash = '#t={}'; }})()", (typed.at / 1_000_000) as f64 / 1e3));
+    browser.wait_for(&format!("{SENTENCE}.startsWith('You type: kubectl set image')"));
+    let before = browser.text(PICTURE);
+    let mut sentences = String::new();
+    for _ in 0..12 {
+        click(browser, "step-on");
+        sentences += browser.text(SENTENCE).as_str();
+    }
+    let parts =
+        ["to update Deployment web", "tells the Deployment controller", "to create ReplicaSet", "to create pod web-"];
+    let places = parts.map(|part| sentences.find(part));
+    assert!(places[0].is_some() && places.is_sorted(), "{sentences}");
+    assert!(browser.text(PICTURE) != before && now(browser) > (typed.at / 1_000) as f64, "the clock goes with it");
+    (0..12).for_each(|_| browser.press("ArrowLeft"));
+    assert_eq!(browser.text(PICTURE), before);
+}
+
+fn picture_follows(browser: &mut Browser, _: &Run) {
+    assert!(!browser.text(PICTURE).contains("down"));
+    browser.press("End");
+    let end = browser.text(PICTURE);
+    assert!(end.contains("|down|") && end.contains("|leader|") && end.contains("|broken|"), "{end}");
+    let color = |state: &str| format!("getComputedStyle(document.querySelector('.pod.is-{state}')).borderLeftColor");
+    assert_ne!(browser.text(&color("failing")), browser.text(&color("ready")));
+    scrub(browser, 1_000_000);
+    assert!(browser.text(SENTENCE).contains("pulls the image nginx:1.25"), "{}", browser.text(SENTENCE));
+}
+
+fn picture_plays(browser: &mut Browser, _: &Run) {
+    // Counted as they start: a slow machine may miss one that runs.
+    browser.eval(
+        "(() => { const animate = Element.prototype.animate; window.moves = 0; Element.prototype.animate = \
+         function (...given) { window.moves += 1; return animate.apply(this, given); }; })()",
+    );
+    browser.press("s");
+    browser.wait_for("document.getElementById('step-number').textContent.startsWith('Step 3 ')");
+    click(browser, "step-play");
+    assert_eq!(browser.text("document.getElementById('step-play').textContent"), "Play steps");
+    let moves = browser.eval("window.moves");
+    assert_ne!(moves, 0);
+    let wish = |value: &str| json!({"features": [{"name": "prefers-reduced-motion", "value": value}]});
+    browser.send("Emulation.setEmulatedMedia", wish("reduce"));
+    click(browser, "step-on");
+    assert_eq!(browser.eval("window.moves"), moves);
+    browser.send("Emulation.setEmulatedMedia", wish(""));
+}
+
+fn picture_fits(browser: &mut Browser, _: &Run) {
+    for (width, height) in [(1366, 680), (390, 760)] {
+        let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
+        browser.send("Emulation.setDeviceMetricsOverride", screen);
+        browser.settle();
+        browser.settle();
+        for id in ["picture", "sentence", "step-on"] {
+            let bottom = browser.eval(&format!("document.getElementById('{id}').getBoundingClientRect().bottom"));
+            assert!(bottom.as_f64().is_some_and(|bottom| bottom <= f64::from(height)), "{id} at {width}: {bottom}");
+        }
+        assert_eq!(browser.eval("document.documentElement.scrollWidth <= innerWidth"), true, "at {width}");
+        let letters = browser.eval("19 * document.getElementById('picture').getScreenCTM().a");
+        assert!(letters.as_f64().is_some_and(|size| size >= 11.0), "at {width}: {letters}");
+    }
+    browser.send("Emulation.clearDeviceMetricsOverride", json!({}));
 }
 
 fn plays(browser: &mut Browser, _: &Run) {

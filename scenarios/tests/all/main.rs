@@ -1,6 +1,7 @@
 //! The package's integration tests, in one program: each further program would be linked again after every edit.
 
 mod access;
+mod architecture;
 mod assumptions;
 mod check;
 mod clusters;

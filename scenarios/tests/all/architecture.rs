@@ -1,0 +1,139 @@
+//! Tests the chart `architecture`: its stories against the trace, its files, and its errors.
+
+use crate::folder::Folder;
+
+const WEB: &str = r#"kubectl("create deployment web --image=nginx --replicas=3"); run_for("10s");"#;
+
+/// A folder with the run of a script.
+fn run(script: &str) -> Folder {
+    let folder = Folder::new("architecture");
+    folder.write("a.rhai", script);
+    folder.run("run -q a.rhai --format trace").ends(0);
+    folder
+}
+
+/// Writes the frames of a story; returns the sentence and the SVG of each.
+fn frames(folder: &Folder, options: &str) -> Vec<(String, String)> {
+    let printed = folder.run(&format!("chart --kind architecture --frames -o f/s.svg {options}")).ends(0).stdout;
+    let written = printed.lines().filter_map(|line| line.strip_prefix("written")?.trim().split_once("  "));
+    written.map(|(file, sentence)| (sentence.to_owned(), folder.read(file))).collect()
+}
+
+/// The frames whose sentences have these parts, which must come in this order.
+#[track_caller]
+fn find<const N: usize>(frames: &[(String, String)], parts: [&str; N]) -> [String; N] {
+    let (sentences, mut rest): (Vec<&String>, _) = (frames.iter().map(|frame| &frame.0).collect(), frames.iter());
+    parts.map(|part| {
+        rest.find(|frame| frame.0.contains(part)).unwrap_or_else(|| panic!("{part}: {sentences:#?}")).1.clone()
+    })
+}
+
+/// How often a frame has this text.
+fn count(svg: &str, text: &str) -> usize {
+    svg.matches(&format!(">{text}</text>")).count()
+}
+
+#[test]
+fn the_default_story_leads_from_a_command_to_a_ready_pod_as_the_trace_has_it() {
+    let folder = run(&format!(r#"cluster(#{{ etcd: 3, api_servers: 2 }}); kubectl("get nodes"); {WEB}"#));
+    let frames = frames(&folder, "");
+    let [first, .., last] = find(
+        &frames,
+        [
+            "You type: kubectl create deployment",
+            "kubectl asks the API server to create Deployment web",
+            "A watch event tells the Deployment controller",
+            "The ReplicaSet controller asks the API server to create pod web-",
+            "The scheduler chooses worker-",
+            "to run pod web-",
+            "pulls the image nginx",
+            "reports to the API server that pod web-",
+            "Pods now: 3 ready",
+        ],
+    );
+    assert_eq!((frames.len(), count(&first, "leader"), count(&first, "follower")), (20, 1, 2));
+    assert_eq!((count(&first, "ready"), count(&last, "ready")), (1, 4), "the legend, and three pods");
+    let trace = folder.read("out/a/trace.jsonl");
+    let writes: Vec<(&str, &str)> = frames.iter().filter_map(|frame| frame.0.split_once(" (revision ")).collect();
+    assert_eq!(writes.len(), 5);
+    for (what, rest) in writes {
+        let name = what.split(' ').find(|word| word.starts_with("web")).unwrap();
+        let record = format!("/{name}\",\"revision\":{},", rest.split([',', ')']).next().unwrap());
+        assert!(trace.contains(&record), "{record}");
+    }
+    let all = self::frames(&folder, "--detail high");
+    assert!(all.len() > 40 && !all.iter().any(|frame| frame.0.contains("Lease") || frame.0.contains("Event ")));
+}
+
+#[test]
+fn faults_show_in_the_components_that_they_hit() {
+    let folder = run(&format!(
+        r#"cluster(#{{ etcd: 3 }}); {WEB}
+        mark("etcd"); crash("etcd-0"); run_for("9s"); crash("etcd-1"); run_for("1s"); restart("etcd-1"); run_for("40s");
+        mark("scheduler"); crash("kube-scheduler"); kubectl("run lone --image=nginx"); run_for("9s");
+        restart("kube-scheduler"); run_for("40s");
+        mark("node"); crash("node/worker-2"); run_for("7m");"#
+    ));
+    let parts = ["etcd-0 goes down", "for their votes", "leads in term", "etcd-1 goes down"];
+    let [down, _, elected, lost] = find(&frames(&folder, "--from etcd --to 20s"), parts);
+    assert_eq!((count(&down, "no leader"), count(&elected, "leader"), count(&lost, "no quorum")), (1, 1, 1));
+
+    let parts = ["kube-scheduler goes down", "writes the new pod lone", "The fault is over", "gets the leader's lease"];
+    let [_, waiting, back, _] = find(&frames(&folder, "--from scheduler"), parts);
+    assert_eq!((count(&waiting, "lone"), count(&waiting, "down")), (1, 2), "the scheduler, and etcd-0");
+    assert_eq!(count(&back, "waits for the lease"), 1);
+
+    let parts = ["worker-2 loses power", "misses the heartbeats", "5m after the change", "1 without power"];
+    let [off, _, noticed, _] = find(&frames(&folder, "--from node"), parts);
+    assert_eq!((count(&off, "no power"), count(&off, "no power, NotReady")), (2, 0), "the node, and its pod");
+    assert_eq!(count(&noticed, "no power, NotReady"), 1);
+}
+
+#[test]
+fn a_failing_pod_is_not_ready_and_texts_stay_text() {
+    let folder = run(r#"cluster(); kubectl("run a --image='<b>&'"); run_for("20s");"#);
+    let frames = frames(&folder, "--title <i>");
+    let [failing] = find(&frames, ["has a failing container (revision"]);
+    assert_eq!((count(&failing, "back-off"), count(&failing, "ready")), (2, 0));
+    assert!(frames.iter().all(|(_, svg)| svg.contains("&lt;i&gt;") && !svg.contains("<b>")));
+}
+
+#[test]
+fn a_large_cluster_is_folded_and_an_object_can_be_chosen() {
+    let folder = run(r#"cluster(#{ nodes: 40 }); kubectl("create deployment web --image=nginx --replicas=60");
+        kubectl("create deployment shop --image=nginx"); run_for("20s");"#);
+    let frames = frames(&folder, "--of deployment/shop");
+    let [_, last] = find(&frames, ["You type: kubectl create deployment shop", "61 ready"]);
+    assert!(count(&last, "40 nodes, 61 pods") == 1 && last.len() < 20_000, "{last}");
+    assert!(frames.len() < 37 && !frames.iter().any(|frame| frame.0.contains("web")));
+}
+
+#[test]
+fn the_command_and_the_function_write_the_same_animations() {
+    let options = r#"kind: "architecture", size: "column", to: "100ms", detail: "low""#;
+    let folder = run(&format!(
+        r#"cluster(); {WEB} chart(#{{ {options} }}); chart(#{{ {options}, frames: true, file: "s.pdf" }});"#
+    ));
+    folder.run("chart --kind architecture --size column --to 100ms --detail low -o a.svg -o a.gif -o a.png").ends(0);
+    let svg = folder.read("a.svg");
+    assert_eq!(svg, folder.read("out/a/files/architecture.svg"));
+    assert!(svg.contains("@keyframes") && svg.contains("prefers-reduced-motion") && !svg.contains("<script"));
+    assert!(folder.bytes("a.gif").starts_with(b"GIF89a") && folder.bytes("a.gif").ends_with(b";"));
+    assert!(folder.bytes("a.png").starts_with(b"\x89PNG") && folder.bytes("out/a/files/s-02.pdf").starts_with(b"%PDF"));
+}
+
+#[test]
+fn what_cannot_be_drawn_is_named() {
+    let folder = run(&format!("cluster(); {WEB}"));
+    for (options, problem) in [
+        ("--kind pods --frames", "only the kind `architecture` has frames"),
+        ("--kind architectur", "series, architecture"),
+        ("--kind architecture --frames -o a.gif", "not as a.gif"),
+        ("--kind architecture -o a.mp4", ".svg, .gif, .png or .pdf"),
+        ("--kind architecture --from 9s", "there is no step in this time"),
+        ("--kind architecture --lanes etcd", "no option `lanes`"),
+    ] {
+        folder.run(&format!("chart {options}")).ends(2).complains(problem);
+    }
+    run(r#"cluster(); run_for("1m");"#).run("chart --kind architecture").ends(2).complains("nothing but leases");
+}
