@@ -186,6 +186,7 @@ fn pieces_make_the_whole(browser: &mut Browser, cluster: &Cluster) {
             browser.text("document.getElementById('sentence').textContent")
         });
         browser.press("l");
+        browser.wait_for("location.hash === ''");
         steps.join("\n")
     };
     let steps = walk(browser);

@@ -156,7 +156,7 @@ class ArchitectureScreen {
 class ArchitectureView {
   /** Time for a step while steps are played, and for all that a running cluster has made at once. [ms] */
   static PACE = 2400;
-  static CATCH_UP = 8000;
+  static CATCH_UP = 12000;
   /** More new steps of a running cluster than this are skipped. */
   static MOST_BEHIND = 120;
   /** After this time a step is over, and its message disappears. [µs] */

@@ -10,6 +10,7 @@ const PHASES = {
   failing: "failing",
 };
 const COLORS = 7;
+const SYSTEM = ["kube-system", "local-path-storage"];
 // Above this number of pods or nodes at one instant, cards would not fit on a screen.
 const MOST_CARDS = { pods: 250, nodes: 40 };
 
@@ -101,7 +102,7 @@ function podButton(pod) {
   const about = `${name}, ${PHASES[pod.phase]}, of ${workloadTitle(pod.workload)}${number}`;
   const chosen = { ...pod, number: numberOf(pod.table, pod.object) };
   const isSelected = clock.selected && clock.selected.number === chosen.number;
-  const button = make("button", { type: "button", class: `pod is-${pod.phase}${namespaceOf(pod.table, pod.object) === "kube-system" ? " of-system" : ""}`, title: about, "aria-label": about });
+  const button = make("button", { type: "button", class: `pod is-${pod.phase}${SYSTEM.includes(namespaceOf(pod.table, pod.object)) ? " of-system" : ""}`, title: about, "aria-label": about });
   button.dataset.key = name;
   button.setAttribute("aria-pressed", Boolean(isSelected));
   button.addEventListener("click", () => select(isSelected ? undefined : chosen));

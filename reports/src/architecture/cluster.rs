@@ -10,6 +10,9 @@ use protocol::setup::Setup;
 use super::shape::number_of;
 use crate::meanings::PodState;
 
+/// The namespaces of the pods that come with a cluster.
+const SYSTEM: [&str; 2] = ["kube-system", "local-path-storage"];
+
 /// The components of a cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roster {
@@ -180,7 +183,7 @@ impl Cluster {
     }
 
     fn set_pod(&mut self, key: &Key, pod: Option<Pod>) {
-        let is_system = |pod: &Pod| pod.state == PodState::Ready && &*key.namespace == "kube-system";
+        let is_system = |pod: &Pod| pod.state == PodState::Ready && SYSTEM.contains(&&*key.namespace);
         let place = |pod: &Pod| usize::from(number_of(pod.state));
         match self.pods.remove(key) {
             Some(old) if is_system(&old) => self.system_pods -= 1,

@@ -99,7 +99,8 @@ impl Film {
 
     /// All frames as an animated SVG file. Where animation is off, it shows the last frame.
     pub fn animated_svg(&self) -> String {
-        self.document(&self.description()).animated(&self.reel)
+        // It is for screens, whatever its size in print.
+        Document { scale: 1.0, ..self.document(&self.description()) }.animated(&self.reel)
     }
 
     /// One frame as an SVG file.

@@ -70,8 +70,8 @@ impl Layout {
         // Names of controllers and members need more room than the scheduler's queue.
         let side = (row.width - 2 * gap) * either(36, 34) / 100;
         let server_y = row.bottom() + way;
-        let server = Rect::around((width / 2, server_y + hub / 2), either(300, 164), hub);
-        let client = Rect::new(margin, server_y, either(150, 104), hub);
+        let server = Rect::around((width / 2, server_y + hub / 2), either(width * 23 / 100, 164), hub);
+        let client = Rect::new(margin, server_y, either(width / 8, 104), hub);
         let panel = Rect::new(margin, top, inner, server.bottom() + either(16, 10) - top);
         let nodes_row = Rect::new(margin, server.bottom() + way + TAG / 2, inner, cards);
         let (cards, tiles) = node_places(nodes_row, nodes as i32, gap);
@@ -83,7 +83,7 @@ impl Layout {
             is_narrow,
             title,
             panel,
-            notch: Rect::new(-20, server_y - 14, client.right() + 20 + either(24, 12), hub + 50),
+            notch: Rect::new(margin - 18, server_y - 14, client.width + 18 + either(24, 12), hub + 50),
             controllers: Rect { width: side, ..row },
             scheduler: Rect::new(row.x + side + gap, row.y, row.width - 2 * (side + gap), boxes),
             etcd: Rect::new(row.right() - side, row.y, side, boxes),

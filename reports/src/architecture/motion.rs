@@ -11,6 +11,8 @@ use super::words;
 
 /// Length of an arrow's head. [px]
 const HEAD: i32 = 14;
+/// Length of an arrow that its label leaves visible. [px]
+const CLEAR: i32 = 40;
 
 pub(super) fn draw(pen: &mut Pen<'_>, frame: &Frame<'_>) {
     let (layout, Some(step)) = (&frame.stage.layout, frame.step) else { return };
@@ -56,8 +58,10 @@ pub(super) fn summary(pen: &mut Pen<'_>, layout: &Layout, steps: &[&Step]) {
         };
         let verb = words.split([' ', ':']).next().unwrap_or_default();
         let texts = [format!("{number} · {words}"), format!("{number} · {verb}"), number.to_string()];
-        let is_short = curve.0[0].1 == curve.0[3].1;
-        let texts = texts.iter().skip(if layout.is_narrow { 1 + usize::from(is_short) } else { 0 });
+        // Above the wire of kubectl, a label would take the place of the next one.
+        let [start, .., end] = curve.0;
+        let fits = |text: &&String| start.1 != end.1 || pen.width(text, LABEL) + 24 + CLEAR < (end.0 - start.0).abs();
+        let texts = texts.iter().skip(usize::from(layout.is_narrow)).filter(fits);
         let places: Vec<(Rect, &String)> = texts.map(|text| (place_of_label(pen, layout, curve, text), text)).collect();
         if let Some((rect, text)) =
             places.into_iter().find(|(rect, _)| !taken.iter().any(|other| other.overlaps(*rect)))
@@ -89,7 +93,7 @@ fn place_of_label(pen: &Pen<'_>, layout: &Layout, curve: Curve, text: &str) -> R
     let ([start, .., end], middle) = (curve.0, curve.at(0.5));
     let (x, y, reach) = (middle.0 as i32, middle.1 as i32, (end.0 - start.0).abs());
     let center = match () {
-        () if reach > width + 50 => (x, y),
+        () if reach > width + CLEAR => (x, y),
         () if start.1 == end.1 => (x, layout.server.y - TAG / 2 - 4),
         // It leaves room for the head.
         () => (x, y - (end.1 - start.1).signum() * HEAD / 2),

@@ -145,5 +145,12 @@ function drawFaults() {
 }
 
 function startFaults() {
+  // The open list covers the sentences that say what follows.
+  byId("targets").addEventListener("click", ({ target }) => {
+    if (target.matches("button:focus")) {
+      byId("breaking").firstElementChild.focus();
+    }
+    byId("breaking").open = !target.matches("button");
+  });
   addView(drawFaults);
 }
