@@ -14,7 +14,7 @@ use super::step::{Act, Step};
 use super::svg::{Document, LAST, STEP, TRAVEL};
 use super::words::{self, counted};
 use super::{motion, scene};
-use crate::canvas::{Gif, Scene};
+use crate::canvas::{self, Gif, Scene};
 use crate::duration::{SECOND, decimal, short};
 use crate::error::ReportError;
 use crate::meanings::PodState;
@@ -117,6 +117,15 @@ impl Film {
     /// If there is no such frame.
     pub fn scene(&self, frame: usize) -> Scene {
         self.scene_with(frame, None)
+    }
+
+    /// All frames as the pages of a PDF file.
+    ///
+    /// # Errors
+    /// If it cannot be encoded.
+    pub fn pdf(&self) -> Result<Vec<u8>, ReportError> {
+        let page = |frame| vec![canvas::Layer { scene: self.scene(frame), at: (0.0, 0.0), scale: 1.0 }];
+        canvas::pdf_pages(&self.title, &self.description(), &Vec::from_iter((0..self.sentences.len()).map(page)))
     }
 
     /// All frames as an animated GIF file.

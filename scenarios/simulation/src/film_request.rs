@@ -144,13 +144,14 @@ impl Output {
         format!("{stem}-{:0digits$}.{ending}", frame + 1)
     }
 
-    /// The content of a file, by its place among the names. A single PNG or PDF has the last frame.
+    /// The content of a file, by its place among the names. A single PNG has the last frame.
     pub fn draw(&self, film: &Film, file: usize) -> Result<Vec<u8>, FilmError> {
         let frame = if self.has_frames { file } else { film.sentences().len() - 1 };
         match self.picture {
             None => Ok(film.gif()?),
             Some(Picture::Svg) if self.has_frames => Ok(film.svg(frame).into_bytes()),
             Some(Picture::Svg) => Ok(film.animated_svg().into_bytes()),
+            Some(Picture::Pdf) if !self.has_frames => Ok(film.pdf()?),
             Some(picture) => picture.draw(&film.scene(frame)).map_err(FilmError::Chart),
         }
     }

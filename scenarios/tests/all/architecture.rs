@@ -114,7 +114,11 @@ fn the_command_and_the_function_write_the_same_animations() {
     let folder = run(&format!(
         r#"cluster(); {WEB} chart(#{{ {options} }}); chart(#{{ {options}, frames: true, file: "s.pdf" }});"#
     ));
-    folder.run("chart --kind architecture --size column --to 100ms --detail low -o a.svg -o a.gif -o a.png").ends(0);
+    folder
+        .run("chart --kind architecture --size column --to 100ms --detail low -o a.svg -o a.gif -o a.png -o a.pdf")
+        .ends(0);
+    let pages = String::from_utf8_lossy(&folder.bytes("a.pdf")).matches("/MediaBox").count();
+    assert_eq!(pages, folder.files().iter().filter(|file| file.starts_with("out/a/files/s-")).count());
     let svg = folder.read("a.svg");
     assert_eq!(svg, folder.read("out/a/files/architecture.svg"));
     assert!(svg.contains("@keyframes") && svg.contains("prefers-reduced-motion") && !svg.contains("<script"));
