@@ -203,7 +203,7 @@ fn pieces_make_the_whole(browser: &mut Browser, cluster: &Cluster) {
 
 fn draws_charts(browser: &mut Browser, _: &Cluster) {
     click(browser, "#draw");
-    wait_for_text(browser, "#drawn figcaption", "Timeline");
+    wait_for_text(browser, "#drawn", "Timeline");
     assert_eq!(browser.eval("document.querySelectorAll('img').length"), 0, "names are text");
 }
 

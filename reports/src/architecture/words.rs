@@ -64,7 +64,11 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
             });
             format!("{} chooses {node} for {object}{}", name(*by), fit.unwrap_or_default())
         }
-        Act::Schedule { by, message, .. } => format!("{} finds no node for {object}: {}", name(*by), quoted(message)),
+        Act::Schedule { by, message, .. } => {
+            // What follows the first sentence is about preemption.
+            let reason = message.split(". ").next().unwrap_or_default();
+            format!("{} finds no node for {object}: {}", name(*by), quoted(reason))
+        }
         Act::Scaling(scaling) => {
             let measured =
                 if scaling.measured.is_empty() { String::new() } else { format!(": {}", quoted(&scaling.measured)) };
