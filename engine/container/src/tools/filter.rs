@@ -158,7 +158,8 @@ impl<F: Filter> Filtering<F> {
             let flow = if let Some(fd) = self.open.as_ref().map(|(fd, _)| *fd) {
                 if let Some(end) = self.piece_end(filter.pieces()) {
                     let start = std::mem::replace(&mut self.at, end);
-                    self.searched = end;
+                    // It is beyond the end after the piece of an empty file.
+                    self.searched = self.searched.max(end);
                     let piece = &self.buffer[start..end];
                     let size = ELEMENT + piece.len();
                     self.taken += if F::STREAMS { 0 } else { size };
