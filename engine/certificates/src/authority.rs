@@ -72,6 +72,34 @@ impl Authority {
         Authority { key, certificate }
     }
 
+    /// A certificate for a year, as kubeadm issues them, but for the authority's own key. `usage`, `names`: as
+    /// openssl writes `extendedKeyUsage` and `subjectAltName`; `number` makes the serial number.
+    pub fn issue(&self, subject: &str, usage: &str, names: &str, number: u8, created: i64) -> Certificate {
+        let public = self.key.public();
+        let keys = Issuer { subject_key: &public, issuer_key: Some(&public) };
+        let mut extensions = Extensions::default();
+        for (name, value) in [
+            ("keyUsage", "critical,digitalSignature,keyEncipherment"),
+            ("extendedKeyUsage", usage),
+            ("basicConstraints", "critical,CA:FALSE"),
+            ("authorityKeyIdentifier", "keyid"),
+            ("subjectAltName", names),
+        ] {
+            if !value.is_empty() {
+                extensions.set(name, value, keys).ok();
+            }
+        }
+        let subject = Subject::parse(subject).unwrap_or_default();
+        let terms = Terms {
+            serial: vec![number, 1, 1, 1],
+            from: created,
+            until: created + YEAR,
+            extensions,
+            hash: Hash::Sha256,
+        };
+        Certificate::issue(&subject, &public, &self.certificate.subject(), &self.key, terms)
+    }
+
     /// Signs a request as the controller manager does; `None` if the request is not signed with its own key.
     pub fn sign(&self, request: &Request, order: &Order<'_>) -> Option<Certificate> {
         if !request.verifies() {

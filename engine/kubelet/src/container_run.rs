@@ -3,6 +3,7 @@
 //! Models: nothing of Kubernetes but the container runtime's part: a program that ends by itself, the kernel's OOM
 //! killer in the container's cgroup, SIGTERM, and SIGKILL after the grace period.
 
+use container::images::Images;
 use protocol::kubelet::PodEvent;
 
 use super::program::{self, Program};
@@ -18,6 +19,10 @@ const TERMINATED: i32 = 143;
 impl PodWorker {
     /// The n-th container's program has started: predicts its end, or simulates it.
     pub(super) fn plan_end(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        let given = self.spec_of(n).filter(|spec| ctx.setup.kubelet.image_programs && spec.command.is_some());
+        if let Some(bytes) = given.and_then(|spec| Images::memory_taken(&program::words(spec))) {
+            self.container_mut(n).program.takes = bytes;
+        }
         if self.locate(n).1.program.awaited {
             return self.plan_out_of_memory(n, ctx);
         }
@@ -58,10 +63,10 @@ impl PodWorker {
         self.plan_out_of_memory(n, ctx);
     }
 
-    /// Schedules the end of the n-th container, if the memory that its pod declares grows beyond its limit.
+    /// Schedules the end of the n-th container, if its memory grows beyond its limit.
     fn plan_out_of_memory(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
-        let begun = self.locate(n).1.program.begun;
-        if let Some(at) = self.spec_of(n).and_then(|spec| memory::out_of_memory(spec, self.meta_of(n), begun)) {
+        let run = &self.locate(n).1.program;
+        if let Some(at) = self.spec_of(n).and_then(|spec| memory::out_of_memory(spec, self.meta_of(n), run)) {
             self.ends_by(n, Ending { at, code: KILLED, oom: true }, ctx);
         }
     }

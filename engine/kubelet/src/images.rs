@@ -176,7 +176,13 @@ pub(super) fn plan(setup: &Setup, images: &Images, image: &str, pod: &str, attem
         }
     };
     let refusal = setup.draw(&timing.pull_failure, "kubelet", "pull-failure", pod, attempt);
-    Plan { missing: missing(image), size, bytes, takes, refusal }
+    Plan {
+        missing: missing(image) || setup.kubelet.image_programs && setup.kubelet.images.lacks_tag(image),
+        size,
+        bytes,
+        takes,
+        refusal,
+    }
 }
 
 /// The size of an image: that in the setup, for the image or its repository; otherwise the rule by which the simulated
@@ -239,8 +245,11 @@ pub(super) fn invalid(image: &str) -> Option<String> {
 /// Whether an image's name marks it as missing: by a word in the tag, by a part of the name, or by a registry in a
 /// reserved domain (RFC 6761).
 fn missing(image: &str) -> bool {
-    const WORDS: [&str; 9] = [
+    const WORDS: [&str; 12] = [
         "does-not-exist",
+        "nonexisting",
+        "non-existing",
+        "non-existing-image",
         "doesnotexist",
         "nonexistent",
         "non-existent",

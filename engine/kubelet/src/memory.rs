@@ -2,7 +2,7 @@
 //!
 //! `wavetank.dev/memory: "100Mi, 30s: 300Mi"`, or `wavetank.dev/memory.NAME` for one container: an amount from the
 //! start, and others from later times on. `50Mi..600Mi in 60s` grows linearly. The kernel kills a container that
-//! exceeds its limit.
+//! exceeds its limit. Without the annotation, a program such as `stress` takes what its options say.
 //!
 //! Models: nothing of Kubernetes; it stands for the programs, and for the kernel's OOM killer.
 
@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::schedule::seconds;
 
 use super::program::annotation_of;
-use super::state::{PodWorker, Run};
+use super::state::{ContainerRun, PodWorker, Run};
 use kernel::{Duration, Instant};
 use objects::ObjectMeta;
 use objects::quantity::Quantity;
@@ -18,6 +18,9 @@ use protocol::kubelet::schedule::Schedule;
 
 /// Annotation with the memory usage of containers.
 pub const MEMORY: &str = "wavetank.dev/memory";
+
+/// How fast a program fills the memory that it takes. – estimate [bytes/s]
+const FILLS: u64 = 1 << 30;
 
 /// A constant or growing amount. [bytes]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,9 +62,14 @@ pub(super) fn understood(text: &str) -> bool {
 pub(super) struct Memory(Schedule<Usage>);
 
 impl Memory {
-    /// The usage that a pod declares for one of its containers.
-    pub(super) fn of(meta: &ObjectMeta, container: &str) -> Option<Self> {
-        Schedule::parse(annotation_of(meta, MEMORY, container)?, Usage::parse).ok().map(Memory)
+    /// The usage that a pod declares for one of its containers, or else what its program takes.
+    fn of(meta: &ObjectMeta, container: &str, run: &ContainerRun) -> Option<Self> {
+        if let Some(text) = annotation_of(meta, MEMORY, container) {
+            return Schedule::parse(text, Usage::parse).ok().map(Memory);
+        }
+        let to = u64::try_from(run.takes).ok().filter(|bytes| *bytes > 0)?;
+        let usage = Usage { from: 0, to: run.takes, within: Duration::from_secs(1).fraction(to.min(1 << 50), FILLS) };
+        Some(Memory(Schedule::of(vec![(Duration::ZERO, usage)])))
     }
 
     /// [bytes]
@@ -106,10 +114,10 @@ fn crosses(containers: &[(Memory, Instant)], bytes: i64, from: Instant) -> Optio
     None
 }
 
-/// The time at which a container that started at `began` exceeds its memory limit.
-pub(super) fn out_of_memory(container: &api::Container, meta: &ObjectMeta, began: Instant) -> Option<Instant> {
-    let memory = Memory::of(meta, &container.name)?;
-    crosses(&[(memory, began)], limit(container)?, began)
+/// The time at which the run of a container exceeds its memory limit.
+pub(super) fn out_of_memory(container: &api::Container, meta: &ObjectMeta, run: &ContainerRun) -> Option<Instant> {
+    let memory = Memory::of(meta, &container.name, run)?;
+    crosses(&[(memory, run.begun)], limit(container)?, run.begun)
 }
 
 /// [bytes]
@@ -130,7 +138,7 @@ impl PodWorker {
     pub(crate) fn container_memory_at(&self, n: usize, now: Instant) -> Option<i64> {
         let container = self.containers().nth(n)?;
         let runs = matches!(container.run, Run::Running { .. }) && !container.program.over;
-        let memory = Memory::of(&self.pod().meta, &container.name)?;
+        let memory = Memory::of(&self.pod().meta, &container.name, &container.program)?;
         runs.then(|| memory.at(container.program.begun, now))
     }
 
@@ -148,11 +156,11 @@ impl PodWorker {
 
     fn memories(&self) -> Vec<(Memory, Instant)> {
         let meta = &self.pod().meta;
-        if meta.annotations.is_empty() {
+        if meta.annotations.is_empty() && self.containers().all(|it| it.program.takes == 0) {
             return Vec::new();
         }
         let runs = self.containers().filter(|it| matches!(it.run, Run::Running { .. }) && !it.program.over);
-        runs.filter_map(|container| Some((Memory::of(meta, &container.name)?, container.program.begun))).collect()
+        runs.filter_map(|it| Some((Memory::of(meta, &it.name, &it.program)?, it.program.begun))).collect()
     }
 }
 

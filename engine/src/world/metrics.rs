@@ -73,6 +73,9 @@ impl World {
                     self.processes.running(process) && !self.is_hanging(process)
                 };
                 server.scrape(answers, &self.setup, out);
+                server.add_memory(|node, uid| {
+                    u64::try_from(self.kubelets().get(node as usize)?.pod_memory(uid, self.now)?).ok()
+                });
             }
             MetricsEvent::Changed(change) => {
                 let owners = self.owners(&change.object);

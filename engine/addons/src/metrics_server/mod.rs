@@ -214,6 +214,14 @@ impl MetricsServer {
         out.after(self.resolution, Event::MetricsServer(MetricsEvent::Scrape));
     }
 
+    /// Completes the latest scrape by what kubelets know of the memory of pods whose demand names none. [bytes]
+    pub fn add_memory(&mut self, used: impl Fn(u32, Uid) -> Option<u64>) {
+        for points in self.points.values_mut().filter(|points| points.last.memory == 0) {
+            let meter = self.meters.get(&points.uid);
+            points.last.memory = meter.and_then(|meter| used(meter.node, points.uid)).unwrap_or(0);
+        }
+    }
+
     /// Responds to a request that an API server forwarded.
     pub fn answer(&self, server: u8, id: u64, which: &(Name, Option<Selector>), setup: &Setup, out: &mut Effects) {
         let (namespace, labels) = which;

@@ -64,6 +64,11 @@ pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {
     }
     let schema = defined.as_ref().map(|defined| defined.schema_of(version_of(&value)));
     let mut errors = validation::custom(&meta, kind.namespaced(), schema, &content);
+    // Such requests are often named after their user, as `ann@example.com`. Kubernetes: ValidateCertificateRequestName.
+    if kind == Kind::CERTIFICATE_REQUEST && !name.is_empty() && validation::names::path_segment(&name, false).is_empty()
+    {
+        errors.retain(|error| error.field != "metadata.name");
+    }
     errors.extend(of_extension(kind, &name, &content));
     if kind == Kind::CRD {
         errors.extend(validation::approval(&meta, &content));

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use super::programs::Program;
 use super::{Image, Outline, Start};
 use crate::pattern::Pattern;
 use kernel::{Duration, hash_bytes, hash_words};
@@ -80,7 +81,9 @@ fn built_in() -> &'static Table {
         entries.extend(read(include_str!("table/others.yaml")));
         let mut table = Table::of(entries, None).expect("the table is checked by a test");
         for (_, outline) in table.entries.iter_mut().skip(known) {
-            (outline.sketched, outline.user) = (true, None);
+            outline.sketched = true;
+            // Such an entry need not name its user.
+            outline.user.take_if(|user| user.is_empty());
         }
         table
     })
@@ -146,11 +149,16 @@ impl Images {
         own.or_else(|| built_in().find(name, tag).map(|(image, _)| image.may_have_tag(tag)))
     }
 
+    /// Whether an image is known and its version is so far beyond all releases that it is a slip: `nginx:1.161`.
+    pub fn lacks_tag(&self, image: &str) -> bool {
+        let (name, tag) = parts(image);
+        let known = built_in().find(name, tag).filter(|_| self.own.find(name, tag).is_none());
+        known.is_some_and(|(image, _)| image.is_far_beyond(tag))
+    }
+
     /// Whether the purpose of a program is to take memory. `program`: its path, or the image whose entry point it is.
     pub fn is_hog(program: &str) -> bool {
-        static NAMES: OnceLock<Vec<String>> = OnceLock::new();
-        let read = || serde_saphyr::from_str(include_str!("table/hogs.yaml")).expect("the table is checked by a test");
-        NAMES.get_or_init(read).iter().any(|name| name == last(parts(program).0))
+        Program::at(parts(program).0).is_some_and(|program| program.hog)
     }
 
     /// Whether the table describes this program of an image as a server.

@@ -7,6 +7,7 @@ mod base;
 mod catalog;
 mod entrypoint;
 mod outline;
+mod programs;
 mod service;
 mod tags;
 

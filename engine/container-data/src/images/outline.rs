@@ -51,7 +51,7 @@ pub enum Start {
 /// Programs of images, and shells, that read their input.
 const READERS: [&str; 10] = ["ash", "bash", "busybox", "dash", "node", "perl", "python", "python3", "sh", "zsh"];
 /// Programs that neither serve nor read.
-const OTHERS: [&str; 4] = ["curl", "dotnet", "hello-world", "kube-webhook-certgen"];
+const OTHERS: [&str; 4] = ["curl", "hello-world", "kube-webhook-certgen", "kubectl"];
 
 fn base(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
@@ -82,7 +82,9 @@ impl Outline {
             return Outline { arguments, needs, user, complete, ..Outline::default() };
         };
         let service = image.services.iter().find(|(path, _)| base(path) == base(first)).map(|(_, service)| service);
+        let is_script = image.files.iter().any(|(path, text)| base(path) == base(first) && text.starts_with("#!"));
         let start = match (service, program(first)) {
+            (None, _) if is_script => Start::Runs,
             (Some(service), _) if service.ends.is_some() => Start::Runs,
             (Some(_), _) => Start::Serves,
             // `perl -de0` is a debugger, which reads commands.

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a server does. In texts, `{hostname}`, `{address}` (of the pod), `{uuid}` (of the run), `{env:NAME}` and
-/// `{time:%H:%M:%S}` are filled in; for requests also `{method}`, `{path}`, `{client}`, `{headers}`, `{status}` and
-/// `{size}`.
+/// What a server does. In texts, `{hostname}`, `{address}` (of the pod), `{uuid}` (of the run), `{env:NAME}`,
+/// `{file:PATH}`, `{option:-n=DEFAULT}`, `{random:100}` and `{time:%H:%M:%S}` are filled in; for requests also
+/// `{method}`, `{path}`, `{query:NAME=DEFAULT}`, `{client}`, `{headers}`, `{status}` and `{size}`. `{pi:option:…}` and
+/// `{pi:query:…}` compute π with that many decimals.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Service {
@@ -52,7 +53,12 @@ pub struct Page {
     /// `Content-Type`; plain text if empty.
     pub kind: String,
     pub text: String,
-    /// Further headers, `Name: value`.
+    /// Further headers, `Name: value`. Those that begin with a colon are rules, and are not sent:
+    ///
+    /// * `:method: POST` – the page fits only such requests.
+    /// * `:count: up`, `:count: reset` – it changes the server's counter.
+    /// * `:below: NUMBER` – it fits while the counter is lower; always if the number is 0.
+    /// * `:asks: URL` – `{reply}` is the text at this URL. Without one, the next page that fits is sent.
     pub headers: Vec<String>,
 }
 

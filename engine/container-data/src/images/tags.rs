@@ -16,7 +16,21 @@ fn numbers(text: &str) -> Option<Vec<u64>> {
     text.strip_prefix('v').unwrap_or(text).split('.').map(|part| part.parse().ok()).collect()
 }
 
+/// Number of releases by which a series may have grown since the table was written.
+const GROWTH: u64 = 40;
+
 impl Image {
+    /// Whether the second number of a version is far beyond the newest release with its first.
+    pub(super) fn is_far_beyond(&self, tag: &str) -> bool {
+        let minor = |text: &str| {
+            let mut parts = text.split(['.', '-']).map(|part| part.parse::<u64>().ok());
+            Some((parts.next()??, parts.next()??))
+        };
+        let Some((major, asked)) = minor(tag).filter(|(_, asked)| *asked > GROWTH) else { return false };
+        let known = self.releases.iter().filter_map(|release| minor(release)).filter(|known| known.0 == major);
+        known.max().is_some_and(|(_, newest)| asked > newest + GROWTH)
+    }
+
     pub(super) fn may_have_tag(&self, tag: &str) -> bool {
         // Every start of a container asks, and most tags are of this kind.
         let begins =
@@ -75,5 +89,7 @@ mod tests {
             assert_eq!(images.may_have_tag(image), Some(false), "{image}");
         }
         assert_eq!(images.may_have_tag("ngnix"), None);
+        assert!(images.lacks_tag("nginx:1.161") && images.lacks_tag("nginx:1.91-alpine"));
+        assert!(!["nginx:1.45", "nginx:2", "nginx:latestt", "shop:1.161"].iter().any(|image| images.lacks_tag(image)));
     }
 }

@@ -208,8 +208,14 @@ impl Files {
         self.attach(found, node)
     }
 
-    fn attach(&mut self, at: Found, node: Node) -> Result<Place, Errno> {
+    fn attach(&mut self, at: Found, mut node: Node) -> Result<Place, Errno> {
+        const SETGID: u32 = 0o2000;
         self.writable(&at.parent)?;
+        // A directory with this bit passes its group on, and the bit itself to directories.
+        if let Some(parent) = self.node(&at.parent).filter(|parent| parent.mode & SETGID > 0) {
+            node.gid = parent.gid;
+            node.mode |= if matches!(node.kind, Kind::Directory(_)) { SETGID } else { 0 };
+        }
         self.make_room(None, 0)?;
         let id = self.tree_mut(&at.parent)?.attach(at.parent.id, &at.name, node);
         self.stored.grow((at.parent.volume.clone(), id), 0);

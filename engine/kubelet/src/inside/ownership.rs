@@ -1,7 +1,6 @@
 //! The group and the modes of a volume's files.
 //!
-//! Models: kubernetes v1.36.2 pkg/volume/volume_linux.go (changeFilePermission, requiresPermissionChange). Left out:
-//! new files do not inherit the group of their directory.
+//! Models: kubernetes v1.36.2 pkg/volume/volume_linux.go (changeFilePermission, requiresPermissionChange).
 
 use std::sync::Arc;
 
@@ -12,9 +11,14 @@ const SETGID: u32 = 0o2000;
 
 /// An empty volume in which every user may write.
 pub fn writable_by_all() -> Arc<Tree> {
+    made_at(0)
+}
+
+/// The same, with the time of its creation. [s since 1970]
+pub(super) fn made_at(clock: i64) -> Arc<Tree> {
     let mut tree = Tree::default();
     if let Some(root) = tree.get_mut(Tree::ROOT) {
-        root.mode = 0o777;
+        (root.mode, root.modified) = (0o777, clock);
     }
     // As an overlay it counts as unchanged.
     Arc::new(Tree::over(Arc::new(tree)))

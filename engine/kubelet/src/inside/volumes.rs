@@ -14,7 +14,7 @@ use k8s_openapi::api::core::v1 as api;
 
 use super::Materials;
 use super::environment::{Expansion, Source};
-use super::ownership::{fs_group, give_to_group, make_sub_path, writable_by_all};
+use super::ownership::{fs_group, give_to_group, made_at, make_sub_path};
 use crate::needs::ROOT_CA;
 use crate::state::Shared;
 use objects::{Kind, Name};
@@ -146,7 +146,7 @@ pub(super) fn mount(
             }
             files.put_volume(&name, Arc::new(tree));
         } else {
-            let tree = shared.tree(volume, materials, &sub_path, group);
+            let tree = shared.tree(volume, materials, &sub_path, group, clock);
             files.put_volume(&name, tree);
         }
         let device = if read_only { "tmpfs" } else { "/dev/sda1" }.to_owned();
@@ -200,9 +200,16 @@ fn changes(volume: &api::Volume) -> bool {
 
 impl Shared {
     /// The files of a volume that all containers of the pod see.
-    fn tree(&mut self, volume: &api::Volume, materials: &Materials, sub_path: &str, group: Option<u32>) -> Arc<Tree> {
+    fn tree(
+        &mut self,
+        volume: &api::Volume,
+        materials: &Materials,
+        sub_path: &str,
+        group: Option<u32>,
+        clock: i64,
+    ) -> Arc<Tree> {
         if !self.volumes.contains_key(&volume.name) {
-            let mut tree = if volume.empty_dir.is_some() { writable_by_all() } else { Arc::default() };
+            let mut tree = if volume.empty_dir.is_some() { made_at(clock) } else { Arc::default() };
             if let Some((disk, content)) = materials.disks.get(&*volume.name) {
                 self.disks.insert(volume.name.clone(), disk.clone());
                 tree = content.clone();

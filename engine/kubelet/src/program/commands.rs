@@ -15,10 +15,6 @@ const BUILT_IN: [&str; 30] = [
     "unset", "wait", "}",
 ];
 
-/// Interpreters, whose programs are not simulated, but for Python's web server and a computation of pi in Perl that
-/// Kubernetes' documentation uses.
-const INTERPRETERS: [&str; 9] = ["dotnet", "java", "node", "npm", "perl", "php", "python", "python3", "ruby"];
-
 /// Programs that bring others into a container.
 const INSTALLERS: [&str; 9] = ["apk", "apt", "apt-get", "dnf", "microdnf", "npm", "pip", "pip3", "yum"];
 
@@ -28,9 +24,9 @@ const SIMULATED_FOLDERS: [&str; 5] = ["/dev/", "/etc/", "/proc/", "/tmp/", "/var
 /// Whether all programs that a command runs can be simulated.
 pub(crate) fn has_known_commands(argv: &[impl AsRef<str>]) -> bool {
     let words: Vec<&str> = argv.iter().map(AsRef::as_ref).collect();
-    let own_program = !words.iter().any(|word| word.contains("http.server") || word.contains("bignum=bpi"));
     let known = |name: &str| {
-        !(own_program && INTERPRETERS.contains(&base(name))) && container::tools::find(base(name)).is_some()
+        (!Images::is_interpreter(name) || Images::interprets(name, &words))
+            && container::tools::find(base(name)).is_some()
     };
     match (script(&words), words.first()) {
         (Some(script), _) => {
@@ -45,7 +41,7 @@ pub(crate) fn has_known_commands(argv: &[impl AsRef<str>]) -> bool {
 /// Whether a command can be simulated although it names unknown programs: its image is known not to have them.
 pub(super) fn lacks_others(words: &[&str], container: &Container, images: &Images) -> bool {
     let names = script(words).map_or_else(|| words.iter().take(1).copied().collect(), commands);
-    let may_exist = |name: &&str| name.contains('/') || INSTALLERS.contains(name) || INTERPRETERS.contains(name);
+    let may_exist = |name: &&str| name.contains('/') || INSTALLERS.contains(name) || Images::is_interpreter(name);
     let complete = images.outline(container.image.as_deref().unwrap_or_default()).is_some_and(|it| it.complete);
     complete && !names.iter().any(may_exist)
 }
@@ -141,13 +137,18 @@ fn commands_of(script: &str) -> Vec<&str> {
     found
 }
 
-/// The parts of a script between `;`, `&`, `|`, brackets and line ends.
+/// The parts of a script between `;`, `&`, `|`, brackets and line ends. The brackets of an array and the `&` of a
+/// redirection separate nothing.
 fn split_outside_quotes(script: &str) -> Vec<&str> {
-    let (mut parts, mut start, mut quote) = (Vec::new(), 0, None);
+    let (mut parts, mut start, mut closes) = (Vec::new(), 0, None);
     for (at, c) in script.char_indices() {
-        match (quote, c) {
-            (None, '"' | '\'') => quote = Some(c),
-            (Some(open), _) if open == c => quote = None,
+        let (before, behind) = (&script[..at], &script[at + c.len_utf8()..]);
+        match (closes, c) {
+            (None, '"' | '\'') => closes = Some(c),
+            (None, '(') if before.ends_with('=') => closes = Some(')'),
+            (Some(')'), ')') => (start, closes) = (at + 1, None),
+            (Some(end), _) if end == c => closes = None,
+            (None, '&') if before.ends_with('>') || behind.starts_with('>') => {}
             (None, ';' | '&' | '|' | '(' | ')' | '\n') => {
                 parts.push(&script[start..at]);
                 start = at + c.len_utf8();
@@ -157,4 +158,14 @@ fn split_outside_quotes(script: &str) -> Vec<&str> {
     }
     parts.push(&script[start..]);
     parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arrays_and_redirections_name_no_commands() {
+        assert_eq!(commands("items=(red green)\necho ${items[1]} 2>&1 &>/tmp/a & wait"), ["echo", "wait"]);
+    }
 }

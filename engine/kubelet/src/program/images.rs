@@ -9,10 +9,6 @@ use kernel::Duration;
 use super::Program;
 use crate::images::any_tag;
 
-/// Servers whose images set no user.
-const ROOT_SERVERS: [&str; 10] =
-    ["httpd", "mariadb", "mongo", "mysql", "nginx", "postgres", "rabbitmq", "redis", "tomcat", "wordpress"];
-
 /// How the image of a container starts, if the image's own program runs: the container has no command, and its
 /// arguments are none.
 pub(super) fn own_program<'a>(container: &Container, images: &'a Images) -> Option<&'a Outline> {
@@ -88,17 +84,7 @@ pub(crate) fn succeeds(container: &Container, images: &Images, question: Questio
 /// The user of a container's image, without its group and empty for root, if it is known.
 pub(crate) fn user<'a>(container: &Container, images: &'a Images) -> Option<&'a str> {
     let image = container.image.as_deref().unwrap_or_default();
-    match images.outline(image).and_then(|outline| outline.user.as_deref()) {
-        Some(user) => user.split(':').next(),
-        None => ROOT_SERVERS.contains(&short_name(image)).then_some(""),
-    }
-}
-
-/// The last part of an image's name, without tag and digest.
-fn short_name(image: &str) -> &str {
-    let name = image.split('@').next().unwrap_or(image);
-    let last = name.rsplit('/').next().unwrap_or(name);
-    last.split(':').next().unwrap_or(last)
+    images.outline(image)?.user.as_deref()?.split(':').next()
 }
 
 #[cfg(test)]

@@ -147,10 +147,6 @@ const PREDICTED: [&str; 10] = [":", "date", "echo", "exit", "false", "mkdir", "r
 
 /// Whether a container's program has to be simulated, because its end or its output cannot be predicted.
 pub(super) fn needs_simulation(container: &Container, pod: &ObjectMeta, images: &Images) -> bool {
-    // It copies a file of its image to the node, and neither has it.
-    if container.image.as_deref().is_some_and(|image| image.contains("/flannel-cni-plugin:")) {
-        return false;
-    }
     let words = words(container);
     if is_described(pod, &container.name) || images::observed(container, images).is_some() {
         return false;

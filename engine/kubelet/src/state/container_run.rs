@@ -43,6 +43,8 @@ pub(crate) struct ContainerRun {
     pub(crate) awaited: bool,
     /// Whether `inside` prints its log.
     pub(crate) prints: bool,
+    /// The memory that its command line tells it to take; 0 for most programs. [bytes]
+    pub(crate) takes: i64,
     /// Its termination message.
     pub(crate) message: Text,
 }

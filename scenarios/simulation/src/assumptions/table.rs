@@ -72,7 +72,7 @@ pub(super) const ROWS: [Row; Shortcut::Certificates as usize + 1] = [
         shortcut: Shortcut::ProgramMemory,
         id: "program-memory",
         manual: (
-            "such a program is `stress` with a memory limit, or its arguments name more than it can get",
+            "such a program is `stress-ng` or the like with a memory limit, or its arguments name more than it can get",
             "it uses no memory",
         ),
         what: "the memory use of {object} is not simulated, although its command names {subject}",

@@ -150,28 +150,77 @@
   like: redis
 
 # sixeyed/kiamol ch05/docker-images/pi, ch03/docker-images/{numbers,sleep}, ch02/docker-images/whoami.
+# The pages are shortened.
 - names: [kiamol/ch05-pi]
   base: alpine
   entrypoint: [dotnet, Pi.Web.dll]
   command: [-m, console, -dp, "6"]
   folder: /app
   ports: [80]
-  files: {/app/Pi.Web.dll: ""}
-  programs: {/usr/bin/dotnet: dotnet}
+  files:
+    /app/Pi.Web.dll: ""
+    /usr/bin/dotnet: |
+      #!/bin/sh
+      case "$*" in
+        *Pi.Web.dll*"-m console"*) exec /usr/share/dotnet/console "$@" ;;
+        *Pi.Web.dll*) exec /usr/share/dotnet/web "$@" ;;
+        *) exec /usr/share/dotnet/dotnet "$@" ;;
+      esac
+  programs: {/usr/share/dotnet/dotnet: dotnet}
+  services:
+    /usr/share/dotnet/console: {log: [{text: "{pi:option:-dp=6}\n"}], ends: 0}
+    /usr/share/dotnet/web:
+      ports: [80]
+      ready: 0.6
+      log: &kestrel
+        - {after: 0.6, text: "info: Microsoft.Hosting.Lifetime[0]\n      Now listening on: http://[::]:80\n"}
+        - {after: 0.6, text: "info: Microsoft.Hosting.Lifetime[0]\n      Application started. Press Ctrl+C to shut down.\n"}
+        - {after: 0.6, text: "info: Microsoft.Hosting.Lifetime[0]\n      Hosting environment: Production\n"}
+        - {after: 0.6, text: "info: Microsoft.Hosting.Lifetime[0]\n      Content root path: /app\n"}
+      pages:
+        - {path: /, kind: &html text/html; charset=utf-8, text: &pi "<h3>To: {query:dp=6} d.p.</h3>\n<h3>from: {hostname}</h3>\n<p class=\"text-break\">{pi:query:dp=6}</p>\n"}
+        - {path: "/[Pp]i", kind: *html, text: *pi}
+        - {status: 404}
+      farewell: &shutdown "info: Microsoft.Hosting.Lifetime[0]\n      Application is shutting down...\n"
+      exit: 0
 - names: [kiamol/ch03-numbers-api]
   base: alpine
   entrypoint: [dotnet, /app/Numbers.Api.dll]
   env: [FailAfterCallCount=0]
   folder: /app
   ports: [80]
-  programs: {/usr/bin/dotnet: dotnet}
+  services:
+    /usr/bin/dotnet:
+      ports: [80]
+      ready: 0.6
+      log: *kestrel
+      pages:
+        - {path: "/health*", kind: &json application/json; charset=utf-8, text: Ok, headers: [&healthy ":below: {env:FailAfterCallCount}"]}
+        - {path: "*/rng", kind: *json, text: "{random:100}", headers: [*healthy, ":count: up"]}
+        - {path: "/health*", kind: *json, status: 500, text: &unhealthy '{"message":"Unhealthy"}'}
+        - {path: "*/rng", kind: *json, status: 500, text: *unhealthy}
+        - {path: /reset, kind: *json, text: Ok, headers: [":count: reset"]}
+        - {status: 404}
+      farewell: *shutdown
+      exit: 0
 - names: [kiamol/ch03-numbers-web]
   base: alpine
   entrypoint: [dotnet, /app/Numbers.Web.dll]
   env: ["RngApi__Url=http://numbers-api/sixeyed/kiamol/master/ch03/numbers/rng", RngApi__RetryHost=raw.githubusercontent.com]
   folder: /app
   ports: [80]
-  programs: {/usr/bin/dotnet: dotnet}
+  services:
+    /usr/bin/dotnet:
+      ports: [80]
+      ready: 0.6
+      log: *kestrel
+      pages:
+        - {path: /, kind: *html, text: "<h1>KIAMOL Random Number Generator</h1>\n<p>Here it is: {reply}</p>\n", headers: [":method: POST", ":asks: {env:RngApi__Url}"]}
+        - {path: /, kind: *html, text: "<h1>KIAMOL Random Number Generator</h1>\n<p>RNG service unavailable!</p>\n", headers: [":method: POST"]}
+        - {path: /, kind: *html, text: "<h1>KIAMOL Random Number Generator</h1>\n<form method=\"post\">\n    <p>Get a random number</p>\n    <input type=\"submit\" value=\"Go!\"/>\n</form>\n"}
+        - {status: 404}
+      farewell: *shutdown
+      exit: 0
 - names: [kiamol/ch03-sleep]
   base: alpine
   command: [/bin/sh, -c, "trap : TERM INT; (while true; do sleep 1000; done) & wait"]
@@ -328,3 +377,60 @@
   like: nginx
   files:
     /usr/share/nginx/html/index.html: "<!DOCTYPE html>\n<html>\n<head>\n<title>Hello World</title>\n</head>\n</html>\n"
+
+# jpetazzo/color webcolor.go, Dockerfile. The page is shortened to its sentence.
+- names: [jpetazzo/color]
+  base: alpine
+  command: [/webcolor]
+  ports: [80]
+  services:
+    /webcolor:
+      ports: [80]
+      port: PORT
+      ready: 0.01
+      pages: [{kind: *html, text: "This is pod {file:/var/run/secrets/kubernetes.io/serviceaccount/namespace}/{hostname} on linux/amd64, serving {path} for {client}:40000.\n"}]
+      access: "{client}:40000 {method} {path} HTTP/1.1 [{agent}]"
+      exit: 2
+
+# sixeyed/kiamol ch15/docker-images/cert-generator, ch17/docker-images/user-cert-generator: they leave certificates in
+# /certs. Their optional steps are left out, and the keys have 2048 bits.
+- names: [kiamol/ch15-cert-generator]
+  base: alpine
+  command: [/start.sh]
+  folder: /certs
+  env: [HOST_NAME=kiamol.local, "SAN=DNS:hello.kiamol.local", EXPIRY_DAYS=730]
+  programs: &signing {/usr/bin/openssl: openssl, /usr/bin/kubectl: kubectl}
+  files:
+    /start.sh: |
+      #!/bin/sh
+      echo "Generating certs - hostname: $HOST_NAME; SAN: $SAN"
+      openssl req -x509 -newkey rsa:2048 -nodes -subj /O=KIAMOL -days "$EXPIRY_DAYS" -keyout ca-key.pem -out ca.pem
+      openssl req -new -newkey rsa:2048 -nodes -subj "/CN=$HOST_NAME" -keyout server-key.pem -out /tmp/request
+      echo "subjectAltName=$SAN" > /tmp/names
+      openssl x509 -req -in /tmp/request -extfile /tmp/names -CA ca.pem -CAkey ca-key.pem -days "$EXPIRY_DAYS" -out server-cert.pem
+      echo "Certs generated."
+      [ -z "$CREATE_SECRET" ] || echo "CREATE_SECRET is not simulated"
+      trap exit TERM
+      sleep infinity & wait
+- names: [kiamol/ch17-user-cert-generator]
+  base: alpine
+  command: [/start.sh]
+  folder: /certs
+  env: [USER_NAME=reader@kiamol.net, GROUP=kiamol]
+  programs: *signing
+  files:
+    /start.sh: |
+      #!/bin/sh
+      echo "Generating user cert - username: $USER_NAME; group: $GROUP"
+      openssl req -new -newkey rsa:2048 -nodes -subj "/O=$GROUP/CN=$USER_NAME" -keyout user.key -out user.csr
+      kubectl create -f - <<END
+      apiVersion: certificates.k8s.io/v1
+      kind: CertificateSigningRequest
+      metadata: {name: "$USER_NAME"}
+      spec: {signerName: kubernetes.io/kube-apiserver-client, usages: [client auth], request: $(base64 -w0 user.csr)}
+      END
+      kubectl certificate approve "$USER_NAME"
+      kubectl get csr "$USER_NAME" -o 'jsonpath={.status.certificate}' | base64 -d > user.crt
+      echo "Cert generated: /certs/user.key and /certs/user.crt"
+      [ -z "$SET_CONTEXT$PRINT_CERTS" ] || echo "SET_CONTEXT and PRINT_CERTS are not simulated"
+      sleep infinity

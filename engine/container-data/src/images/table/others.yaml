@@ -195,6 +195,7 @@
     /usr/local/bin/sonarqube: {ports: [9000], ready: 0.5, exit: 0, pages: [{text: "wavetank does not simulate the pages of sonarqube\n"}]}
 - names: [tomcat]
   base: debian
+  user: "0"
   entrypoint: [/usr/local/bin/tomcat]
   ports: [8080]
   services:

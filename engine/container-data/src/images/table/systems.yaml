@@ -130,6 +130,14 @@
     /usr/bin/ps: ps
     /usr/bin/top: top
 
+# bitnami/containers bitnami/kubectl Dockerfile.
+- names: [bitnami/kubectl, bitnamilegacy/kubectl]
+  base: debian
+  entrypoint: [kubectl]
+  command: [--help]
+  user: "1001"
+  programs: {/usr/local/bin/kubectl: kubectl, /usr/bin/curl: curl, /usr/bin/jq: jq}
+
 # kubernetes build/pause/linux/pause.c.
 - names: [pause]
   version: "3.10.1"

@@ -185,6 +185,39 @@ fn examples_answer() {
 }
 
 #[test]
+fn rules_of_pages_count_requests_and_ask_other_servers() {
+    let mut api = start(&["kiamol/ch03-numbers-api", "FailAfterCallCount=2"]);
+    let statuses =
+        ["rng", "healthz", "rng", "healthz", "rng", "reset", "rng"].map(|path| api.get(&format!(":80/{path}")));
+    assert_eq!(statuses.map(|reply| reply[..3].to_owned()), ["200", "200", "200", "500", "500", "200", "200"]);
+
+    let post = |url: &str| {
+        let mut web = start(&["kiamol/ch03-numbers-web", &format!("RngApi__Url={url}")]);
+        web.shell("wget -qO- --post-data= localhost")
+    };
+    assert!(post("http://localhost/").contains("Here it is: <h1>"));
+    assert!(post("http://gone/").contains("unavailable"));
+}
+
+#[test]
+fn base64_ends_without_input() {
+    let printed = start(&["alpine", "--", "sleep", "60"]).shell("true | base64 -d; true | base64; echo $?");
+    assert_eq!(printed, "0\n");
+}
+
+#[test]
+fn new_files_get_the_group_of_a_directory_with_the_setgid_bit() {
+    let script = "mkdir /a; chown 0:7 /a; chmod 2777 /a; mkdir /a/b; touch /a/b/c /d; stat -c %g /a/b/c /d";
+    assert_eq!(start(&["alpine", "--", "sleep", "60"]).shell(script), "7\n0\n");
+}
+
+#[test]
+fn known_packages_are_installed_beside_unknown_ones() {
+    let printed = start(&["alpine", "--", "sleep", "60"]).shell("apk add -q cowsay jq; echo $?; jq -n 5");
+    assert_eq!(printed, "ERROR: wavetank does not simulate the package cowsay\n1\n5\n");
+}
+
+#[test]
 fn every_image_starts() {
     let mut wrong = String::new();
     for image in Images::built_in().map(|entry| entry.image) {

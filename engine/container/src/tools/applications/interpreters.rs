@@ -1,10 +1,10 @@
-//! Python, Node.js and Perl: what examples do with them that needs no interpreter.
+//! Python, Node.js, Perl and .NET: what examples do with them that needs no interpreter.
 //!
 //! Other programs are not run. As a container's own they wait, as most of them are servers; as commands they fail.
 //!
 //! Models: python's http.server; the Jobs of Kubernetes' documentation and of courses that print π.
 
-use super::pi::digits;
+use super::pi;
 use super::server::{Answer, Server, Serving, Start, client, date, decoded, http_time, path, typed};
 use crate::files::FileKind;
 use crate::tools::date::stamp;
@@ -148,10 +148,10 @@ impl Program for Perl {
     fn resume(&mut self, system: &mut System<'_>) -> Step {
         let text = system.args().join(" ");
         let count = text.split_once("bpi(").and_then(|(_, rest)| rest.split(')').next()?.trim().parse::<usize>().ok());
-        if let Some(count) = count.filter(|count| (1..=20_000).contains(count)) {
+        if let Some(count) = count.filter(|count| (1..=pi::MAX_DECIMALS).contains(count)) {
             // `bpi(n)` has n digits with the one before the point.
-            system.work((count * count / 200) as u32);
-            system.print(digits(count - 1) + "\n");
+            let digits = pi::computed(system, count - 1);
+            system.print(digits + "\n");
             return Step::Exit(0);
         }
         Interpreter.resume(system)

@@ -4,7 +4,6 @@ mod agnhost;
 mod busybox;
 mod clients;
 mod coredns;
-mod dotnet;
 mod entrypoint;
 pub mod grpc;
 mod health_checking;
@@ -26,7 +25,7 @@ pub(super) const TOOLS: &[Entry] = &[
     ("agnhost", "COMMAND [OPTIONS]", agnhost::program),
     ("apache", "[-v] [-D NAME] [-f FILE]", httpd::program),
     ("coredns", "[-conf FILE]", coredns::program),
-    ("dotnet", "PROGRAM [ARGS]", dotnet::program),
+    ("dotnet", "PROGRAM [ARGS]", || Box::new(interpreters::Interpreter)),
     ("echoserver", "", small::echoserver),
     ("entrypoint", "PROG ARGS", || simple(entrypoint::run)),
     ("hello-world", "", || simple(small::hello_world)),

@@ -1,9 +1,20 @@
-//! The digits of π, which two examples of Jobs print.
+//! The digits of π, which examples of Jobs and of busy servers print.
+
+use crate::System;
+
+pub(super) const MAX_DECIMALS: usize = 20_000;
+
+/// [`digits`], for which a process is charged the work.
+pub(super) fn computed(system: &mut System<'_>, decimals: usize) -> String {
+    let decimals = decimals.min(MAX_DECIMALS);
+    system.work((decimals * decimals / 200) as u32);
+    digits(decimals)
+}
 
 /// π with `decimals` digits behind the point, by Machin's formula: 16 atan(1/5) - 4 atan(1/239).
 ///
 /// Numbers are arrays of nine decimal digits each, the whole part first.
-pub(super) fn digits(decimals: usize) -> String {
+fn digits(decimals: usize) -> String {
     // Ten more digits absorb the rounding of each term.
     let length = (decimals + 10).div_ceil(9) + 1;
     let a = arctangent(5, length);

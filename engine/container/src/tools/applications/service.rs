@@ -2,13 +2,16 @@
 
 use std::collections::VecDeque;
 
-use super::server::{Answer, Server, Serving, Start, client, date, header, path, sent, typed};
-use super::{description, grpc};
+use super::server::{Answer, Server, Serving, Start, client, date, header, parameter, path, sent, typed};
+use super::{description, grpc, pi};
 use crate::tools::date::stamp;
 use crate::tools::{glob, network::own_address};
-use crate::{HttpReply, HttpRequest, Program, Signal, System};
-use container_data::images::{Needs, Service};
+use crate::{HttpReply, HttpRequest, Program, Reply, Request, Signal, System};
+use container_data::images::{Needs, Page, Service};
 use kernel::{Duration, Instant};
+
+/// Time after which a call of another server is given up.
+const CALL: Duration = Duration::from_secs(100);
 
 /// Reports that no variable is set; the error is the exit code.
 pub(super) fn check(needs: &Needs, system: &mut System<'_>) -> Result<(), i32> {
@@ -29,11 +32,78 @@ struct Running {
     service: Service,
     /// Time of its end after a signal, and the exit code.
     ending: Option<(Instant, i32)>,
+    /// What pages with the rule `:count` have counted.
+    count: u64,
+}
+
+/// The value of one of a page's rules.
+fn rule<'a>(page: &'a Page, name: &str) -> Option<&'a str> {
+    page.headers.iter().find_map(|line| line.strip_prefix(':')?.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
+}
+
+/// A request for a URL with `http://`.
+fn call(url: &str) -> HttpRequest {
+    let url = url.trim_start_matches("http://");
+    let (host, path) = url.split_once('/').unwrap_or((url, ""));
+    let (host, port) = host.split_once(':').unwrap_or((host, "80"));
+    let headers = vec![("Host".to_owned(), host.to_owned())];
+    let (host, port, path) = (host.to_owned(), port.parse().unwrap_or(80), format!("/{path}"));
+    HttpRequest { method: "GET".into(), host, port, path, headers, ..HttpRequest::default() }
+}
+
+impl Running {
+    /// The first page that fits a request. `asks`: whether it may be one that asks another server.
+    fn page(&self, system: &mut System<'_>, request: &HttpRequest, asks: bool) -> Option<Page> {
+        let mut fits = |page: &Page| {
+            let is_below = |limit| {
+                let limit: u64 = filled(system, limit, Some(request), 0, 0).parse().unwrap_or(0);
+                limit == 0 || self.count < limit
+            };
+            (page.path.is_empty() || glob(&page.path, path(request)))
+                && rule(page, "method").is_none_or(|method| method == request.method)
+                && (asks || rule(page, "asks").is_none())
+                && rule(page, "below").is_none_or(is_below)
+        };
+        self.service.pages.iter().find(|page| fits(page)).cloned()
+    }
+
+    /// `answer`: what the server that the page asks has replied.
+    fn send(&mut self, system: &mut System<'_>, request: &HttpRequest, page: Option<Page>, answer: &str) -> HttpReply {
+        let mut reply = match page {
+            Some(page) => {
+                match rule(&page, "count") {
+                    Some("reset") => self.count = 0,
+                    Some(_) => self.count += 1,
+                    None => {}
+                }
+                let parts = page.text.split("{reply}").map(|part| filled(system, part, Some(request), 0, 0));
+                let text = parts.collect::<Vec<_>>().join(answer);
+                let kind = if page.kind.is_empty() { "text/plain; charset=utf-8" } else { &page.kind };
+                let mut reply = typed(if page.status == 0 { 200 } else { page.status }, kind, text);
+                let headers = page.headers.iter().filter_map(|header| header.split_once(':'));
+                for (name, value) in headers.filter(|(name, _)| !name.is_empty()) {
+                    reply.headers.push((name.to_owned(), filled(system, value.trim(), Some(request), 0, 0)));
+                }
+                reply
+            }
+            None => typed(404, "text/plain; charset=utf-8", "404 page not found\n"),
+        };
+        reply.headers.push(date(system));
+        if !self.service.access.is_empty() {
+            let line = filled(system, &self.service.access, Some(request), reply.status, reply.body.len());
+            system.print(line + "\n");
+        }
+        reply
+    }
 }
 
 impl Server for Running {
     fn start(system: &mut System<'_>) -> Result<(Self, Start), i32> {
         let service: Service = description(system);
+        // Beside the running server, such a call is one of its client: `consul members`.
+        if system.args().len() > 1 && service.ports.iter().any(|port| system.container.ports.contains_key(port)) {
+            return Err(system.fail("wavetank does not simulate the commands of this program"));
+        }
         if let Some(needs) = &service.needs {
             check(needs, system)?;
         }
@@ -55,30 +125,24 @@ impl Server for Running {
             *first = port;
         }
         let after = Duration::from_millis_f64(service.ready * 1e3);
-        Ok((Running { service, ending: None }, Start { ports, after, lines, ..Start::default() }))
+        Ok((Running { service, ending: None, count: 0 }, Start { ports, after, lines, ..Start::default() }))
     }
 
     fn reply(&mut self, system: &mut System<'_>, request: &HttpRequest) -> Answer {
-        let asked = path(request);
-        let page = self.service.pages.iter().find(|page| page.path.is_empty() || glob(&page.path, asked));
-        let mut reply = match page {
-            Some(page) => {
-                let text = filled(system, &page.text, Some(request), 0, 0);
-                let kind = if page.kind.is_empty() { "text/plain; charset=utf-8" } else { &page.kind };
-                let mut reply = typed(if page.status == 0 { 200 } else { page.status }, kind, text);
-                for (name, value) in page.headers.iter().filter_map(|header| header.split_once(':')) {
-                    reply.headers.push((name.to_owned(), filled(system, value.trim(), Some(request), 0, 0)));
-                }
-                reply
-            }
-            None => typed(404, "text/plain; charset=utf-8", "404 page not found\n"),
-        };
-        reply.headers.push(date(system));
-        if !self.service.access.is_empty() {
-            let line = filled(system, &self.service.access, Some(request), reply.status, reply.body.len());
-            system.print(line + "\n");
+        let page = self.page(system, request, true);
+        match page.as_ref().and_then(|page| rule(page, "asks")) {
+            Some(url) => Answer::Ask(Request::Http(call(&filled(system, url, Some(request), 0, 0))), CALL),
+            None => Answer::Reply(self.send(system, request, page, "")),
         }
-        Answer::Reply(reply)
+    }
+
+    fn forwarded(&mut self, system: &mut System<'_>, request: &HttpRequest, reply: Reply) -> HttpReply {
+        let answer = match reply {
+            Reply::Http(reply) if reply.status == 200 => Some(String::from_utf8_lossy(&reply.body).into_owned()),
+            _ => None,
+        };
+        let page = self.page(system, request, answer.is_some());
+        self.send(system, request, page, &answer.unwrap_or_default())
     }
 
     fn health(&mut self, _: &mut System<'_>, _: &str) -> Option<HttpReply> {
@@ -106,6 +170,18 @@ impl Server for Running {
 fn uuid(seed: u64) -> String {
     let hex = format!("{:016x}{:016x}", kernel::hash_words(&[seed, 1]), kernel::hash_words(&[seed, 2]));
     [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
+}
+
+/// The value of `query:NAME=DEFAULT` or `option:NAME=DEFAULT`.
+fn given(system: &System<'_>, source: &str, request: Option<&HttpRequest>) -> Option<String> {
+    let (place, name) = source.split_once(':')?;
+    let (name, default) = name.split_once('=').unwrap_or((name, ""));
+    let value = match place {
+        "query" => request.and_then(|request| parameter(request, name)),
+        "option" => system.args().iter().skip_while(|arg| *arg != name).nth(1).cloned(),
+        _ => return None,
+    };
+    Some(value.unwrap_or_else(|| default.to_owned()))
 }
 
 /// Fills in what stands in braces. Other braces stay.
@@ -136,6 +212,14 @@ pub(super) fn filled(
             }
             _ => match name.split_once(':') {
                 Some(("env", name)) => Some(system.env(name).unwrap_or_default().to_owned()),
+                Some(("file", path)) => {
+                    Some(String::from_utf8_lossy(&system.files().read(path).unwrap_or_default()).into_owned())
+                }
+                Some(("random", end)) => end.parse::<u64>().ok().map(|end| (system.random() % end.max(1)).to_string()),
+                Some(("pi", source)) => {
+                    given(system, source, request).map(|decimals| pi::computed(system, decimals.parse().unwrap_or(0)))
+                }
+                Some(("query" | "option", _)) => given(system, name, request),
                 Some(("time", format)) => {
                     let milliseconds = system.clock().rem_euclid(1_000_000_000) / 1_000_000;
                     let format = format.replace("%L", &format!("{milliseconds:03}"));

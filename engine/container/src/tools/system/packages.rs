@@ -81,6 +81,13 @@ fn install(system: &mut System<'_>, package: &str) -> Result<(), Errno> {
     Ok(())
 }
 
+/// Installs what is simulated of a list that has other packages, too: later commands count on it.
+fn install_known(system: &mut System<'_>, packages: &[String]) {
+    for package in packages {
+        install(system, package).ok();
+    }
+}
+
 /// The value of a line in `/etc/os-release`.
 fn release(system: &mut System<'_>, key: &str) -> String {
     let text = system.files().read("/etc/os-release").unwrap_or_default();
@@ -136,14 +143,12 @@ pub(super) fn apt(system: &mut System<'_>) -> Result<i32, i32> {
             system.print(
                 "Reading package lists... Done\nBuilding dependency tree... Done\nReading state information... Done\n",
             );
-            let listed = system.files().exists(LISTS);
-            for package in packages {
-                if !listed {
-                    return Err(refuse(system, format!("Unable to locate package {package}")));
-                }
-                if programs(package).is_none() {
-                    return Err(refuse(system, format!("wavetank does not simulate the package {package}")));
-                }
+            if let Some(package) = packages.first().filter(|_| !system.files().exists(LISTS)) {
+                return Err(refuse(system, format!("Unable to locate package {package}")));
+            }
+            if let Some(package) = packages.iter().find(|package| programs(package).is_none()) {
+                install_known(system, packages);
+                return Err(refuse(system, format!("wavetank does not simulate the package {package}")));
             }
             let names = packages.join(" ");
             system.print(format!("The following NEW packages will be installed:\n  {names}\n"));
@@ -183,6 +188,7 @@ pub(super) fn apk(system: &mut System<'_>) -> Result<i32, i32> {
         "add" => {
             let unknown: Vec<&String> = packages.iter().filter(|package| programs(package).is_none()).collect();
             if !unknown.is_empty() {
+                install_known(system, packages);
                 for package in unknown {
                     system.complain(format!("ERROR: wavetank does not simulate the package {package}\n"));
                 }

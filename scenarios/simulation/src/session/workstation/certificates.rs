@@ -3,7 +3,7 @@
 //! Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/certs/certlist.go. All have the key of the cluster's authority,
 //! which has signed them, too.
 
-use certificates::{Authority, Certificate, Extensions, Hash, Issuer, Subject, Terms};
+use certificates::Authority;
 use wavetank_engine::container::Container;
 use wavetank_engine::objects::json;
 use wavetank_engine::setup::Setup;
@@ -11,7 +11,6 @@ use wavetank_engine::setup::Setup;
 use super::machine::put;
 
 const FOLDER: &str = "/etc/kubernetes/pki";
-const YEAR: i64 = 365 * 86_400;
 
 /// A certificate: its file, subject and use.
 struct Leaf {
@@ -64,28 +63,7 @@ pub(super) fn write(machine: &mut Container, setup: &Setup) {
             "" => (format!("/CN={node}"), of_etcd.as_str()),
             subject => (subject.to_owned(), if leaf.serves { names.as_str() } else { "" }),
         };
-        save(leaf.file, "crt", &issue(&authority, &subject, leaf.usage, names, number, created).to_pem());
+        save(leaf.file, "crt", &authority.issue(&subject, leaf.usage, names, number, created).to_pem());
         save(leaf.file, "key", &key);
     }
-}
-
-fn issue(authority: &Authority, subject: &str, usage: &str, names: &str, number: u8, created: i64) -> Certificate {
-    let public = authority.key.public();
-    let keys = Issuer { subject_key: &public, issuer_key: Some(&public) };
-    let mut extensions = Extensions::default();
-    for (name, value) in [
-        ("keyUsage", "critical,digitalSignature,keyEncipherment"),
-        ("extendedKeyUsage", usage),
-        ("basicConstraints", "critical,CA:FALSE"),
-        ("authorityKeyIdentifier", "keyid"),
-        ("subjectAltName", names),
-    ] {
-        if !value.is_empty() {
-            extensions.set(name, value, keys).ok();
-        }
-    }
-    let subject = Subject::parse(subject).unwrap_or_default();
-    let terms =
-        Terms { serial: vec![number, 1, 1, 1], from: created, until: created + YEAR, extensions, hash: Hash::Sha256 };
-    Certificate::issue(&subject, &public, &authority.certificate.subject(), &authority.key, terms)
 }
