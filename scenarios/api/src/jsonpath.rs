@@ -462,7 +462,8 @@ fn subscript(inner: &str) -> Result<Step, String> {
     };
     let parts: Vec<&str> = inner.split(':').collect();
     match parts.as_slice() {
-        [one] => Ok(Step::Index(number(one)?.ok_or_else(|| format!("invalid array index {inner}"))?)),
+        // `[]` is the first item.
+        [one] => Ok(Step::Index(number(one)?.unwrap_or(0))),
         [from, to] => Ok(Step::Slice(number(from)?, number(to)?, 1)),
         [from, to, by] => Ok(Step::Slice(number(from)?, number(to)?, number(by)?.unwrap_or(1))),
         _ => Err(format!("invalid array index {inner}")),

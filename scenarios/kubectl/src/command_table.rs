@@ -140,7 +140,11 @@ pub(crate) const COMMANDS: &[Command] = &[
     },
     Command { words: &["apply", "set-last-applied"], flags: &[last_applied::FLAGS, FILES], verb: last_applied::refuse },
     Command { words: &["diff"], flags: &[diff_verb::FLAGS, FILES], verb: diff_verb::diff },
-    Command { words: &["replace"], flags: &[apply::FLAGS, FILES, PRINT, RECORD], verb: replace::replace },
+    Command {
+        words: &["replace"],
+        flags: &[apply::FLAGS, replace::FLAGS, FILES, PRINT, RECORD],
+        verb: replace::replace,
+    },
     Command { words: &["run"], flags: &[run::FLAGS, PRINT, RECORD], verb: run::run_pod },
     Command { words: &["expose"], flags: &[expose::FLAGS, FILES, PRINT, RECORD], verb: expose::expose },
     Command { words: &["scale"], flags: &[scale::FLAGS, FILES, PRINT, RECORD], verb: scale::scale },

@@ -2,7 +2,7 @@
 //!
 //! Models: github.com/spf13/cobra as kubernetes v1.36.2 uses it, staging/src/k8s.io/kubectl/pkg/cmd/cmd.go,
 //! pkg/cmd/util/helpers.go (`DefaultSubCommandRun`).
-//! Left out: kuberc, plugins.
+//! Left out: kuberc. Plugins are found by the machine that starts kubectl.
 
 use super::command_table::{ALIASES, COMMANDS};
 use super::errors::Failure;

@@ -132,7 +132,7 @@ pub(crate) fn message(failure: &Failure) -> String {
             [one] => message(one),
             many => many.iter().map(one_of_many).collect::<Vec<_>>().join("\n"),
         },
-        Failure::Help | Failure::Silent => String::new(),
+        Failure::Help | Failure::Silent | Failure::Ended(_) => String::new(),
         Failure::Exit(_) | Failure::Plain(_) => failure.text(),
         other => standard(other).unwrap_or_else(|| {
             let text = other.text();

@@ -71,7 +71,8 @@ pub(crate) fn version(session: &mut Session, args: &Args) -> Step<()> {
 }
 
 /// The version of kustomize inside kubectl – constant; Kubernetes v1.36.2.
-const KUSTOMIZE: &str = "v5.8.1";
+/// The version of kustomize that is part of kubectl.
+pub const KUSTOMIZE: &str = "v5.8.1";
 
 fn block(title: &str, version: &Value, fields: &[&str]) -> String {
     let lines: Vec<String> =

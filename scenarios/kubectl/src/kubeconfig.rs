@@ -4,10 +4,12 @@
 //! local clusters stand for it as well, so that commands written for such a cluster work here.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use api::json::{list, text};
 use api::yaml;
 use base64::prelude::{BASE64_STANDARD, Engine};
+use certificates::Authority;
 use serde_json::{Value, json};
 
 /// The file used without `--kubeconfig`.
@@ -28,6 +30,36 @@ const LOCAL: &[&str] = &[
     "kind-",
     "k3d-",
 ];
+
+/// Stands for the administrator's credentials until a file is written or shown, as signing them takes time.
+const OF_CLUSTER: &str = "of the cluster";
+
+/// An entry with the credentials that [`OF_CLUSTER`] stands for.
+///
+/// Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/kubeconfig/kubeconfig.go (getKubeConfigSpecsBase).
+fn with_credentials(entry: &Value) -> Value {
+    static SIGNED: LazyLock<Value> = LazyLock::new(|| {
+        let created = objects::json::EPOCH_NS / 1_000_000_000;
+        let authority = Authority::of_cluster(created);
+        let admin = authority.issue(&format!("/O=kubeadm:cluster-admins/CN={ADMIN}"), "clientAuth", "", 0x7f, created);
+        json!({
+            "certificate-authority-data": BASE64_STANDARD.encode(authority.certificate.to_pem()),
+            "client-certificate-data": BASE64_STANDARD.encode(admin.to_pem()),
+            "client-key-data": BASE64_STANDARD.encode(authority.key.to_pem(true)),
+        })
+    });
+    let mut entry = entry.clone();
+    for (field, value) in entry.as_object_mut().into_iter().flatten().filter(|(_, value)| **value == OF_CLUSTER) {
+        *value = SIGNED[field].clone();
+    }
+    entry
+}
+
+/// Whether an entry has the administrator's credentials, also if it was read from a file.
+pub(crate) fn is_admin(entry: &Value) -> bool {
+    let admin = &Config::of_admin().users[ADMIN];
+    entry == admin || entry.get("client-key-data").is_some() && *entry == with_credentials(admin)
+}
 
 /// The kubeconfig files by path.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,12 +90,9 @@ pub(crate) struct Config {
 impl Config {
     /// The file that kubeadm writes for the administrator.
     pub fn of_admin() -> Config {
-        let pem = |what: &str| {
-            BASE64_STANDARD.encode(format!("-----BEGIN {what}-----\nc2ltdWxhdGVk\n-----END {what}-----\n"))
-        };
         let server = format!("https://{}", super::errors::SERVER);
-        let cluster = json!({"certificate-authority-data": pem("CERTIFICATE"), "server": server});
-        let user = json!({"client-certificate-data": pem("CERTIFICATE"), "client-key-data": pem("RSA PRIVATE KEY")});
+        let cluster = json!({"certificate-authority-data": OF_CLUSTER, "server": server});
+        let user = json!({"client-certificate-data": OF_CLUSTER, "client-key-data": OF_CLUSTER});
         Config {
             clusters: BTreeMap::from([(CLUSTER.into(), cluster)]),
             users: BTreeMap::from([(ADMIN.into(), user)]),
@@ -92,7 +121,9 @@ impl Config {
         let entries = |map: &BTreeMap<String, Value>, inner: &str| -> Value {
             match map.is_empty() {
                 true => Value::Null,
-                false => map.iter().map(|(name, value)| json!({"name": name, inner: value})).collect(),
+                false => {
+                    map.iter().map(|(name, value)| json!({"name": name, inner: with_credentials(value)})).collect()
+                }
             }
         };
         json!({

@@ -171,9 +171,7 @@ fn check_overwrites<'a>(
             }
             // The change cause may always be replaced.
             Some(_) if key == CHANGE_CAUSE => {}
-            Some(old) if subject.field == "annotations" => {
-                failures.push(format!("'{key}' already has a value ({old})"))
-            }
+            Some(old) if old != value => failures.push(format!("'{key}' already has a value ({old})")),
             _ => {}
         }
     }

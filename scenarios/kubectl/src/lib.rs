@@ -101,6 +101,7 @@ pub use drain::Drain;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;
 pub use go_template::Template as GoTemplate;
+pub use information::KUSTOMIZE;
 pub use kubeconfig::Kubeconfigs;
 pub use kustomize::{KUSTOMIZATIONS, kustomized};
 use replay::{Session, Stop};

@@ -40,9 +40,9 @@ pub(crate) fn read(session: &mut Session, args: &Args) -> Step<Manifests> {
         return Ok(found);
     }
     for path in args.list("filename") {
-        if path == "-" {
+        if path == "-" || path == "/dev/stdin" {
             let content = session.process().stdin.clone().unwrap_or_default();
-            read_one(session, "STDIN", &content, &mut found);
+            read_one(session, if path == "-" { "STDIN" } else { &path }, &content, &mut found);
             continue;
         }
         if path.contains("://") {

@@ -24,6 +24,12 @@ pub(crate) fn get(session: &mut Session, path: &str) -> Step<()> {
         return Ok(());
     }
     match request(path) {
+        Some(call) if call.subresource.as_deref().is_some_and(|part| part.split('/').next() == Some("proxy")) => {
+            // `web:80` or `https:web:443`
+            let name = call.name.as_deref().and_then(|name| name.rsplit(':').take(2).last()).map(str::to_owned);
+            session.call(ApiCall { verb: ApiVerb::Get, name, subresource: None, ..call })?;
+            return Err(Failure::message("this request to the subresource proxy is not simulated").into());
+        }
         Some(call) => {
             let verb = if call.name.is_some() { ApiVerb::Get } else { ApiVerb::List };
             let body = session.call(ApiCall { verb, ..call })?.clone();
@@ -143,7 +149,10 @@ fn discovery(path: &str, discovered: &[Resource]) -> Option<Value> {
         )
     };
     match parts.as_slice() {
-        ["api"] => Some(json!({"kind": "APIVersions", "versions": ["v1"]})),
+        ["api"] => {
+            let address = json!({"clientCIDR": "0.0.0.0/0", "serverAddress": super::errors::SERVER});
+            Some(json!({"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": [address]}))
+        }
         ["apis"] => {
             let mut names: Vec<&str> = all().map(|r| r.group).filter(|group| !group.is_empty()).collect();
             let mut seen = Vec::new();
@@ -200,6 +209,7 @@ mod tests {
                 .stdout
                 .ends_with("\"items\":[{\"metadata\":{\"name\":\"a\"},\"spec\":{}}]}\n")
         );
+        assert!(server.kubectl("get --raw /api").stdout.contains("[{\"clientCIDR\":\"0.0.0.0/0\","));
         assert!(server.kubectl("get --raw /apis/apps/v1").stdout.contains("\"name\":\"deployments\""));
     }
 }

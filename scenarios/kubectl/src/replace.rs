@@ -8,11 +8,13 @@ use serde_json::Value;
 
 use super::applied::with_last_applied;
 use super::errors::Failure;
-use super::flags::{Args, DryRun};
+use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::writing::{unversioned, validation};
 use super::{ApiCall, ApiVerb, delete, manifest, raw, record, writing};
+
+pub(crate) const FLAGS: &[Flag] = &[("raw", ' ', Takes::Text)];
 
 /// Interval at which kubectl looks whether a deleted object is gone – constant; Kubernetes: forceReplace, 1 s. [ns]
 const INTERVAL: u64 = 1_000_000_000;

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::super::flags::Args;
 use super::super::replay::Session;
-use crate::kubeconfig::{ADMIN, Config, is_local};
+use crate::kubeconfig::{ADMIN, is_admin, is_local};
 use crate::replay::acting::User;
 
 /// The user of an entry; `None`: the administrator.
@@ -20,8 +20,7 @@ pub(super) fn of(session: &Session, args: &Args, name: &str, entry: Option<&Valu
     if !token.is_empty() {
         return Some(of_token(token));
     }
-    let admin = || Config::of_admin().users.remove(ADMIN);
-    if entry == admin().as_ref() || is_local(name) || matches!(name, "admin" | ADMIN) {
+    if is_local(name) || matches!(name, "admin" | ADMIN) || entry.is_some_and(is_admin) {
         return None;
     }
     let certificate = match (field("client-certificate-data"), field("client-certificate")) {

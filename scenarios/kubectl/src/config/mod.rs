@@ -2,11 +2,13 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/clientcmd/{client_config,validation,config}.go,
 //! tools/clientcmd/api/helpers.go.
-//! Left out: several files in KUBECONFIG, credential plugins.
+//! Left out: credential plugins.
 
 pub(crate) mod change;
 pub(crate) mod identity;
 pub(crate) mod view;
+
+use std::collections::BTreeMap;
 
 use api::json::text;
 use serde_json::{Map, Value};
@@ -22,9 +24,31 @@ fn path(args: &Args) -> &str {
     args.text_or("kubeconfig", DEFAULT_FILE)
 }
 
-/// The file of a command; `None` if it does not exist.
+/// The configuration of a command; `None` if its file does not exist. Of a list of files, as KUBECONFIG may have it,
+/// those that exist are merged, and the first with an entry wins.
 fn load(session: &Session, args: &Args) -> Result<Option<Config>, Failure> {
-    let path = path(args);
+    if !path(args).contains(':') {
+        return load_file(session, path(args));
+    }
+    let mut merged = Config::default();
+    for (_, file) in listed(session, args)?.into_iter().rev() {
+        merged.clusters.extend(file.clusters);
+        merged.users.extend(file.users);
+        merged.contexts.extend(file.contexts);
+        if !file.current_context.is_empty() {
+            merged.current_context = file.current_context;
+        }
+    }
+    Ok(Some(merged))
+}
+
+/// The files of a list that exist.
+fn listed<'a>(session: &Session, args: &'a Args) -> Result<Vec<(&'a str, Config)>, Failure> {
+    let paths = path(args).split(':').filter(|path| !path.is_empty());
+    paths.filter_map(|path| Some(load_file(session, path).transpose()?.map(|file| (path, file)))).collect()
+}
+
+fn load_file(session: &Session, path: &str) -> Result<Option<Config>, Failure> {
     if let Some(config) = session.kubeconfigs.0.get(path) {
         return Ok(Some(config.clone()));
     }
@@ -41,8 +65,35 @@ fn load(session: &Session, args: &Args) -> Result<Option<Config>, Failure> {
 
 fn store(session: &mut Session, args: &Args, config: Config) -> Step<()> {
     let mut all = Kubeconfigs::clone(&session.kubeconfigs);
-    all.0.insert(path(args).into(), config);
+    if !path(args).contains(':') {
+        all.0.insert(path(args).into(), config);
+        return session.configure(all);
+    }
+    let before = listed(session, args)?;
+    let mut files = before.clone();
+    if files.is_empty() {
+        files.push((path(args).rsplit(':').find(|path| !path.is_empty()).unwrap_or(DEFAULT_FILE), Config::default()));
+    }
+    let switched = load(session, args)?.is_none_or(|old| old.current_context != config.current_context);
+    distribute(files.iter_mut().map(|(_, file)| &mut file.clusters), config.clusters);
+    distribute(files.iter_mut().map(|(_, file)| &mut file.users), config.users);
+    distribute(files.iter_mut().map(|(_, file)| &mut file.contexts), config.contexts);
+    if switched {
+        files[0].1.current_context = config.current_context;
+    }
+    let changed = files.into_iter().filter(|file| !before.contains(file));
+    all.0.extend(changed.map(|(path, file)| (path.to_owned(), file)));
     session.configure(all)
+}
+
+/// Writes each entry to the first file that has it, and new ones to the first of all.
+fn distribute<'a>(files: impl Iterator<Item = &'a mut BTreeMap<String, Value>>, entries: BTreeMap<String, Value>) {
+    let mut files: Vec<_> = files.collect();
+    files.iter_mut().for_each(|file| file.retain(|name, _| entries.contains_key(name)));
+    for (name, entry) in entries {
+        let at = files.iter().position(|file| file.contains_key(&name)).unwrap_or(0);
+        files[at].insert(name, entry);
+    }
 }
 
 /// What the kubeconfig and the global flags select.
@@ -123,6 +174,20 @@ mod tests {
         assert_eq!(run("config use-context minikube").exit_code, 0);
         assert_eq!(run("config delete-context a").stdout, "deleted context a from /root/.kube/config\n");
         assert_eq!(run("config get-contexts -o name").stdout, "kubernetes-admin@kubernetes\nminikube\n");
+    }
+
+    #[test]
+    fn a_list_of_files_is_merged_and_changed_where_an_entry_is() {
+        let mut server = FakeServer::default();
+        let mut run = |line: &str| server.kubectl(&format!("config {line}")).stdout;
+        run("set-context a --namespace=first --kubeconfig=/one");
+        run("set-context a --namespace=second --kubeconfig=/two");
+        run("set-context b --kubeconfig=/two");
+        run("set-context b --namespace=changed --kubeconfig=:/none:/one:/two");
+        run("use-context b --kubeconfig=:/none:/one:/two");
+        let namespaces = "view -o jsonpath={..namespace}/{.current-context} --kubeconfig";
+        assert_eq!(run(&format!("{namespaces}=/one:/two")), "first changed/b");
+        assert_eq!(run(&format!("{namespaces}=/two")), "second changed/");
     }
 
     #[test]

@@ -19,8 +19,9 @@ use api::size::{self, Allowance};
 use api::{yaml, yaml_out};
 use serde_json::Value;
 
-use super::Files;
+use super::cp::paths::clean as clean_path;
 use super::errors::Failure;
+use super::files::{Files, SavedFile};
 use super::flags::{Args, Flag, Takes};
 use super::replay::{Session, Step};
 
@@ -174,7 +175,14 @@ pub(crate) fn print(session: &mut Session, args: &Args) -> Step<()> {
     };
     let objects = build(session, folder)?;
     let documents: Vec<String> = objects.iter().map(yaml_out::yaml).collect();
-    session.print(&documents.join("---\n"));
+    let text = documents.join("---\n");
+    match args.text("output") {
+        "" => session.print(&text),
+        path if session.files.list(path).is_some() => {
+            return Err(Failure::message("a folder for --output is not simulated").into());
+        }
+        path => session.save(vec![SavedFile { path: clean_path(path), content: Some(text.into_bytes().into()) }])?,
+    }
     Ok(())
 }
 

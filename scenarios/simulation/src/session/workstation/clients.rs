@@ -18,7 +18,7 @@ use super::super::saved::SavedFiles;
 use super::super::{ProcessId, Session, Stream};
 use super::tools::{self, Done, Rest};
 use super::web::Web;
-use super::{NODE_SHELL, TerminalId, Workstation, proxy};
+use super::{NODE_SHELL, TerminalId, Workstation, plugins, proxy};
 use crate::files::decode;
 
 /// The token of a pod's account, and the pod's namespace.
@@ -108,7 +108,7 @@ impl Session {
     ) -> bool {
         let Some((name, args)) = argv.split_first() else { return false };
         if matches!(caller, Caller::Program(_))
-            && let Some(done) = tools::call(self, name.rsplit('/').next().unwrap_or(name), args)
+            && let Some(done) = tools::call(self, name.rsplit('/').next().unwrap_or(name), args, cwd)
         {
             return self.finish_tool(caller, done, stdin, env, cwd);
         }
@@ -117,7 +117,13 @@ impl Session {
             Caller::Container(place, _) => self.world.files_at(&place).map(|files| files.seen_from(cwd)),
             _ => self.workstation.as_ref().map(|station| station.machine.files().seen_from(cwd)),
         };
-        let process = match name.rsplit('/').next().unwrap_or(name) {
+        let name = name.rsplit('/').next().unwrap_or(name);
+        let for_plugin = files.as_ref().filter(|_| matches!(name, "kubectl" | "k"));
+        if let Some(reply) = for_plugin.and_then(|files| plugins::call(files, &env, args)) {
+            self.reply_to(caller, reply);
+            return true;
+        }
+        let process = match name {
             "kubectl" | "k" => {
                 let mut words = match (&files, caller) {
                     (Some(files), Caller::Container(..)) => account(files),
@@ -277,7 +283,7 @@ impl Session {
     pub(in crate::session) fn client_ended(&mut self, process: ProcessId) {
         let Some(client) = self.clients.remove(&process) else { return };
         let Some(exit) = self.processes.get(&process).and_then(|running| running.exit.clone()) else { return };
-        self.show_kubeconfigs();
+        self.show_kubeconfigs(&client.cwd);
         if let Some(rest) = client.rest {
             if exit.code == 0 {
                 return self.continue_with(client.caller, rest);
@@ -400,11 +406,11 @@ impl Session {
         }
     }
 
-    /// Writes the kubeconfig files to the machine's home directory.
-    fn show_kubeconfigs(&mut self) {
+    /// Writes the kubeconfig files to the machine. `cwd`: the directory of the client that may have changed them.
+    fn show_kubeconfigs(&mut self, cwd: &str) {
         let kubeconfigs = self.kubeconfigs.clone();
         let Some(station) = &mut self.workstation else { return };
-        station.write_kubeconfigs(&kubeconfigs);
+        station.write_kubeconfigs(&kubeconfigs, cwd);
     }
 
     /// Starts the clients that programs in containers have called.
@@ -416,11 +422,16 @@ impl Session {
 }
 
 impl Workstation {
-    pub(super) fn write_kubeconfigs(&mut self, kubeconfigs: &kubectl::Kubeconfigs) {
+    fn write_kubeconfigs(&mut self, kubeconfigs: &kubectl::Kubeconfigs, cwd: &str) {
         for (path, text) in kubeconfigs.texts() {
-            let same = self.machine.files().read(&path).is_ok_and(|old| old == text.as_bytes());
+            let is_absolute = path.starts_with('/');
+            let same = match is_absolute {
+                true => self.machine.files().read(&path).is_ok_and(|old| old == text.as_bytes()),
+                // Later clients are called in other directories.
+                false => self.relative_kubeconfigs.insert(path.clone(), text.clone()).is_some_and(|old| old == text),
+            };
             if !same {
-                super::machine::put(&mut self.machine, &path, text.into_bytes());
+                super::machine::put(&mut self.machine, &super::machine::absolute(cwd, &path), text.into_bytes());
             }
         }
     }

@@ -180,7 +180,7 @@ fn at_home(path: &str) -> String {
 }
 
 /// A path as seen from a directory.
-fn absolute(cwd: &str, path: &str) -> String {
+pub(super) fn absolute(cwd: &str, path: &str) -> String {
     let path = at_home(path);
     if path.starts_with('/') { path } else { format!("{cwd}/{}", path.trim_start_matches("./")) }
 }

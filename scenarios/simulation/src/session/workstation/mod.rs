@@ -3,7 +3,7 @@
 //! Its programs are those of `engine/container`. It starts no real program, opens no socket, and changes no real file.
 //!
 //! * `machine` – the machine's programs and files; `project` – the files that it has from the folder of a page.
-//! * `clients` – kubectl and etcdctl as programs of the machine, and of containers.
+//! * `clients` – kubectl and etcdctl as programs of the machine, and of containers; `plugins` – those of kubectl.
 //! * `tools` – programs for clusters and nodes, such as minikube and crictl.
 //! * `network` – HTTP to local ports, to the cluster, and to saved web pages (`web`); `downloads` – programs
 //!   that guides download.
@@ -17,6 +17,7 @@ mod machine;
 mod network;
 mod node_files;
 mod node_ports;
+mod plugins;
 pub mod project;
 mod proxy;
 mod screen;
@@ -74,6 +75,8 @@ pub(super) struct Workstation {
     manifests: Manifests,
     /// The latest client that has reached etcd without TLS.
     without_tls: Option<&'static str>,
+    /// The texts that were written last for kubeconfigs with relative paths.
+    relative_kubeconfigs: BTreeMap<String, String>,
 }
 
 /// The shell that is opened on a node.
@@ -148,6 +151,7 @@ impl Session {
             starting: Vec::new(),
             manifests,
             without_tls: None,
+            relative_kubeconfigs: BTreeMap::new(),
         }));
         self.open_terminal(None);
     }

@@ -175,6 +175,9 @@ impl Session {
         };
         self.connected(process, http.port);
         if listener.node.is_empty() {
+            if let Some((address, inner)) = self.behind_proxy(http) {
+                return self.send_to_cluster(id, address, Request::Http(inner));
+            }
             self.start_proxied(Caller::Http(id), http, Vec::new());
             return None;
         }

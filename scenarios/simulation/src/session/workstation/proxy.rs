@@ -3,8 +3,40 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/proxy/proxy_server.go (responder),
 //! staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go (StatusReason).
 
+use std::net::Ipv4Addr;
+
 use serde_json::{Value, json};
-use wavetank_engine::container::{HttpReply, NetError, Reply};
+use wavetank_engine::container::{HttpReply, HttpRequest, NetError, Reply};
+use wavetank_engine::objects::Kind;
+
+use crate::session::Session;
+
+impl Session {
+    /// The address and the request that `/api/v1/namespaces/NAMESPACE/pods/NAME:PORT/proxy/PATH` leads to, also for
+    /// Services. It does not pass the API server, so no roles are checked.
+    pub(super) fn behind_proxy(&self, http: &HttpRequest) -> Option<(Ipv4Addr, HttpRequest)> {
+        let parts: Vec<&str> = http.path.strip_prefix("/api/v1/namespaces/")?.splitn(5, '/').collect();
+        let [namespace, resource, target, "proxy", rest @ ..] = parts.as_slice() else { return None };
+        let (kind, address, ports, number) = match *resource {
+            "pods" => (Kind::Pod, "/status/podIP", "/spec/containers/0/ports", "containerPort"),
+            "services" => (Kind::Service, "/spec/clusterIP", "/spec/ports", "port"),
+            _ => return None,
+        };
+        let (tls, target) = match target.splitn(3, ':').collect::<Vec<_>>()[..] {
+            [scheme, name, port] => (scheme == "https", (name, port)),
+            [name, port] => (false, (name, port)),
+            _ => (false, (*target, "")),
+        };
+        let is_meant = |it: &Value| it["metadata"]["name"] == target.0 && it["metadata"]["namespace"] == *namespace;
+        let object = self.listed(kind).into_iter().find(is_meant)?;
+        let mut ports = object.pointer(ports).and_then(Value::as_array).into_iter().flatten();
+        let named = ports.find(|port| target.1.is_empty() || port["name"] == target.1);
+        let port = target.1.parse().ok().or_else(|| u16::try_from(named?[number].as_u64()?).ok()).unwrap_or(80);
+        let host = object.pointer(address)?.as_str()?.to_owned();
+        let path = format!("/{}", rest.concat());
+        Some((host.parse().ok()?, HttpRequest { host, port, path, tls, ..http.clone() }))
+    }
+}
 
 /// The reply for what kubectl has printed. Without an answer from the API server, `kubectl proxy` replies with the
 /// error; a direct connection is refused.

@@ -1,4 +1,4 @@
-//! The flags of `kind`, `kubeadm` and `minikube`, which are built on cobra.
+//! The flags of `k3d`, `kind`, `kubeadm`, `kustomize` and `minikube`, which are built on cobra.
 //!
 //! Models: github.com/spf13/cobra command.go (Find, ParseFlags). Left out: help texts.
 
@@ -85,6 +85,49 @@ pub(super) const KIND: Program = Program {
         ("version", ""),
     ],
     error: ("ERROR: ", "\n", 1),
+};
+
+/// `k3d` v5.8: cmd/cluster, cmd/node, cmd/image.
+pub(super) const K3D: Program = Program {
+    name: "k3d",
+    global: "verbose trace timestamps",
+    commands: &[
+        (
+            "cluster create",
+            "agents/a= agents-memory= api-port= config/c= env/e= gpus= host-alias= host-pid-mode image/i= k3s-arg= \
+             k3s-node-label= kubeconfig-switch-context kubeconfig-update-default lb-config-override= network= \
+             no-image-volume no-lb no-rollback port/p= registry-config= registry-create= registry-use= runtime-label= \
+             runtime-ulimit= servers/s= servers-memory= subnet= timeout= token= volume/v= wait",
+        ),
+        ("cluster delete", "all/a config/c="),
+        ("cluster start", "all/a timeout= wait"),
+        ("cluster stop", "all/a"),
+        ("node start", ""),
+        ("node stop", ""),
+        ("version", ""),
+    ],
+    error: ("Error: ", "\n", 1),
+};
+
+/// `kustomize` v5.8: kustomize/commands. The flags of `build` are read by kubectl.
+pub(super) const KUSTOMIZE: Program = Program {
+    name: "kustomize",
+    global: "stack-trace",
+    commands: &[
+        ("create", "annotations= autodetect labels= nameprefix= namespace= namesuffix= recursive resources="),
+        ("init", "annotations= autodetect labels= nameprefix= namespace= namesuffix= recursive resources="),
+        ("edit add annotation", "force/f"),
+        ("edit add component", ""),
+        ("edit add configmap", "from-literal= from-file= from-env-file= behavior= namespace= disableNameSuffixHash"),
+        ("edit add label", "force/f"),
+        ("edit add patch", "path= patch= group= version= kind= name= namespace="),
+        ("edit add resource", "no-verify"),
+        ("edit add secret", "from-literal= from-file= from-env-file= type= namespace= disableNameSuffixHash"),
+        ("edit remove resource", ""),
+        ("edit set", ""),
+        ("version", "short"),
+    ],
+    error: ("Error: ", "\n", 1),
 };
 
 /// `kubeadm` v1.36: the reference of its commands.

@@ -1,13 +1,15 @@
-//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `kind`, `kubeadm`,
-//! `minikube`, `ssh`.
+//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `k3d`, `kind`, `kubeadm`,
+//! `kustomize`, `minikube`, `ssh`.
 //!
 //! They answer from the state of the simulated cluster. It is there from the start, so a program that creates a cluster
 //! reports this one.
 
 mod crictl;
 mod flags;
+mod k3d;
 mod kind;
 mod kubeadm;
+mod kustomize;
 mod minikube;
 mod remote;
 mod table;
@@ -111,10 +113,12 @@ impl Line {
 }
 
 /// Carries out a call; `None` if the program is none of these.
-pub(super) fn call(session: &mut Session, name: &str, args: &[String]) -> Option<Done> {
+pub(super) fn call(session: &mut Session, name: &str, args: &[String], cwd: &str) -> Option<Done> {
     Some(match name {
         "crictl" => crictl::run(session, args),
         "docker" => remote::docker(session, args)?,
+        "k3d" => k3d::run(session, args),
+        "kustomize" => kustomize::run(&session.workstation.as_ref()?.machine.files().seen_from(cwd), args),
         "kind" => kind::run(session, args),
         "kubeadm" => kubeadm::run(session, args),
         "minikube" => minikube::run(session, args),
