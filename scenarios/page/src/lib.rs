@@ -62,7 +62,7 @@ mod variables;
 mod vocabulary;
 
 pub use code_blocks::{CodeBlock, code_blocks};
-pub use compare::{Comparison, Reason, compare, renamed};
+pub use compare::{Comparison, Reason, compare, distance, is_alike, renamed};
 pub use directive::{Directive, Mistake};
 pub use markup::plain_markdown;
 pub use objects::Object;

@@ -34,6 +34,7 @@ pub(crate) fn judge(line: &str, vocabulary: &Vocabulary<'_>) -> Likeness {
         // `env` prints lines of this form. They are typed if the page uses the variable.
         return match calls(value) {
             Some(rest) => judge(rest, vocabulary),
+            None if substitutes(value) => Likeness::Typed,
             None if !vocabulary.variables.contains(name) => Likeness::Printed,
             None if value.starts_with(['"', '\'', '`']) || value.starts_with("$(") => Likeness::Typed,
             None => Likeness::Either,
@@ -63,4 +64,11 @@ fn calls(value: &str) -> Option<&str> {
     let (_, rest) = value.split_once(' ').filter(|_| plain)?;
     let rest = rest.trim_start();
     (!rest.is_empty() && !rest.starts_with(['#', '&', ';'])).then_some(rest)
+}
+
+/// Whether a value is the output of a program. `$(NAME)` may also be a reference that Kubernetes has left as it is.
+fn substitutes(value: &str) -> bool {
+    let inside = value.trim_start_matches(['"', '(']).strip_prefix("$(").unwrap_or_default();
+    let program = inside.trim_start().split([' ', ')']).next().unwrap_or_default();
+    is_known(program) || WORDS.binary_search(&program).is_ok()
 }

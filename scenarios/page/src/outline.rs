@@ -166,6 +166,10 @@ fn without_markup(lines: &Lines<'_>) -> String {
             text.push_str(&line[..indentation]);
             text.extend(std::iter::repeat_n(instead, line.len() - indentation));
             text.push_str(&lines.text[lines.start(number) + line.len()..lines.end(number)]);
+        } else if line.trim_start().starts_with("```") {
+            // The parser takes no fence with a tab behind it for a closing one.
+            let (whole, end) = (&lines.text[lines.start(number)..lines.end(number)], line.trim_end().len());
+            text.extend([&whole[..end], whole[end..].replace('\t', " ").as_str()]);
         } else if line.starts_with('<') && is_markup(line) {
             text.extend(["x", &lines.text[lines.start(number) + 1..lines.end(number)]]);
         } else {

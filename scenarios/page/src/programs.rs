@@ -22,8 +22,9 @@ const KNOWN: &[&str] = &[
     "mysql", "nano", "nc", "nerdctl", "netcat", "netstat", "nodetool", "nohup", "npm", "nsenter", "nslookup", "openssl",
     "passwd", "perl", "pgrep", "pidof", "ping", "pip", "pip3", "pkill", "podman", "popeye", "printenv", "printf", "psql",
     "pwd", "python", "python3", "rabbitmqadmin", "reboot", "redis-cli", "rm", "rmdir", "rpm", "rsync", "runc", "scoop",
-    "scp", "sed", "seq", "setenforce", "sh", "sha256sum", "sha512sum", "shutdown", "siege", "skaffold", "skopeo", "sleep",
-    "snap", "ssh", "ssh-copy-id", "ssh-keygen", "stern", "strace", "su", "sudo", "swapoff", "sysctl", "systemctl", "tail",
+    "scp", "sed", "seq", "setenforce", "sh", "sha256sum", "sha512sum", "shuf", "shutdown", "siege", "skaffold", "skopeo",
+    "sleep", "snap", "ssh", "ssh-copy-id", "ssh-keygen", "stern", "strace", "su", "sudo", "swapoff", "sysctl",
+    "systemctl", "tail",
     "tar", "tcpdump", "tee", "telnet", "terraform", "tilt", "tmux", "touch", "tr", "traceroute", "tree", "trivy",
     "ufw", "umount", "uname", "uniq", "unset", "unshare", "unzip", "update-grub", "uptime", "useradd", "usermod", "vagrant",
     "velero", "vi", "vim", "virtualenv", "watch", "wc", "wget", "whoami", "winget", "wrk", "xargs", "xdg-open", "xxd",
@@ -75,7 +76,9 @@ pub(crate) fn is_powershell(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default();
     let capital = |part: &str| part.starts_with(|c: char| c.is_ascii_uppercase());
     let verb = |part: &str| part.len() > 2 && capital(part) && part[1..].chars().all(|c| c.is_ascii_lowercase());
-    word.starts_with("$env:") || word.split_once('-').is_some_and(|(first, noun)| verb(first) && capital(noun))
+    // With other signs it is the prompt of a Mac: `Anns-MacBook:~ ann$`.
+    let noun = |part: &str| capital(part) && !part.contains([':', '@']);
+    word.starts_with("$env:") || word.split_once('-').is_some_and(|(first, rest)| verb(first) && noun(rest))
 }
 
 /// Whether a line may be the call of a program that isn't known here: `lsb_release -a`.

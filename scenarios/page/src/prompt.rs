@@ -79,6 +79,8 @@ fn is_host(text: &str, sign: char) -> bool {
             !host.contains(['"', '=', ','])
         }
         [host, folder] if is_name(host) && is_folder(folder) => true,
+        // That of macOS names only the last folder.
+        [host, user] if sign == '$' && is_host_name(user) && is_host_and_folder(host) => true,
         [host, _user] => host.contains(":~") || host.contains(":/") && !host.contains("://") || *host == "PS",
         [name] if percent => is_name(name),
         [path] if path.starts_with(['/', '~']) => true,
@@ -93,6 +95,10 @@ fn is_host(text: &str, sign: char) -> bool {
         }
         _ => last.starts_with("C:\\") && first == "PS",
     }
+}
+
+fn is_host_and_folder(text: &str) -> bool {
+    text.split_once(':').is_some_and(|(host, folder)| is_host_name(host) && !folder.is_empty() && !folder.contains('/'))
 }
 
 fn is_host_name(text: &str) -> bool {

@@ -27,6 +27,14 @@ fn a_shell_block_holds_a_command_a_line() {
 }
 
 #[test]
+fn prompts_of_a_mac_substitutions_and_fences_with_tabs_are_read() {
+    let page = "```\nAnns-MacBook:~ ann$ ls\n```\t\n\n```\nmini:shop ann$ pwd\n```\n\n\
+                ```\nx=$(date)\nALL=($(ls))\nshuf -i 1-3\n```\n\n```\nURL=$(HOST)/a\n```\n";
+    let texts: Vec<String> = typed(page).into_iter().map(|(_, text)| text).collect();
+    assert_eq!(texts, ["ls", "pwd", "x=$(date)", "ALL=($(ls))", "shuf -i 1-3"]);
+}
+
+#[test]
 fn commands_end_where_a_shell_says_so() {
     let manifest = "kubectl apply -f - <<EOF\nkind: Pod\nEOF";
     let lines = "for i in 1 2; do\n  echo $i\ndone";

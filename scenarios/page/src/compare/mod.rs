@@ -1,5 +1,6 @@
 //! Whether a command printed what its page shows.
 
+mod distance;
 mod generated;
 mod matching;
 mod renamed;
@@ -8,8 +9,9 @@ mod versions;
 
 use std::fmt;
 
+pub use distance::distance;
 pub(crate) use generated::replaced as without_generated;
-pub use renamed::renamed;
+pub use renamed::{is_alike, renamed};
 use table::Text;
 pub(crate) use table::{Table, tables};
 

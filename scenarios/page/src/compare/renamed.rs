@@ -33,6 +33,13 @@ pub fn renamed(shown: &str, printed: &str) -> Vec<(String, String)> {
     names.pairs
 }
 
+/// Whether two names differ only in their generated parts, as those of two pods of a Deployment.
+pub fn is_alike(name: &str, other: &str) -> bool {
+    // The number of parts distinguishes a pod from its ReplicaSet.
+    let shape = |name: &str| (name.split('-').next().map(str::to_owned), name.split('-').count());
+    shape(name) == shape(other) && form(name).is_some_and(|own| own.contains("-RANDOM") && form(other) == Some(own))
+}
+
 /// A line or a row of an output.
 struct Entry {
     /// What it has in common with its counterpart, the surest first. Empty ones don't count.

@@ -115,9 +115,30 @@ impl Following {
 
 /// Words of a command that look like the names of files it reads.
 fn named(text: &str) -> Vec<String> {
-    const ENDINGS: [&str; 12] =
-        [".yaml", ".yml", ".json", ".txt", ".properties", ".conf", ".env", ".sh", ".crt", ".key", ".csr", ".toml"];
-    let first = text.lines().next().unwrap_or_default();
+    const ENDINGS: [&str; 19] = [
+        ".yaml",
+        ".yml",
+        ".json",
+        ".txt",
+        ".properties",
+        ".conf",
+        ".env",
+        ".sh",
+        ".crt",
+        ".key",
+        ".csr",
+        ".toml",
+        ".cfg",
+        ".cnf",
+        ".ini",
+        ".py",
+        ".sql",
+        ".tmpl",
+        ".xml",
+    ];
+    // A here-document names no files that the command reads.
+    let joined = text.replace("\\\n", " ");
+    let first = joined.lines().next().unwrap_or_default();
     let mut found: Vec<String> = Vec::new();
     let mut words = first.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ',' | '=' | ';' | '(' | ')'));
     while let Some(word) = words.next() {
@@ -156,6 +177,7 @@ mod tests {
         assert_eq!(named("kubectl apply -k ./base/"), ["base/kustomization.yaml"]);
         assert_eq!(named("kubectl create cm x --from-file=app.properties"), ["app.properties"]);
         assert_eq!(named("kubectl get pod -o yaml > web.yaml && cat x.json"), ["x.json"]);
+        assert_eq!(named("kubectl create cm x \\\n  --from-file=my.cnf <<E\nb.yaml\nE"), ["my.cnf"]);
         assert!(named("kubectl apply -f https://k8s.io/a.yaml -f $X.yaml").is_empty());
     }
 }

@@ -11,6 +11,7 @@
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
+//! * `moment` – how long a reader waits for the state that the page shows.
 
 mod blanks;
 mod cluster;
@@ -21,7 +22,10 @@ mod desk;
 mod edits;
 mod files;
 mod guesses;
+#[cfg(test)]
+mod lesson_tests;
 mod lookup;
+mod moment;
 mod names;
 mod nodes;
 mod readable;
@@ -44,6 +48,7 @@ use simulation::session::workstation::TerminalId;
 
 pub(crate) use self::desk::{Refused, desk};
 pub use self::desk::{is_marked, start_folder};
+pub(crate) use self::moment::wait_before;
 pub(crate) use self::readable::readable;
 pub use self::report::Entry;
 use self::unsimulated::Unsimulated;

@@ -16,6 +16,9 @@ use super::{Following, blanks};
 
 /// The port at which etcd serves clients.
 const ETCD: u64 = 2_379;
+/// Verbs of kubectl that name objects which exist.
+const OF_EXISTING: [&str; 11] =
+    ["annotate", "attach", "cp", "delete", "describe", "edit", "exec", "get", "label", "logs", "port-forward"];
 
 /// The command without backticks around words that are no programs: slides mark a word so, and readers do not type
 /// them.
@@ -32,6 +35,7 @@ fn without_highlights(text: &str) -> String {
 impl Following {
     /// The error says what is missing.
     pub fn filled(&mut self, command: &Command, session: &Session) -> Result<String, String> {
+        self.find_counterparts(command, session);
         let translated = page::translate(&command.text, &self.names);
         self.note_renamed(&command.text, &translated);
         let straight = page::straightened(&translated);
@@ -71,6 +75,35 @@ impl Following {
         let typed = with_known_addresses(&filled, session);
         self.note_renamed(&filled, &typed);
         Ok(typed)
+    }
+
+    /// Finds objects for generated names that a command has and that no output has explained: `kubectl logs web-x7k2p`.
+    fn find_counterparts(&mut self, command: &Command, session: &Session) {
+        let line = command.text.lines().next().unwrap_or_default();
+        let line = line.split(" #").next().unwrap_or_default().split(" -- ").next().unwrap_or_default();
+        let words: Vec<&str> = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.')).collect();
+        let misses = command.fails || command.shown.as_ref().is_some_and(|shown| shown.text.contains("not found"));
+        if misses || !matches!(words[0], "kubectl" | "k") || !words.iter().any(|word| OF_EXISTING.contains(word)) {
+            return;
+        }
+        for word in words.into_iter().filter(|word| page::is_alike(word, word)) {
+            // A name that this run has printed is its own, also if the object is gone.
+            if self.names.iter().any(|(shown, _)| shown == word) || self.printed.iter().any(|it| it.contains(word)) {
+                continue;
+            }
+            let all = [Kind::Pod, Kind::ReplicaSet, Kind::Job].map(|kind| session.world().objects(kind));
+            let all = || all.iter().flatten().map(|object| object.meta());
+            if all().any(|meta| *meta.name == *word) {
+                continue;
+            }
+            let alike = all().filter(|meta| meta.controller().is_some() && !meta.deleting());
+            let alike = alike.filter(|meta| page::is_alike(word, &meta.name));
+            // The newest one that stands for no other name yet.
+            let is_free = |name: &str| self.names.iter().all(|(_, own)| own != name);
+            if let Some(own) = alike.max_by_key(|meta| (is_free(&meta.name), meta.created)) {
+                self.names.push((word.to_owned(), own.name.to_string()));
+            }
+        }
     }
 
     /// Keeps what the run calls the things that an output names.

@@ -5,7 +5,7 @@ use super::tests::{outcomes, page};
 use crate::Run;
 
 /// The outputs of a page with one block of commands, each of which must succeed.
-fn printed(commands: &str) -> Vec<String> {
+pub(super) fn printed(commands: &str) -> Vec<String> {
     let run = page(&format!("```sh\n{commands}\n```\n"));
     all_succeed(&run);
     outcomes(&run).iter().map(|outcome| outcome.stdout.clone()).collect()

@@ -13,7 +13,7 @@ use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
 use self::lasting::{follows_container, line_lasts, program_lasts};
-use self::settle::{is_left_alone, settle};
+use self::settle::{is_followed_at_once, is_left_alone, settle};
 use self::terminals::{end_section, terminal_for};
 use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
@@ -21,7 +21,7 @@ use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
-use crate::page::{Following, Open, Outcome, readable};
+use crate::page::{Following, Open, Outcome, readable, wait_before};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 const PATIENCE: Nanos = 900_000_000_000;
@@ -106,6 +106,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         with(call, |following| following.guess(Guess::Retyped, "the indented end of the here-document", ""))?;
     }
     let text = closed;
+    wait_for_shown(call, at, command, &text)?;
     let (missed, _) = borrow(call.host).session()?.world().missing_programs();
     let process = type_in(call, at, &text)?;
     if let Some(input) = &command.input {
@@ -177,7 +178,21 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         }
         following.run.outcomes.insert(number, outcome);
     })?;
-    if command.place == Place::Container { Ok(()) } else { settle(call, before) }
+    let is_followed = with(call, |following| is_followed_at_once(&following.run.page, number))?;
+    if command.place == Place::Container || is_followed { Ok(()) } else { settle(call, before) }
+}
+
+/// Lets time pass if the page shows a state that is still to come.
+fn wait_for_shown(call: &Call<'_>, at: TerminalId, command: &Command, text: &str) -> Fallible<()> {
+    let wait = wait_before(borrow(call.host).session()?, at, command, text);
+    if wait == 0 {
+        return Ok(());
+    }
+    let later = borrow(call.host).now().saturating_add(wait);
+    pass_to(call, later)?;
+    borrow(call.host)
+        .say(Kind::Simulator, &format!("· waited {} s, as the page shows a later state", wait / SECOND))?;
+    Ok(())
 }
 
 /// A program that a command has called and that is not simulated. `missed`: the number of such calls in pods before it.

@@ -26,6 +26,14 @@ pub(super) fn is_left_alone(page: &Page, command: &Command) -> bool {
     between.any(|line| MEANWHILE.iter().any(|words| line.contains(words)))
 }
 
+/// Whether the next command shows the progress of what the one with this number has begun.
+pub(super) fn is_followed_at_once(page: &Page, number: usize) -> bool {
+    page.commands().nth(number + 1).is_some_and(|next| {
+        next.text.contains("rollout status")
+            && next.shown.as_ref().is_some_and(|shown| shown.text.contains("Waiting for"))
+    })
+}
+
 /// Lets time pass until the cluster has carried out what was asked of it; `since` is the revision before the command.
 pub(super) fn settle(call: &Call<'_>, since: u64) -> Fallible<()> {
     let began = borrow(call.host).now();
@@ -69,7 +77,10 @@ fn is_busy(session: &Session) -> bool {
         if object.meta().deleting() {
             return true;
         }
-        if pod.node.is_none() || pod.ready() {
+        if pod.node.is_none() {
+            return waits_for_volume(&json::to_json(object));
+        }
+        if pod.ready() {
             return false;
         }
         let status = &json::to_json(object)["status"];
@@ -79,4 +90,11 @@ fn is_busy(session: &Session) -> bool {
                 container["state"]["waiting"]["reason"].as_str().is_some_and(|reason| STARTING.contains(&reason))
             })
     })
+}
+
+/// Whether a pod has no node yet because a volume is being made for it, which takes some quiet seconds.
+fn waits_for_volume(pod: &serde_json::Value) -> bool {
+    let claims =
+        pod["spec"]["volumes"].as_array().into_iter().flatten().any(|it| it["persistentVolumeClaim"].is_object());
+    claims && pod["status"]["conditions"][0]["message"].as_str().is_none_or(|why| why.contains("unbound immediate"))
 }
