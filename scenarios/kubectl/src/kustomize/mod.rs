@@ -19,7 +19,6 @@ use api::size::{self, Allowance};
 use api::{yaml, yaml_out};
 use serde_json::Value;
 
-use super::cp::paths::clean as clean_path;
 use super::errors::Failure;
 use super::files::{Files, SavedFile};
 use super::flags::{Args, Flag, Takes};
@@ -181,7 +180,10 @@ pub(crate) fn print(session: &mut Session, args: &Args) -> Step<()> {
         path if session.files.list(path).is_some() => {
             return Err(Failure::message("a folder for --output is not simulated").into());
         }
-        path => session.save(vec![SavedFile { path: clean_path(path), content: Some(text.into_bytes().into()) }])?,
+        path => {
+            let (path, content) = (path.trim_start_matches("./").to_owned(), Some(text.into_bytes().into()));
+            session.save(vec![SavedFile { path, content }])?;
+        }
     }
     Ok(())
 }

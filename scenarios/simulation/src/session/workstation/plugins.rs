@@ -1,6 +1,7 @@
 //! Plugins of kubectl: programs called `kubectl-NAME` on the `PATH`.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cmd.go (HandlePluginCommand), pkg/cmd/plugin/plugin.go.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cmd.go (HandlePluginCommand),
+//! pkg/cmd/plugin/plugin.go.
 //! Left out: plugins for subcommands of `create`, the warning about a plugin with the name of a command.
 
 use wavetank_engine::container::Reply;
