@@ -15,7 +15,7 @@ mod strokes;
 mod svg;
 
 pub(crate) use self::gif::Gif;
-pub use self::pdf::{Layer, pdf, pdf_pages};
+pub use self::pdf::{Layer, has_subject, pdf, pdf_pages};
 pub use self::png::png;
 pub use self::svg::{description, svg};
 

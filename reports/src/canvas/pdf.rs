@@ -73,6 +73,12 @@ pub fn pdf_pages(title: &str, subject: &str, pages: &[Vec<Layer>]) -> Result<Vec
     Ok(file.finish(catalog, information))
 }
 
+/// Whether a file was written by [`pdf_pages`] with this subject, and nothing was appended, such as annotations.
+pub fn has_subject(content: &[u8], subject: &str) -> bool {
+    let count = |text: &str| content.windows(text.len()).filter(|part| *part == text.as_bytes()).count();
+    count(&format!("/Subject {} >>\nendobj\nxref", string(subject))) == 1 && count("\nstartxref") == 1
+}
+
 /// The drawing instructions of a page, and what all pages so far use.
 struct Page<'a> {
     out: String,

@@ -104,7 +104,7 @@ impl Reading {
     /// A line without a stamp: of a here-document, a command over several lines, or an output.
     fn go_on(&mut self, rest: &str) {
         let Some(last) = self.pieces.last_mut() else { return self.print(rest) };
-        if last.kind == Kind::Command && last.output.is_empty() && (self.until.is_some() || last.text.ends_with('\\')) {
+        if last.kind == Kind::Command && last.output.is_empty() && (self.until.is_some() || is_unfinished(&last.text)) {
             last.text += &format!("\n{rest}");
             if self.until.as_deref() == Some(rest.trim()) {
                 self.until = None;
@@ -153,6 +153,24 @@ fn stamped(line: &str) -> Option<(u64, usize, &str)> {
     }
     let at = seconds.parse::<u64>().ok()? * 1_000 + milliseconds.parse::<u64>().ok()?;
     Some((at, stamp.len() + 4, rest.strip_prefix(' ').unwrap_or(rest)))
+}
+
+/// Whether a shell would ask for another line: within quotes or a loop, or behind an operator.
+fn is_unfinished(command: &str) -> bool {
+    if here_document(command).is_some() {
+        return false;
+    }
+    let (mut quote, mut is_escaped) = (None, false);
+    for letter in command.chars() {
+        if matches!(letter, '\'' | '"') && !is_escaped {
+            quote = if quote == Some(letter) { None } else { quote.or(Some(letter)) };
+        }
+        is_escaped = letter == '\\' && !is_escaped && quote != Some('\'');
+    }
+    let count = |word: &str| command.split([' ', '\n', ';']).filter(|it| *it == word).count();
+    let is_in_loop = ["for ", "while ", "until "].iter().any(|start| command.starts_with(start))
+        && count("done") < count("do").max(1);
+    quote.is_some() || is_in_loop || ["\\", "|", "&&"].iter().any(|end| command.ends_with(end))
 }
 
 /// The word that ends the here-document of a command.

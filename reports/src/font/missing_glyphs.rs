@@ -95,6 +95,12 @@ impl Fonts {
     }
 }
 
+/// Whether a character is an emoji or a part of one. No font of a chart has them.
+pub fn is_emoji(character: char) -> bool {
+    matches!(character, '\u{200D}' | '\u{20E3}' | '\u{2300}'..='\u{23FF}' | '\u{2600}'..='\u{27BF}'
+        | '\u{2B00}'..='\u{2BFF}' | '\u{FE00}'..='\u{FE0F}' | '\u{1F000}'..='\u{1FAFF}')
+}
+
 /// Whether a character is a formatting character without a glyph.
 pub(super) fn is_invisible(character: char) -> bool {
     matches!(character, '\u{200B}'..='\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2060}'..='\u{206F}'

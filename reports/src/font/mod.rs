@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use ab_glyph::{Font as _, FontArc, GlyphId, PxScale};
 
-pub use missing_glyphs::MissingGlyphs;
+pub use missing_glyphs::{MissingGlyphs, is_emoji};
 pub use shorten::one_line;
 
 /// Font families of the SVG; all of them have the same widths.

@@ -93,11 +93,7 @@ pub(super) fn noun(kind: Kind) -> &'static str {
 
 /// The text without emoji, which no font of a chart has, and with single blanks.
 pub(super) fn plain(text: &str) -> String {
-    let is_emoji = |letter: &char| {
-        matches!(u32::from(*letter), 0x200D | 0x20E3 | 0x2300..=0x23FF | 0x2600..=0x27BF | 0x2B00..=0x2BFF)
-            || matches!(u32::from(*letter), 0xFE00..=0xFE0F | 0x1F000..=0x1FAFF)
-    };
-    let letters: String = text.chars().filter(|letter| !is_emoji(letter)).take(200).collect();
+    let letters: String = text.chars().filter(|letter| !crate::font::is_emoji(*letter)).take(200).collect();
     letters.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 

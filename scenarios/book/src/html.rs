@@ -42,32 +42,47 @@ pub(crate) struct Heading {
 /// The language of a block that stands for a piece, before the number of that piece.
 const PLACEHOLDER: &str = "wavetank-piece-";
 
+/// Maximum number of blocks from a question to its commands.
+const QUESTION_BLOCKS: usize = 5;
+
 /// Converts a page.
 pub(crate) fn convert(pieces: &[Piece<'_>], known: Known<'_>) -> Html {
-    // Where the readers of commands and of prose disagree about a list, a piece stands at the margin.
-    let found: BTreeSet<usize> =
-        prose::blocks(&joined(pieces, &|_| true)).iter().flatten().filter_map(number).collect();
-    let text = joined(pieces, &|number| found.contains(&number));
+    let text = whole_text(pieces);
     let mut page = Converting { pieces, known, anchors: Anchors::default(), html: Html::default() };
-    let (mut asked, mut hidden) = (false, false);
-    for events in prose::blocks(&text) {
-        let paragraph = Paragraph::of(&events);
-        let typed = match events.first().and_then(number).and_then(|number| pieces.get(number)) {
-            Some(Piece::Terminal(terminal)) if terminal::commands(terminal).next().is_some() => Some(*terminal),
-            _ => None,
-        };
+    let blocks: Vec<(Vec<Event<'_>>, Paragraph, Vec<&Terminal>)> = prose::blocks(&text)
+        .into_iter()
+        .filter(|events| !is_comment(events))
+        .map(|events| {
+            let within = events.iter().filter_map(number).filter_map(|number| match pieces.get(number) {
+                Some(Piece::Terminal(terminal)) if terminal::commands(terminal).next().is_some() => Some(*terminal),
+                _ => None,
+            });
+            let (paragraph, typed) = (Paragraph::of(&events), within.collect());
+            (events, paragraph, typed)
+        })
+        .collect();
+    let (mut asked, mut hidden, mut visible) = (false, false, 0);
+    let mut blocks = blocks.into_iter();
+    while let Some((events, paragraph, typed)) = blocks.next() {
         let is_heading = matches!(paragraph.sort, Sort::Heading(_));
-        if hidden && (is_heading || paragraph.is_question() || typed.is_some()) {
+        if hidden && (is_heading || paragraph.is_question() || !typed.is_empty()) {
             page.html.body.push_str("</details>\n");
             (asked, hidden) = (false, false);
         }
-        let is_silent = typed.is_some_and(|typed| terminal::commands(typed).all(|command| command.output.is_empty()));
-        if paragraph.sort == Sort::FrontMatter || is_comment(&events) {
+        let mut commands = typed.iter().flat_map(|terminal| terminal::commands(terminal));
+        let is_silent = !typed.is_empty() && commands.all(|command| command.output.is_empty());
+        if paragraph.sort == Sort::FrontMatter {
             continue;
         } else if is_heading || paragraph.is_question() {
-            asked = !is_heading;
+            // Choices, a manifest or a sentence with a colon between a question and its commands belong to the question.
+            let belongs = |it: &Paragraph| matches!(it.sort, Sort::List | Sort::Other) || it.words.ends_with(':');
+            let next =
+                blocks.as_slice().iter().take(QUESTION_BLOCKS).position(|it| !it.2.is_empty() || !belongs(&it.1));
+            (asked, visible) = (!is_heading, next.filter(|at| !blocks.as_slice()[*at].2.is_empty()).unwrap_or(0));
+        } else if visible > 0 {
+            visible -= 1;
         } else if asked && !hidden && !is_silent {
-            page.html.body.extend(typed.map(terminal::without_results));
+            page.html.body.extend(typed.iter().map(|terminal| terminal::without_results(terminal)));
             page.html.body.push_str("<details class=\"answer\">\n<summary>Reveal</summary>\n");
             hidden = true;
         }
@@ -77,6 +92,14 @@ pub(crate) fn convert(pieces: &[Piece<'_>], known: Known<'_>) -> Html {
         page.html.body.push_str("</details>\n");
     }
     page.html
+}
+
+/// The Markdown of all pieces, with placeholders.
+pub(crate) fn whole_text(pieces: &[Piece<'_>]) -> String {
+    // Where the readers of commands and of prose disagree about a list, a piece stands at the margin.
+    let found: BTreeSet<usize> =
+        prose::blocks(&joined(pieces, &|_| true)).iter().flatten().filter_map(number).collect();
+    joined(pieces, &|number| found.contains(&number))
 }
 
 fn joined(pieces: &[Piece<'_>], is_nested: &dyn Fn(usize) -> bool) -> String {
@@ -105,7 +128,7 @@ pub(crate) fn nested(block: &str, first: &str, prefix: &str) -> String {
 }
 
 /// The number of the piece for which a block stands.
-fn number(event: &Event<'_>) -> Option<usize> {
+pub(crate) fn number(event: &Event<'_>) -> Option<usize> {
     let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language))) = event else { return None };
     language.strip_prefix(PLACEHOLDER)?.parse().ok()
 }
@@ -159,8 +182,6 @@ impl Converting<'_> {
                     Event::Start(Tag::Image { link_type, dest_url, title, id })
                 }
                 Event::Html(text) => Event::Html(self.with_pictures(&text).into()),
-                // Courses write `<pod-name>` in their sentences.
-                Event::InlineHtml(text) if is_placeholder(&text) => Event::Text(text),
                 Event::InlineHtml(text) => Event::InlineHtml(self.with_pictures(&text).into()),
                 other => other,
             });
@@ -192,19 +213,12 @@ fn code_block(piece: Option<&Piece<'_>>, kind: &CodeBlockKind<'_>, text: &str) -
     format!("<div class=\"code\"><pre tabindex=\"0\"><code{class}>{code}</code></pre></div>\n")
 }
 
-/// Whether a tag is no element of HTML, by its form: `<pod-name>`, `<NAME>`.
-fn is_placeholder(tag: &str) -> bool {
-    let name = tag.trim_matches(['<', '>']);
-    let is_word = name.chars().all(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
-    is_word && !name.starts_with('-') && (name.contains(['-', '_']) || matches!(name, "name" | "namespace" | "none"))
-}
-
 /// The places of `src` attributes in markup of the author.
 fn sources(markup: &str) -> impl Iterator<Item = Range<usize>> {
     let mut from = 0;
     std::iter::from_fn(move || {
-        let start = from + markup[from..].find("src=\"")? + "src=\"".len();
-        let end = start + markup[start..].find('"')?;
+        let start = from + ["src=\"", "src='"].iter().filter_map(|it| markup[from..].find(it)).min()? + "src='".len();
+        let end = start + markup[start..].find(&markup[start - 1..start])?;
         from = end;
         Some(start..end)
     })
@@ -260,6 +274,17 @@ mod tests {
             ["kubectl", "<details class=\"answer\">", "&lt;NAME&gt;", "Five.", "</details>", "<h2 id=\"next\">"];
         assert_in_order(&body, &hidden);
         assert_eq!(body.matches("&lt;NAME&gt;").count(), 1);
+    }
+
+    #[test]
+    fn the_choices_of_a_question_stay_visible() {
+        let question = Piece::Markdown("Predictable <NAME>.\n\nIt is open.\n\nPredict:\n\n- one\n- two\n");
+        let body = body(&[question, Piece::Terminal(&terminal("")), Piece::Markdown("Two.\n")], &[]);
+        assert_in_order(
+            &body,
+            &["&lt;NAME&gt;.", "open", "<li>two</li>", "kubectl", "<details", "&lt;NAME&gt;", "Two."],
+        );
+        assert_eq!(body.matches("<details").count(), 1);
     }
 
     #[test]

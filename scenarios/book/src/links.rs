@@ -22,7 +22,7 @@ impl Known<'_> {
             return Some(url.to_owned());
         }
         let (path, part) = url.split_at(url.find('#').unwrap_or(url.len()));
-        let path = self.folder.join(path.replace("%20", " "));
+        let path = self.folder.join(decoded(path));
         let within = ["README.md", "index.md", "_index.md"].map(|name| path.join(name));
         let name = std::iter::once(&path).chain(&within).find_map(|path| self.chapters.get(&plain(path)))?;
         Some(format!("{}.html{part}", address(name)))
@@ -40,6 +40,19 @@ pub(crate) fn plain(path: &Path) -> PathBuf {
         }
     }
     plain
+}
+
+/// The file name for which a part of an address stands.
+pub(crate) fn decoded(address: &str) -> String {
+    let mut parts = address.split('%');
+    let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].iter().chain(&part.as_bytes()[2..])),
+            None => bytes.extend(b"%".iter().chain(part.as_bytes())),
+        }
+    }
+    String::from_utf8(bytes).unwrap_or_else(|_| address.to_owned())
 }
 
 /// A file name as part of an address.

@@ -1,5 +1,6 @@
 //! The lesson of a page as Markdown for site generators: the author's text, with the outputs of the run.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use artifacts::lesson::{Ending, Entry, Lesson, Part, Terminal};
@@ -21,9 +22,9 @@ pub fn page(lesson: &Lesson, pictures: &[Picture], link: &dyn Fn(&str) -> Option
                 let block = nested(&block(terminal), first, prefix);
                 out += if out.ends_with("\n\n") { block.trim_start_matches('\n') } else { &block };
             }
-            Part::Chart { path, text } => {
+            Part::Chart { path, text, prefix } => {
                 let picture = Picture { path: link(path).unwrap_or_else(|| path.clone()), text: text.clone() };
-                out += &nested(&markdown::image(&picture), "", "");
+                out += &nested(&markdown::image(&picture), prefix, prefix);
             }
         }
     }
@@ -36,16 +37,20 @@ pub fn page(lesson: &Lesson, pictures: &[Picture], link: &dyn Fn(&str) -> Option
     out + "\n"
 }
 
+/// The text with new addresses: in links, in their definitions, and in HTML.
 fn with_links(text: &str, link: &dyn Fn(&str) -> Option<String>) -> String {
-    crate::html::pictures(text).into_iter().fold(text.to_owned(), |text, url| match link(&url) {
-        Some(new) => {
-            let new = new.replace(' ', "%20");
-            ["](", "src=\""]
-                .iter()
-                .fold(text, |text, before| text.replace(&format!("{before}{url}"), &format!("{before}{new}")))
+    let (mut out, mut from) = (String::new(), 0);
+    let befores = ["](", "]: ", "src=\"", "src='"].into_iter();
+    let starts: BTreeSet<usize> =
+        befores.flat_map(|it| text.match_indices(it).map(move |(at, _)| at + it.len())).collect();
+    for start in starts {
+        let url = text[start..].split([')', '"', '\'', ' ', '\n', ']']).next().unwrap_or_default();
+        if let Some(new) = link(url).filter(|_| start >= from) {
+            out.extend([&text[from..start], &crate::links::address(&new)]);
+            from = start + url.len();
         }
-        None => text,
-    })
+    }
+    out + &text[from..]
 }
 
 /// The commands with their output; below them, those that failed or did not run.

@@ -7,7 +7,7 @@ use artifacts::lesson::{Lesson, Part};
 use script::{Run, SAVED};
 use simulation::files::UserFiles;
 
-use crate::html;
+use crate::{html, links};
 
 /// Folder of the pictures in the site.
 const FOLDER: &str = "pictures";
@@ -37,9 +37,9 @@ pub fn find(lesson: &Lesson, folder: &Path, run: Option<&Run>) -> (Vec<Picture>,
             _ => {}
         }
     }
-    let (mut pictures, mut warnings, chapter) = (Vec::new(), Vec::new(), &lesson.name);
+    let (mut pictures, mut warnings, chapter) = (Vec::<Picture>::new(), Vec::new(), &lesson.name);
     for url in html::pictures(&text).into_iter().chain(own) {
-        let path = url.replace("%20", " ");
+        let path = links::decoded(url.split(['?', '#']).next().unwrap_or_default());
         if let Some(content) = path.strip_prefix(&format!("{SAVED}/")).and_then(|name| charts.get(name)) {
             let name = format!("{chapter}-{}", path.rsplit('/').next().unwrap_or_default());
             pictures.push(Picture { url, name: format!("{FOLDER}/{name}"), content: content.to_vec() });
@@ -51,7 +51,14 @@ pub fn find(lesson: &Lesson, folder: &Path, run: Option<&Run>) -> (Vec<Picture>,
             continue;
         }
         match folder.picture(&path) {
-            Ok(content) => pictures.push(Picture { url, name: name_in_site(&path), content }),
+            Ok(content) => {
+                // `../a.png` and `a.png` are different files.
+                let mut name = name_in_site(&path);
+                while pictures.iter().any(|other| other.name == name && other.content != content) {
+                    name = name.replacen(FOLDER, &format!("{FOLDER}/up"), 1);
+                }
+                pictures.push(Picture { url, name, content });
+            }
             Err(error) => warnings.push(format!("{chapter} shows the picture {path}, which cannot be read: {error}")),
         }
     }

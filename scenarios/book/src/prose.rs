@@ -50,12 +50,34 @@ pub(crate) fn blocks(markdown: &str) -> Vec<Vec<Event<'_>>> {
             Event::End(_) => depth = depth.saturating_sub(1),
             _ => {}
         }
-        events.push(event);
+        events.push(match event {
+            // Courses write `<pod-name>` in their sentences.
+            Event::InlineHtml(tag) if !is_element(&tag) => Event::Text(tag),
+            other => other,
+        });
         if depth == 0 {
             blocks.push(std::mem::take(&mut events));
         }
     }
     blocks
+}
+
+/// The elements of HTML that stand within sentences.
+#[rustfmt::skip]
+const ELEMENTS: &[&str] = &[
+    "a", "abbr", "audio", "b", "big", "blockquote", "br", "button", "center", "cite", "code", "dd", "del", "details", "dfn",
+    "div", "dl", "dt", "em", "figcaption", "figure", "font", "h1", "h2", "h3", "h4", "h5", "h6", "hr", "i", "iframe", "img",
+    "input", "ins", "kbd", "li", "mark", "ol", "p", "picture", "pre", "q", "s", "samp", "small", "source", "span",
+    "strike", "strong", "sub", "summary", "sup", "table", "tbody", "td", "th", "thead", "time", "tr", "tt", "u", "ul",
+    "var", "video", "wbr",
+];
+
+/// Whether a tag is HTML, and no placeholder.
+fn is_element(tag: &str) -> bool {
+    let name = tag.trim_start_matches(['<', '/']).split([' ', '\n', '/', '>']).next().unwrap_or_default();
+    tag.starts_with("<!")
+        || tag.contains('=') && !name.contains('-')
+        || ELEMENTS.iter().any(|it| name.eq_ignore_ascii_case(it))
 }
 
 impl Paragraph {
@@ -77,7 +99,12 @@ impl Paragraph {
 
     /// Whether it asks the reader to predict something.
     pub fn is_question(&self) -> bool {
-        self.sort == Sort::Sentences && self.words.starts_with("Predict")
+        self.sort == Sort::Sentences
+            && self
+                .words
+                .split(|letter: char| !letter.is_alphabetic())
+                .next()
+                .is_some_and(|word| matches!(word, "Predict" | "Prediction"))
     }
 }
 

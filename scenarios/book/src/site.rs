@@ -15,8 +15,6 @@ use crate::prose::{Opening, opening};
 use crate::sections::sections;
 use crate::{review, terminal};
 
-/// The page with what the author should look at. No other page links to it.
-pub const REVIEW: &str = "review.html";
 /// Levels of headings in the contents of a chapter.
 const LEVELS: u8 = 2;
 
@@ -81,22 +79,24 @@ impl Site {
         }
         let index = if self.is_one_page && !pages.is_empty() { self.page(&pages, 0) } else { self.index(&pages) };
         files.insert(0, ("index.html".to_owned(), index.into_bytes()));
-        files.extend(self.review(&pages).map(|page| (REVIEW.to_owned(), page.into_bytes())));
+        files.extend(self.review_file().map(|name| (name, self.review(&pages).into_bytes())));
         files
     }
 
-    /// Whether the site has the page [`REVIEW`].
-    pub fn needs_review(&self) -> bool {
+    /// The name of the page with what the author should look at, if there is anything. No other page links to it.
+    pub fn review_file(&self) -> Option<String> {
         let mut lessons = self.chapters.iter().map(|chapter| &chapter.lesson);
-        lessons.any(|lesson| review::findings(lesson).next().is_some() || !lesson.untyped.is_empty())
+        let is_needed = lessons.any(|lesson| review::findings(lesson).next().is_some() || !lesson.untyped.is_empty());
+        let (names, mut name) = (self.names(), "review".to_owned());
+        while names.contains(&name) {
+            name += "-for-the-author";
+        }
+        is_needed.then(|| name + ".html")
     }
 
     /// The names of the chapters' files; a script with the name of a page gets an ending.
     fn names(&self) -> Vec<String> {
         let mut taken: BTreeSet<String> = ["index".to_owned()].into();
-        if self.needs_review() {
-            taken.insert("review".to_owned());
-        }
         let name = |chapter: &Chapter| {
             let mut name = chapter.lesson.name.clone();
             while !taken.insert(name.clone()) {
@@ -157,7 +157,7 @@ impl Site {
         )
     }
 
-    fn review(&self, pages: &[Page<'_>]) -> Option<String> {
+    fn review(&self, pages: &[Page<'_>]) -> String {
         let mut body = String::new();
         for (chapter, page) in self.chapters.iter().zip(pages) {
             let found = review::html(&chapter.lesson, &format!("{}.html", address(page.name)));
@@ -167,8 +167,7 @@ impl Site {
         }
         let introduction = "<h1>For the author</h1>\n<p>Commands that failed or did not run, and what the text expects \
                             beside what happened. No page of the site links to this one.</p>\n";
-        let page = || frame("For the author", &format!("<main class=\"page wide\">\n{introduction}{body}</main>\n"));
-        (!body.is_empty()).then(page)
+        frame("For the author", &format!("<main class=\"page wide\">\n{introduction}{body}</main>\n"))
     }
 }
 
@@ -199,11 +198,11 @@ impl Chapter {
                         pieces.push(Piece::Terminal(terminal));
                         place = Some((pieces.len(), terminal.prefixes[1].as_str()));
                     }
-                    Part::Chart { path, text } => {
+                    Part::Chart { path, text, prefix } => {
                         let (url, text) = (pictures.get(path).cloned().unwrap_or_else(|| address(path)), escaped(text));
                         let figure =
                             format!("<figure><a href=\"{url}\"><img src=\"{url}\" alt=\"{text}\"></a></figure>\n");
-                        pieces.push(Piece::Html(figure, ""));
+                        pieces.push(Piece::Html(figure, prefix));
                     }
                 }
             }

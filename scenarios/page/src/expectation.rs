@@ -9,8 +9,10 @@ use regex::Regex;
 
 /// How an expectation begins.
 static BEGINNING: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let named = r"expect(?:ed)?(?: [a-z]+){0,2}\s*[:=]";
-    let should = r"(?:(?:you|this|it|that|the command) )?should ";
+    let named = r"expect(?:ed)?(?:(?: [a-z]+){0,2}\s*[:=]| (?:an )?(?:error|failure|to fail)\b)";
+    // "Should anything fail, …" is a condition.
+    let verbs = "be|fail|get|hang|have|list|not|now|only|output|print|return|say|see|show|still|succeed|time|work";
+    let should = format!("(?:you|this|it|that|the command) should |should (?:{verbs})\\b");
     Regex::new(&format!("(?i)^(?:{named}|{should}|(?:this|it) will (?:fail|hang))")).ok()
 });
 /// How a line begins that explains an expectation and is no part of it.
@@ -34,14 +36,21 @@ const STATUSES: &[&str] = &[
     "Running",
     "Terminating",
 ];
-const ERRORS: &[&str] = &["denied", "error", "fail", "fails", "failure", "forbidden", "refused", "rejected", "timeout"];
+const ERRORS: &[&str] =
+    &["denied", "error", "fail", "fails", "failure", "forbidden", "notfound", "refused", "rejected", "timeout"];
 const HANGING: &[&str] = &["hang", "hangs"];
 const SILENCE: &[&str] = &["any output", "empty", "no output", "nothing"];
 const NEGATIONS: &[&str] = &["no", "not", "never", "without", "t", "instead"];
 /// Words of commands that print a state.
 const READING: &[&str] = &["cat", "curl", "describe", "exec", "get", "logs", "wget"];
-/// An error is expected of the command itself only if the expectation begins with it. [words]
-const HEAD: usize = 4;
+/// Words that only lead to what is expected.
+#[rustfmt::skip]
+const FILLERS: &[&str] = &[
+    "a", "an", "be", "command", "expect", "expected", "get", "it", "now", "output", "result", "return", "see", "should",
+    "that", "the", "this", "to", "will", "you",
+];
+/// An error is expected of the command itself only if the expectation begins with it, but for fillers. [words]
+const HEAD: usize = 2;
 
 /// What became of a command.
 #[derive(Clone, Copy, Debug)]
@@ -80,23 +89,33 @@ pub fn find<'a>(lines: impl IntoIterator<Item = &'a str>) -> Vec<(usize, String)
             *text += &format!("\n{}", line.trim_end());
         }
     }
-    // Those that only announce a block of output say nothing themselves.
-    found.retain(|(_, text)| !text.ends_with(':'));
     found
 }
 
-/// Looks for evidence about an expectation.
-pub fn judge(expected: &str, happened: Happened<'_>) -> Evidence {
+/// Whether an expectation is that its command fails.
+pub fn is_of_failure(expected: &str) -> bool {
+    begins_with(expected, ERRORS)
+}
+
+fn begins_with(expected: &str, any: &[&str]) -> bool {
     let lower = expected.to_lowercase();
-    let said: Vec<&str> = words(&lower).collect();
-    let head = &said[..said.len().min(HEAD)];
-    let has = |words: &[&str], any: &[&str]| words.iter().any(|word| any.contains(word));
+    let head: Vec<&str> = words(&lower).filter(|word| !FILLERS.contains(word)).take(HEAD).collect();
     // "Should fail to schedule" is about a pod.
-    let is_about_objects = said.windows(2).any(|pair| pair[0].starts_with("fail") && pair[1] == "to")
+    let is_about_objects = lower.contains("fail to ")
+        || lower.contains("fails to ")
         || head.iter().any(|word| matches!(*word, "pod" | "pods" | "container" | "job"));
-    let before_error = head.split(|word| ERRORS.contains(word) || HANGING.contains(word)).next().unwrap_or_default();
-    let is_about_command = !has(before_error, NEGATIONS) && !is_about_objects;
-    let (fails, hangs) = (is_about_command && has(head, ERRORS), is_about_command && has(head, HANGING));
+    let is_negated = head.first().is_some_and(|word| NEGATIONS.contains(word));
+    !is_about_objects && !is_negated && head.iter().any(|word| any.contains(word))
+}
+
+/// Looks for evidence about an expectation. Only its first sentence counts: the next may say what to do otherwise.
+pub fn judge(expected: &str, happened: Happened<'_>) -> Evidence {
+    let ends = |at: &usize| {
+        expected[at + 1..].starts_with(char::is_whitespace) && expected[..*at].matches('"').count().is_multiple_of(2)
+    };
+    let expected = &expected[..expected.match_indices('.').map(|(at, _)| at).find(ends).unwrap_or(expected.len())];
+    let lower = expected.to_lowercase();
+    let (fails, hangs) = (is_of_failure(expected), begins_with(expected, HANGING));
     let printed = happened.output.to_lowercase();
     let quoted = QUOTED.iter().flat_map(|pattern| pattern.captures_iter(expected)).filter_map(|found| found.get(1));
     let quoted: Vec<&str> = quoted.map(|text| text.as_str()).collect();
@@ -116,9 +135,11 @@ pub fn judge(expected: &str, happened: Happened<'_>) -> Evidence {
         return Evidence::None;
     }
     let is_missing = |text: &str| !text.contains(['…', '<']) && !text.contains("...") && !printed.contains(text);
-    let is_negated = has(&words(&without_quotes(&lower)).collect::<Vec<_>>(), NEGATIONS);
-    if let Some(missing) = quoted.iter().find(|text| !is_negated && is_missing(&text.to_lowercase())) {
-        return Evidence::Against(format!("the output has no \"{missing}\""));
+    let is_negated = words(&without_quotes(&lower)).any(|word| NEGATIONS.contains(&word));
+    if let Some(first) =
+        quoted.first().filter(|_| !is_negated && quoted.iter().all(|text| is_missing(&text.to_lowercase())))
+    {
+        return Evidence::Against(format!("the output has no \"{first}\""));
     }
     match (statuses(expected), statuses(happened.output)) {
         (wanted, found) if is_negated || wanted.is_empty() || found.is_empty() => Evidence::None,
@@ -151,10 +172,10 @@ mod tests {
 
     #[test]
     fn an_expectation_ends_where_its_explanation_begins() {
-        let lines = ["# Look", "# Expected error:", "#   not valid", "# Why? A label.", "", "**Expected output:**"];
+        let lines = ["# Look", "# Expected error:", "#   not valid", "# Why? A label."];
         assert_eq!(find(lines), [(1, "Expected error:\nnot valid".to_owned())]);
         assert_eq!(find(["✅ You should see two pods."]), [(0, "You should see two pods.".to_owned())]);
-        assert_eq!(find(["As expected, nothing.", "Expectations are high."]), []);
+        assert_eq!(find(["As expected, nothing.", "Expectations are high.", "Should anything fail, start again."]), []);
     }
 
     #[test]
@@ -168,6 +189,9 @@ mod tests {
         assert_eq!(quoted, against("the output has no \"no room\""));
         assert_eq!(judged("Expected error: invalid", "kubectl apply -f a", 1, "invalid"), Evidence::FailedAsExpected);
         assert_eq!(judged("Should say \"NotFound\"", "kubectl get pod a", 1, "(NotFound)"), Evidence::FailedAsExpected);
+        for expected in ["You should get an error.", "Expected: NotFound", "Expected error"] {
+            assert!(is_of_failure(&find([expected])[0].1), "{expected}");
+        }
         assert_eq!(judged("You should see no output", "ls | grep a", 1, ""), Evidence::FailedAsExpected);
     }
 
@@ -175,6 +199,8 @@ mod tests {
     fn words_that_may_be_right_are_not_contradicted() {
         for (expected, command, output) in [
             ("Expected: Pending, then Running", "kubectl get pods", PODS),
+            ("You should see one pod.\nIf it is Pending, wait.", "kubectl get pods", PODS),
+            ("You should see \"web\" in the namespace \"default\".", "kubectl get pods", PODS),
             ("Should not be Pending", "kubectl get pods", PODS),
             ("Should fail to schedule", "kubectl apply -f a", "pod/a created"),
             ("Expected: no error", "kubectl apply -f a", "pod/a created"),

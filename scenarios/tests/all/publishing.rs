@@ -3,7 +3,7 @@
 use crate::folder::Folder;
 
 const PAGE: &str = "# Shop\n\nA <b>shop</b> runs on pods.\n\n![The plan](plan.svg)\n\n## Start\n\n\
-    ```sh\nkubectl create deployment web --image=nginx:1.27\necho '<script>'\n```\n\n\
+    ```sh\nkubectl create deployment web --image=nginx:1.27\necho '<script>x</script>'\n```\n\n\
     ## Scale up\n\n```sh\nkubectl scale deployment web --replicas=3\nkubectl get pods\n\
     # Expected: all stay Pending\nkubectl get deployment wep\n```\n\n## Think\n\nOnly words.\n";
 
@@ -22,7 +22,7 @@ fn a_page_becomes_a_site_whose_links_lead_to_files() {
         .says("differs     shop.md:19: \"Expected: all stay Pending\": the status is Running, not Pending");
     let page = folder.read("site/index.html");
     assert_eq!(page, folder.read("site/shop.html"));
-    assert!(page.contains("runs on pods.") && page.contains("&lt;script&gt;</pre>") && !page.contains("review.html"));
+    assert!(page.contains("runs on pods.") && page.contains("&lt;/script&gt;</pre>") && !page.contains("review.html"));
     let sections: Vec<&str> = page.split("<h2 ").skip(1).collect();
     let has = |part: &str| sections.iter().map(|section| section.contains(part)).collect::<Vec<_>>();
     assert_eq!([has("<picture>"), has("run.html#t=")], [[true, true, false]; 2]);
@@ -77,6 +77,11 @@ fn a_page_becomes_a_deck_with_one_command() {
     assert!(folder.read("out/shop/slides/chart-2.svg").contains("kubectl scale"));
     folder.run("export --as slides -o talk.pdf").ends(0);
     assert_eq!(folder.bytes("talk.pdf"), pdf);
+    folder.run("export --as slides").ends(0);
+    folder.write("out/shop/slides.md", &marp.replace("Shop", "My shop"));
+    folder.run("export --as slides").ends(2).complains("changed by something other than wavetank");
+    folder.write("mine.pdf", "%PDF-1.7");
+    folder.run("export --as slides -o mine.md").ends(2).complains("mine.pdf");
     folder.run("export --as slides -o shop.md").ends(2);
     folder.run("export --as slides -o talk.pptx").ends(2).complains("neither .md nor .pdf");
     assert_eq!(folder.read("shop.md"), PAGE);

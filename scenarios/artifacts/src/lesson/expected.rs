@@ -12,8 +12,10 @@ const QUICK: u64 = 15_000_000_000;
 
 /// Adds the output that the page shows below a command, if the run has printed another.
 pub(super) fn of_output(command: &mut Command, shown: &Shown, place: String, comparison: &Comparison) {
-    let is_error =
-        ["error", "forbidden", "denied", "invalid"].iter().any(|word| shown.text.to_lowercase().contains(word));
+    let is_error = shown.text.to_lowercase().lines().any(|line| {
+        ["error:", "error from "].iter().any(|start| line.starts_with(start))
+            || [" is invalid", " is forbidden", " denied"].iter().any(|part| line.contains(part))
+    });
     let Comparison::Differs { reason, first: (wanted, found) } = comparison else { return accept_failure(command) };
     if is_error {
         accept_failure(command);
@@ -77,12 +79,23 @@ pub(super) fn of_words(entries: &mut [Entry], place: String, text: String, until
     };
     let (verdict, why) = match (evidence, failed) {
         (Evidence::FailedAsExpected, _) => return accept_failure(command),
+        // It only announces a block.
+        _ if text.ends_with(':') => return,
         (Evidence::Against(why), Some(failed)) => (Verdict::Differs, format!("{why}; {failed}")),
         (Evidence::Against(why), None) => (Verdict::Differs, why),
         (Evidence::None, Some(failed)) => (Verdict::Doubtful, failed),
         (Evidence::None, None) => (Verdict::Unchecked, String::new()),
     };
     command.expected.push(Expected { place, text, is_output: false, verdict, why });
+}
+
+/// Accepts the first failure in a terminal, which the prose above it has announced.
+pub(super) fn accept_first_failure(entries: &mut [Entry]) {
+    latest_first(entries)
+        .filter(|command| matches!(command.ending, Ending::Failed(_)))
+        .last()
+        .into_iter()
+        .for_each(accept_failure);
 }
 
 fn accept_failure(command: &mut Command) {

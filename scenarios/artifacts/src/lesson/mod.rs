@@ -58,6 +58,8 @@ pub enum Part {
         path: String,
         /// Alternative text.
         text: String,
+        /// What stands before it in a list or quote.
+        prefix: String,
     },
 }
 
@@ -173,8 +175,7 @@ impl Lesson {
     pub fn of(run: &Run, name: &str, file: &str) -> Lesson {
         Lesson::of_page(run, name, file).unwrap_or_else(|| {
             let chart = |path: &str| run.charts.iter().rev().find(|chart| path.ends_with(&format!("/{}", chart.file)));
-            let mut parts = of_transcript::parts(run.transcript.text(), name, &|path| Some(chart(path)?.text.clone()));
-            of_transcript::add_lines(&mut parts, &run.notices.failed);
+            let parts = of_transcript::parts(run.transcript.text(), name, &|path| Some(chart(path)?.text.clone()));
             Lesson::with_parts(run, name, parts)
         })
     }
@@ -274,6 +275,11 @@ impl Command {
     fn take_notice(&mut self, said: &str) {
         if let Some(rest) = said.strip_prefix(FAILED) {
             self.ending = Ending::Failed(rest.split(' ').next().and_then(|code| code.parse().ok()).unwrap_or(1));
+            let place = rest.split_once('(').and_then(|(_, place)| place.strip_suffix(')'));
+            if let Some(place) = place.filter(|_| self.place.is_empty()) {
+                self.line = place.rsplit(':').next().and_then(|line| line.parse().ok()).unwrap_or(0);
+                place.clone_into(&mut self.place);
+            }
         } else if is_assumption(said) {
             self.assumed.push(without_advice(said).to_owned());
         } else {

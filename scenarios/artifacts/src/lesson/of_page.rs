@@ -67,9 +67,13 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
     for group in places.chunk_by(|a, b| a.0.is_some() && a.0 == b.0) {
         building.terminal(group[0].0, &group.iter().map(|(_, numbered)| *numbered).collect::<Vec<_>>());
     }
-    for chart in &run.charts {
+    // Of charts with one name, the file has the last.
+    let latest: BTreeMap<&str, usize> = run.charts.iter().map(|chart| (chart.file.as_str(), chart.line)).collect();
+    for chart in run.charts.iter().filter(|chart| latest[chart.file.as_str()] == chart.line) {
+        let own = building.lines.get(chart.line.saturating_sub(1)).filter(|line| line.contains("<!--")).unwrap_or(&"");
+        let prefix = own[..own.len() - own.trim_start_matches([' ', '\t', '>']).len()].to_owned();
         let comment = building.lines.iter().skip(chart.line.saturating_sub(1)).position(|line| line.contains("-->"));
-        let part = Part::Chart { path: format!("{SAVED}/{}", chart.file), text: chart.text.clone() };
+        let part = Part::Chart { path: format!("{SAVED}/{}", chart.file), text: chart.text.clone(), prefix };
         // It stands before a terminal that follows at once.
         let parts = &mut building.before.entry(chart.line + comment.unwrap_or(0) + 1).or_default().parts;
         parts.insert(parts.iter().take_while(|part| matches!(part, Part::Chart { .. })).count(), part);
@@ -107,6 +111,21 @@ impl Building<'_> {
         place(&self.run.page, self.file, line)
     }
 
+    fn has_failed(&self, number: usize) -> bool {
+        self.run.outcomes.get(&number).is_some_and(|outcome| outcome.exit.is_some_and(|code| code != 0))
+    }
+
+    /// The last paragraph of prose before a line.
+    fn paragraph_above(&self, line: usize) -> &[&str] {
+        let earlier = self.blocks[..self.blocks.partition_point(|block| block.open < line)].last();
+        let mut lines = self
+            .lines
+            .get(earlier.map_or(0, |block| block.close)..line - 1)
+            .unwrap_or_default()
+            .rsplit(|line| line.trim().is_empty());
+        lines.find(|paragraph| !paragraph.is_empty()).unwrap_or_default()
+    }
+
     fn block_at(&self, line: usize) -> Option<usize> {
         let place = self.blocks.partition_point(|block| block.close < line);
         self.blocks.get(place).filter(|block| block.open <= line).map(|_| place)
@@ -114,15 +133,27 @@ impl Building<'_> {
 
     /// Adds the terminal of a block, or of a command that stands within a sentence.
     fn terminal(&mut self, block: Option<usize>, commands: &[Numbered<'_>]) {
-        let Some((&(_, first), &(last_number, last))) = commands.first().zip(commands.last()) else { return };
+        let Some((&(first_number, first), &(last_number, last))) = commands.first().zip(commands.last()) else {
+            return;
+        };
         let block = block.map(|place| self.blocks[place].clone());
         let mut entries = Vec::new();
         let mut from = block.as_ref().map_or(first.line, |block| block.first);
         for (place, (number, command)) in commands.iter().enumerate() {
             let untyped = block.as_ref().map_or(&[][..], |block| content(block, from, command.line));
-            // A comment directly above a command is about that one.
+            // A comment directly above a command is about that one, unless it also follows another and looks back.
             let above = untyped.iter().rev().take_while(|line| !line.is_empty()).count();
-            let above = if above == untyped.len() && place > 0 { 0 } else { above };
+            let looks_back = |(_, text): &(usize, String)| {
+                text.to_lowercase().starts_with("expect")
+                    && !(expectation::is_of_failure(text) && self.has_failed(*number))
+                    || expectation::is_of_failure(text) && self.has_failed(number.wrapping_sub(1))
+            };
+            let is_between = above == untyped.len() && place > 0;
+            let above = if is_between && expectation::find(untyped.iter().map(String::as_str)).iter().any(looks_back) {
+                0
+            } else {
+                above
+            };
             let (earlier, own) = untyped.split_at(untyped.len() - above);
             self.expect(&mut entries, earlier, from);
             entries.extend([earlier, own].into_iter().filter_map(comment));
@@ -147,7 +178,19 @@ impl Building<'_> {
         let prose_end = self.blocks.get(next).map_or(self.lines.len(), |next| next.open - 1).min(close + NEAR);
         let prose = self.lines.get(close..prose_end).unwrap_or_default();
         let prose = &prose[..prose.iter().position(|line| line.starts_with('#')).unwrap_or(prose.len())];
-        self.expect(&mut entries, prose, close + 1);
+        let next_fails = self.blocks.get(next).filter(|next| next.open <= close + NEAR + 1).is_some_and(|next| {
+            let later =
+                self.run.outcomes.range(last_number + 1..).take_while(|(_, outcome)| outcome.line <= next.close);
+            later.map(|(number, _)| *number).any(|number| self.has_failed(number))
+        });
+        // "This will fail" between two blocks is about the one that does.
+        let is_about_next = next_fails && !self.has_failed(last_number) && announces_failure(prose);
+        self.expect(&mut entries, if is_about_next { &[] } else { prose }, close + 1);
+        let is_looking_ahead = !self.has_failed(first_number.wrapping_sub(1))
+            || self.paragraph_above(place).last().is_some_and(|line| line.ends_with(':'));
+        if block.is_some() && announces_failure(self.paragraph_above(place)) && is_looking_ahead {
+            expected::accept_first_failure(&mut entries);
+        }
         if let Some(shown) = last.shown.as_ref().filter(|shown| shown.line > close) {
             self.output_below(&mut entries, shown, close, last_number);
         }
@@ -164,12 +207,14 @@ impl Building<'_> {
             Some(text.len() - rest.len())
         };
         let ends = |text: &&str| {
+            let starts = ["#", "```", "~~~", "</", "<!--", "<br", "<details", "<div"];
             text.trim().is_empty()
-                || text.trim_start().starts_with(['#', '<'])
-                || text.contains("```")
+                || starts.iter().any(|start| text.trim_start().starts_with(start))
                 || marker(text).is_some()
         };
-        let last = line + self.lines.iter().skip(line).position(ends).unwrap_or(self.lines.len().saturating_sub(line));
+        let next = self.blocks.get(self.blocks.partition_point(|block| block.open <= line));
+        let rest = self.lines.get(line..next.map_or(self.lines.len(), |next| next.open - 1)).unwrap_or_default();
+        let last = line + rest.iter().position(ends).unwrap_or(rest.len());
         let own = self.lines.get(line - 1).copied().unwrap_or_default();
         let prefix = " ".repeat(marker(own).unwrap_or(own.len() - own.trim_start().len()));
         (last + 1, [prefix.clone(), prefix], last)
@@ -191,6 +236,11 @@ impl Building<'_> {
         } else if differs || is_of_watch || !self.comparisons.contains_key(&number) || command.output.is_empty() {
             // The sentence above the block would otherwise lead to nothing, or to something else than it says.
             Some(Entry::Shown(shown.text.clone()))
+        } else if shown.text.lines().count() > command.output.lines().count() && shown.commands > 1 {
+            // The sentence announces the outputs of several commands.
+            let outputs = self.run.outcomes.range((number + 1).saturating_sub(shown.commands)..=number);
+            command.is_output_below = true;
+            Some(Entry::Output(as_on_screen(&outputs.map(|(_, it)| it.output.as_str()).collect::<String>())))
         } else {
             command.is_output_below = true;
             Some(Entry::Output(command.output.clone()))
@@ -227,6 +277,10 @@ impl Building<'_> {
             Some(code) => Ending::ExitCode(code),
         };
         self.said.get(&typed.line).into_iter().flatten().for_each(|said| command.take_notice(said));
+        if let ("exit", Some(code @ 1..)) = (typed.text.trim(), outcome.exit) {
+            // A shell ends with the code of its last command.
+            command.ending = Ending::ExitCode(code);
+        }
         if let Some(reason) = &outcome.skipped {
             command.ending = Ending::LeftOut(reason.clone());
         }
@@ -251,6 +305,10 @@ impl Building<'_> {
         parts.extend((!text.is_empty()).then_some(Part::Text(text)));
         parts
     }
+}
+
+fn announces_failure(prose: &[&str]) -> bool {
+    expectation::find(prose.iter().copied()).iter().any(|(_, text)| expectation::is_of_failure(text))
 }
 
 /// The lines of a block from one line of the page to the one before another.

@@ -1,10 +1,9 @@
 //! The parts of a script's lesson, from its transcript: notes are the text, marks the sections.
 
-use script::notices::FailedCommand;
 use wavetank_reports::export::markdown;
 use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 
-use super::{Command, Ending, Entry, Part, SIMULATOR, Terminal, is_assumption};
+use super::{Command, Entry, Part, SIMULATOR, Terminal, is_assumption};
 
 /// `describes` returns the alternative text of a chart, by its path.
 pub(super) fn parts(transcript: &str, title: &str, describes: &dyn Fn(&str) -> Option<String>) -> Vec<Part> {
@@ -18,7 +17,7 @@ pub(super) fn parts(transcript: &str, title: &str, describes: &dyn Fn(&str) -> O
             },
             Kind::Chart => {
                 let text = describes(&piece.text).unwrap_or_else(|| markdown::named(&piece.text));
-                parts.push(Part::Chart { path: piece.text, text });
+                parts.push(Part::Chart { path: piece.text, text, prefix: String::new() });
             }
             kind => {
                 parts.extend((kind == Kind::Mark).then(|| Part::Section {
@@ -31,20 +30,6 @@ pub(super) fn parts(transcript: &str, title: &str, describes: &dyn Fn(&str) -> O
         }
     }
     parts
-}
-
-/// Gives the commands that have failed their lines in the script.
-pub(super) fn add_lines(parts: &mut [Part], failed: &[FailedCommand]) {
-    let entries =
-        parts.iter_mut().filter_map(|part| if let Part::Terminal(it) = part { Some(&mut it.entries) } else { None });
-    for entry in entries.flatten() {
-        if let Entry::Command(command @ Command { ending: Ending::Failed(_), .. }) = entry {
-            let same = failed.iter().find(|failed| command.text.starts_with(&failed.command));
-            if let Some(FailedCommand { place, .. }) = same {
-                (command.line, command.place) = (place.line, format!("{}:{}", place.file, place.line));
-            }
-        }
-    }
 }
 
 /// What a transcript says that the run assumed.

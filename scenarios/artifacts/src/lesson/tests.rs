@@ -116,3 +116,34 @@ fn readers_get_an_assumption_without_the_advice_for_the_author() {
     assert_eq!(lesson.assumed_for_readers(), [short]);
     assert_eq!(lesson.commands().last().unwrap().assumed, [short]);
 }
+
+#[test]
+fn an_expected_failure_belongs_to_the_command_that_fails() {
+    let (make, again) = ("kubectl create namespace", "kubectl create namespace a");
+    let text = format!(
+        "```sh\n{again}\n# This should fail\n{again}\n{make} b\n```\n\nThis will fail, as it exists.\n\n```sh\n{again}\n```\n\n\
+         ## More\n\nThis will fail:\n\n```sh\n{again}\n```\n\n```console\n$ kubectl get deploymnt\nerror-pages   1/1\n```\n"
+    );
+    let lesson = lesson("a.md", &text);
+    let endings: Vec<Ending> = lesson.commands().map(|command| command.ending.clone()).collect();
+    let (done, expected) = (Ending::Done, Ending::ExitCode(1));
+    assert_eq!(endings, [done.clone(), expected.clone(), done, expected.clone(), expected, Ending::Failed(1)]);
+    assert!(lesson.commands().flat_map(|command| &command.expected).all(|expected| expected.is_output), "{lesson:?}");
+}
+
+#[test]
+fn a_command_within_a_sentence_has_its_terminal_below_the_paragraph() {
+    let lesson = lesson("a.md", "Run `echo a`{{exec}}\n<b>now</b>:\n~~~yaml\na: 1\n\nb: 2\n~~~\n");
+    assert_eq!(outline(&lesson), ["Run `echo a`", "<b>now</b>:", "$ echo a -> a", "~~~yaml", "a: 1", "b: 2", "~~~"]);
+}
+
+#[test]
+fn each_failed_command_of_a_script_has_its_own_line() {
+    let lesson =
+        lesson("a.rhai", "cluster();\nkubectl(\"get pod a\");\nkubectl(\"get pod a\");\nkubectl(\"get pod 'a\\nb'\");");
+    assert_eq!(
+        lesson.commands().map(|command| &*command.place).collect::<Vec<_>>(),
+        ["a.rhai:2", "a.rhai:3", "a.rhai:4"]
+    );
+    assert_eq!(lesson.commands().last().unwrap().text, "kubectl get pod 'a\nb'");
+}

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use sha2::{Digest, Sha256};
 use wavetank_reports::export::markdown::{fence, plain};
 use wavetank_reports::{ReportError, canvas};
 
@@ -14,12 +15,23 @@ pub struct Marp {
     pub charts: Vec<(String, String)>,
 }
 
+/// How the file begins. The checksum of all further lines follows; Marp ignores the key.
+const CHECKSUM: &str = "---\nmarp: true\nwavetank: ";
+
+fn checksum(text: &str) -> String {
+    format!("{:.16x}", Sha256::digest(text))
+}
+
+pub(super) fn is_unchanged(text: &str) -> bool {
+    text.strip_prefix(CHECKSUM).and_then(|rest| rest.split_once('\n')).is_some_and(|(sum, rest)| sum == checksum(rest))
+}
+
 impl Deck {
     /// `link` returns the address of a chart, by its name or, for one that the author has asked for, by its path.
     pub fn marp(&self, link: &dyn Fn(&str) -> String) -> Result<Marp, ReportError> {
         let style: String = include_str!("marp.css").lines().map(|line| format!("  {line}\n")).collect();
         let title = self.title.replace('\\', "\\\\").replace('"', "\\\"");
-        let mut text = format!("---\nmarp: true\ntitle: \"{title}\"\npaginate: true\nstyle: |\n{style}");
+        let mut text = format!("title: \"{title}\"\npaginate: true\nstyle: |\n{style}");
         let mut charts = Vec::new();
         let picture = |name: &str| {
             let url = link(name).replace('%', "%25").replace(' ', "%20").replace('(', "%28").replace(')', "%29");
@@ -56,7 +68,7 @@ impl Deck {
             }
             text += "\n";
         }
-        Ok(Marp { text, charts })
+        Ok(Marp { text: format!("{CHECKSUM}{}\n{text}", checksum(&text)), charts })
     }
 }
 

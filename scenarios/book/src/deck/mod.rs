@@ -2,9 +2,11 @@
 //!
 //! The content is fitted to the slides once, so that both formats show the same.
 //!
+//! * `flow` – the paragraphs between the terminals.
 //! * `rows` – commands and outputs as the rows of a slide; `measures` – the sizes on a slide.
 //! * `marp` – Markdown for Marp, with the lesson's prose as the speaker's notes; `pdf` – a finished file.
 
+mod flow;
 mod marp;
 mod measures;
 mod pdf;
@@ -67,6 +69,11 @@ enum Block {
 /// The titles of [`Block::Sides`].
 const SIDES: [&str; 2] = ["The text expects", "This run"];
 
+/// Whether a file is a deck as it was written, so that nothing is lost if another replaces it.
+pub fn is_unchanged(content: &[u8]) -> bool {
+    pdf::is_deck(content) || std::str::from_utf8(content).is_ok_and(marp::is_unchanged)
+}
+
 impl Block {
     /// With the gap below it. [px]
     fn height(&self) -> f64 {
@@ -84,30 +91,27 @@ impl Deck {
         let first = Slide { body: Body::Title(printable(&opening.summary)), notes: String::new() };
         let mut deck = Deck { title: printable(&opening.title), slides: vec![first], fonts: fonts.clone() };
         let theme = Theme::light().with_fonts(fonts.clone());
+        let prose = flow::paragraphs(lesson);
         for section in sections(lesson) {
             let chart = section
                 .time
                 .as_ref()
                 .zip(charts)
                 .and_then(|(time, it)| it.scene(time.start, time.end, Size::Slide, &theme));
-            deck.add_section(&section, &lesson.parts[section.parts.clone()], chart);
+            deck.add_section(&section, &lesson.parts[section.parts.clone()], &prose[section.parts.clone()], chart);
         }
-        let mut last = Filling::new(&mut deck, "", "What the simulator assumed");
-        for text in lesson
-            .error
-            .iter()
-            .map(|error| format!("The run has stopped: {error}"))
-            .chain(lesson.assumed_for_readers().into_iter().map(str::to_owned))
+        let stopped = Vec::from_iter(lesson.error.as_deref());
+        for (title, items) in
+            [("The run has stopped", stopped), ("What the simulator assumed", lesson.assumed_for_readers())]
         {
-            let block = last.prose(&format!("• {}", text.replace('`', "")));
-            last.add(vec![block]);
+            let mut list = Filling::new(&mut deck, "", title);
+            for text in items {
+                let block = list.prose(&format!("• {}", text.replace('`', "")));
+                list.add(vec![block]);
+            }
+            list.end_slide();
         }
-        last.end_slide();
         deck
-    }
-
-    pub fn slide_count(&self) -> usize {
-        self.slides.len()
     }
 
     /// The paths of the charts that the author has asked for. Only Marp shows them.
@@ -115,18 +119,17 @@ impl Deck {
         self.slides.iter().filter_map(|slide| if let Body::File(path) = &slide.body { Some(&**path) } else { None })
     }
 
-    fn add_section(&mut self, section: &Section<'_>, parts: &[Part], chart: Option<Scene>) {
+    fn add_section(&mut self, section: &Section<'_>, parts: &[Part], prose: &[Vec<Paragraph>], chart: Option<Scene>) {
         let title = if section.title.is_empty() { self.title.clone() } else { printable(section.title) };
         let first = self.slides.len();
         let mut filling = Filling::new(self, &printable(section.within), &title);
         let (mut notes, mut above) = (Vec::new(), Vec::new());
-        for part in parts {
+        for (part, paragraphs) in parts.iter().zip(prose) {
             match part {
-                Part::Text(text) => {
-                    let paragraphs = prose::paragraphs(text);
+                Part::Text(_) => {
                     let is_note = |it: &&Paragraph| matches!(it.sort, Sort::Sentences | Sort::List);
                     notes.extend(paragraphs.iter().filter(is_note).map(|it| it.words.clone()));
-                    above.extend(paragraphs);
+                    above.extend_from_slice(paragraphs);
                 }
                 Part::Terminal(terminal) => {
                     filling.add_terminal(&std::mem::take(&mut above), terminal);
@@ -134,7 +137,7 @@ impl Deck {
                         |entry: &Entry| if let Entry::Comment(text) = entry { Some(text.clone()) } else { None };
                     notes.extend(terminal.entries.iter().filter_map(comment).filter(|text| text.contains('\n')));
                 }
-                Part::Chart { path, text } => {
+                Part::Chart { path, text, .. } => {
                     filling.end_slide();
                     filling.deck.slides.push(Slide { body: Body::File(path.clone()), notes: text.clone() });
                 }

@@ -19,6 +19,12 @@ const TERMINAL: Color = Color::hex(0x1A222C);
 const OUTPUT: Color = Color::hex(0xC9D3DE);
 const ACCENT: Color = Color::hex(0x56B4E9);
 
+const SUBJECT: &str = "Slides of a simulated run, made by wavetank";
+
+pub(super) fn is_deck(content: &[u8]) -> bool {
+    canvas::has_subject(content, SUBJECT)
+}
+
 impl Deck {
     /// The file, and the letters that its fonts lack.
     pub fn pdf(&self) -> Result<(Vec<u8>, MissingGlyphs), ReportError> {
@@ -38,7 +44,7 @@ impl Deck {
         }
         let mut missing = MissingGlyphs::default();
         pages.iter().flatten().for_each(|layer| layer.scene.find_missing_glyphs(&mut missing));
-        Ok((canvas::pdf_pages(&self.title, "", &pages)?, missing))
+        Ok((canvas::pdf_pages(&self.title, SUBJECT, &pages)?, missing))
     }
 
     fn sheet(&self, background: Color) -> Scene {

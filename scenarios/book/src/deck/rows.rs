@@ -1,6 +1,7 @@
 //! Commands and outputs as the rows of a terminal on a slide. What does not fit is visibly left out.
 
 use artifacts::lesson::{Command, Ending};
+use wavetank_reports::font::is_emoji;
 
 use crate::highlight::{self, Token};
 use crate::terminal::is_row;
@@ -184,9 +185,5 @@ pub(super) fn printable(text: &str) -> String {
 }
 
 fn without_emoji(text: &str) -> String {
-    let is_emoji = |letter: char| {
-        matches!(letter, '\u{2300}'..='\u{23FF}' | '\u{2600}'..='\u{27BF}' | '\u{2B00}'..='\u{2BFF}'
-            | '\u{1F000}'..='\u{1FAFF}' | '\u{FE0F}' | '\u{200D}' | '\u{20E3}')
-    };
     text.replace(is_emoji, "")
 }

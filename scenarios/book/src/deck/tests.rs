@@ -54,7 +54,7 @@ fn an_expectation_that_was_not_met_stands_beside_the_run() {
 
 #[test]
 fn nothing_is_larger_than_its_slide_and_what_is_left_out_is_counted() {
-    let table = format!("NAME    {}\n", "wide   ".repeat(40)).repeat(100);
+    let table = format!("name    {}\n", "wide   ".repeat(40)).repeat(100);
     let long = Command { assumed: vec!["much ".repeat(200)], ..command(&"x".repeat(5_000), &table) };
     let deck =
         deck(&"Many words. ".repeat(200), [vec![long; 2], vec![command("echo a", &"ä ".repeat(300)); 9]].concat());
@@ -73,4 +73,19 @@ fn of_many_tables_the_first_and_the_last_stay_whole() {
     let tables: String = (1..=9).map(|round| format!("NAME   READY\na      {round}\nb      {round}\n")).collect();
     let slides = slides(&deck("", vec![command("watch kubectl get pods", &tables)]));
     assert!(slides[0].contains("b      1\n… 7 more tables …\nNAME   READY\na      9\n"), "{}", slides[0]);
+}
+
+#[test]
+fn prose_is_read_as_a_whole_and_hidden_answers_are_notes() {
+    let entries = vec![Entry::Command(command("echo a", "a"))];
+    let terminal = Part::Terminal(Terminal { prefixes: ["    ".into(), "    ".into()], entries });
+    let below = "\n    It is [short][s].\n\n<details>\n\nA secret.\n\n</details>\n\n[s]: https://example.org\n";
+    let parts = vec![Part::Text("1.  Think.\n2.  Type <name>:\n".into()), terminal, Part::Text(below.into())];
+    let slides = slides(&Deck::of(&Lesson { parts, ..Lesson::default() }, None, &Fonts::default()));
+    let (slide, notes) = slides[0].split_once("<!--").unwrap();
+    assert!(
+        slide.contains("\nType &lt;name>:\n") && slide.contains("\nIt is short.\n") && !slide.contains("secret"),
+        "{slide}"
+    );
+    assert!(notes.contains("Think.") && notes.contains("A secret."), "{notes}");
 }

@@ -5,7 +5,7 @@ pub(super) mod sources;
 use std::path::{Path, PathBuf};
 
 use ::book::figures::figures;
-use ::book::site::{Chapter, Overview, REVIEW, Site};
+use ::book::site::{Chapter, Overview, Site};
 use ::book::{pictures, review};
 use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
@@ -103,8 +103,8 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     }
     let written = output.finish();
     print(&format!("written       {}\n", args.out.join("index.html").display()));
-    if site.needs_review() {
-        print(&format!("to review     {}\n", args.out.join(REVIEW).display()));
+    if let Some(name) = site.review_file() {
+        print(&format!("to review     {}\n", args.out.join(name).display()));
     }
     let has_assumptions = site.chapters.iter().any(|chapter| !chapter.lesson.assumed.is_empty());
     Ok(args.common.strict.exit_code(terminal::report(&written).max(code), has_assumptions))

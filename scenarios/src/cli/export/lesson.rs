@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use ::book::deck::Deck;
+use ::book::deck::{self, Deck};
 use ::book::review;
 use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
@@ -30,12 +30,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
         (Some(path), Some("md" | "pdf")) => path.to_owned(),
         (Some(path), _) => return Err(format!("{} ends with neither .md nor .pdf, and is no folder", path.display())),
     };
-    let found = review::text(&lesson);
-    match is_terminal(&path) {
-        _ if found.is_empty() => {}
-        true => write_stderr(&found),
-        false => print(&format!("to review     {}\n{found}", lesson.name)),
-    }
+    report(&lesson, &path);
     let is_pdf = path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("pdf"));
     let charts = (lesson.end > 0).then(|| Sections::of(run)).transpose().map_err(|error| error.to_string())?;
     let deck = Deck::of(&lesson, charts.as_ref(), &Drawings::with_fonts(fonts)?.theme.fonts);
@@ -71,6 +66,13 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
     }
     let beside = || outputs::within(path.parent().unwrap_or(Path::new("")), &format!("{}.pdf", stem(&path)));
     files.insert(usize::from(!is_pdf), (if is_pdf { path.clone() } else { beside()? }, pdf));
+    // Only a file that the user has named may be one of the user's.
+    for (path, _) in files.iter().take(2).filter(|(path, _)| Some(path.as_path()) != named) {
+        if std::fs::read(path).is_ok_and(|content| !deck::is_unchanged(&content)) {
+            let help = "help: move it, or name another file with -o";
+            return Err(format!("{} was written or changed by something other than wavetank\n{help}", path.display()));
+        }
+    }
     let mut written = write_all(run, files, fonts)?;
     // The charts are named by their folder.
     if written.len() > 2 {
@@ -78,6 +80,17 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
         written.push(path.with_extension(""));
     }
     Ok(written)
+}
+
+/// Prints what the author should look at.
+fn report(lesson: &Lesson, path: &Path) {
+    let stopped = lesson.error.iter().map(|error| review::line("stopped", error));
+    let found = stopped.collect::<String>() + review::text(lesson).as_str();
+    match is_terminal(path) {
+        _ if found.is_empty() => {}
+        true => write_stderr(&found),
+        false => print(&format!("to review     {}\n{found}", lesson.name)),
+    }
 }
 
 /// Writes no file unless all may be written.
@@ -97,6 +110,7 @@ pub(super) fn markdown(
     path: &Path,
     charts: &[Picture],
 ) -> Result<(String, Vec<PathBuf>), String> {
+    report(lesson, path);
     let source = run.script().filter(|script| script.exists() && !is_terminal(path));
     let folder = source.as_deref().and_then(Path::parent);
     let (pictures, warnings) = folder.map(|folder| ::book::pictures::find(lesson, folder, None)).unwrap_or_default();
