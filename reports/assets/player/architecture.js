@@ -6,11 +6,27 @@
 
 /** @typedef {[at: number, sentence: string, isImpulse: boolean]} FilmStep The instant is in microseconds. */
 /** @typedef {[layer: number, isOfStep: boolean, tag: string, attributes: Record<string, string>, text: string, way: string]} FilmShape */
-/** @typedef {{ root: Record<string, string>, shapes: FilmShape[], cuts: number[][] }} FilmReel Each cut names the shapes that come or go. */
-/** @typedef {{ first: number, steps: FilmStep[], reels: [wide: FilmReel, narrow: FilmReel] }} FilmPart */
+/**
+ * @typedef {object} FilmReel The frames in one layout.
+ * @property {Record<string, string>} root The attributes of the SVG element.
+ * @property {FilmShape[]} shapes
+ * @property {number[][]} cuts For each frame, the shapes that come or go.
+ */
+/**
+ * @typedef {object} FilmPart
+ * @property {number} first The place of its first step.
+ * @property {FilmStep[]} steps
+ * @property {[wide: FilmReel, narrow: FilmReel]} reels They begin with the frame before the first step.
+ */
+/**
+ * @typedef {object} FilmClock
+ * @property {number} at
+ * @property {boolean} follows Whether it shows the present of a running cluster.
+ * @property {boolean} playing
+ */
 /**
  * @typedef {object} FilmHost The rest of the page.
- * @property {{ at: number, follows: boolean, playing: boolean }} clock
+ * @property {FilmClock} clock
  * @property {(at: number) => void} goTo Stops the clock at an instant.
  * @property {() => void} redraw
  * @property {(at: number) => string} secondsText

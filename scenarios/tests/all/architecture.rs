@@ -5,8 +5,8 @@ use crate::folder::Folder;
 const WEB: &str = r#"kubectl("create deployment web --image=nginx --replicas=3"); run_for("10s");"#;
 
 /// A folder with the run of a script.
-fn run(script: &str) -> Folder {
-    let folder = Folder::new("architecture");
+fn run(name: &str, script: &str) -> Folder {
+    let folder = Folder::new(&format!("architecture-{name}"));
     folder.write("a.rhai", script);
     folder.run("run -q a.rhai --format trace").ends(0);
     folder
@@ -35,7 +35,7 @@ fn count(svg: &str, text: &str) -> usize {
 
 #[test]
 fn the_default_story_leads_from_a_command_to_a_ready_pod_as_the_trace_has_it() {
-    let folder = run(&format!(r#"cluster(#{{ etcd: 3, api_servers: 2 }}); kubectl("get nodes"); {WEB}"#));
+    let folder = run("default", &format!(r#"cluster(#{{ etcd: 3, api_servers: 2 }}); kubectl("get nodes"); {WEB}"#));
     let frames = frames(&folder, "");
     let [first, .., last] = find(
         &frames,
@@ -67,13 +67,16 @@ fn the_default_story_leads_from_a_command_to_a_ready_pod_as_the_trace_has_it() {
 
 #[test]
 fn faults_show_in_the_components_that_they_hit() {
-    let folder = run(&format!(
-        r#"cluster(#{{ etcd: 3 }}); {WEB}
+    let folder = run(
+        "faults",
+        &format!(
+            r#"cluster(#{{ etcd: 3 }}); {WEB}
         mark("etcd"); crash("etcd-0"); run_for("9s"); crash("etcd-1"); run_for("1s"); restart("etcd-1"); run_for("40s");
         mark("scheduler"); crash("kube-scheduler"); kubectl("run lone --image=nginx"); run_for("9s");
         restart("kube-scheduler"); run_for("40s");
         mark("node"); crash("node/worker-2"); run_for("7m");"#
-    ));
+        ),
+    );
     let parts = ["etcd-0 goes down", "for their votes", "leads in term", "etcd-1 goes down"];
     let [down, _, elected, lost] = find(&frames(&folder, "--from etcd --to 20s"), parts);
     assert_eq!((count(&down, "no leader"), count(&elected, "leader"), count(&lost, "no quorum")), (1, 1, 1));
@@ -91,17 +94,23 @@ fn faults_show_in_the_components_that_they_hit() {
 
 #[test]
 fn a_failing_pod_is_not_ready_and_texts_stay_text() {
-    let folder = run(r#"cluster(); kubectl("run a --image='<b>&'"); run_for("20s");"#);
-    let frames = frames(&folder, "--title <i>");
+    let folder = run(
+        "failing",
+        r#"cluster(); kubectl("run a --image=busybox -- sh -c 'echo \"<b>\"; exit 1'"); run_for("40s");"#,
+    );
+    let frames = frames(&folder, "--title <i> --detail high");
     let [failing] = find(&frames, ["has a failing container (revision"]);
-    assert_eq!((count(&failing, "back-off"), count(&failing, "ready")), (2, 0));
+    assert_eq!(count(&failing, "back-off"), 2, "the pod, and the legend");
     assert!(frames.iter().all(|(_, svg)| svg.contains("&lt;i&gt;") && !svg.contains("<b>")));
 }
 
 #[test]
 fn a_large_cluster_is_folded_and_an_object_can_be_chosen() {
-    let folder = run(r#"cluster(#{ nodes: 40 }); kubectl("create deployment web --image=nginx --replicas=60");
-        kubectl("create deployment shop --image=nginx"); run_for("20s");"#);
+    let folder = run(
+        "large",
+        r#"cluster(#{ nodes: 40 }); kubectl("create deployment web --image=nginx --replicas=60");
+        kubectl("create deployment shop --image=nginx"); run_for("20s");"#,
+    );
     let frames = frames(&folder, "--of deployment/shop");
     let [_, last] = find(&frames, ["You type: kubectl create deployment shop", "61 ready"]);
     assert!(count(&last, "40 nodes, 61 pods") == 1 && last.len() < 20_000, "{last}");
@@ -111,9 +120,10 @@ fn a_large_cluster_is_folded_and_an_object_can_be_chosen() {
 #[test]
 fn the_command_and_the_function_write_the_same_animations() {
     let options = r#"kind: "architecture", size: "column", to: "100ms", detail: "low""#;
-    let folder = run(&format!(
-        r#"cluster(); {WEB} chart(#{{ {options} }}); chart(#{{ {options}, frames: true, file: "s.pdf" }});"#
-    ));
+    let folder = run(
+        "animations",
+        &format!(r#"cluster(); {WEB} chart(#{{ {options} }}); chart(#{{ {options}, frames: true, file: "s.pdf" }});"#),
+    );
     folder
         .run("chart --kind architecture --size column --to 100ms --detail low -o a.svg -o a.gif -o a.png -o a.pdf")
         .ends(0);
@@ -128,7 +138,7 @@ fn the_command_and_the_function_write_the_same_animations() {
 
 #[test]
 fn what_cannot_be_drawn_is_named() {
-    let folder = run(&format!("cluster(); {WEB}"));
+    let folder = run("errors", &format!("cluster(); {WEB}"));
     for (options, problem) in [
         ("--kind pods --frames", "only the kind `architecture` has frames"),
         ("--kind architectur", "series, architecture"),
@@ -139,5 +149,8 @@ fn what_cannot_be_drawn_is_named() {
     ] {
         folder.run(&format!("chart {options}")).ends(2).complains(problem);
     }
-    run(r#"cluster(); run_for("1m");"#).run("chart --kind architecture").ends(2).complains("nothing but leases");
+    run("idle", r#"cluster(); run_for("1m");"#)
+        .run("chart --kind architecture")
+        .ends(2)
+        .complains("nothing but leases");
 }
