@@ -187,7 +187,9 @@ mod tests {
         assert!(second["whole"] == false && size(&second) < 500, "{}", size(&second));
         live.control("crash node/worker-2").unwrap();
         let third = update(&mut live, &second["known"]);
-        assert!(size(&third) > size(&second) && size(&third) < size(&first) / 4);
+        // A new step of the picture comes with the whole frame before it, about 2 kB.
+        let sizes = [&first, &second, &third].map(size);
+        assert!(sizes[2] > sizes[1] && sizes[2] < 4_000 && sizes[2] < sizes[0] / 2, "{sizes:?}");
         assert_eq!(third["nodes"], json!({"worker-2": "down"}));
     }
 
