@@ -1,4 +1,5 @@
-//! Opens the site of a bundled lesson in a headless browser, as a laptop and as a phone. `tests/browser/run.sh` runs it.
+//! Opens the site of a bundled lesson in a headless browser, as a laptop and as a phone. `tests/browser/run.sh` runs
+//! it.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -74,7 +74,8 @@ pub(crate) fn convert(pieces: &[Piece<'_>], known: Known<'_>) -> Html {
         if paragraph.sort == Sort::FrontMatter {
             continue;
         } else if is_heading || paragraph.is_question() {
-            // Choices, a manifest or a sentence with a colon between a question and its commands belong to the question.
+            // Choices, a manifest or a sentence with a colon between a question and its commands belong to the
+            // question.
             let belongs = |it: &Paragraph| matches!(it.sort, Sort::List | Sort::Other) || it.words.ends_with(':');
             let next =
                 blocks.as_slice().iter().take(QUESTION_BLOCKS).position(|it| !it.2.is_empty() || !belongs(&it.1));

@@ -126,6 +126,12 @@ pub(crate) fn words(events: &[Event<'_>]) -> String {
     words.trim().to_owned()
 }
 
+/// A clause as a sentence.
+pub(crate) fn sentence(clause: &str) -> String {
+    let mut letters = clause.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
+}
+
 /// The title of a lesson, whether its text has it as a heading, and its first sentences.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Opening {

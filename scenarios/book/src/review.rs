@@ -5,6 +5,7 @@ use std::fmt::Write;
 use artifacts::lesson::{Command, Ending, Expected, Lesson, Verdict};
 use wavetank_reports::markup::escaped;
 
+use crate::prose::sentence;
 use crate::terminal;
 
 /// Maximum number of findings of a lesson in a terminal.
@@ -119,12 +120,6 @@ pub(crate) fn html(lesson: &Lesson, page: &str) -> String {
     let untyped: String = lesson.untyped.iter().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
     out.extend((!untyped.is_empty()).then(|| format!("<h3>Not typed</h3>\n<ul>\n{untyped}</ul>\n")));
     out
-}
-
-/// A clause as a sentence.
-pub(crate) fn sentence(clause: &str) -> String {
-    let mut letters = clause.chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
 }
 
 /// The beginning of a text, on one line.

@@ -1,4 +1,5 @@
-//! A block of commands as HTML: each output under its command, with what failed, was assumed, or was expected otherwise.
+//! A block of commands as HTML: each output under its command, with what failed, was assumed, or was expected
+//! otherwise.
 
 use std::fmt::Write;
 
@@ -6,7 +7,7 @@ use artifacts::lesson::{Command, Ending, Entry, Expected, Terminal, Verdict};
 use wavetank_reports::markup::escaped;
 
 use crate::highlight;
-use crate::review::sentence;
+use crate::prose::sentence;
 
 /// The commands with their results.
 pub(crate) fn html(terminal: &Terminal) -> String {

@@ -1,4 +1,5 @@
-//! The paragraphs between the terminals of a lesson. The text is read as a whole, as a list may go on behind a terminal.
+//! The paragraphs between the terminals of a lesson. The text is read as a whole, as a list may go on behind a
+//! terminal.
 
 use artifacts::lesson::{Lesson, Part};
 use pulldown_cmark::{Event, Tag};

@@ -25,8 +25,8 @@ use self::measures::{
     BLOCK_FRAME, COLUMNS, CONTENT_HEIGHT, PROSE_GAP, PROSE_LINE, PROSE_SIZE, ROW, SIDE_COLUMNS, SIDE_TITLE,
 };
 use self::rows::{Row, printable};
+use crate::prose::sentence;
 use crate::prose::{self, Paragraph, Sort};
-use crate::review::sentence;
 use crate::sections::{Section, sections};
 
 /// Maximum number of lines of prose above a terminal; the rest is in the notes.
