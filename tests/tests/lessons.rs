@@ -8,6 +8,7 @@ use wavetank_reports::canvas::Scene;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, Theme};
 
+const SECOND: u64 = 1_000_000_000;
 const WEB: &str = r#"cluster(#{ nodes: 3 }); kubectl("create deployment web --image=nginx:1.25 --replicas=3");
     wait("deployment/web", "Available");"#;
 
@@ -32,7 +33,7 @@ pub fn check(path: &Path, run: &Run) -> String {
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let scenes = Size::ALL.map(|size| (size, sections.whole(size, &Theme::light())));
     for (size, scene) in &scenes {
-        assert!(!scene.title.contains(name), "{name}: {}", scene.title);
+        assert!(scene.title.contains(' ') && !scene.title.starts_with(name), "{name}: {}", scene.title);
         is_tidy(scene, *size, name);
     }
     let heading = scenes[0].1.description.split(" Simulated time").next().unwrap_or_default();
@@ -83,7 +84,6 @@ fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
 
 #[test]
 fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
-    const SECOND: u64 = 1_000_000_000;
     let run = run(&format!(
         r#"{WEB} run_for(`${{((10.0 - seconds()) * 1000.0).to_int() + 1}}ms`); mark("🔥 more");
         kubectl("scale deployment web --replicas=5"); run_for("10s"); kubectl("get pods"); run_for("10s");"#
@@ -99,6 +99,14 @@ fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
         is_tidy(&scene, size, "scale");
     }
     assert!(texts(&sections.whole(Size::Slide, &Theme::light())).contains(&"more"));
+}
+
+#[test]
+fn a_section_that_only_reads_while_a_fault_lasts_has_no_chart() {
+    let run = run(&format!(r#"{WEB} crash("node/worker-1"); run_for("2m"); kubectl("get pods"); run_for("1m");"#));
+    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
+    let findings = [(0, 100), (100, 150)].map(|(from, to)| sections.finding(from * SECOND, to * SECOND).is_some());
+    assert_eq!(findings, [true, false]);
 }
 
 #[test]

@@ -17,6 +17,27 @@ impl Fonts {
         if kept == 0 { start } else { format!("{}…", start.trim_end()) }
     }
 
+    /// Words in at most `most` lines that are no wider than `width`; the last line is shortened if necessary.
+    pub(crate) fn wrap(
+        &self,
+        words: impl IntoIterator<Item = String>,
+        width: f64,
+        (size, weight): (f64, Weight),
+        most: usize,
+    ) -> Vec<String> {
+        let mut lines: Vec<String> = Vec::new();
+        for word in words {
+            let is_full = lines.len() >= most;
+            match lines.last_mut() {
+                Some(last) if is_full || self.text_width(&format!("{last} {word}"), size, weight) <= width => {
+                    *last += &format!(" {word}")
+                }
+                _ => lines.push(word),
+            }
+        }
+        lines.iter().map(|line| self.shorten_end(line, width, size, weight)).collect()
+    }
+
     /// The text, or its start and end around an ellipsis, no wider than `width`. Pod names differ at their end.
     pub fn shorten_middle(&self, text: &str, width: f64, size: f64, weight: Weight) -> String {
         let text = one_line(text);

@@ -103,7 +103,7 @@ pub(super) fn with_effects(facts: &Facts, (start, end): Period) -> Period {
     )
 }
 
-/// The periods that are cut out: the few that are longer than everything else together, and in which nothing is `busy`.
+/// The periods that are cut out: the few in which nothing is `busy`, and that are half as long as all the rest.
 pub(super) fn idle(mut busy: Vec<Period>, (start, end): Period) -> Vec<Period> {
     const CUTS: usize = 3;
     busy.sort_unstable();
@@ -115,10 +115,12 @@ pub(super) fn idle(mut busy: Vec<Period>, (start, end): Period) -> Vec<Period> {
         at = at.max(period.1);
     }
     gaps.sort_unstable_by_key(|gap| (std::cmp::Reverse(gap.1 - gap.0), gap.0));
-    gaps.retain(|gap| gap.1 - gap.0 > 20 * SECOND);
+    gaps.retain(|gap| gap.1 - gap.0 > 8 * SECOND);
     let rest = |cuts: usize| (end - start) - gaps[..cuts].iter().map(|gap| gap.1 - gap.0).sum::<u64>();
-    let cuts =
-        (1..=CUTS.min(gaps.len())).rev().find(|cuts| gaps[cuts - 1].1 - gaps[cuts - 1].0 > rest(*cuts)).unwrap_or(0);
+    let cuts = (1..=CUTS.min(gaps.len()))
+        .rev()
+        .find(|cuts| gaps[cuts - 1].1 - gaps[cuts - 1].0 > rest(*cuts) / 2)
+        .unwrap_or(0);
     let air = (rest(cuts) / 8).max(SECOND);
     let mut cut: Vec<Period> = gaps[..cuts].iter().map(|gap| (gap.0 + air, gap.1 - air / 3)).collect();
     cut.sort_unstable();
@@ -130,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_gap_that_is_longer_than_all_the_rest_is_cut_out() {
+    fn only_a_gap_that_would_fill_much_of_the_chart_is_cut_out() {
         let seconds = |periods: &[Period]| periods.iter().map(|(start, end)| (start * SECOND, end * SECOND)).collect();
         let cut = idle(seconds(&[(0, 10), (910, 924)]), (0, 924 * SECOND));
         assert_eq!(cut, [(13 * SECOND, 909 * SECOND)]);

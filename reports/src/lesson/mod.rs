@@ -74,6 +74,12 @@ impl Lessons {
         findings::headline(&self.facts, &found, asked).0
     }
 
+    /// The instant at which the chart of the whole run begins: after its set-up. [ns]
+    pub fn start(&self) -> u64 {
+        let (found, asked) = self.lesson(None, None);
+        Frame::of_run(&self.facts, &found, asked, (false, false)).shown.0
+    }
+
     /// The chart between two instants. It chooses the ends that are not given. [ns]
     pub fn scene(&self, from: Option<u64>, to: Option<u64>, look: &Look, theme: &Theme) -> Scene {
         let (found, asked) = self.lesson(from, to);
@@ -113,7 +119,10 @@ impl Lessons {
         }
         let asked = frame::with_effects(&self.facts, self.asked(Some(from), Some(to)));
         let found = findings::of(&self.facts, asked, false);
-        found.iter().any(Finding::is_worth_a_chart).then_some((found, asked))
+        let is_worth = |finding: &Finding| {
+            finding.is_worth_a_chart() && (finding.topic.is_measured() || self.facts.is_eventful(asked))
+        };
+        found.iter().any(is_worth).then_some((found, asked))
     }
 
     /// Draws with fewer and fewer rows until the chart fits into its place.

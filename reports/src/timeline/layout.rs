@@ -148,11 +148,19 @@ impl<'a> Plan<'a> {
             if words.is_empty() {
                 continue;
             }
-            let size = self.text(part);
-            let content = self.theme.fonts.shorten_end(words, room, size, weight);
-            let baseline = self.y + size;
-            self.scene.text(Text { content, x: self.margin, baseline, anchor: Anchor::Start, size, weight, color });
-            self.y += size * 1.35;
+            let fonts = &self.theme.fonts;
+            // On a slide, a title may be a sentence.
+            let is_long = self.theme.compact && fonts.text_width(words, self.text(part), weight) > room;
+            let size = self.text(if is_long { part * 0.72 } else { part });
+            let lines = match is_long {
+                true => fonts.wrap(words.split_whitespace().map(str::to_owned), room, (size, weight), 3),
+                false => vec![fonts.shorten_end(words, room, size, weight)],
+            };
+            for content in lines {
+                let baseline = self.y + size;
+                self.scene.text(Text { content, x: self.margin, baseline, anchor: Anchor::Start, size, weight, color });
+                self.y += size * 1.35;
+            }
         }
         self.y += self.size(0.5);
     }
@@ -209,8 +217,8 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// The periods in which a pod was not ready yet, a component was down or a fault lasted, in order of time and apart.
-/// They are not cut out: the reader waits as the user did.
+/// The periods in which a pod was not ready yet, a component was down or waited for its lease, or a fault lasted, in
+/// order of time and apart. They are not cut out: the reader waits as the user did.
 fn waits(timeline: &Timeline) -> Vec<(u64, u64)> {
     let waits = |segment: &&Segment| segment.start < segment.end && segment.state.is_on_its_way();
     let segments = timeline.pods.iter().flat_map(|pod| &pod.segments).filter(waits);
@@ -218,7 +226,11 @@ fn waits(timeline: &Timeline) -> Vec<(u64, u64)> {
     let outages = outages.filter(|span| span.start < span.end).map(|span| (span.start, span.end));
     let faults = timeline.bands.iter().filter(|band| band.start < band.end).map(|band| (band.start, band.end));
     let segments = segments.map(|segment| (segment.start, segment.end));
-    let mut all: Vec<(u64, u64)> = segments.chain(outages).chain(faults).collect();
+    let leases = timeline.lanes.iter().flat_map(|lane| lane.ticks.windows(2));
+    let leases = leases
+        .filter(|pair| pair[0].label == "started" && pair[1].label == "leads")
+        .map(|pair| (pair[0].at, pair[1].at));
+    let mut all: Vec<(u64, u64)> = segments.chain(outages).chain(faults).chain(leases).collect();
     all.sort_unstable();
     let mut apart: Vec<(u64, u64)> = Vec::new();
     for (start, end) in all {

@@ -239,7 +239,8 @@ mod tests {
 
     #[test]
     fn letters_that_no_font_has_are_named() {
-        let run = run("cluster(); mark(\"扩容 Масштаб Κλιμάκωση\"); mark(\"تحجيم\"); run_for(\"1s\");");
+        let run =
+            run("cluster(); mark(\"扩容 Масштаб Κλιμάκωση\"); run_for(\"1s\"); mark(\"تحجيم\"); run_for(\"1s\");");
         let drawings = Drawings::default();
         drawings.svg(&run, "x").unwrap();
         assert_eq!(drawings.warnings(), Vec::<String>::new());

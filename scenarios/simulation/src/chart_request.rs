@@ -232,7 +232,7 @@ impl Request {
         };
         let mut known = self.known(run, title, scope.as_ref())?;
         let marks = &known.timeline.marks;
-        let (from, to) = (moment(self.from.as_deref(), marks)?, moment(self.to.as_deref(), marks)?);
+        let (mut from, to) = (moment(self.from.as_deref(), marks)?, moment(self.to.as_deref(), marks)?);
         let mut title = self.title.clone();
         if let (true, Some(log)) = (is_story, &log) {
             known.story = self.story(log, scope.as_ref(), from)?;
@@ -242,7 +242,10 @@ impl Request {
         } else if title.is_none() && self.detail != Detail::High {
             title = Some(match kind {
                 Kind::Timeline | Kind::Pods | Kind::Replicas if self.lanes.is_empty() => {
-                    lessons(run)?.finding(from, to)
+                    let lessons = lessons(run)?;
+                    let finding = lessons.finding(from, to);
+                    from = from.or_else(|| to.is_none().then(|| lessons.start()));
+                    finding
                 }
                 _ => subject(kind).to_owned(),
             });

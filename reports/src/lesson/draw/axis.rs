@@ -78,17 +78,19 @@ impl Plan<'_> {
         for (x, _) in self.ticks() {
             self.scene.line((x, top), (x, bottom), 1.0, self.theme.grid);
         }
+        for (_, x) in self.axis.windows.iter().skip(1) {
+            self.scene.rectangle(Area::new(x - BREAK * 0.7, top, x - BREAK * 0.3, bottom), self.theme.grid);
+        }
     }
 
-    /// Draws the axis below the rows, and the breaks across them. Returns the top of what follows.
-    pub(super) fn time_labels(&mut self, top: f64, bottom: f64) -> f64 {
+    /// Draws the axis below the rows, with its breaks. Returns the top of what follows.
+    pub(super) fn time_labels(&mut self, bottom: f64) -> f64 {
         let (theme, middle) = (self.theme, bottom + self.size * 0.95);
         self.scene.line((self.axis.left, bottom), (self.axis.right, bottom), 1.0, theme.line);
         for x in self.axis.windows.iter().skip(1).map(|window| window.1).collect::<Vec<_>>() {
             let (left, right) = (x - BREAK * 0.7, x - BREAK * 0.3);
             self.scene.rectangle(Area::new(left, bottom - 2.0, right, bottom + 2.0), theme.background);
             for x in [left, right] {
-                self.scene.line((x, top), (x, bottom - 6.0), 1.0, theme.line);
                 self.scene.line((x + 3.0, bottom - 6.0), (x - 3.0, bottom + 6.0), 2.0, theme.muted);
             }
         }

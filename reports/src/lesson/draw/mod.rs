@@ -95,7 +95,7 @@ fn lay_out(chart: &Chart, theme: &Theme, unit: f64, names_above: bool) -> Scene 
         }
     }
     plan.measure(bottom, measured);
-    let y = plan.time_labels(top, measured);
+    let y = plan.time_labels(measured);
     let y = plan.legend(y);
     plan.scene.instants = plan.axis.instants();
     plan.scene.limit_hints(HINTS);
@@ -191,18 +191,7 @@ impl Plan<'_> {
 
     /// The lines of a text: at most `most`, of which the last is shortened.
     fn wrapped(&self, text: &str, room: f64, (size, weight): (f64, Weight), most: usize) -> Vec<String> {
-        let fonts = &self.theme.fonts;
-        let mut lines: Vec<String> = Vec::new();
-        for word in words::units(&text.chars().take(400).collect::<String>()) {
-            let is_full = lines.len() >= most;
-            match lines.last_mut() {
-                Some(last) if is_full || fonts.text_width(&format!("{last} {word}"), size, weight) <= room => {
-                    *last += &format!(" {word}")
-                }
-                _ => lines.push(word),
-            }
-        }
-        lines.iter().map(|line| fonts.shorten_end(line, room, size, weight)).collect()
+        self.theme.fonts.wrap(words::units(&text.chars().take(400).collect::<String>()), room, (size, weight), most)
     }
 
     /// Returns the top of what follows.

@@ -88,6 +88,16 @@ impl Facts {
         self.outages.iter().filter(move |outage| outage.injected && within(outage.period.0, period))
     }
 
+    /// Whether anything changed in a period, or a command suffered from an outage. That one lasts is not enough.
+    pub fn is_eventful(&self, period: Period) -> bool {
+        let mut edges = self.outages.iter().flat_map(|outage| [outage.period.0, outage.period.1, outage.resumed]);
+        let mut noticed = self.components.iter().flat_map(|component| &component.not_ready);
+        self.commands_in(period).iter().any(|command| command.changes || command.failed() || command.hung())
+            || edges.any(|at| within(at, period))
+            || noticed.any(|not_ready| within(not_ready.0, period))
+            || self.own_workloads().any(|(_, workload)| workload.changes(period).next().is_some())
+    }
+
     pub fn is_api_server_down(&self, at: u64) -> bool {
         let is_server =
             |outage: &Outage| matches!(self.components[outage.component].part, Part::Process(Agent::ApiServer(_)));

@@ -291,7 +291,8 @@ impl Reader {
                 }
             }
             What::Pod { step: PodStep::ContainerStarted, detail } => {
-                if !self.started.entry(key.clone()).or_default().insert(detail.clone()) {
+                let is_first = self.started.entry(key.clone()).or_default().insert(detail.clone());
+                if !is_first {
                     self.note(key, |incidents| incidents.restarts.push(at));
                 }
             }

@@ -7,7 +7,7 @@ use protocol::client::Agent;
 
 use super::{Finding, Outcome, Topic};
 use crate::duration::{MILLISECOND, SECOND};
-use crate::lesson::facts::{Actor, Command, Deed, Facts, Pod, State, Workload};
+use crate::lesson::facts::{Actor, Command, Deed, Facts, Object, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, noun, time, times};
 use crate::lesson::{Period, within};
@@ -206,11 +206,15 @@ fn failed(command: &Command) -> Option<Finding> {
 fn drained(command: &Command, period: Period) -> Option<Finding> {
     let node = command.writes.iter().find(|write| write.kind == Kind::Node).map(|write| &*write.key.name);
     let node = node.or(command.operands.first().map(String::as_str)).filter(|_| command.verb == "drain")?;
-    let refused = command.refusals.iter().filter(|refusal| refusal.eviction && refusal.code == 429).count();
+    let refused = command
+        .refusals
+        .iter()
+        .filter(|refusal| refusal.eviction && refusal.code == 429 && refusal.at < period.1)
+        .count();
     let evicted = command.writes.iter().filter(|write| write.deletes).count();
     let end = command.end.min(period.1);
     let took = time(end - command.start);
-    let (weight, text) = match (refused, command.code) {
+    let (weight, text) = match (refused, command.code.filter(|_| command.end <= period.1)) {
         (0, Some(0)) => (57, format!("Draining {node} evicts {} in {took}", count(evicted, "pod"))),
         (0, _) => return None,
         (_, Some(0)) => {
@@ -241,6 +245,27 @@ fn deleted(facts: &Facts, command: &Command, period: Period) -> Option<Finding> 
     let took = format!("{name} gone {} after {}", time(gone - start), command.name());
     if write.kind != Kind::Namespace {
         return (gone - start > REACTION).then(|| finding(took, 36, gone).ending(Outcome::Gone));
+    }
+    // Finalizers keep an object, and with it its namespace, until something removes them.
+    let writes =
+        facts.changes((start + 1, gone)).flat_map(|later| later.writes.iter().map(move |other| (later, other)));
+    let mut releases =
+        writes.filter(|(_, other)| other.key.namespace == write.key.name && !other.deletes).filter(|(_, other)| {
+            let is_released = |object: &Object| object.gone.is_some_and(|at| at.abs_diff(other.at) < REACTION / 10);
+            facts
+                .objects
+                .iter()
+                .any(|object| object.kind == other.kind && object.key == other.key && is_released(object))
+        });
+    if let Some((later, held)) = releases.next() {
+        let text = format!(
+            "{name} is terminating for {}, until {} releases {} {}",
+            time(gone - start),
+            later.name(),
+            noun(held.kind),
+            held.key.name
+        );
+        return Some(finding(text, 60, gone));
     }
     let inside = facts.workloads.iter().enumerate().filter(|(_, workload)| workload.key.namespace == write.key.name);
     let pods: usize = inside.clone().map(|(_, workload)| workload.pods_in((start, gone)).count()).sum();

@@ -59,6 +59,14 @@ pub(super) enum Topic {
     Watches,
 }
 
+impl Topic {
+    /// Whether it is a quantity, beside which single steps are noise.
+    pub fn is_measured(self) -> bool {
+        use Topic::{Autoscaler, Database, Latency, Memory, Placement, Traffic, Watches};
+        matches!(self, Autoscaler | Database | Latency | Memory | Placement | Traffic | Watches)
+    }
+}
+
 /// How a command has left what it named.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
@@ -138,8 +146,8 @@ pub(super) fn clean_up(facts: &Facts, found: &[Finding], period: Period) -> Opti
     let is_clean_up = |finding: &Finding| {
         let is_tidying = |command: &Command| match command.verb.as_str() {
             "delete" => command.writes.iter().all(|write| write.kind.definition().is_none()),
-            "label" | "uncordon" | "taint" | "defrag" => command.start > finding.period.1,
-            _ => false,
+            "label" | "uncordon" | "taint" => command.start > finding.period.1,
+            _ => command.tool == "etcdctl",
         };
         finding.outcome == Outcome::Gone && facts.changes((finding.period.0, period.1)).all(is_tidying)
     };

@@ -15,11 +15,16 @@ use crate::lesson::{Period, overlap, within};
 
 /// Limit on the outages that are looked at.
 const OUTAGES: usize = 200;
+/// With faults at more instants than this, none is looked at by itself.
+const SINGLE: usize = 6;
 /// Clients have reconnected this long after an API server is back. [ns]
 const RECONNECTED: u64 = 30 * SECOND;
 
 pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
     let outages = facts.outages.iter().filter(|outage| outage.period.0 < period.1 && outage.resumed >= period.0);
+    if let Some(summary) = many(facts, period) {
+        return vec![summary];
+    }
     let outages: Vec<&Outage> = outages.take(OUTAGES).collect();
     let together = |one: &&Outage, other: &&Outage| one.period == other.period && one.what == other.what;
     let mut found = Vec::new();
@@ -48,6 +53,29 @@ pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
         found.extend(own.into_iter().map(|finding| Finding { components: components.clone(), ..finding }));
     }
     found
+}
+
+/// So many faults that no effect can be put down to one of them.
+fn many(facts: &Facts, period: Period) -> Option<Finding> {
+    let mut starts: Vec<u64> = facts.faults(period).map(|outage| outage.period.0).collect();
+    let faults = starts.len();
+    starts.dedup();
+    let (start, end) = (*starts.first().filter(|_| starts.len() > SINGLE)?, period.1);
+    let short = |workload: &Workload| -> u64 {
+        workload.unsettled.iter().map(|unsettled| unsettled.1.min(end).saturating_sub(unsettled.0.max(start))).sum()
+    };
+    let running = facts.own_workloads().filter(|(_, workload)| workload.ready_at(start.saturating_sub(1)) > 0);
+    let worst = running.min_by_key(|(_, workload)| Reverse(short(workload)));
+    let effect = match worst {
+        None => String::new(),
+        Some((_, workload)) if short(workload) == 0 => ": all pods stay ready".to_owned(),
+        Some((_, workload)) => {
+            let (name, fewest) = (workload.name(), workload.fewest_ready((start, end)));
+            format!(": {name} lacks pods for {}, with {fewest} ready at worst", time(short(workload)))
+        }
+    };
+    let text = format!("{} in {}{effect}", count(faults, "fault"), time(end - start));
+    Some(Finding::new(text, 85, Topic::Outage, (start, end)).about(worst.map(|one| one.0)))
 }
 
 /// `etcd-0 down`, `worker-1 and worker-2 without power`.
@@ -175,16 +203,12 @@ impl Hit<'_> {
             ),
             _ => (format!("{} fails", command.name()), 77),
         };
-        let direct = self
+        let mut direct = self
             .facts
             .commands_in((start, end))
             .iter()
             .filter(|other| other.tool == "etcdctl" && other.code == Some(0));
-        let works = if direct.into_iter().any(|other| self.facts.is_api_server_down(other.start)) {
-            ", etcdctl works"
-        } else {
-            ""
-        };
+        let works = if direct.any(|other| self.facts.is_api_server_down(other.start)) { ", etcdctl works" } else { "" };
         let (pods, places) = self.kept().unwrap_or_default();
         let running = match pods {
             0 => String::new(),
@@ -364,8 +388,9 @@ impl Hit<'_> {
     fn power_loss(&self) -> Option<Finding> {
         let (start, end) = self.period();
         let is_hit = |workload: &Workload| {
-            let down = workload.pods.iter().flat_map(|pod| &pod.states).filter(|(_, state)| *state == State::NodeDown);
-            down.into_iter().any(|(period, _)| period.0 == start)
+            let mut down =
+                workload.pods.iter().flat_map(|pod| &pod.states).filter(|(_, state)| *state == State::NodeDown);
+            down.any(|(period, _)| period.0 == start)
         };
         let mut hit: Vec<(usize, &Workload)> =
             self.facts.own_workloads().filter(|(_, workload)| is_hit(workload)).collect();
@@ -375,8 +400,16 @@ impl Hit<'_> {
         }
         let had = |workload: &Workload| workload.ready_at(start.saturating_sub(1));
         hit.shared_sort_by_key(|(_, workload)| workload.ready_at(start) * 1_000 / had(workload).max(1));
+        // While other nodes fail and return, single pods cannot be attributed.
+        let mut others = self
+            .facts
+            .faults((0, self.asked.1))
+            .filter(|other| !other.nodes.is_empty() && other.period != self.first.period);
+        let is_mixed = others.any(|other| overlap(other.period, (start, end)));
+        let goal =
+            |workload: &Workload| had(workload).max(if is_mixed { value_at(&workload.wanted, start) } else { 0 });
         let recovered = |workload: &Workload| {
-            let steps = workload.ready.iter().find(|step| step.0 > start && step.1 >= had(workload));
+            let steps = workload.ready.iter().find(|step| step.0 > start && step.1 >= goal(workload));
             steps.map(|step| step.0).filter(|at| *at <= self.asked.1)
         };
         let not_ready = self.facts.components[self.first.component].not_ready.iter().map(|period| period.0);
@@ -435,6 +468,10 @@ impl Hit<'_> {
         Some(match last {
             _ if hit.is_empty() => {
                 Finding { weight: 60, ..finding(format!("{noticed}; no pod is lost"), Topic::Outage) }
+            }
+            Some(last) if is_mixed => {
+                finding(format!("{noticed}; all pods are ready again after {}", time(last - start)), Topic::Outage)
+                    .measured()
             }
             Some(last) => {
                 let how = if last < end { "replaced" } else { "back" };

@@ -143,13 +143,13 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
         .own_workloads()
         .find(|(_, workload)| workload.pods.iter().any(|pod| pod.key.to_string() == line.subject))?;
     let (top, most) = peak(line, period)?;
-    let start = values(line, period).next()?.0;
+    let (start, first) = values(line, period).next()?;
     let pods = || workload.pods.iter().map(|pod| &pod.incidents);
     let evicted = pods().filter_map(|pod| pod.rejected.as_ref()).filter(|(at, _)| within(*at, period)).count();
     let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
     let grows = format!("{} grows to {} of memory", workload.name(), size(most));
     let (text, weight) = match (evicted, restarts) {
-        (0, 0) => (format!("{grows} in {}", time(top - start)), 53),
+        (0, 0) => (format!("{grows}, from {} {} earlier", size(first), time(top - start)), 53),
         (0, _) => (format!("{grows} and is restarted {}", times(restarts)), 88),
         _ => (format!("{grows} and is evicted {}", times(evicted)), 88),
     };
@@ -199,7 +199,7 @@ fn latency(facts: &Facts, period: Period) -> Option<Finding> {
     let lines = &facts.panel("apiserver_request_duration")?.lines;
     let line = lines.iter().find(|line| line.subject == "writes" && line.statistic == "p50")?;
     let (top, most) = peak(line, period)?;
-    let least = values(line, period).map(|point| point.1).min()?;
+    let least = line.values().min()?;
     let near = (top.saturating_sub(10 * SECOND), top + 10 * SECOND);
     let faults: Vec<_> =
         facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, near)).collect();

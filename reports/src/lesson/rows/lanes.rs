@@ -259,8 +259,8 @@ fn actor(choice: &Choice<'_>, actor: &Actor) -> Option<Offer> {
     let writing = choice.facts.changes(choice.frame.own).filter(|command| !command.writes.is_empty());
     let is_simple = choice.stated.first().is_some_and(|finding| finding.is_start()) && writing.count() == 1;
     let is_hit = |is_it: fn(Agent) -> bool| {
-        let outages = choice.facts.outages.iter().filter(|outage| overlap(outage.period, choice.frame.shown));
-        outages.into_iter().any(
+        let mut outages = choice.facts.outages.iter().filter(|outage| overlap(outage.period, choice.frame.shown));
+        outages.any(
             |outage| matches!(choice.facts.components[outage.component].part, Part::Process(agent) if is_it(agent)),
         )
     };

@@ -52,10 +52,8 @@ impl Choice<'_> {
         self.stated.iter().any(|finding| finding.topic == topic)
     }
 
-    /// Whether the title is about a quantity, beside which single steps are noise.
     fn is_measured(&self) -> bool {
-        use Topic::{Autoscaler, Database, Latency, Memory, Placement, Traffic, Watches};
-        matches!(self.topic, Some(Autoscaler | Database | Latency | Memory | Placement | Traffic | Watches))
+        self.topic.is_some_and(Topic::is_measured)
     }
 }
 

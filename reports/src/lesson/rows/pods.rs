@@ -61,7 +61,9 @@ impl<'a> Pods<'a> {
                 workload.changes((frame.own.0.saturating_sub(1), frame.own.1.min(frame.shown.1))).next().is_some();
             let importance = match rank {
                 Some(rank) => rank,
-                None if brief || workload.is_system() && !is_named => return None,
+                None if brief || workload.is_system() && !(is_named && choice.topic == Some(Topic::Command)) => {
+                    return None;
+                }
                 None if changes && !choice.is_measured() => {
                     4 - usize::from(is_named) - usize::from(facts.mentioned.contains(workload.name()))
                 }
