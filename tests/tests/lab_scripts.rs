@@ -65,10 +65,11 @@ fn every_script_does_what_its_snapshot_says() {
         assert_eq!(run.exit_code(), 0, "{}: {reports:?}\n{}", path.display(), run.transcript.text());
         assert!(run.warnings.is_empty(), "{}: {:?}", path.display(), run.warnings);
         assert_eq!(run.notices.assumptions.lines(), [""; 0], "{}", path.display());
+        // The comparison lets the cluster run on.
+        findings += &crate::lessons::check(&path, &run);
         if let Some(difference) = compared(&path, &mut run) {
             panic!("{}:\n{difference}if this is right: wavetank test scripts --update", path.display());
         }
-        findings += &crate::lessons::check(&path, &run);
     }
     for path in files_in("lab", "md") {
         findings += &crate::lessons::check(&path, &run(&path, &Options::default()));
