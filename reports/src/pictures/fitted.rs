@@ -58,7 +58,8 @@ fn interest(lane: &Lane, (start, end): (u64, u64)) -> usize {
     let labels: BTreeSet<&str> =
         spans.map(|span| span.label.as_str()).chain(ticks.map(|tick| tick.label.as_str())).collect();
     let client = if lane.group == LaneGroup::Client { 1_000 } else { 0 };
-    let leader = if lane.name == "etcd leader" { 500 } else { 0 };
+    // A process that started again was hit by a fault.
+    let leader = if lane.name == "etcd leader" || labels.contains("started") { 500 } else { 0 };
     if labels.is_empty() { 0 } else { client + leader + 100 * outages + 5 * failures + labels.len() }
 }
 

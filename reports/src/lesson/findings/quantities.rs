@@ -14,7 +14,9 @@ use crate::timeline::thousands;
 
 /// A database that stays smaller than this is no topic. [bytes]
 const LARGE: u64 = 32 << 20;
-/// Writes that take less than this are none either. [ns]
+/// One that only grows is the main topic from this size on. [bytes]
+const HUGE: u64 = 1 << 30;
+/// Writes that take less than this are no topic. [ns]
 const SLOW: u64 = 100 * MILLISECOND;
 
 pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
@@ -191,7 +193,9 @@ fn database(facts: &Facts, period: Period) -> Option<Finding> {
         _ if most < 2 * first => format!("etcd's database has {}{shrinks}", size(most)),
         _ => format!("etcd's database grows to {}{shrinks}", size(most)),
     };
-    Some(Finding::new(text, 92, Topic::Database, (start.min(top), period.1)))
+    // Any large cluster fills a database of some hundred MiB.
+    let weight = if full.is_some() || least * 2 < most || most >= HUGE { 92 } else { 33 };
+    Some(Finding::new(text, weight, Topic::Database, (start.min(top), period.1)))
 }
 
 /// Slow writes, unless a process was down meanwhile.
