@@ -10,7 +10,7 @@ use super::layout::{Format, Layout, NARROW, WIDE};
 use super::pen::Pen;
 use super::selection::{NoStory, Selection};
 use super::shape::{Align, Form, Layer, Paint, Rect, Shape, Style};
-use super::step::{Act, Step};
+use super::step::{Act, Place, Step};
 use super::svg::{Document, LAST, STEP, TRAVEL};
 use super::words::{self, counted};
 use super::{motion, scene};
@@ -80,7 +80,7 @@ impl Film {
         replay.draw(&mut pen, &stage, None);
         motion::summary(&mut pen, &stage.layout, &steps);
         let during = &journal.steps[story.places[0]..=story.end];
-        shoot(pen, summary(&steps, during, replay.cluster(), journal.roster.members), journal.steps[story.end].at);
+        shoot(pen, summary(&steps, during, replay.cluster(), journal), journal.steps[story.end].at);
         let title = if shown_title.is_empty() { story.title.clone() } else { shown_title.to_owned() };
         let pixel = size.pixel() * f64::from(paper) / f64::from(width);
         Ok(Film { title, sentences, reel, layout: stage.layout, pixel, theme: theme.clone() })
@@ -199,8 +199,10 @@ fn surround(pen: &mut Pen<'_>, layout: &Layout, title: &str, sentence: &str, (nu
 }
 
 /// The sentence of the last frame. `during` has all steps of the story's time.
-fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, members: u8) -> String {
-    let count = |test: fn(&Act) -> bool, noun| (shown.iter().filter(|step| test(&step.act)).count(), noun);
+fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, journal: &Journal) -> String {
+    // A write without a request, such as one of etcdctl, has gone past the API server.
+    let passing = || shown.iter().filter(|step| step.route() != Some((Place::Etcd, Place::Server)));
+    let count = |test: fn(&Act) -> bool, noun| (passing().filter(|step| test(&step.act)).count(), noun);
     let messages = [
         count(|act| matches!(act, Act::Request { .. }), "request"),
         count(|act| matches!(act, Act::Write { .. }), "write"),
@@ -211,14 +213,22 @@ fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, members: u8) -> 
         listed(messages.collect()).map_or(String::new(), |list| format!("All through the API server: {list}. "));
     if shown.iter().any(|step| matches!(step.act, Act::Etcd(..))) {
         let leads = |member: &u8| cluster.role(Process::Etcd(*member)) == Role::Leader;
-        text += &(0..members)
+        text += &(0..journal.roster.members)
             .find(leads)
             .map_or("No member leads etcd. ".to_owned(), |member| format!("Now etcd-{member} leads. "));
     }
     let (counts, off) = cluster.counts();
     let states = PodState::ALL.into_iter().map(PodState::title).zip(counts).chain([("without power", off)]);
-    let states = states.filter(|(_, count)| *count > 0).map(|(state, count)| format!("{count} {state}"));
-    text += &listed(states.collect()).map_or("There are no pods.".to_owned(), |list| format!("Pods now: {list}."));
+    let states = states
+        .filter(|(_, count)| *count > 0)
+        .map(|(state, count)| format!("{count} {}", state.replace(", ", " but ")));
+    text += &match (listed(states.collect()), journal.lacks_pods) {
+        (Some(list), false) => format!("Pods now: {list}."),
+        (Some(list), true) => format!("Pods that have changed: {list}."),
+        (None, false) if cluster.system_pods == 0 => "There are no pods.".to_owned(),
+        (None, false) => "There are only system pods.".to_owned(),
+        (None, true) => "No pod is drawn.".to_owned(),
+    };
     match during.iter().map(Step::count).sum::<usize>() - shown.len() {
         0 => text,
         others => format!("{text} Not shown: {}.", counted(others, "other step")),

@@ -106,7 +106,7 @@ impl Narrator {
         let origin = match &record.note.what {
             What::Request { verb, .. } if is_routine && verb.mutating() => 0,
             What::Committed { .. } if is_routine => 0,
-            What::Event { .. } | What::Exited { .. } => 0,
+            What::Event { .. } | What::Exited { code: 0 } => 0,
             _ => Reading { narrator: self, journal, record, at, cause }.origin(),
         };
         if origin != 0 {
@@ -139,12 +139,19 @@ impl Reading<'_> {
         match &record.note.what {
             What::Command { line } if is_routine_call(line) => 0,
             What::Command { line } => self.show(Act::Command { by, line: line.clone() }, None),
+            What::Exited { code } => {
+                if let Some(Act::Command { line, .. }) = self.before().map(|before| before.step.act.clone()) {
+                    self.show(Act::Fails { by, line, code: *code }, None);
+                }
+                0
+            }
             What::Request { from, verb, subresource } => self.request(*from, *verb, *subresource),
-            What::Reply { to, code, reason, verb, .. } => {
+            What::Reply { to, code, reason, verb, subresource, .. } => {
                 let Some(request) = self.narrator.drafts.get(&record.cause.0) else { return self.cause };
                 let task = request.step.cause;
                 if request.is_shown && (*code >= 400 || !verb.mutating()) {
-                    self.show(Act::Reply { to: *to, code: *code, reason: reason.clone() }, None);
+                    let (to, verb, subresource, code) = (*to, *verb, *subresource, *code);
+                    self.show(Act::Reply { to, verb, subresource, code, reason: reason.clone() }, None);
                 }
                 // The next request of a component has the same reason as this one.
                 task
@@ -229,6 +236,7 @@ impl Reading<'_> {
         let act = Act::Request { from, verb, subresource, effect: None };
         let is_client = Place::of(from) == Place::Client;
         match () {
+            () if !verb.mutating() && self.looks_up_rights() => self.cause,
             () if !verb.mutating() => {
                 match is_client && self.is_first_to_follow(|act| matches!(act, Act::Command { .. })) {
                     true => self.show(act, None),
@@ -241,6 +249,16 @@ impl Reading<'_> {
             () if matches!(subresource, Subresource::Status | Subresource::Token) => self.draft(act, None),
             () => self.show(act, None),
         }
+    }
+
+    /// Whether a command reads roles without being about them. The simulated kubectl does that to find out what another
+    /// user may do; the real one does not.
+    fn looks_up_rights(&mut self) -> bool {
+        let rights = [Kind::Role, Kind::RoleBinding, Kind::ClusterRole, Kind::ClusterRoleBinding];
+        self.record.note.object.as_ref().is_some_and(|(kind, _)| rights.contains(kind))
+            && self.before().is_some_and(
+                |before| matches!(&before.step.act, Act::Command { line, .. } if !line.to_lowercase().contains("role")),
+            )
     }
 
     fn etcd(&mut self, note: EtcdNote) -> u64 {
@@ -270,17 +288,16 @@ impl Reading<'_> {
         }
         let (mut effect, update) = self.narrator.objects.written(object, change, self.journal);
         let (mut holders, mut is_shown) = (0, true);
-        let is_its_request = |draft: &&mut Draft| {
-            matches!(draft.step.act, Act::Request { .. })
-                && draft.step.object.as_ref().is_some_and(|of| of.0 == object.0)
-        };
-        if let Some(request) = self.before().filter(is_its_request) {
+        if let Some(request) = self.before().filter(|draft| asks_for(&draft.step, object, &effect)) {
             (holders, is_shown, request.write) = (request.holders, request.is_shown, record.id.0);
             if let Act::Request { subresource, effect: wanted, verb, .. } = &mut request.step.act {
                 effect = match (effect, *subresource, change) {
                     (Effect::Changed, Subresource::Status, _) => Effect::Status,
                     (Effect::Changed, Subresource::Scale, Change::Workload { replicas, .. }) => {
                         Effect::Replicas(*replicas)
+                    }
+                    (Effect::Changed, _, Change::Modified | Change::Workload { .. }) if deletes(*verb) => {
+                        Effect::Deleting
                     }
                     (effect, ..) => effect,
                 };
@@ -295,9 +312,15 @@ impl Reading<'_> {
                 *step = request;
             }
         } else {
+            // The default roles and their like are written at their first use; a real cluster has them from its start.
+            let is_by_etcdctl =
+                self.before().is_some_and(|draft| matches!(draft.step.agent(), Some(Agent::Etcdctl(_))));
+            if matches!(change, Change::Created) && !is_by_etcdctl {
+                return 0;
+            }
             self.cause = 0;
         }
-        let is_shown = is_shown || update.is_some();
+        let is_shown = is_shown || update.is_some() || effect == Effect::Deleted;
         let write = self.draft(Act::Write { effect, revision, holders }, update);
         if is_shown {
             self.reveal(write, 2 + DRAFTS);
@@ -335,6 +358,17 @@ impl Reading<'_> {
         let update = self.narrator.objects.worked(key, step);
         self.show(Act::Pod { node, step, detail: detail.clone(), is_news }, update)
     }
+}
+
+fn deletes(verb: Verb) -> bool {
+    matches!(verb, Verb::Delete | Verb::DeleteCollection)
+}
+
+/// Whether a step is the request for a write. It has no name if it is for a collection, or leaves the name open.
+fn asks_for(step: &Step, (kind, key): &(Kind, Key), effect: &Effect) -> bool {
+    let (Act::Request { verb, .. }, Some((asked_kind, asked))) = (&step.act, &step.object) else { return false };
+    let is_possible = if deletes(*verb) { *effect != Effect::Created } else { verb.mutating() };
+    is_possible && asked_kind == kind && (asked.name.is_empty() || asked.name == key.name)
 }
 
 /// Whether a real client of `wavetank serve` writes a Lease or an Event: `operator: update leases lock`.

@@ -82,8 +82,11 @@ impl Selection<'_> {
             _ => places.truncate(MOST),
         }
         let last = places[places.len() - 1];
-        let ready = chain.and_then(|chain| chain.last().copied()).filter(|ready| *ready <= last || is_detail(ready));
-        let title = title(&steps[places[0]], ready.map(|ready| &steps[ready]));
+        let chain = chain.filter(|chain| chain.last().is_some_and(|ready| *ready <= last || is_detail(ready)));
+        let title = match chain {
+            Some(chain) => title(&steps[beginning(steps, &places, chain[0])], Some(&steps[chain[chain.len() - 1]])),
+            None => title(&steps[places[0]], None),
+        };
         Ok(Story { title, end: self.end(steps, last), places })
     }
 
@@ -134,7 +137,7 @@ impl Selection<'_> {
         Some(ready.take(1_000).map(chain_of).find(is_commanded).unwrap_or(first))
     }
 
-    /// A chain with the faults under which it happens, and with what happens to processes meanwhile.
+    /// A chain with the faults under which it happens, its webhooks, and what happens to processes meanwhile.
     fn with_faults(&self, steps: &[Step], within: &[usize], chain: &[usize]) -> Vec<usize> {
         let mut active: Vec<(&str, usize)> = Vec::new();
         for place in within.iter().take_while(|place| **place < chain[0]) {
@@ -146,7 +149,10 @@ impl Selection<'_> {
         }
         let earliest = active.iter().rev().take(EARLIER_FAULTS).map(|(_, place)| *place).min();
         let start = if self.from.is_some() { 0 } else { earliest.unwrap_or(chain[0]) };
-        let meanwhile = |place: &usize| (start..chain[chain.len() - 1]).contains(place) && steps[*place].is_notable();
+        let records: BTreeSet<u64> = chain.iter().map(|place| steps[*place].record).collect();
+        let belongs =
+            |step: &Step| step.is_notable() || matches!(step.act, Act::Webhook(_)) && records.contains(&step.cause);
+        let meanwhile = |place: &usize| (start..chain[chain.len() - 1]).contains(place) && belongs(&steps[*place]);
         let all: BTreeSet<usize> = within.iter().copied().filter(meanwhile).chain(chain.iter().copied()).collect();
         all.into_iter().collect()
     }
@@ -190,7 +196,7 @@ fn changes(journal: &Journal, within: &[usize]) -> Vec<usize> {
     let requests: Vec<&Step> = within.iter().map(|place| &steps[*place]).filter(|step| is_change(step)).collect();
     let changing: BTreeSet<u64> = requests.iter().flat_map(|request| [request.cause, request.record]).collect();
     let matters = |step: &Step| match step.act {
-        Act::Reply { .. } if is_of_client(step) => changing.contains(&step.cause),
+        Act::Reply { .. } | Act::Fails { .. } if is_of_client(step) => changing.contains(&step.cause),
         _ => !is_of_client(step) || changing.contains(&step.record),
     };
     let kept: Vec<usize> = within.iter().copied().filter(|place| matters(&steps[*place])).collect();
@@ -201,10 +207,22 @@ fn changes(journal: &Journal, within: &[usize]) -> Vec<usize> {
     }
 }
 
+/// What the title names as the beginning of a chain: its command, or else the last fault that is shown before it.
+/// Earlier commands and faults have not led to its pod.
+fn beginning(steps: &[Step], shown: &[usize], first: usize) -> usize {
+    let is_fault = |place: &usize| *place < first && matches!(steps[*place].act, Act::Fault { is_over: false, .. });
+    match steps[first].act {
+        Act::Command { .. } => first,
+        _ => shown.iter().copied().rfind(is_fault).unwrap_or(first),
+    }
+}
+
 fn title(first: &Step, ready: Option<&Step>) -> String {
     let start = match &first.act {
         Act::Command { line, .. } => {
-            let words = line.split_whitespace().take_while(|word| !word.starts_with('-')).take(2);
+            let has_subcommand = matches!(line.split_whitespace().nth(1), Some("set" | "rollout"));
+            let words = line.split_whitespace().take_while(|word| !word.starts_with('-'));
+            let words = words.take(2 + usize::from(has_subcommand));
             quoted(&words.collect::<Vec<_>>().join(" "))
         }
         Act::Fault { name, is_over: false } => format!("“{}”", quoted(name)),

@@ -32,6 +32,12 @@ pub(super) enum Act {
         by: Agent,
         line: Arc<str>,
     },
+    /// A command ends with an exit code other than 0.
+    Fails {
+        by: Agent,
+        line: Arc<str>,
+        code: i32,
+    },
     /// `effect` is added when the write is stored.
     Request {
         from: Agent,
@@ -42,6 +48,8 @@ pub(super) enum Act {
     /// The answer to a read, or a refusal.
     Reply {
         to: Agent,
+        verb: Verb,
+        subresource: Subresource,
         code: u16,
         reason: Text,
     },
@@ -95,6 +103,8 @@ pub(super) enum Effect {
     Created,
     Changed,
     Deleted,
+    /// Marked for deletion; finalizers keep it.
+    Deleting,
     /// The status, in a way that the picture does not show.
     Status,
     Replicas(i32),
@@ -134,6 +144,7 @@ impl Step {
     pub fn agent(&self) -> Option<Agent> {
         Some(match &self.act {
             Act::Command { by, .. } | Act::Wakes { by, .. } | Act::Schedule { by, .. } => *by,
+            Act::Fails { by, .. } => *by,
             Act::Request { from, .. } => *from,
             Act::Reply { to, .. } | Act::Watch { to, .. } => *to,
             Act::Scaling(_) => Agent::HorizontalPodAutoscaler,

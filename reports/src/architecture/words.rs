@@ -5,7 +5,7 @@ use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::process::{Ending, Process};
 use protocol::request::{Subresource, Verb};
-use protocol::trace::note::{PodStep, TrafficStep};
+use protocol::trace::note::{PodStep, TrafficStep, WebhookCall};
 
 use super::cluster::{Roster, Trouble, Update};
 use super::step::{Act, Effect, Step};
@@ -17,20 +17,28 @@ use crate::meanings::PodState;
 const QUOTED: usize = 140;
 
 pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
-    let object = step.object.as_ref().map_or_else(|| "the cluster".to_owned(), object);
+    let creates = matches!(
+        step.act,
+        Act::Request { verb: Verb::Create, .. } | Act::Reply { verb: Verb::Create, .. } | Act::Webhook(_)
+    );
+    let object = step.object.as_ref().map_or_else(|| "the cluster".to_owned(), |of| object(of, creates));
     let name = |agent: Agent| name(agent, roster);
     let text = match &step.act {
         Act::Command { by, line } => return command(*by, line),
+        Act::Fails { line, code, .. } => return format!("The command ends with exit code {code}: {}", quoted(line)),
         Act::Request { from, verb, subresource, effect } => {
             format!("{} {}", name(*from), request(*from, *verb, *subresource, effect.as_ref(), &object))
         }
-        Act::Reply { to, code: 409, reason } if *reason == *"Conflict" => {
+        Act::Reply { to, code: 409, reason, .. } if *reason == *"Conflict" => {
             format!("the API server answers 409 Conflict: {object} has changed since {} read it", name(*to))
         }
         Act::Reply { to, code: ..400, .. } => {
             format!("the API server answers {} with what it has asked for", name(*to))
         }
-        Act::Reply { to, code, reason } => {
+        Act::Reply { code: 429, subresource: Subresource::Eviction, .. } => {
+            format!("the API server does not evict {object} now: 429, the answer when a disruption budget forbids it")
+        }
+        Act::Reply { to, code, reason, .. } => {
             format!("the API server answers {} with {code} {}, for {object}", name(*to), &**reason)
         }
         Act::Write { effect, .. } if step.cause == 0 => {
@@ -77,10 +85,10 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
         Act::Pod { node, step, detail, is_news } => {
             pod(*step, *is_news, &name(Agent::Kubelet(*node)), &quoted(detail), &object)
         }
-        Act::Webhook(call) => format!("the API server asks the webhook {}: {}", call.webhook, quoted(&call.outcome)),
+        Act::Webhook(call) => webhook(call, &object),
         Act::Traffic(passing) if passing.step == TrafficStep::Lost => {
             format!(
-                "users reach {object} again, after {}",
+                "the loss of requests to {object} ends, after {}",
                 counted(passing.lost.iter().sum::<u64>() as usize, "lost request")
             )
         }
@@ -95,7 +103,7 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
     };
     let text = one_line(text.trim_end_matches(['.', ' ']));
     // Names such as kubectl keep their spelling.
-    match ["the ", "a ", "users ", "requests "].iter().any(|word| text.starts_with(word)) {
+    match ["the ", "a ", "for ", "requests "].iter().any(|word| text.starts_with(word)) {
         true => format!("{}{}.", text[..1].to_uppercase(), &text[1..]),
         false => format!("{text}."),
     }
@@ -128,6 +136,7 @@ fn request(from: Agent, verb: Verb, subresource: Subresource, effect: Option<&Ef
         (_, _, Some(Effect::Bound(node))) => format!("bind {object} to {node}"),
         (_, Subresource::Binding, _) => format!("bind {object}"),
         (_, Subresource::Eviction, _) => format!("evict {object}"),
+        (_, Subresource::Finalize, _) => format!("remove a finalizer from {object}"),
         (_, Subresource::Token, _) => format!("issue a token for {object}"),
         (_, _, Some(Effect::Replicas(replicas))) => format!("scale {object} to {replicas}"),
         (_, _, Some(Effect::Cordoned(true))) => format!("cordon {object}"),
@@ -139,6 +148,16 @@ fn request(from: Agent, verb: Verb, subresource: Subresource, effect: Option<&Ef
         _ => format!("update {object}"),
     };
     format!("asks the API server to {wish}")
+}
+
+fn webhook(call: &WebhookCall, object: &str) -> String {
+    let answer = match &*call.outcome {
+        "allowed" => "which allows the request".to_owned(),
+        "denied" => "which denies the request".to_owned(),
+        "changed" => "which changes the object".to_owned(),
+        error => format!("and the call fails: {}", quoted(error.trim_start_matches("failed to call webhook: "))),
+    };
+    format!("for {object}, the API server calls the admission webhook {}, {answer}", call.webhook)
 }
 
 fn write(effect: &Effect, object: &str) -> String {
@@ -163,7 +182,7 @@ fn news(effect: &Effect, object: &str) -> String {
         Effect::Bound(node) => return format!("{object} belongs on {node}"),
         Effect::Pod(PodState::Ready) | Effect::NodeReady(true) => "is ready",
         Effect::Pod(PodState::RunningNotReady) | Effect::NodeReady(false) => "is not ready",
-        Effect::Pod(PodState::Terminating) => "is to be deleted",
+        Effect::Pod(PodState::Terminating) | Effect::Deleting => "is to be deleted",
         Effect::Pod(PodState::Succeeded) => "has completed",
         Effect::Pod(PodState::Failed) => "has failed",
         Effect::Pod(PodState::BackOff) => "has a failing container",
@@ -245,15 +264,18 @@ pub(super) fn label(step: &Step) -> String {
     format!("{verb} {kind}")
 }
 
-/// `pod web-0`, `Deployment shop/web`, `pods`.
-fn object((kind, key): &(Kind, Key)) -> String {
+/// `pod web-0`, `Deployment shop/web`, `pods`; `a new pod` if a request `creates` one that has no name yet.
+fn object((kind, key): &(Kind, Key), creates: bool) -> String {
     let noun = match kind {
         Kind::Pod => "pod",
         Kind::Node => "node",
         kind => kind.name(),
     };
     match (&*key.namespace, &*key.name) {
-        (_, "") => kind.plural().to_owned(),
+        ("" | "default", "") if creates => format!("a new {noun}"),
+        (namespace, "") if creates => format!("a new {noun} in the namespace {namespace}"),
+        ("" | "default", "") => kind.plural().to_owned(),
+        (namespace, "") => format!("{} in the namespace {namespace}", kind.plural()),
         ("" | "default", name) => format!("{noun} {name}"),
         (namespace, name) => format!("{noun} {namespace}/{name}"),
     }

@@ -50,6 +50,8 @@ pub enum FilmError {
     NoFrames,
     #[error("the chart `{ARCHITECTURE}` shows all components, so it has no option `{0}`")]
     Option(&'static str),
+    #[error("`from` is later than `to`, so there is no time to show")]
+    Backwards,
     #[error("this run has etcd alone, so there is no architecture to draw")]
     OnlyEtcd,
     #[error("the chart `{ARCHITECTURE}` is drawn from the trace, and this cluster keeps only its fingerprint")]
@@ -73,6 +75,9 @@ pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, 
         () => {}
     }
     let (from, to) = window(request, run).map_err(FilmError::Chart)?;
+    if from.zip(to).is_some_and(|(from, to)| from > to) {
+        return Err(FilmError::Backwards);
+    }
     let scope = |of: &String| Scope::of(&chart_request::log(run)?, of, request.namespace.as_deref());
     let scope = request.of.as_ref().map(scope).transpose().map_err(FilmError::Chart)?;
     let (mut narrator, mut journal) = Narrator::new(setup, zero, MOST_STEPS);
@@ -138,10 +143,17 @@ impl Output {
     }
 
     /// `step-01.png` for `step.png` and the frame 0.
-    pub fn name_of_frame(&self, film: &Film, frame: usize) -> String {
+    fn name_of_frame(&self, film: &Film, frame: usize) -> String {
         let (stem, ending) = self.name.rsplit_once('.').unwrap_or((&self.name, ""));
         let digits = film.sentences().len().to_string().len().max(2);
         format!("{stem}-{:0digits$}.{ending}", frame + 1)
+    }
+
+    /// Whether a file has the name of a frame, of this or another story.
+    pub fn is_frame(&self, file: &str) -> bool {
+        let (stem, ending) = self.name.rsplit_once('.').unwrap_or((&self.name, ""));
+        let number = file.strip_prefix(&format!("{stem}-")).and_then(|rest| rest.strip_suffix(&format!(".{ending}")));
+        number.is_some_and(|number| matches!(number.len(), 2 | 3) && number.bytes().all(|digit| digit.is_ascii_digit()))
     }
 
     /// The content of a file, by its place among the names. A single PNG has the last frame.

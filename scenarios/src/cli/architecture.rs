@@ -1,5 +1,6 @@
 //! `wavetank chart --kind architecture`: writes the animation of a run, or its frames.
 
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 
@@ -54,16 +55,25 @@ pub(super) fn write(
         }
         output.find_missing_glyphs(&film, &mut missing);
         if files.has_frames {
-            warn_of_stale(&paths[0].with_file_name(output.name_of_frame(&film, paths.len())));
+            warn_of_stale(output, paths);
         }
     }
     missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     Ok(format!("{text}description   {}\n", film.description()))
 }
 
-/// Frames of an earlier, longer story would end up on the slides.
-fn warn_of_stale(next: &Path) {
-    if next.exists() {
-        write_stderr(&format!("warning: {} and later frames are left from an earlier chart", next.display()));
-    }
+/// Frames of an earlier story would end up on the slides. They are not deleted, as a user's file may have such a name.
+fn warn_of_stale(output: &Output, written: &[PathBuf]) {
+    let folder = written[0].parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let names = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let frames = names.filter(|name| output.is_frame(&name.to_string_lossy()));
+    let stale: BTreeSet<PathBuf> =
+        frames.map(|name| written[0].with_file_name(name)).filter(|path| !written.contains(path)).collect();
+    let Some(first) = stale.first().map(|path| path.display()) else { return };
+    write_stderr(&match stale.len() - 1 {
+        0 => format!("warning: {first} is no frame of this chart; it may be left from an earlier one"),
+        more => format!(
+            "warning: {first} and {more} more are no frames of this chart; they may be left from an earlier one"
+        ),
+    });
 }

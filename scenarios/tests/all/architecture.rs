@@ -105,6 +105,77 @@ fn a_failing_pod_is_not_ready_and_texts_stay_text() {
 }
 
 #[test]
+fn refusals_are_shown_and_the_default_roles_are_not() {
+    let folder = run(
+        "refusals",
+        r#"cluster(); kubectl("create namespace a --as=bob"); kubectl("create clusterrole r --verb=get --resource=pods");
+        kubectl("create quota q --hard=pods=0"); run_for("1s"); kubectl("create deployment w --image=nginx");
+        run_for("20ms"); crash("kube-apiserver"); kubectl("get pods");"#,
+    );
+    let frames = frames(&folder, "--detail high");
+    assert_eq!(frames[1].0, "The command ends with exit code 1: kubectl create namespace a --as=bob");
+    assert_eq!(frames.iter().filter(|frame| frame.0.contains("writes the new ClusterRole")).count(), 1);
+    find(&frames, ["to create a new pod.", "403 Forbidden, for a new pod.", "kubectl get pods", "exit code 1"]);
+}
+
+#[test]
+fn a_drain_and_a_deleted_namespace_say_what_happens() {
+    let folder = run(
+        "deletions",
+        r#"cluster(#{ nodes: 1 }); kubectl("create namespace a"); kubectl("create deployment web --image=nginx -n a");
+        kubectl("create pdb web --selector=app=web --min-available=1 -n a"); run_for("10s"); mark("end");
+        kubectl("drain worker-1 --timeout=2s"); kubectl("delete namespace a");"#,
+    );
+    let parts = [
+        "when a disruption budget forbids it",
+        "that Namespace a is to be deleted",
+        "to delete pods in the namespace a",
+        "removes Deployment a/web",
+        "remove a finalizer from Namespace a",
+    ];
+    find(&frames(&folder, "--from end --detail high"), parts);
+}
+
+#[test]
+fn a_story_has_its_webhooks_and_the_title_names_its_cause() {
+    let folder = run(
+        "webhook",
+        r#"cluster(); kubectl("get nodes");
+        webhook("check", #{ kind: "validating", rules: [#{ resources: ["pods"], operations: ["CREATE"], api_groups: [""] }],
+            admit: |request| allow() });
+        kubectl("run a --image=nginx"); run_for("10s");"#,
+    );
+    find(&frames(&folder, ""), ["to create pod a", "which allows the request", "writes the new pod a"]);
+    folder.run("chart --kind architecture --detail high").ends(0).says("From kubectl run to a ready pod");
+}
+
+#[test]
+fn a_write_of_etcdctl_is_not_counted_for_the_api_server() {
+    let folder = run(
+        "etcdctl",
+        r#"cluster(); kubectl("create configmap c"); etcdctl("del /registry/configmaps/default/c"); run_for("1s");"#,
+    );
+    find(&frames(&folder, ""), ["ConfigMap c is gone", "All through the API server: 1 request and 1 write."]);
+}
+
+#[test]
+fn the_pods_of_a_saved_cluster_are_not_counted_as_if_they_were_all() {
+    let folder = Folder::new("architecture-saved");
+    folder.run("new shop --template sample-cluster").ends(0);
+    folder.write("a.rhai", r#"cluster(#{ from: "shop.yaml" }); kubectl("run a --image=nginx"); run_for("6s");"#);
+    folder.run("run -q a.rhai --format trace").ends(0);
+    folder.run("chart --kind architecture").ends(0).says("Pods that have changed: 1 ready");
+}
+
+#[test]
+fn frames_of_an_earlier_story_are_named_and_kept() {
+    let folder = run("stale", &format!("cluster(); {WEB}"));
+    ["s-001.svg", "s-77.svg", "s-final.svg", "s-77.png"].iter().for_each(|name| folder.write(name, "earlier"));
+    folder.run("chart --kind architecture --frames -o s.svg").ends(0).complains("s-001.svg and 1 more are no frames");
+    assert_eq!(folder.read("s-77.svg"), "earlier");
+}
+
+#[test]
 fn a_large_cluster_is_folded_and_an_object_can_be_chosen() {
     let folder = run(
         "large",
@@ -145,6 +216,7 @@ fn what_cannot_be_drawn_is_named() {
         ("--kind architecture --frames -o a.gif", "not as a.gif"),
         ("--kind architecture -o a.mp4", ".svg, .gif, .png or .pdf"),
         ("--kind architecture --from 9s", "there is no step in this time"),
+        ("--kind architecture --from 2s --to 1s", "`from` is later than `to`"),
         ("--kind architecture --lanes etcd", "no option `lanes`"),
     ] {
         folder.run(&format!("chart {options}")).ends(2).complains(problem);
