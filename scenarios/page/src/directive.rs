@@ -29,6 +29,20 @@ pub enum Directive {
     Script(String),
     /// Name under which the next block is saved.
     File(String),
+    /// The folder to which the terminal changes, unseen.
+    Folder(String),
+    /// A file of the page's folder is copied to a path of the learner's machine.
+    Asset {
+        file: String,
+        target: String,
+        executable: bool,
+    },
+    /// A script of the page's folder runs in a terminal of its own.
+    Setup(String),
+    /// Such a script runs in the reader's shell.
+    Source(String),
+    /// Such a script must succeed.
+    Verify(String),
 }
 
 /// A directive that can't be understood.
@@ -42,7 +56,10 @@ pub struct Mistake {
     pub hint: String,
 }
 
-const KEYS: &[&str] = &["capture", "cluster", "expect", "fails", "file", "nodes", "script", "seed", "skip", "terminal"];
+const KEYS: &[&str] = &[
+    "asset", "capture", "cluster", "expect", "fails", "file", "folder", "nodes", "program", "script", "seed", "setup",
+    "skip", "source", "terminal", "verify",
+];
 
 /// The directives in an HTML comment; none if it is an ordinary one.
 pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive), Mistake>> {
@@ -140,6 +157,20 @@ impl Entry {
                 Directive::Nodes(names)
             }
             "terminal" => Directive::Terminal(value),
+            "asset" | "program" => {
+                let Some((file, target)) = value.split_once(" -> ") else {
+                    return mistake(format!("`{key}` has no target"), &format!("write `{key}: FILE -> PATH`"));
+                };
+                Directive::Asset {
+                    file: file.trim().into(),
+                    target: target.trim().into(),
+                    executable: key == "program",
+                }
+            }
+            "folder" => Directive::Folder(value),
+            "setup" => Directive::Setup(value),
+            "source" => Directive::Source(value),
+            "verify" => Directive::Verify(value),
             "expect" => Directive::Expect(value),
             "file" => Directive::File(value),
             _ => return Ok((self.from, Directive::Script(self.value))),

@@ -11,7 +11,8 @@
 //! ```
 //!
 //! Pages are read as people write them: commands with and without prompts, outputs in the same block or in the next
-//! one, shortcodes of Hugo, blocks in lists, quotes and HTML. All functions work on text and take time linear in its
+//! one, blocks in lists, quotes and HTML, and the markup of site generators. Other forms are converted first.
+//! All functions work on text and take time linear in its
 //! length. Lines are counted from 1.
 
 #[cfg(test)]
@@ -26,6 +27,7 @@ pub mod expectation;
 mod extent;
 mod fence;
 mod files;
+mod forms;
 mod hidden;
 mod likeness;
 mod lines;
@@ -64,6 +66,7 @@ mod vocabulary;
 pub use code_blocks::{CodeBlock, code_blocks};
 pub use compare::{Comparison, Reason, compare, distance, is_alike, renamed};
 pub use directive::{Directive, Mistake};
+pub use forms::{ANCESTORS, Part, Scenario, Site, TooLarge, from_asciidoc, from_hugo, from_scenario, needs_site};
 pub use markup::plain_markdown;
 pub use objects::Object;
 pub use origins::Origins;
@@ -73,5 +76,5 @@ pub use step::{Command, Place, Shown, Step};
 pub use translate::translate;
 pub use typography::straightened;
 pub use untyped::{Omission, Untyped};
-pub use update::update;
+pub use update::{Edit, edits, update};
 pub use variables::{open_variables, variables};

@@ -48,6 +48,17 @@ fn one_tab_is_taken_and_the_others_are_counted() {
 }
 
 #[test]
+fn folded_parts_and_tabs_of_terminals_are_typed() {
+    let folded = "<details>\n\t<summary>A</summary>\n\tSo:\n\n\t```sh\n\tls a\n\t```\n</details>\n\n\
+        <details>\n\n    kubectl get b\n\n</details>\n";
+    assert_eq!(typed(folded), ["ls a", "kubectl get b"]);
+    let tab = |name: &str| format!("{{{{< tab name=\"Terminal {name}\" >}}}}\n```sh\nls\n```\n");
+    let page = Page::parse(&format!("{{{{< tabs >}}}}\n{}", ["1 - A", "1 - B", "2"].map(tab).concat())).unwrap();
+    let terminals: Vec<_> = page.commands().map(|it| (it.line, it.terminal.as_deref())).collect();
+    assert_eq!(terminals, [(4, None), (12, Some("T2"))]);
+}
+
+#[test]
 fn plain_markdown_keeps_each_line_in_its_place() {
     let expected = "\n\n\n\n**Windows**\n```sh\nkubectl get a\n```\n\n**Linux**\n```sh\nkubectl get b\n```\n\n\n\n\
         **Be quick**\n<!-- wavetank: skip -->\n\n";

@@ -47,3 +47,35 @@ fn entry(line: &str) -> Option<Run> {
     let file = ESCAPED.iter().rev().fold(file.to_owned(), |file, (sign, code)| file.replace(code, sign));
     Some(Run { from: from.parse().ok()?, file, line: line.parse().ok()? })
 }
+
+/// A page that is put together from lines of files.
+#[derive(Default)]
+pub(crate) struct Joined {
+    text: String,
+    count: usize,
+    runs: Vec<Run>,
+}
+
+impl Joined {
+    /// Adds the lines of a text, which all stand for this line of a file.
+    pub fn push(&mut self, text: &str, file: &str, line: usize) {
+        for part in text.split('\n') {
+            self.count += 1;
+            let goes_on = |run: &Run| run.file == file && run.line + self.count - run.from == line;
+            if !self.runs.last().is_some_and(goes_on) {
+                self.runs.push(Run { from: self.count, file: file.to_owned(), line });
+            }
+            self.text.extend([part, "\n"]);
+        }
+    }
+
+    /// The page, with the comments that [`Origins::of`] reads.
+    pub fn finish(mut self) -> String {
+        self.text.push('\n');
+        for Run { from, file, line } in self.runs {
+            let file = ESCAPED.iter().fold(file, |file, (sign, code)| file.replace(sign, code));
+            self.text.push_str(&format!("{OPEN}{from} = {file}:{line}{CLOSE}\n"));
+        }
+        self.text
+    }
+}

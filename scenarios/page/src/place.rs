@@ -27,15 +27,23 @@ pub(crate) fn set(steps: &mut [Step], reading: &Reading<'_>) {
     let mut shells = Shells::default();
     let mut new_section = false;
     let mut number = 0;
+    // The terminal of the latest command, and the shells of the others.
+    let (mut terminal, mut others) = (None, BTreeMap::new());
     for step in steps {
         let command = match step {
             Step::Command(command) => command,
             Step::Section { .. } => {
                 new_section = true;
+                others.clear();
                 continue;
             }
             _ => continue,
         };
+        if command.terminal != terminal {
+            let left = std::mem::replace(&mut terminal, command.terminal.clone());
+            others.insert(left, if new_section { Shell::default() } else { shells.now });
+            shells.now = others.remove(&terminal).unwrap_or_default();
+        }
         shells.follow(&command.prompt, std::mem::take(&mut new_section));
         let line = command.text.lines().next().unwrap_or_default();
         let words: Vec<&str> = line.split(" #").next().unwrap_or_default().split_whitespace().collect();

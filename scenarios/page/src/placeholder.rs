@@ -24,6 +24,9 @@ pub struct Placeholder {
 /// Words before a name in capitals that is a variable's.
 const BEFORE_VARIABLES: &[&str] = &["declare", "export", "grep", "printenv", "read", "unset"];
 
+/// Tags that commands look for in web pages.
+const HTML: &[&str] = &["<body>", "<br>", "<h1>", "<h2>", "<head>", "<html>", "<p>", "<title>"];
+
 /// The placeholders of a command: `<pod-name>`, and `[pod-name]` and `POD_NAME` if they name an object. Substitutions,
 /// redirections, variables, comments and HTML are none.
 pub fn placeholders(command: &str) -> Vec<Placeholder> {
@@ -32,7 +35,7 @@ pub fn placeholders(command: &str) -> Vec<Placeholder> {
     for line in command.split_inclusive('\n') {
         let code = if line.starts_with('#') { "" } else { line.split(" #").next().unwrap_or_default() };
         let mut ranges: Vec<Range<usize>> = in_brackets(code).chain(in_capitals(code)).collect();
-        ranges.extend(in_angles(code).filter(|_| !code.contains("</")));
+        ranges.extend(in_angles(code).filter(|range| !code.contains("</") && !HTML.contains(&&code[range.clone()])));
         ranges.sort_by_key(|range| range.start);
         let mut end = 0;
         for range in ranges {
@@ -80,7 +83,7 @@ pub fn fill(placeholder: &Placeholder, printed: &[String]) -> Option<String> {
 
 fn placeholder(line: &str, range: Range<usize>) -> Placeholder {
     let text = line[range.clone()].trim_matches(['<', '>', '[', ']']).to_owned();
-    let ends = |c: char| c.is_whitespace() || "/=:,'\"<>[]".contains(c);
+    let ends = |c: char| c.is_whitespace() || "/=:,'\"<>[]();|`".contains(c);
     let (before, behind) = (&line[..range.start], &line[range.end..]);
     // `<name>` is the name of a pod in `kubectl delete pod <name>`.
     let kind = || before.trim_end_matches(ends).rsplit(ends).next().filter(|_| text.eq_ignore_ascii_case("name"));
@@ -135,6 +138,9 @@ fn in_capitals(text: &str) -> impl Iterator<Item = Range<usize>> {
         let (before, behind) = (&text[..range.start], &text[range.end..]);
         let argument = before.ends_with([' ', '/']) && (behind.is_empty() || behind.starts_with([' ', ':', '\n']));
         let variable = before.split_whitespace().next_back().is_some_and(|word| BEFORE_VARIABLES.contains(&word));
+        // In YAML it names a variable or a key.
+        let variable =
+            variable || before.ends_with("name: ") && text.trim_start().starts_with('-') || before.ends_with("key: ");
         capital && joined && argument && !variable && objects::named(word).is_some()
     })
 }

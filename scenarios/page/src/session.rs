@@ -32,7 +32,7 @@ const SHELLS: &[&str] = &[
 const SCRIPTS: &[&str] = &["bash", "sh", "shell", "zsh"];
 
 /// Languages of blocks that hold no commands, whatever their text looks like.
-const OUTPUTS: &[&str] = &["output", "text"];
+const OUTPUTS: &[&str] = &["console-output", "output", "text"];
 
 /// Languages of blocks in which only a call of a program for clusters counts.
 const DATA: &[&str] = &[

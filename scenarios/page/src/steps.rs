@@ -182,7 +182,7 @@ fn command(reading: &Reading<'_>, block: usize, at: usize, typed: &Typed) -> Com
         language: reading.block(block).language.clone(),
         prompt: typed.prompt.clone(),
         comment: typed.comment.clone(),
-        terminal: action.terminal,
+        terminal: action.terminal.or_else(|| reading.cleaned.note(typed.line).terminal.as_deref().map(str::to_owned)),
         inline: reading.block(block).inline,
         interrupts: action.interrupts && at == 0,
         pasted: !reading.block(block).inline && (typed.line..=typed.end).any(|line| reading.cleaned.note(line).pasted),

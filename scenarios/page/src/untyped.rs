@@ -155,7 +155,7 @@ fn without_commands(block: &Block<'_>) -> Vec<Untyped> {
         return vec![whole(block, Omission::Language(language.to_owned()))];
     }
     let is_diagram = lines.get(1).is_some_and(|(_, second)| session::is_arrow(second));
-    if shown::is_data(block) || language == "output" || is_diagram {
+    if shown::is_data(block) || language.ends_with("output") || is_diagram {
         return Vec::new();
     }
     let is_call = |line: &str| programs::is_for_cluster(line) && !programs::is_table_row(line);

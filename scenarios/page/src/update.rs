@@ -30,6 +30,41 @@ const ELISION: &str = "...";
 /// block are written below it.
 pub fn update(page: &Page, outputs: &[(usize, String)]) -> String {
     let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
+    let mut text = page.text[..page.text.len() - body.len()].to_owned();
+    let mut from = 0;
+    for (range, new) in &replacements(page, body, outputs) {
+        text.push_str(&body[from..range.start]);
+        text.push_str(new);
+        from = range.end;
+    }
+    text + &body[from..]
+}
+
+/// Lines of a page, and the text that takes their place. An empty range stands before its first line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Edit {
+    pub lines: Range<usize>,
+    pub text: String,
+}
+
+/// What [`update`] changes in a page that ends with a line end, in the order of the page.
+pub fn edits(page: &Page, outputs: &[(usize, String)]) -> Vec<Edit> {
+    let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
+    let lines = Lines::new(body);
+    let number = |at: usize| if at == body.len() { lines.count() + 1 } else { lines.number(at) };
+    let edit = |(range, text): (Range<usize>, String)| match number(range.start) {
+        // The marks that make a fence longer.
+        line if range.is_empty() && !text.ends_with('\n') && line <= lines.count() => {
+            let text = [&body[lines.start(line)..range.start], &text, &body[range.start..lines.end(line)]].concat();
+            Edit { lines: line..line + 1, text }
+        }
+        line => Edit { lines: line..number(range.end), text },
+    };
+    replacements(page, body, outputs).into_iter().map(edit).collect()
+}
+
+/// What replaces which bytes of a page's text without its byte order mark, in their order.
+fn replacements(page: &Page, body: &str, outputs: &[(usize, String)]) -> Vec<(Range<usize>, String)> {
     let cleaned = Cleaned::new(body);
     let reading = Reading::new(&cleaned);
     let mut vocabulary = reading.vocabulary.clone();
@@ -42,15 +77,7 @@ pub fn update(page: &Page, outputs: &[(usize, String)]) -> String {
         update.block(block, first);
         first += update.reading.sessions[block].commands.len();
     }
-    let edits = update.in_original(&Lines::new(body));
-    let mut text = page.text[..page.text.len() - body.len()].to_owned();
-    let mut from = 0;
-    for (range, new) in &edits {
-        text.push_str(&body[from..range.start]);
-        text.push_str(new);
-        from = range.end;
-    }
-    text + &body[from..]
+    update.in_original(&Lines::new(body))
 }
 
 /// The lines of an output as a terminal shows them, without blanks around it.
@@ -94,7 +121,7 @@ impl<'a> Update<'a> {
             |at: usize| if at == lines.text.len() { original.text.len() } else { original.start(lines.number(at)) };
         let whole_lines = self.edits.iter().map(|(range, new)| {
             let near = lines.number(if range.is_empty() { range.start.saturating_sub(1) } else { range.start });
-            let blanks = " ".repeat(cleaned.note(near).shift);
+            let blanks = &cleaned.note(near).shift;
             let indented = |line| [if str::trim(line).is_empty() { "" } else { blanks.as_str() }, line];
             (start(range.start)..start(range.end), new.split_inclusive('\n').flat_map(indented).collect())
         });

@@ -80,6 +80,14 @@ impl Place {
         let column = position.position().unwrap_or(0);
         Place { file: file.to_string(), line: position.line().unwrap_or(0), column }
     }
+
+    /// The place in the user's files, if it is in the page `main` and that is made from several.
+    pub(super) fn in_source(self, main: &str, origins: &page::Origins) -> Self {
+        match origins.place(self.line).filter(|_| self.file == main) {
+            Some((file, line)) => Place { file: file.to_owned(), line, ..self },
+            None => self,
+        }
+    }
 }
 
 impl fmt::Display for Place {

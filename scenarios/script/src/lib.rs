@@ -30,6 +30,7 @@ pub mod convert;
 mod diagnosis;
 mod drive;
 pub mod errors;
+mod forms;
 pub mod functions;
 mod host;
 mod imports;

@@ -93,10 +93,15 @@ pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: 
     let host: Shared = Arc::new(Mutex::new(Host::new(files.clone(), options.clone(), watcher)));
     let texts = imports::Texts::default();
     imports::lock(&texts).insert(script.name.clone(), script.text.clone());
-    crash::contain(|| run_on(host.clone(), files, script, options, texts.clone())).unwrap_or_else(|crash| {
-        let report = crashed(&host, script, &imports::lock(&texts), crash);
-        finish(&host, &Names::new(&VOCABULARY), vec![report])
-    })
+    let mut run =
+        crash::contain(|| run_on(host.clone(), files, script, options, texts.clone())).unwrap_or_else(|crash| {
+            let report = crashed(&host, script, &imports::lock(&texts), crash);
+            finish(&host, &Names::new(&VOCABULARY), vec![report])
+        });
+    for report in run.reports.iter_mut().filter(|_| script.is_page()) {
+        report.place = report.place.clone().in_source(&script.name, &::page::Origins::of(&script.text));
+    }
+    run
 }
 
 /// The report of a crash; the transcript ends with a line that says so.
@@ -202,9 +207,9 @@ fn execute(
     }
     point_at_cluster_key(&mut report, names, &sources);
     let mut host = borrow(host);
+    let place = host.in_source(report.place.clone());
     // This fails if the transcript is full; the report has the error as well.
-    let _ = host
-        .say(Kind::Failed, &format!("✗ the script stopped: {}   {}", words::one_line(&report.message), report.place));
+    let _ = host.say(Kind::Failed, &format!("✗ the script stopped: {}   {place}", words::one_line(&report.message)));
     Some(report)
 }
 

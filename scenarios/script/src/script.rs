@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use simulation::files::UserFiles;
 
+use crate::forms::{Form, INDEX, is_scenario};
 use crate::imports;
 
 /// The text of a script, and where it comes from.
@@ -13,7 +14,7 @@ pub struct Script {
     pub name: String,
     /// Its folder, from which imports and manifests are read.
     pub folder: PathBuf,
-    /// Its text.
+    /// Its text. That of a page is Markdown, whatever its files are written in: see [`page::Origins`].
     pub text: String,
 }
 
@@ -23,8 +24,10 @@ impl Script {
         Script::read_with(&UserFiles::real(), path)
     }
 
-    /// Reads a script file; the error is a sentence for the user, perhaps with a second one that says what to do.
+    /// Reads a script, a page, or the folder of a scenario; the error is a sentence for the user, perhaps with a second one that says what to do.
     pub fn read_with(files: &UserFiles, path: &Path) -> Result<Script, String> {
+        let index = path.join(INDEX);
+        let path = if files.has_folder(path) && is_scenario(files, path) { &index } else { path };
         let text = imports::read_text(files, path).map_err(|problem| {
             let file = path.with_extension("rhai");
             let help = match files.has_folder(path) {
@@ -38,25 +41,33 @@ impl Script {
         })?;
         let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let text = match Form::of(&name) {
+            None => text,
+            Some(form) => form
+                .markdown(files, folder, &name, text)
+                .map_err(|why| format!("cannot read the page {}: {why}", path.display()))?,
+        };
         Ok(Script { name, folder: folder.to_path_buf(), text })
     }
 
-    /// The name without its ending.
+    /// The name without its ending; for a scenario, that of its folder.
     pub fn stem(&self) -> &str {
+        if let Some(folder) = self.folder.file_name().and_then(|name| name.to_str()).filter(|_| self.name == INDEX) {
+            return folder;
+        }
         match self.name.rsplit_once('.') {
             Some((stem, ending)) if ending == "rhai" || self.is_page() => stem,
             _ => &self.name,
         }
     }
 
-    /// Whether it is a Markdown page.
+    /// Whether it is a page.
     pub fn is_page(&self) -> bool {
         is_page(&self.name)
     }
 }
 
-/// Whether a file name is that of a Markdown page.
+/// Whether a file name is that of a page: Markdown, MDX, AsciiDoc, or the index of a scenario.
 pub fn is_page(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    name.ends_with(".md") || name.ends_with(".markdown")
+    Form::of(name).is_some()
 }

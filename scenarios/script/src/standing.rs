@@ -242,6 +242,7 @@ impl Host {
             self.checks.passed += 1;
             return self.say(Kind::Passed, &format!("✓ {message}"));
         }
+        let place = self.in_source(place);
         let said = self.say(Kind::Failed, &format!("✗ {message}   {}:{}", place.file, place.line));
         self.checks.failed.push(FailedCheck { at, message, expected: expected.to_owned(), place, since });
         said

@@ -28,6 +28,7 @@ mod object;
 mod outputs;
 mod overview;
 mod page;
+mod page_sources;
 mod reference;
 mod run;
 mod seeds;

@@ -1,20 +1,23 @@
 //! What `wavetank run` writes for a Markdown page: the outputs into the page, and a report.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use artifacts::Written;
 use page::{Command, Directive, Page, Place, Step};
-use script::PageRun;
+use script::page::Form;
+use script::{PageRun, Script};
 use wavetank_reports::write_whole;
 
-use super::write_stderr;
+use super::{page_sources, write_stderr};
 
 /// Whether a page has neither commands nor statements of a script.
 pub(super) fn has_nothing_to_run(text: &str) -> bool {
     let runs = |step: &Step| {
         matches!(
             step,
-            Step::Command(_) | Step::Directive { directive: Directive::Script(_) | Directive::Expect(_), .. }
+            Step::Command(_)
+                | Step::Directive { directive: Directive::Script(_) | Directive::Expect(_) | Directive::Verify(_), .. }
         )
     };
     Page::parse(text).is_ok_and(|page| !page.steps.iter().any(runs))
@@ -44,34 +47,61 @@ pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: b
 /// Writes the outputs into the page; false if it has them already.
 pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> {
     let cannot = |why: &dyn std::fmt::Display| format!("cannot update the page {}: {why}", path.display());
+    check_updatable(path)?;
+    for (_, command, why) in in_doubt(run) {
+        let own = path.display().to_string();
+        let (file, line) = run.page.origins.place(command.line).unwrap_or((&own, command.line));
+        write_stderr(&format!("note: {file}:{line}: {why}, so the output stays; delete it to have it written"));
+    }
+    if !run.page.origins.is_empty() {
+        let script = Script::read(path)?;
+        let (page, outputs) = with_outputs(run, &script.text).map_err(|why| cannot(&why))?;
+        let edits = page::edits(&page, &outputs);
+        return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run))
+            .map_err(|why| cannot(&why));
+    }
     let bytes = std::fs::read(path).map_err(|error| cannot(&error))?;
     let text = String::from_utf8(bytes).map_err(|_| cannot(&"it is not text in UTF-8; save it as UTF-8"))?;
     let new = updated(run, &text).map_err(|why| cannot(&why))?;
-    for (_, command, why) in in_doubt(run) {
-        let place = format!("{}:{}", path.display(), command.line);
-        write_stderr(&format!("note: {place}: {why}, so the output stays; delete it to have it written"));
-    }
     if new == text {
         return Ok(false);
     }
     write_whole(path, new).map(|()| true).map_err(|error| cannot(&error))
 }
 
+/// Checks that outputs can be written into a page; the error is a sentence.
+pub(super) fn check_updatable(path: &Path) -> Result<(), String> {
+    match Form::of(&path.to_string_lossy()) {
+        Some(Form::AsciiDoc) => Err(format!(
+            "cannot update the page {}: --update writes only Markdown\nhelp: `wavetank run --report FILE` lists the outputs",
+            path.display()
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// The text of a page with the outputs of its run; the error is a phrase.
 pub(super) fn updated(run: &PageRun, text: &str) -> Result<String, String> {
+    with_outputs(run, text).map(|(page, outputs)| page::update(&page, &outputs))
+}
+
+/// A page with the names of its run, and the outputs that are to be written into it.
+fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>), String> {
     let parsed = |text: &str| Page::parse(text).map_err(|_| "it has changed during the run".to_owned());
     let page = parsed(text)?;
     if !page.commands().map(|command| &command.text).eq(run.page.commands().map(|command| &command.text)) {
         return Err("it has changed during the run".to_owned());
     }
-    let page = parsed(&with_names(&page, run))?;
+    let names = renamed(&page, run);
+    let with_names = |(number, line)| page::translate(line, names.get(&number).copied().unwrap_or_default());
+    let page = parsed(&(1..).zip(text.split_inclusive('\n')).map(with_names).collect::<String>())?;
     let unknown: Vec<usize> = in_doubt(run).map(|(number, ..)| number).collect();
     let ran = run.page.commands().enumerate().filter(|(number, command)| {
         let of_block = command.shown.as_ref().map_or(1, |shown| shown.commands.max(1));
         run.has_whole_output(*number, command) && !unknown.iter().any(|at| (*at..at + of_block).contains(number))
     });
     let outputs = ran.filter_map(|(number, _)| Some((number, run.outcomes.get(&number)?.output.clone())));
-    Ok(page::update(&page, &outputs.collect::<Vec<_>>()))
+    Ok((page, outputs.collect()))
 }
 
 /// The commands whose output the page shows and the run may be unable to give. The cause may as well be a mistake, so
@@ -108,20 +138,14 @@ fn lack(command: &Command, output: &str) -> Option<&'static str> {
     }
 }
 
-/// The page with the names of this run in its commands where they were typed instead of the author's: the outputs above
-/// will have them, too.
-fn with_names(page: &Page, run: &PageRun) -> String {
-    let mut lines: Vec<String> = page.text.split_inclusive('\n').map(str::to_owned).collect();
+/// The lines of the commands in which names of this run were typed instead of the author's, with these names. The page
+/// gets them, as the outputs above will have them too.
+fn renamed<'a>(page: &Page, run: &'a PageRun) -> page_sources::Renamed<'a> {
+    let mut lines = BTreeMap::new();
     for (number, command) in page.commands().enumerate() {
-        let Some(outcome) = run.outcomes.get(&number).filter(|outcome| !outcome.names.is_empty()) else { continue };
-        if page::translate(&command.text, &outcome.names) == command.text {
-            continue;
-        }
-        for line in command.line..=command.end {
-            if let Some(line) = lines.get_mut(line.wrapping_sub(1)) {
-                *line = page::translate(line, &outcome.names);
-            }
+        if let Some(outcome) = run.outcomes.get(&number).filter(|outcome| !outcome.names.is_empty()) {
+            lines.extend((command.line..=command.end).map(|line| (line, outcome.names.as_slice())));
         }
     }
-    lines.concat()
+    lines
 }

@@ -29,7 +29,7 @@ Examples:
   wavetank run my-lab.rhai --seed 7 --profile production --out seed-7 --format svg,transcript
   wavetank run lab.md --update")]
 pub(super) struct RunArgs {
-    /// The script, or a Markdown page whose commands are typed at a terminal beside the cluster
+    /// The script, or a page whose commands are typed at a terminal: Markdown, MDX, AsciiDoc, or a Killercoda scenario
     #[arg(value_name = "SCRIPT")]
     script: PathBuf,
     #[command(flatten)]
@@ -164,6 +164,9 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     if script.is_page() && page::has_nothing_to_run(&script.text) {
         let what = "commands are in blocks such as ```sh, or follow a `$ `";
         return Err(format!("the page {} has no commands: {what}", args.script.display()));
+    }
+    if args.update {
+        page::check_updatable(&args.script)?;
     }
     let place = Place::of_script(&script, args.out.as_deref(), "");
     place.check()?;

@@ -27,10 +27,12 @@ pub(crate) struct Note {
     pub action: Option<Action>,
     /// The name of its tab, if a reader takes another one.
     pub passed: Option<Rc<str>>,
+    /// The terminal that its tab stands for, unless it is the first.
+    pub terminal: Option<Rc<str>>,
     /// Whether it had no-break spaces or spaces without width.
     pub pasted: bool,
-    /// Number of blanks that were taken from its start.
-    pub shift: usize,
+    /// The blanks that were taken from its start.
+    pub shift: String,
 }
 
 impl Cleaned {
@@ -106,6 +108,8 @@ struct Cleaner {
     nested: Vec<(usize, bool)>,
     /// Open elements of MDX, and the indentation of the outermost.
     elements: (usize, usize),
+    /// Whether that is `<details>` of HTML, in which indented text is code, as it is not in MDX.
+    in_html: bool,
     /// How much further their content is indented; `None` until its first line.
     content: Option<usize>,
     /// The last line of a tag that has several.
@@ -124,23 +128,32 @@ impl Cleaner {
         let spaced = if may_be_code { with_plain_spaces(line) } else { Cow::Borrowed(line) };
         note.pasted = spaced.trim_end() != line.trim_end();
         let spaced = if in_code { spaced } else { self.with_whole_tag(spaced, lines, number) };
-        let indentation = spaced.len() - spaced.trim_start_matches(' ').len();
+        let indentation = spaced.len() - spaced.trim_start_matches([' ', '\t']).len();
         let found = tags(&spaced);
         let alone = found.first().filter(|tag| tag.range.len() == spaced.trim().len());
+        let was_in_element = self.elements.0 > 0;
         if !in_code && !spaced.trim().is_empty() {
             self.follow_nesting(spaced.trim(), indentation, &found);
         }
-        let of_content = self.content.filter(|_| self.elements.0 > 0).unwrap_or(0);
-        let is_element = !in_code && alone.is_some_and(|tag| tag.syntax == Syntax::Element) && self.elements.0 > 0;
+        let is_fenced = in_code || ["```", "~~~"].iter().any(|mark| spaced[indentation..].starts_with(mark));
+        if self.in_html && is_fenced && !in_code {
+            // Only a fence that Markdown would take for indented text is moved.
+            let further = indentation.saturating_sub(self.elements.1);
+            self.content = Some(if further >= NESTED || spaced.starts_with('\t') { further } else { 0 });
+        }
+        let of_content = self.content.filter(|_| self.elements.0 > 0 && (is_fenced || !self.in_html)).unwrap_or(0);
+        let begins = found.first().is_some_and(|tag| tag.syntax == Syntax::Element && tag.range.start == indentation);
+        let is_element = !in_code && begins && was_in_element;
         let of_elements = if is_element { indentation.saturating_sub(self.elements.1) } else { of_content };
         let nested = self.nested.partition_point(|(at, _)| *at < indentation || in_code);
-        note.shift = (of_elements + NESTED * nested).min(indentation);
-        let line = &spaced[note.shift..];
+        let of_nesting = nested * if spaced.starts_with('\t') { 1 } else { NESTED };
+        let (shift, line) = spaced.split_at((of_elements + of_nesting).min(indentation));
+        shift.clone_into(&mut note.shift);
         let prefix = &line[..line.len() - line.trim_start().len()];
         if !in_code {
             found.iter().for_each(|tag| self.tabs.read(tag));
         }
-        (note.passed, note.is_code) = (self.tabs.passed(), true);
+        (note.passed, note.terminal, note.is_code) = (self.tabs.passed(), self.tabs.terminal(), true);
         if let Some(name) = &self.highlighted {
             let ends = alone.is_some_and(|tag| tag.closes && tag.name == *name);
             return self.highlighted.take_if(|_| ends).map_or_else(|| line.to_owned(), |_| format!("{prefix}````"));
@@ -200,7 +213,10 @@ impl Cleaner {
         for tag in found.iter().filter(|tag| tag.syntax == Syntax::Element && !tag.is_empty) {
             self.elements = match self.elements {
                 (open, at) if tag.closes => (open.saturating_sub(1), at),
-                (0, _) => (1, indentation),
+                (0, _) => {
+                    self.in_html = tag.name == "details";
+                    (1, indentation)
+                }
                 (open, at) => (open + 1, at),
             };
             self.content = None;

@@ -11,7 +11,7 @@ mod tabs;
 mod tag;
 
 pub(crate) use self::action::Action;
-pub(crate) use self::cleaned::{Cleaned, front_matter};
+pub(crate) use self::cleaned::{Cleaned, Fences, front_matter};
 pub use self::plain::plain_markdown;
 pub(crate) use self::plain::without_tags;
 pub(crate) use self::tag::{Syntax, Tag, tags};

@@ -1,5 +1,6 @@
 //! Sets of tabs. They are alternatives, of which a reader takes the first that is for this machine.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::Tag;
@@ -19,10 +20,14 @@ pub(super) struct Tabs(Vec<Set>);
 struct Set {
     /// Whether an alternative has been taken.
     has_chosen: bool,
+    /// The terminals that have had a tab. A further one for the same terminal is an alternative.
+    terminals: BTreeSet<u8>,
     /// The name of the tab that is not taken and in which the set stands.
     outer: Option<Rc<str>>,
     /// That, or the name of the open tab if it is not taken.
     passed: Option<Rc<str>>,
+    /// The name of the open tab, if it is that of a terminal other than the first.
+    terminal: Option<Rc<str>>,
 }
 
 impl Tabs {
@@ -38,7 +43,7 @@ impl Tabs {
     }
 
     pub fn open(&mut self) {
-        self.0.push(Set { has_chosen: false, outer: self.passed(), passed: self.passed() });
+        self.0.push(Set { outer: self.passed(), passed: self.passed(), terminal: self.terminal(), ..Set::default() });
     }
 
     pub fn close(&mut self) {
@@ -49,9 +54,20 @@ impl Tabs {
         let Some(set) = self.0.last_mut() else { return };
         let lower = name.to_lowercase();
         let has = |words: &[&str]| words.iter().any(|word| lower.contains(word));
-        let is_chosen = !set.has_chosen && !has(&BESIDE) && (!has(&FOREIGN) || has(&OWN));
-        set.has_chosen |= is_chosen;
-        set.passed = set.outer.clone().or_else(|| (!is_chosen && !has(&BESIDE)).then(|| name.into()));
+        let number = lower.strip_prefix("terminal ").and_then(|rest| rest.split(' ').next()?.parse::<u8>().ok());
+        let is_taken = match number {
+            Some(number) => {
+                set.terminal = (number > 1).then(|| format!("T{number}").into());
+                set.terminals.insert(number)
+            }
+            None if has(&BESIDE) => true,
+            None => (!has(&FOREIGN) || has(&OWN)) && !std::mem::replace(&mut set.has_chosen, true),
+        };
+        set.passed = set.outer.clone().or_else(|| (!is_taken).then(|| name.into()));
+    }
+
+    pub fn terminal(&self) -> Option<Rc<str>> {
+        self.0.last()?.terminal.clone()
     }
 
     /// The name of the tab that a reader passes over here.

@@ -25,7 +25,7 @@ impl Host {
             self.say(Line::Simulator, &text)?;
         }
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
-            self.check_namespace(namespace, &place)?;
+            self.check_namespace(namespace, &self.in_source(place.clone()))?;
         }
         self.command_ended(&prefix, &command, exit, place)
     }
@@ -35,7 +35,7 @@ impl Host {
         if !failed::failed(command, exit) || self.expects_failure(&exit.stderr, &place) {
             return Ok(());
         }
-        let Exit { code, stderr, .. } = exit;
+        let (Exit { code, stderr, .. }, place) = (exit, self.in_source(place));
         let text =
             format!("{prefix}wavetank: the command failed with exit code {code} ({}:{})", place.file, place.line);
         self.say(Line::Simulator, &text)?;
@@ -46,6 +46,14 @@ impl Host {
             None => all.push(FailedCommand { command: command.to_owned(), code, message, place, at, times: 1 }),
         }
         Ok(())
+    }
+
+    /// A place as the user knows it.
+    pub fn in_source(&self, place: Place) -> Place {
+        match &self.page {
+            Some(following) => place.in_source(&following.name, &following.run.page.origins),
+            None => place,
+        }
     }
 
     /// Whether the script checks the result of the command at this place, or has broken what the command needs.

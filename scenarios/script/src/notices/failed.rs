@@ -32,7 +32,8 @@ pub(crate) fn failed(command: &str, exit: &Exit) -> bool {
     let mut words = command.split_whitespace().skip(1).filter(|word| !word.starts_with('-'));
     let answers = match (words.next(), words.next()) {
         (Some("diff"), _) | (Some("auth"), Some("can-i")) => exit.stderr.is_empty() && exit.code == 1,
-        _ => false,
+        // It passes on the code of the command before it.
+        _ => command.trim() == "exit",
     };
     exit.code != 0 && exit.code != INTERRUPTED && !answers
 }

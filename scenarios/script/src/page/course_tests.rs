@@ -53,6 +53,13 @@ fn a_shell_of_kubectl_run_is_used_at_the_present_time_and_after_ctrl_c() {
 }
 
 #[test]
+fn nothing_waits_for_a_closed_terminal_or_for_what_is_interrupted() {
+    let run = page("`true | base64 -d; exit`{{exec}}\n\n`sleep 1d`{{exec}}\n\n`echo on`{{exec interrupt}}\n");
+    assert_eq!(outcomes(&run).iter().map(|it| it.exit).collect::<Vec<_>>(), [Some(0), None, Some(0)]);
+    assert!(run.session.unwrap().now() < 100_000_000_000);
+}
+
+#[test]
 fn the_control_plane_has_the_name_that_the_page_uses() {
     let run = commands("kubectl describe node controlplane | grep Taints # as usual\nkubectl get nodes -o name");
     let all = outcomes(&run);

@@ -48,7 +48,7 @@ pub fn start_folder(files: &UserFiles, script: &Script) -> PathBuf {
 
 /// Whether a page says that it is meant for wavetank.
 pub fn is_marked(text: &str) -> bool {
-    text.contains("<!-- wavetank:") || text.contains("<!--\nwavetank:")
+    ["<!-- wavetank:", "<!--\nwavetank:", "{/* wavetank:", "// wavetank:"].iter().any(|mark| text.contains(mark))
 }
 
 fn start_of(files: &UserFiles, own: &Path, page: &Page) -> PathBuf {

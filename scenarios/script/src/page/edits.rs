@@ -124,13 +124,19 @@ fn subject(text: &str) -> Option<(String, String)> {
     Some((object["kind"].as_str()?.to_owned(), object["metadata"]["name"].as_str()?.to_owned()))
 }
 
+/// Whether a block can be the file that a command reads: kubectl applies no excerpts.
+pub(super) fn can_be_read(command: &str, content: &str) -> bool {
+    let applies = ["apply -f", "create -f", "replace -f"].iter().any(|verb| command.contains(verb));
+    !applies || content.contains("apiVersion") || content.contains("kind")
+}
+
 /// Whether a line of an excerpt stands for what is left out.
 fn is_ellipsis(line: &str) -> bool {
     matches!(line.trim().trim_start_matches(['#', ' ']), "..." | "[...]" | "(...)" | "…" | "[…]")
 }
 
 /// Whether a text is a manifest from which nothing is left out. YAML may end with `...`.
-fn is_whole(text: &str) -> bool {
+pub(super) fn is_whole(text: &str) -> bool {
     let is_cut = |line: &str| is_ellipsis(line) && !line.trim_start().starts_with('#');
     text.contains("apiVersion:")
         && text.contains("kind:")

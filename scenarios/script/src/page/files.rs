@@ -7,7 +7,7 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{opened, written};
+use super::edits::{can_be_read, opened, written};
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
@@ -27,7 +27,7 @@ impl Following {
             {
                 continue;
             }
-            let shown = self.shown(&path, line, session);
+            let shown = self.shown(&path, line, session).filter(|(_, content)| can_be_read(text, content));
             let there = session.has_file(at, &path);
             let older = self.saved.get(&path).is_some_and(|saved| shown.as_ref().is_some_and(|(line, _)| line > saved));
             if there && !older {

@@ -54,6 +54,7 @@ pub use self::report::Entry;
 use self::unsimulated::Unsimulated;
 pub(crate) use self::unsimulated::of_program;
 use crate::errors::{Place, Problem, Report, Sources};
+pub use crate::forms::{Form, is_scenario};
 use crate::script::Script;
 pub use crate::script::is_page;
 

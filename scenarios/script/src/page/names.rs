@@ -35,6 +35,9 @@ fn without_highlights(text: &str) -> String {
 impl Following {
     /// The error says what is missing.
     pub fn filled(&mut self, command: &Command, session: &Session) -> Result<String, String> {
+        if command.text.contains("{{< ") || command.text.contains("{{% ") {
+            return Err("the site has no value for a shortcode in it".to_owned());
+        }
         self.find_counterparts(command, session);
         let translated = page::translate(&command.text, &self.names);
         self.note_renamed(&command.text, &translated);

@@ -1,8 +1,11 @@
 //! What became of a page's commands and blocks, with the files and lines that its author knows.
 
+use std::collections::BTreeSet;
+
 use page::{Omission, Page, Step, Untyped};
 use serde::Serialize;
 
+use super::edits::is_whole;
 use super::{Following, Outcome, PageRun};
 
 /// A command in a report.
@@ -48,8 +51,18 @@ impl Following {
                 above.zip(untyped.command.as_ref()).is_some_and(|(above, text)| above.output.contains(text.as_str()));
             untyped.reason != Omission::Output || !is_printed
         });
+        // A page may show a file of its project, which a command then reads from there.
+        let base = |path: &'_ str| path.rsplit('/').next().unwrap_or(path).to_owned();
+        let words = page.commands().flat_map(|command| command.text.split([' ', '\n', '=']));
+        let read: BTreeSet<String> = words.filter(|word| word.contains('.')).map(base).collect();
+        let is_read = |line: usize, names: &[String]| {
+            let included = page.origins.place(line).map(|(file, _)| file);
+            names.iter().map(String::as_str).chain(included).any(|name| read.contains(&base(name)))
+        };
         page.untyped.extend(page.steps.iter().filter_map(|step| match step {
-            Step::File { line, example: None, named: false, .. } if !self.used.contains(line) => {
+            Step::File { line, example: None, named: false, names, text, .. }
+                if !(self.used.contains(line) || is_whole(text) && is_read(*line, names)) =>
+            {
                 Some(Untyped { line: *line, command: None, reason: Omission::Unused })
             }
             _ => None,

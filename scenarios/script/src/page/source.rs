@@ -29,7 +29,12 @@ pub(super) fn of(page: &Page) -> String {
                     lines.add_as_written(*line, "expect(", condition, &format!(", {said});"));
                 }
                 Directive::Script(text) => lines.add_as_written(*line, "", text, ";"),
-                Directive::Capture { .. } => lines.add(*line, &call),
+                Directive::Capture { .. }
+                | Directive::Folder(_)
+                | Directive::Asset { .. }
+                | Directive::Setup(_)
+                | Directive::Source(_)
+                | Directive::Verify(_) => lines.add(*line, &call),
                 _ => {}
             },
             Step::File { .. } => {}

@@ -22,11 +22,13 @@ fn every_key_changes_the_setup_and_its_example_is_right() {
     let of = |spec: Value| of(spec.clone()).unwrap_or_else(|error| panic!("{spec}: {error}"));
     let text = |setup: &Setup| format!("{setup:?}");
     let plain = text(&of(json!({})));
-    // These need a saved cluster.
-    let alone = |key: &&keys::Key| !["from", "placement", "stand_ins"].contains(&key.name);
+    // These need a saved cluster, or an installer.
+    let alone = |key: &&keys::Key| !["control_plane", "from", "placement", "stand_ins"].contains(&key.name);
     for key in keys::CLUSTER.iter().filter(alone) {
         assert_ne!(text(&of(json!({ key.name: value(key.example) }))), plain, "{}", key.name);
     }
+    let named = of(json!({"like": "kind", "control_plane": {"name": "main", "tainted": false}, "nodes": 1}));
+    assert_eq!((&*named.nodes[0].name, named.nodes[0].taints.len()), ("main", 0));
     for key in keys::ETCD {
         assert_ne!(text(&of(json!({"etcd": { key.name: value(key.example) }}))), plain, "{}", key.name);
     }

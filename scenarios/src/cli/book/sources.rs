@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use disk::Entry;
-use script::page::is_page;
+use script::page::{Form, is_page, is_scenario};
 use simulation::files::{Folder, UserFiles};
 
 use super::super::folder::entries;
@@ -78,8 +78,11 @@ fn walk(named: &Folder, below: &Path, found: &mut Vec<Found>) -> Result<(), NotF
             Err(why) => write_stderr(&format!("warning: {} is left out: {why}", path.display())),
         }
     }
+    // The steps of a scenario are one chapter, and any other `index.json` is none.
+    let scenario = is_scenario(&UserFiles::real(), &named.path.join(below));
+    paths.retain(|path| is_script(path) || scenario == (Form::of(&path.to_string_lossy()) == Some(Form::Scenario)));
     paths.sort_by_key(|path| (is_script(path), !below.as_os_str().is_empty() && !is_index(path), path.clone()));
-    let has_own = paths.iter().any(|path| !is_index(path));
+    let has_own = scenario || paths.iter().any(|path| !is_index(path));
     for path in paths {
         let own = path.file_stem().filter(|_| !is_index(&path));
         let parts: Vec<_> = below.iter().chain(own).map(|part| part.to_string_lossy()).collect();

@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 use artifacts::lesson::{Lesson, LessonError};
 use artifacts::stored::Stored;
 use clap::{Args, ValueEnum};
+use script::page::is_scenario;
+use simulation::files::UserFiles;
 use wavetank_engine::objects::json;
 use wavetank_engine::trace::Record;
 use wavetank_reports::export::audit::AuditLog;
@@ -89,7 +91,7 @@ pub(super) fn export(args: &ExportArgs) -> u8 {
 /// The run, and its exit code if it was made just now.
 fn opened(args: &ExportArgs) -> Result<(Stored, u8), String> {
     match args.script.as_deref() {
-        Some(script) if is_source(script) && !script.is_dir() => {
+        Some(script) if is_source(script) && !script.is_dir() || is_scenario(&UserFiles::real(), script) => {
             let (trace, code) = super::run::quietly(script)?;
             Ok((Stored::open(Some(&trace))?, code))
         }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::{files, snapshot};
 use disk::Entry;
-use script::page::{is_marked, is_page};
+use script::page::{is_marked, is_page, is_scenario};
 use simulation::files::{Folder, Refusal, UserFiles};
 
 use super::super::folder::entries;
@@ -19,6 +19,8 @@ pub(super) struct Found {
     pub orphans: Vec<PathBuf>,
     /// Scripts that may not be read.
     pub refused: Vec<(PathBuf, Refusal)>,
+    /// The indexes of scenarios.
+    scenarios: Vec<PathBuf>,
 }
 
 /// Finds scripts; the error is a sentence for the user.
@@ -26,12 +28,23 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, String> {
     let mut found = Found::default();
     for path in paths {
         match path.is_dir() {
-            true => walk(&UserFiles::real().folder(path), Path::new(""), &mut found)?,
+            true => {
+                let before = found.scripts.len();
+                walk(&UserFiles::real().folder(path), Path::new(""), &mut found)?;
+                // Nothing says that a scenario is meant for wavetank, so other tests come first.
+                let scenarios = std::mem::take(&mut found.scenarios);
+                if found.scripts.len() == before {
+                    found.scripts.extend(scenarios);
+                }
+            }
             false if path.is_file() && (is_script(path) || is_page(&path.to_string_lossy())) => {
                 found.scripts.push(path.clone());
             }
             false if path.is_file() => {
-                return Err(format!("{} is no script: its name ends neither in .rhai nor in .md", path.display()));
+                return Err(format!(
+                    "{} is no script: its name ends neither in .rhai nor in .md, .mdx or .adoc",
+                    path.display()
+                ));
             }
             false => return Err(format!("there is no file or folder {}", path.display())),
         }
@@ -64,6 +77,9 @@ fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), String> {
             Err(_) => {}
             Ok(Entry::Folder) if is_searched => walk(named, &below.join(path.file_name().unwrap_or_default()), found)?,
             Ok(Entry::Folder) => {}
+            Ok(_) if name == "index.json" && is_scenario(&UserFiles::real(), &named.path.join(below)) => {
+                found.scenarios.push(path);
+            }
             Ok(_) if is_script(&path) || is_marked_page(&path) => found.scripts.push(path),
             Ok(_) if snapshot::script_of(&path).is_some_and(|script| !script.is_file()) => found.orphans.push(path),
             Ok(_) => {}

@@ -42,9 +42,11 @@ fn differences(run: &PageRun) -> String {
     let mut text = String::new();
     let comparisons = run.comparisons();
     for (number, command) in run.page.commands().enumerate() {
+        let origin = run.page.origins.place(command.line);
+        let place = origin.map_or_else(|| format!("line {}", command.line), |(file, line)| format!("{file}:{line}"));
         if let Some(why) = run.outcomes.get(&number).and_then(Outcome::refused_file) {
             let first = command.text.lines().next().unwrap_or_default();
-            text.push_str(&format!("line {}: $ {first}\n  {why}\n", command.line));
+            text.push_str(&format!("{place}: $ {first}\n  {why}\n"));
         }
         let Some(outcome) = run.outcomes.get(&number).filter(|_| run.has_whole_output(number, command)) else {
             continue;
@@ -54,15 +56,14 @@ fn differences(run: &PageRun) -> String {
             if !command.fails && outcome.exit.is_some_and(|code| code != 0) {
                 let why = outcome.stderr.lines().next().unwrap_or("no message");
                 text.push_str(&format!(
-                    "line {}: $ {first}\n  fails with exit code {}, which the page does not say: {why}\n",
-                    command.line,
+                    "{place}: $ {first}\n  fails with exit code {}, which the page does not say: {why}\n",
                     outcome.exit.unwrap_or_default()
                 ));
             }
             continue;
         };
         let Comparison::Differs { reason, first: (wanted, found) } = comparison else { continue };
-        text.push_str(&format!("line {}: $ {first}\n", command.line));
+        text.push_str(&format!("{place}: $ {first}\n"));
         for (what, line) in [("the page shows", wanted), ("the run printed", found)] {
             let line = if line.is_empty() { "nothing there" } else { line };
             text.push_str(&format!("  {what:<16}{line}\n"));
@@ -93,6 +94,38 @@ mod tests {
         assert_eq!(check(true), Ok(Verdict::Passed));
         assert_eq!(check(false), Ok(Verdict::Passed));
         assert!(artifacts::files::read(&page).unwrap().contains("$ kubectl create ns shop\nnamespace/shop created\n"));
+    }
+
+    #[test]
+    fn a_scenario_is_prepared_checked_and_updated_in_its_own_files() {
+        let folder = Folder::new("scenario");
+        let index = r#"{"title": "Shop", "backend": {"imageid": "kubernetes-kubeadm-1node"}, "details": {
+            "intro": {"background": "start.sh", "foreground": "shell.sh"},
+            "steps": [{"text": "one/text.md", "verify": "check.sh"}],
+            "assets": {"host01": [{"file": "*.txt", "target": "~/"}]}}}"#;
+        ["assets", "one"].iter().for_each(|name| std::fs::create_dir(folder.0.join(name)).unwrap());
+        folder.write("index.json", index);
+        folder.write("assets/name.txt", "till");
+        folder.write("start.sh", "kubectl create ns shop\r\n");
+        folder.write("shell.sh", "NS=shop\n");
+        folder.write("check.sh", "kubectl get cm till -n shop && kubectl get node controlplane\n");
+        let step = "`kubectl create cm $(cat name.txt) -n $NS`{{exec}}\r\n\r\n```\r\nold\r\n```\r\n\r\n```\r\npwd\r\n```{{exec}}";
+        let file = folder.write("one/text.md", step);
+        let check = |update| {
+            let script = Script::read(&folder.0).unwrap();
+            check(&script, &folder.0, &Options::default(), update, false, &mut Assumptions::default())
+        };
+        let text = check(false).unwrap_err().text(false);
+        assert!(text.contains("one/text.md:1: $ kubectl create cm"), "{text}");
+        assert_eq!(
+            (check(true), check(true), check(false)),
+            (Ok(Verdict::Updated), Ok(Verdict::Passed), Ok(Verdict::Passed))
+        );
+        let new = step.replace("old", "configmap/till created") + "\r\n\r\n```text\r\n/root\r\n```\r\n";
+        assert_eq!(std::fs::read_to_string(file).unwrap(), new);
+        folder.write("check.sh", "kubectl get cm other\n");
+        let text = check(false).unwrap_err().text(false);
+        assert!(text.contains("check.sh succeeds: exit code 1") && text.contains("index.json:3"), "{text}");
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The steps of a page: types a command where it belongs, and lets time pass.
 
 mod lasting;
+mod prepared;
 mod settle;
 mod terminals;
 
@@ -13,6 +14,7 @@ use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
 use self::lasting::{follows_container, line_lasts, program_lasts};
+use self::prepared::{prepare, type_unseen};
 use self::settle::{is_followed_at_once, is_left_alone, settle};
 use self::terminals::{end_section, terminal_for};
 use super::prose::add_mark;
@@ -56,6 +58,7 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
         Some(Step::Directive { directive: Directive::Capture { name, pattern }, line }) => {
             capture(call, name, pattern, *line)?;
         }
+        Some(Step::Directive { directive, line }) => prepare(call, directive, *line)?,
         _ => {}
     }
     Ok(Dynamic::UNIT)
@@ -274,8 +277,11 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
         Place::Container => Vec::new(),
         _ => borrow(call.host).session()?.running_at(at),
     };
+    let is_interrupted = with(call, |following| {
+        following.run.page.commands().find(|next| next.line > command.line).is_some_and(|next| next.interrupts)
+    })?;
     let lasts = awaited != Some(Awaited::RestOfCommand)
-        && (line_lasts(text) || running.iter().any(|words| program_lasts(words)));
+        && (is_interrupted || line_lasts(text) || running.iter().any(|words| program_lasts(words)));
     // A program in a container, such as mysql, is typed into by the next commands of the page.
     if awaited == Some(Awaited::Input)
         && !lasts
@@ -344,8 +350,5 @@ fn capture(call: &Call<'_>, name: &str, pattern: &str, line: usize) -> Fallible<
     open(call)?;
     let at = with(call, |following| following.terminal)?;
     let quoted = value.replace('\'', "'\\''");
-    let mut host = borrow(call.host);
-    let process = host.session()?.type_command(at, &format!("{name}='{quoted}'"));
-    drop(host);
-    wait_for_prompt(call, at, process, Nanos::MAX)
+    type_unseen(call, at, &format!("{name}='{quoted}'"))
 }

@@ -354,7 +354,10 @@ impl Session {
             self.show(at, by, output);
         }
         let Some(command) = command else { return };
-        if let Some(prompt) = self.prompt(at).filter(|_| self.all_shown(at)) {
+        // A terminal that `exit` has closed shows no exit code.
+        let is_closed = self.workstation.as_ref().is_some_and(|station| station.machine.exited(shell).is_some());
+        let closed = || is_closed.then(|| Prompt { text: String::new(), status: 0 });
+        if let Some(prompt) = self.prompt(at).filter(|_| self.all_shown(at)).or_else(closed) {
             self.finish_typed(at, command, &prompt);
         }
     }

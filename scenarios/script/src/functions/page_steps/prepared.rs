@@ -1,0 +1,148 @@
+//! The environment that a page prepares for its reader, and its checks: files and scripts that readers do not see.
+
+use page::{Command, Directive};
+use simulation::assumptions::Guess;
+use simulation::session::workstation::TerminalId;
+use simulation::session::{Exit, Nanos, ProcessId};
+use simulation::transcript::Kind;
+
+use super::lasting::line_lasts;
+use super::settle::settle;
+use super::terminals::terminal_for;
+use super::{LONG_LOOK, PATIENCE, missing_program, report_guesses, with};
+use crate::call::Call;
+use crate::drive::{pass_to, poll};
+use crate::errors::{Fallible, Problem};
+use crate::functions::terminal::{open, type_in, wait_for_prompt};
+use crate::host::borrow;
+use crate::page::of_program;
+
+/// Where the scripts are on the learner's machine.
+const SCRIPTS: &str = "/opt/lesson";
+/// How long a reader waits before each further try of a check. [ns]
+const AGAIN: [Nanos; 2] = [10_000_000_000, 50_000_000_000];
+
+/// Carries out a directive that is about a file of the page's folder.
+pub(super) fn prepare(call: &Call<'_>, directive: &Directive, line: usize) -> Fallible<()> {
+    open(call)?;
+    let main = with(call, |following| following.terminal)?;
+    match directive {
+        Directive::Folder(path) => type_unseen(call, main, &format!("cd {}", quoted(path))),
+        Directive::Asset { file, target, executable } => match copy(call, file, target)? {
+            Some(_) if *executable => type_unseen(call, main, &format!("chmod +x {}", quoted(target))),
+            _ => Ok(()),
+        },
+        Directive::Setup(file) | Directive::Source(file) => {
+            let is_sourced = matches!(directive, Directive::Source(_));
+            let at =
+                if is_sourced { terminal_for(call, &Command::default())?.unwrap_or(main) } else { own_terminal(call)? };
+            let before = borrow(call.host).session()?.world().revision();
+            if let Some((process, Some(exit))) = run(call, at, if is_sourced { "source" } else { "bash" }, file)? {
+                borrow(call.host).process_ended(process, &exit)?;
+            }
+            settle(call, before)
+        }
+        Directive::Verify(file) => verify(call, file, line),
+        _ => Ok(()),
+    }
+}
+
+/// Types a command that the transcript does not show.
+pub(super) fn type_unseen(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<()> {
+    let process = borrow(call.host).session()?.type_command(at, text);
+    wait_for_prompt(call, at, process, Nanos::MAX)
+}
+
+/// A text as one word of a shell, in which only the home folder is expanded.
+fn quoted(path: &str) -> String {
+    let (home, rest) = match path.strip_prefix('~') {
+        Some(rest) if rest.is_empty() || rest.starts_with('/') => ("~/", rest.trim_start_matches('/')),
+        _ => ("", path),
+    };
+    let is_plain = rest.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
+    if is_plain { format!("{home}{rest}") } else { format!("{home}'{}'", rest.replace('\'', "'\\''")) }
+}
+
+/// A new terminal in the reader's home folder. It has none of the reader's variables.
+fn own_terminal(call: &Call<'_>) -> Fallible<TerminalId> {
+    let at =
+        borrow(call.host).session()?.open_terminal(None).ok_or_else(|| Problem::new("no terminal can be opened"))?;
+    type_unseen(call, at, "cd")?;
+    Ok(at)
+}
+
+/// Copies a file of the page's folder to the machine, and returns its content. One that cannot be read is a failed
+/// expectation: the page goes on without it.
+fn copy(call: &Call<'_>, file: &str, target: &str) -> Fallible<Option<Vec<u8>>> {
+    let at = with(call, |following| following.terminal)?;
+    let mut host = borrow(call.host);
+    match host.files.folder(&host.options.overrides.folder).picture(file) {
+        Ok(content) => {
+            // Git on Windows gives scripts line ends that their author has not written.
+            let is_script = file.ends_with(".sh") || content.starts_with(b"#!");
+            let text = simulation::files::decode(content.clone()).ok().filter(|_| is_script);
+            let content = text.map_or(content, |text| text.replace("\r\n", "\n").into_bytes());
+            host.session()?.save_file(at, target, content.clone());
+            Ok(Some(content))
+        }
+        Err(why) => {
+            host.checked(false, &format!("{file} can be read"), &format!(": {why}"), call.place(), None).map(|()| None)
+        }
+    }
+}
+
+/// Runs a script until it ends, or goes on in the background; `None` if it cannot be read.
+fn run(call: &Call<'_>, at: TerminalId, how: &str, file: &str) -> Fallible<Option<(ProcessId, Option<Exit>)>> {
+    let path = format!("{SCRIPTS}/{}", file.replace("../", "").trim_start_matches("./"));
+    let Some(script) = copy(call, file, &path)? else { return Ok(None) };
+    let process = type_in(call, at, &format!("{how} {}", quoted(&path)))?;
+    let patience = if line_lasts(&String::from_utf8_lossy(&script)) { LONG_LOOK } else { PATIENCE };
+    let deadline = borrow(call.host).now().saturating_add(patience);
+    wait_for_prompt(call, at, process, deadline)?;
+    let exit = poll(call, process)?;
+    let mut host = borrow(call.host);
+    host.flush(process)?;
+    if exit.is_none() {
+        host.background += 1;
+        host.processes.entry(process).or_default().number = Some(host.background);
+        host.say(Kind::Simulator, &format!("wavetank: {file} has not ended, and the page goes on"))?;
+    }
+    Ok(Some((process, exit)))
+}
+
+/// Expects a script to succeed. A reader tries again while the cluster is still at work.
+fn verify(call: &Call<'_>, file: &str, line: usize) -> Fallible<()> {
+    let at = own_terminal(call)?;
+    let mut pauses = AGAIN.into_iter();
+    let exit = loop {
+        let (missed, _) = borrow(call.host).session()?.world().missing_programs();
+        let Some((process, exit)) = run(call, at, "bash", file)? else { return Ok(()) };
+        if let Some(program) = missing_program(call, process, missed)? {
+            let text = format!("{} is not checked: {}", with(call, |it| it.place(line))?, of_program(&program));
+            let mut host = borrow(call.host);
+            host.say(Kind::Simulator, &format!("wavetank: {text}"))?;
+            host.warnings.push(text);
+            return Ok(());
+        }
+        let Some(pause) = pauses.next().filter(|_| exit.as_ref().is_some_and(|exit| exit.code != 0)) else {
+            break exit;
+        };
+        with(call, |following| following.guess(Guess::Retry, &format!("{file} fails at first"), "wait and try again"))?;
+        let later = borrow(call.host).now().saturating_add(pause);
+        pass_to(call, later)?;
+    };
+    let holds = exit.as_ref().is_some_and(|exit| exit.code == 0);
+    if !holds {
+        with(call, |following| following.forget_guesses())?;
+    }
+    report_guesses(call, &Command { line, ..Command::default() })?;
+    let remark = match exit {
+        Some(Exit { code: 0, .. }) => String::new(),
+        Some(Exit { code, stdout, stderr }) => {
+            let said = stdout.lines().chain(stderr.lines()).rfind(|line| !line.trim().is_empty());
+            format!(": exit code {code}{}", said.map(|line| format!(": {}", line.trim())).unwrap_or_default())
+        }
+        None => ": it does not end".to_owned(),
+    };
+    borrow(call.host).checked(holds, &format!("{file} succeeds"), &remark, call.place(), None)
+}
