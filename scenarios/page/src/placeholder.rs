@@ -25,7 +25,8 @@ pub struct Placeholder {
 const BEFORE_VARIABLES: &[&str] = &["declare", "export", "grep", "printenv", "read", "unset"];
 
 /// Tags that commands look for in web pages.
-const HTML: &[&str] = &["<body>", "<br>", "<h1>", "<h2>", "<head>", "<html>", "<p>", "<title>"];
+const HTML: &[&str] =
+    &["<b>", "<body>", "<br>", "<div>", "<h1>", "<h2>", "<head>", "<html>", "<p>", "<script>", "<title>"];
 
 /// The placeholders of a command: `<pod-name>`, and `[pod-name]` and `POD_NAME` if they name an object. Substitutions,
 /// redirections, variables, comments and HTML are none.

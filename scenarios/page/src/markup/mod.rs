@@ -1,5 +1,5 @@
-//! What site generators add to Markdown: Hugo's shortcodes, the elements of MDX, the tabs and admonitions of MkDocs, and
-//! the actions of Killercoda.
+//! What site generators add to Markdown: Hugo's shortcodes, the elements of MDX, the tabs and admonitions of MkDocs,
+//! and the actions of Killercoda.
 //!
 //! * `tag`, `action` – their syntax; `tabs` – which of several alternatives a reader takes.
 //! * `cleaned` – the text in which a Markdown parser finds the code blocks; `plain` – the text for readers.

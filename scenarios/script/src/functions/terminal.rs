@@ -9,7 +9,7 @@ use super::commands::result;
 use super::{Call, Function, Group, Receiver, page_steps};
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::Fallible;
-use crate::host::borrow;
+use crate::host::{Host, borrow};
 use crate::page::{LACKS_FILE, desk};
 use crate::words::{self, Program, undent};
 
@@ -138,6 +138,9 @@ pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<P
     let prompt = prompt.map_or_else(|| "$ ".to_owned(), |text| text.trim_start().to_owned());
     let shown = format!("{prompt}{text}");
     host.say(Kind::Command, &shown)?;
+    if let Host { session: Some(session), page: Some(following), .. } = &mut *host {
+        following.note_sourced(text, session);
+    }
     let process = host.session()?.type_command(at, text);
     host.typed.begin(&shown, Some(process));
     host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));

@@ -59,8 +59,8 @@ impl Following {
         true
     }
 
-    /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with the
-    /// name is no excerpt. One whose fields have no place in the manifest changes nothing.
+    /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with
+    /// the name is no excerpt. One whose fields have no place in the manifest changes nothing.
     pub fn save_excerpts(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
         let (page, name) = (self.run.page.clone(), path.rsplit('/').next());
         let written = self.written.get(path.trim_start_matches("./")).map(|written| written.line);

@@ -2,6 +2,7 @@
 
 use page::{Command, Step};
 use simulation::assumptions::{Assumption, Guess};
+use simulation::session::Session;
 
 use super::{Following, nodes};
 
@@ -40,6 +41,14 @@ impl Following {
         if !self.run.page.steps.iter().any(is_named) {
             let block = format!("the block at {}", self.place(line));
             self.guess(if is_new { guess } else { Guess::FileEdit }, path, &block);
+        }
+    }
+
+    /// If a command has the shell read a script, the variables which that sets are not left to the reader.
+    pub fn note_sourced(&mut self, command: &str, session: &Session) {
+        let path = command.strip_prefix("source ").or_else(|| command.strip_prefix(". "));
+        if let Some(script) = path.and_then(|path| session.read_file(self.terminal, path.trim().trim_matches('\''))) {
+            self.variables.retain(|name| !script.contains(&format!("{name}=")));
         }
     }
 

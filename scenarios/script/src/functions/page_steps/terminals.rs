@@ -57,8 +57,8 @@ fn another(call: &Call<'_>, command: &Command, like: TerminalId) -> Fallible<Ter
     Ok(new)
 }
 
-/// Whether a command is for the shell in a container or on a node in which a program keeps running, and not for a second
-/// one: it leaves that shell, or the shell is the container's own process.
+/// Whether a command is for the shell in a container or on a node in which a program keeps running, and not for a
+/// second one: it leaves that shell, or the shell is the container's own process.
 fn needs_this_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<bool> {
     let page = with(call, |following| following.run.page.clone())?;
     let Some(opener) = command.opened_by.and_then(|number| page.commands().nth(number)) else { return Ok(false) };
