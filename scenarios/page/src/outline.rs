@@ -5,7 +5,7 @@
 //! matter. The copy has the length of the page, so positions are the same in both.
 
 use std::ops::Range;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 
@@ -21,7 +21,7 @@ pub(crate) struct Outline<'a> {
     /// In the order of the page, without those in further tabs: they are alternatives to the first tab.
     pub blocks: Vec<Block<'a>>,
     /// Those in further tabs, with the names of these.
-    pub passed: Vec<(Block<'a>, Rc<str>)>,
+    pub passed: Vec<(Block<'a>, Arc<str>)>,
     pub hidden: Hidden<'a>,
 }
 

@@ -110,7 +110,8 @@ fn command(line: usize, text: &str, reason: Omission) -> Untyped {
 /// The lines of a block that are neither blank, nor comments, nor the continuation of another.
 fn code<'a>(first: usize, lines: &[&'a str]) -> Vec<(usize, &'a str)> {
     let is_code = |(at, line): &(usize, &str)| {
-        !line.is_empty() && !printed::is_comment(line) && !(*at > first && lines[at - first - 1].ends_with(['\\', '`']))
+        let continues = *at > first && lines[at - first - 1].ends_with(['\\', '`']);
+        !line.is_empty() && !printed::is_comment(line) && !continues
     };
     (first..).zip(lines.iter().copied()).filter(is_code).collect()
 }

@@ -24,7 +24,8 @@ impl Script {
         Script::read_with(&UserFiles::real(), path)
     }
 
-    /// Reads a script, a page, or the folder of a scenario; the error is a sentence for the user, perhaps with a second one that says what to do.
+    /// Reads a script, a page, or the folder of a scenario; the error is a sentence for the user, perhaps with a second
+    /// one that says what to do.
     pub fn read_with(files: &UserFiles, path: &Path) -> Result<Script, String> {
         let index = path.join(INDEX);
         let path = if files.has_folder(path) && is_scenario(files, path) { &index } else { path };

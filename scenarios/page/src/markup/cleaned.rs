@@ -1,7 +1,7 @@
 //! A page in which a Markdown parser finds the code blocks that the page's own site shows. Each line keeps its place.
 
 use std::borrow::Cow;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use super::tabs::Tabs;
 use super::tag::is_component;
@@ -26,9 +26,9 @@ pub(crate) struct Note {
     /// What stood behind a closing fence.
     pub action: Option<Action>,
     /// The name of its tab, if a reader takes another one.
-    pub passed: Option<Rc<str>>,
+    pub passed: Option<Arc<str>>,
     /// The terminal that its tab stands for, unless it is the first.
-    pub terminal: Option<Rc<str>>,
+    pub terminal: Option<Arc<str>>,
     /// Whether it had no-break spaces or spaces without width.
     pub pasted: bool,
     /// The blanks that were taken from its start.

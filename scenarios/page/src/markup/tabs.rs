@@ -1,7 +1,7 @@
 //! Sets of tabs. They are alternatives, of which a reader takes the first that is for this machine.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use super::Tag;
 
@@ -23,11 +23,11 @@ struct Set {
     /// The terminals that have had a tab. A further one for the same terminal is an alternative.
     terminals: BTreeSet<u8>,
     /// The name of the tab that is not taken and in which the set stands.
-    outer: Option<Rc<str>>,
+    outer: Option<Arc<str>>,
     /// That, or the name of the open tab if it is not taken.
-    passed: Option<Rc<str>>,
+    passed: Option<Arc<str>>,
     /// The name of the open tab, if it is that of a terminal other than the first.
-    terminal: Option<Rc<str>>,
+    terminal: Option<Arc<str>>,
 }
 
 impl Tabs {
@@ -66,12 +66,12 @@ impl Tabs {
         set.passed = set.outer.clone().or_else(|| (!is_taken).then(|| name.into()));
     }
 
-    pub fn terminal(&self) -> Option<Rc<str>> {
+    pub fn terminal(&self) -> Option<Arc<str>> {
         self.0.last()?.terminal.clone()
     }
 
     /// The name of the tab that a reader passes over here.
-    pub fn passed(&self) -> Option<Rc<str>> {
+    pub fn passed(&self) -> Option<Arc<str>> {
         self.0.last()?.passed.clone()
     }
 }
