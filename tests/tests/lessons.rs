@@ -76,6 +76,111 @@ fn the_title_says_what_came_of_a_command_or_a_fault() {
 }
 
 #[test]
+fn the_title_names_the_real_cause_and_counts_each_pod_once() {
+    for (then, start, end) in [
+        (
+            r#"kubectl("set image deployment/web nginx=nginx:1.26"); kubectl("annotate deployment web a=b");
+            run_for("30s");"#,
+            "3 replicas of web updated ",
+            " after kubectl set image",
+        ),
+        (
+            r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");
+            kubectl("rollout undo deployment/web"); run_for("5s");"#,
+            "1 pod of web cannot pull the image for ",
+            ", until kubectl rollout undo",
+        ),
+        (
+            r#"registry_lacks("nginx:9"); kubectl("set image deployment/web nginx=nginx:9"); run_for("1m");"#,
+            "1 pod of web cannot pull the image after kubectl set image",
+            "3 others stay ready",
+        ),
+        (r#"kubectl("taint node worker-1 a=b:NoExecute"); run_for("10s");"#, "A taint on worker-1 evicts 1 pod", ""),
+        (
+            r#"mark("orphan"); kubectl("delete deployment web --cascade=orphan"); run_for("20s");
+            kubectl("delete replicaset --all"); run_for("5s");"#,
+            "3 replicas of web ready",
+            "",
+        ),
+        (
+            r#"crash("kube-controller-manager"); kubectl("scale deployment web --replicas=0"); run_for("30s");"#,
+            "Controller manager down: web keeps 3 pods instead of 0",
+            "",
+        ),
+        (
+            r#"slow_cpu("kube-apiserver", 2); let code = kubectl("get pod missing").code; run_for("2s");"#,
+            "Slow CPU of kube-apiserver",
+            ": 3 pods stay ready",
+        ),
+        (
+            r#"let down = crash("kube-scheduler");
+            kubectl(`run big --image=nginx --overrides='{"spec":{"nodeSelector":{"a":"b"}}}'`); down.end();
+            run_for("2m");"#,
+            "After its restart, the scheduler waits",
+            "",
+        ),
+        (
+            r#"kubectl("cordon worker-1"); crash("node/worker-1"); kubectl("scale deployment web --replicas=6");
+            run_for("2m");"#,
+            "worker-1 loses power: NotReady after ",
+            "1 pod not replaced after 2 min",
+        ),
+        (
+            r#"kubectl("create namespace b");
+            kubectl("create deployment web -n b --image=busybox --replicas=3"); run_for("1m");"#,
+            "Containers of b/web restarted ",
+            "those of default/web never",
+        ),
+        (
+            r#"kubectl(`run p --image=nginx --overrides='{"spec":{"volumes":[{"name":"d",
+            "configMap":{"name":"d"}}],"containers":[{"name":"p","image":"nginx","volumeMounts":[{"name":"d",
+            "mountPath":"/d"}]}]}}'`); run_for("30s");"#,
+            "Pod p cannot mount a volume",
+            "",
+        ),
+        (
+            r#"kubectl("create priorityclass high --value=9");
+            kubectl("set resources deployment web --requests=cpu=2"); run_for("1m");
+            kubectl(`run vip --image=nginx --overrides='{"spec":{"priorityClassName":"high",
+            "nodeSelector":{"kubernetes.io/hostname":"worker-1"},"containers":[{"name":"vip","image":"nginx",
+            "resources":{"requests":{"cpu":"4"}}}]}}'`); run_for("10s");"#,
+            "1 pod of web preempted",
+            "",
+        ),
+        (
+            r#"apply(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},
+            "spec":{"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},
+            "spec":{"containers":[{"name":"db","image":"nginx:1.25"}]}}}}`); run_for("10s"); mark("delete");
+            kubectl("delete pod db-0"); run_for("10s");"#,
+            "The deleted pod of db is replaced",
+            "",
+        ),
+        (
+            r#"kubectl("expose deployment web --port=80"); run_for("5s"); traffic("service/web",
+            #{ rps: 200 });
+            kubectl("create configmap c"); run_for("1m"); kill_container("app=web"); run_for("30s");"#,
+            "",
+            " ms",
+        ),
+    ] {
+        let scene = draw(&run(&format!("{WEB}{then}")), &Request::default());
+        assert!(scene.title.starts_with(start) && scene.title.ends_with(end), "{then}: {}", scene.title);
+        is_tidy(&scene, Size::Slide, then);
+    }
+}
+
+#[test]
+fn a_fault_at_the_end_of_a_period_is_not_counted_in_it() {
+    let run = run(&format!(
+        r#"{WEB} kubectl("set image deployment/web nginx=nginx:does-not-exist");
+        at("40s", || crash("node/worker-1")); run_for("1m");"#
+    ));
+    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
+    let finding = sections.finding(0, 40 * SECOND).unwrap_or_default();
+    assert!(finding.ends_with("3 others stay ready"), "{finding}");
+}
+
+#[test]
 fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
     let run = run(r#"cluster(); kubectl("run a --image=nginx"); run_until(|| get("pod", "a").ready, "1m");"#);
     let title = draw(&run, &Request::default()).title;

@@ -65,6 +65,11 @@ impl Pods {
         self.update(key, self.window.zero);
     }
 
+    /// Whether the pod is known to exist.
+    pub fn has(&self, key: &Key) -> bool {
+        self.existing.contains_key(key)
+    }
+
     /// Counts a pod as ready whose report of that is under way.
     pub fn ready(&mut self, key: &Key, at: Instant) {
         if let Some(tracked) = self.existing.get(key).and_then(|number| self.tracked.get_mut(number)) {

@@ -45,6 +45,8 @@ pub(in crate::lesson) struct Command {
     pub operands: Vec<String>,
     /// `None` if it has not ended, or the trace does not say.
     pub code: Option<i32>,
+    /// The status of the reply to its last request.
+    pub status: Option<u16>,
     /// Whether it was meant to change something.
     pub changes: bool,
     /// Whether it is meant to last.
@@ -99,6 +101,7 @@ impl Command {
             verb,
             operands,
             code: None,
+            status: None,
             writes: Vec::new(),
             refusals: Vec::new(),
             line: line.clone(),
@@ -135,6 +138,16 @@ pub(super) struct Reader {
 
 impl Reader {
     pub fn take(&mut self, at: u64, note: &Note) {
+        let asked = match &note.what {
+            What::Request { from, .. } => Some((from, None)),
+            What::Reply { to, code, .. } => Some((to, Some(*code))),
+            _ => None,
+        };
+        if let Some((client, status)) = asked
+            && let Some(place) = self.running.get(client)
+        {
+            self.commands[*place].status = status;
+        }
         match (&note.what, &note.object) {
             (What::Command { line }, _) => {
                 let tool = if matches!(note.by, Agent::Etcdctl(_)) { "etcdctl" } else { "kubectl" };

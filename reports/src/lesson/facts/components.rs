@@ -24,6 +24,8 @@ use crate::series::Panel;
 const OPEN: u64 = u64::MAX;
 /// The meaning of the bar of a node that accepts no new pods.
 pub(in crate::lesson) const CORDONED: &str = "cordoned";
+/// The name of the component that stands for all registries of images.
+pub(in crate::lesson) const REGISTRY: &str = "registry";
 
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Component {
@@ -283,7 +285,7 @@ impl Assembly<'_> {
         let named = fault.split([' ', ',']).find_map(|word| Some((word, self.named(word)?)));
         let (part, name, what) = match named {
             Some((word, (part, name))) => (part, name, fault.strip_prefix(word).unwrap_or(fault).trim_start()),
-            None if fault.contains("registr") => (Part::Other, "registry".to_owned(), fault),
+            None if fault.contains("registr") => (Part::Other, REGISTRY.to_owned(), fault),
             None => (Part::Other, "fault".to_owned(), fault),
         };
         let place = self.place(part, &name);

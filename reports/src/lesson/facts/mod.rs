@@ -18,7 +18,7 @@ use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
 
 pub(super) use self::commands::{Command, Refusal};
-pub(super) use self::components::{CORDONED, Component, Outage, Part};
+pub(super) use self::components::{CORDONED, Component, Outage, Part, REGISTRY};
 pub(super) use self::deeds::{Actor, Deed, ETCD};
 pub(super) use self::objects::Object;
 pub(super) use self::workloads::{Pod, State, Workload, counts};
@@ -41,6 +41,8 @@ pub(super) struct Facts {
     pub end: u64,
     /// Before this instant the pods of a very long run are not known one by one.
     pub complete_from: u64,
+    /// False in a saved cluster, of whose pods only those are known that change, and if the trace has no pods.
+    pub knows_all_pods: bool,
     pub source: String,
     pub marks: Vec<Mark>,
     /// In order of their start.
@@ -61,12 +63,14 @@ pub(super) struct Facts {
     pub mentioned: BTreeSet<String>,
 }
 
+/// A change of the replicas: the instant, from, to.
+pub(super) type Rescale = (u64, i32, i32);
+
 /// The decisions of a HorizontalPodAutoscaler.
 #[derive(Clone, Debug)]
 pub(super) struct Autoscaler {
     pub key: Key,
-    /// Each change of the replicas: the instant, from, to.
-    pub rescales: Vec<(u64, i32, i32)>,
+    pub rescales: Vec<Rescale>,
     /// The replicas that the metrics ask for.
     pub proposed: Vec<(u64, u64)>,
 }
@@ -200,10 +204,12 @@ impl<'a> Observer<'a> {
         let commands = self.commands.finish(end, self.full);
         let leaders = self.components.leaders(&panels);
         let (components, outages) = self.components.finish(self.setup, end, self.full);
+        let knows_all_pods = self.full && self.workloads.knows_all_pods(self.setup);
         let (workloads, complete_from) = self.workloads.finish(&commands, &components, &outages);
         Facts {
             end,
             complete_from,
+            knows_all_pods,
             source: from_trace::subtitle(self.setup),
             marks: self.marks,
             commands,

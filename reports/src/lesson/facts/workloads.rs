@@ -7,8 +7,9 @@ use etcd::EtcdNote;
 use kernel::Instant;
 use kernel::out::RecordId;
 use kernel::sort::SharedSort;
-use objects::{Key, Kind};
+use objects::{Key, Kind, Phase};
 use protocol::client::Agent;
+use protocol::setup::Setup;
 use protocol::trace::note::{Change, PodStep};
 use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
@@ -34,7 +35,11 @@ const REPORTS: usize = 1_000;
 pub(in crate::lesson) struct Workload {
     pub kind: Kind,
     pub key: Key,
-    /// `spec.replicas`; empty for kinds without it.
+    /// Its name; with its namespace if another workload has the same.
+    label: String,
+    /// Whether it is older than the script, and only those of its pods are known that change.
+    pub is_partial: bool,
+    /// `spec.replicas`; empty for kinds without it, and if it `is_partial`.
     pub wanted: Steps,
     /// In order of creation.
     pub pods: Vec<Pod>,
@@ -59,9 +64,11 @@ pub(in crate::lesson) struct Incidents {
     pub unschedulable: Option<Arc<str>>,
     /// How many nodes fitted, and how many there were.
     pub fit: Option<(u32, u32)>,
-    /// When and why its kubelet evicted or rejected it.
+    /// When and why its kubelet evicted or rejected it, or the scheduler preempted it.
     pub rejected: Option<(u64, String)>,
-    pub pull_failed: bool,
+    /// From a failed pull to the next start of a container, if there is one.
+    pub pull_failed: Option<Period>,
+    pub mount_failed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -139,6 +146,12 @@ impl Pod {
         self.states.iter().find(|(period, _)| period.0 < at && at <= period.1).map(|(_, state)| *state)
     }
 
+    /// The period in which it existed and could not pull an image.
+    pub fn without_image(&self) -> Option<Period> {
+        let end = self.first(State::Terminating).map_or(self.life().1, |leaving| leaving.0);
+        self.incidents.pull_failed.map(|failed| (failed.0, failed.1.min(end))).filter(|failed| failed.0 < failed.1)
+    }
+
     /// The first period in a state.
     pub fn first(&self, wanted: State) -> Option<Period> {
         self.states.iter().find(|(_, state)| *state == wanted).map(|(period, _)| *period)
@@ -152,7 +165,7 @@ impl Pod {
 
 impl Workload {
     pub fn name(&self) -> &str {
-        &self.key.name
+        &self.label
     }
 
     pub fn is_system(&self) -> bool {
@@ -161,6 +174,11 @@ impl Workload {
 
     pub fn ready_at(&self, at: u64) -> u64 {
         value_at(&self.ready, at)
+    }
+
+    /// The ready pods at the end of a period: a fault at that very instant belongs to the next one.
+    pub fn ready_before(&self, end: u64) -> u64 {
+        self.ready_at(end.saturating_sub(1))
     }
 
     /// The smallest number of ready pods in a period.
@@ -173,10 +191,11 @@ impl Workload {
         self.pods.iter().filter(move |pod| pod.life().0 < period.1 && pod.life().1 > period.0)
     }
 
-    /// The instants in a period at which one of its pods changed, or its replicas.
+    /// The instants in a period at which one of its pods changed or restarted, or its replicas changed.
     pub fn changes(&self, (start, end): Period) -> impl Iterator<Item = u64> {
         let states = self.pods.iter().flat_map(|pod| pod.states.iter().flat_map(|(period, _)| [period.0, period.1]));
-        states.chain(self.wanted.iter().map(|step| step.0)).filter(move |at| start < *at && *at < end)
+        let restarts = self.pods.iter().flat_map(|pod| pod.incidents.restarts.iter().copied());
+        states.chain(restarts).chain(self.wanted.iter().map(|step| step.0)).filter(move |at| start < *at && *at < end)
     }
 }
 
@@ -204,6 +223,12 @@ pub(super) struct Reader {
     pods: Pods,
     owners: Workloads,
     wanted: BTreeMap<(Kind, Key), Steps>,
+    /// Whether the trace lists the pods that exist at the start. That of a saved cluster does not.
+    is_listed: bool,
+    /// Whether a pod has been written that was neither listed nor created.
+    has_unlisted: bool,
+    /// The workloads whose first write was not their creation.
+    older: BTreeSet<(Kind, Key)>,
     /// Of each pod of a name, with the instant of its creation.
     incidents: BTreeMap<Key, Vec<(u64, Incidents)>>,
     /// The containers of existing pods that have started.
@@ -230,6 +255,9 @@ impl Reader {
             pods,
             owners: Workloads::default(),
             wanted: BTreeMap::new(),
+            is_listed: !present.is_empty(),
+            has_unlisted: false,
+            older: BTreeSet::new(),
             incidents: BTreeMap::new(),
             started: BTreeMap::new(),
             reporting: BTreeSet::new(),
@@ -238,12 +266,31 @@ impl Reader {
         }
     }
 
+    /// Only a saved cluster has a calendar of its own and pods, and the latter may never be written.
+    pub fn knows_all_pods(&self, setup: &Setup) -> bool {
+        self.is_listed || !self.has_unlisted && self.older.is_empty() && setup.calendar == 0
+    }
+
     pub fn take(&mut self, at: u64, record: &Record) {
+        if let What::Committed { change: Change::Pod { created: false, state, node, .. }, .. } = &record.note.what
+            && let Some((_, key)) = &record.note.object
+            && !self.is_listed
+            && !self.pods.has(key)
+        {
+            self.has_unlisted = true;
+            if state.phase == Phase::Running && !state.failing {
+                self.pods.start_with(key, node);
+            }
+        }
         self.pods.take(record);
         self.follow_report(record);
         match (&record.note.what, &record.note.object) {
             (what, Some((Kind::Pod, key))) => self.pod(at, key, what),
             (What::Committed { change, .. }, Some((kind, key))) if self.owners.written(*kind, key).is_some() => {
+                let is_new = matches!(change, Change::Created | Change::Workload { created: true, .. });
+                if !is_new && !self.is_listed && !self.wanted.contains_key(&(*kind, key.clone())) {
+                    self.older.insert((*kind, key.clone()));
+                }
                 let steps = self.wanted.entry((*kind, key.clone())).or_default();
                 let wanted = match change {
                     Change::Workload { replicas, .. } => u64::try_from(*replicas).unwrap_or(0),
@@ -286,25 +333,38 @@ impl Reader {
         match what {
             What::Committed { change: Change::Deleted, .. } => drop(self.started.remove(key)),
             What::Committed { change: Change::Pod { created: true, .. }, .. } => {
-                if let Some(earlier) = self.incidents.get_mut(key) {
-                    earlier.push((at, Incidents::default()));
-                }
+                self.incidents.get_mut(key).into_iter().for_each(|earlier| earlier.push((at, Incidents::default())));
             }
             What::Pod { step: PodStep::ContainerStarted, detail } => {
                 let is_first = self.started.entry(key.clone()).or_default().insert(detail.clone());
-                if !is_first {
-                    self.note(key, |incidents| incidents.restarts.push(at));
-                }
+                self.container_started(at, key, is_first);
             }
-            What::Pod { step: PodStep::PullFailed, .. } => self.note(key, |incidents| incidents.pull_failed = true),
+            What::Pod { step: PodStep::PullFailed, .. } => self.note(key, |incidents| {
+                let open = incidents.pull_failed.filter(|failed| failed.1 == u64::MAX);
+                incidents.pull_failed = open.or(Some((at, u64::MAX)));
+            }),
+            What::Event { reason, .. } if &**reason == "FailedMount" => {
+                self.note(key, |incidents| incidents.mount_failed = true);
+            }
             What::Schedule(scheduling) => self.note(key, |incidents| match scheduling.node {
                 Some(_) => incidents.fit = scheduling.explanation.as_ref().map(|why| (why.fitting, why.nodes)),
                 None => incidents.unschedulable = Some(scheduling.message.clone()),
             }),
-            What::Event { reason, .. } if &**reason == "Evicted" || reason.starts_with("OutOf") => {
+            What::Event { reason, .. }
+                if matches!(&**reason, "Evicted" | "Preempted") || reason.starts_with("OutOf") =>
+            {
                 self.note(key, |incidents| incidents.rejected = Some((at, reason.to_string())));
             }
             _ => {}
+        }
+    }
+
+    fn container_started(&mut self, at: u64, key: &Key, is_first: bool) {
+        if !is_first || self.incidents.contains_key(key) {
+            self.note(key, |incidents| {
+                incidents.restarts.extend((!is_first).then_some(at));
+                incidents.pull_failed = incidents.pull_failed.map(|failed| (failed.0, failed.1.min(at)));
+            });
         }
     }
 
@@ -340,10 +400,13 @@ impl Reader {
         let (mut workloads, mut places): (Vec<Workload>, BTreeMap<(Kind, Key), usize>) = Default::default();
         let mut place = |workloads: &mut Vec<Workload>, name: (Kind, Key)| {
             *places.entry(name.clone()).or_insert_with(|| {
-                let wanted = self.wanted.get(&name).cloned().unwrap_or_default();
+                let is_partial = self.older.contains(&name);
+                let wanted = self.wanted.get(&name).filter(|_| !is_partial).cloned().unwrap_or_default();
                 let (kind, key) = name;
                 workloads.push(Workload {
                     kind,
+                    label: key.name.to_string(),
+                    is_partial,
                     key,
                     wanted,
                     pods: Vec::new(),
@@ -365,8 +428,11 @@ impl Reader {
             workloads[number].pods.push(Pod { key, node: bar.node, states, incidents });
         }
         for (name, _) in self.wanted.iter().filter(|(_, steps)| steps.iter().any(|step| step.1 > 0)) {
-            place(&mut workloads, name.clone());
+            if !self.older.contains(name) {
+                place(&mut workloads, name.clone());
+            }
         }
+        label_namesakes(&mut workloads);
         let changes: Vec<u64> =
             commands.iter().filter(|command| command.changes).map(|command| command.start).collect();
         for workload in &mut workloads {
@@ -374,6 +440,19 @@ impl Reader {
             workload.unsettled = unsettled(workload, &changes, self.end);
         }
         (workloads, complete_from)
+    }
+}
+
+/// Adds the namespace to the names that several namespaces have.
+fn label_namesakes(workloads: &mut [Workload]) {
+    let mut namespaces: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for workload in workloads.iter().filter(|workload| !workload.is_system()) {
+        namespaces.entry(workload.label.clone()).or_default().insert(workload.key.namespace.to_string());
+    }
+    for workload in workloads.iter_mut().filter(|workload| !workload.is_system()) {
+        if namespaces[&workload.label].len() > 1 {
+            workload.label = workload.key.to_string();
+        }
     }
 }
 

@@ -19,15 +19,18 @@ const REPLY: u64 = 3 * MILLISECOND;
 /// Limit on the commands that are looked at.
 const COMMANDS: usize = 2_000;
 
+/// The places of workloads, by whether a name is that of a pod, and that name.
+type Names<'f> = BTreeMap<(bool, &'f Key), usize>;
+
 /// The lesson `begins` at an instant.
 pub(super) fn findings(facts: &Facts, period: Period, begins: u64) -> Vec<Finding> {
     let commands: Vec<&Command> = facts.changes(period).take(COMMANDS).collect();
-    let mut named: BTreeMap<&Key, usize> = BTreeMap::new();
+    let mut named: Names<'_> = BTreeMap::new();
     for (place, workload) in facts.workloads.iter().enumerate() {
-        named.extend(workload.pods.iter().map(|pod| (&pod.key, place)));
+        named.extend(workload.pods.iter().map(|pod| ((true, &pod.key), place)));
+        named.insert((workload.kind == Kind::Pod, &workload.key), place);
     }
-    named.extend(facts.workloads.iter().enumerate().map(|(place, workload)| (&workload.key, place)));
-    let touched: Vec<BTreeSet<usize>> = commands.iter().map(|command| touched(command, &named)).collect();
+    let touched: Vec<BTreeSet<usize>> = commands.iter().map(|command| touched(facts, command, &named)).collect();
     let mut found = Vec::new();
     for (number, command) in commands.iter().enumerate() {
         let mut own: Vec<Finding> = Vec::new();
@@ -41,6 +44,7 @@ pub(super) fn findings(facts: &Facts, period: Period, begins: u64) -> Vec<Findin
             commands.iter().find(|command| command.start >= begins).is_some_and(|first| first.start == command.start);
         own.extend(refused(command, is_first));
         own.extend(drained(command, period).map(|finding| finding.about(touched[number].iter().copied())));
+        own.extend(tainted(facts, command, period));
         own.extend(deleted(facts, command, period));
         own.extend(failed(command));
         own.extend(stored(command));
@@ -72,7 +76,7 @@ fn custom(actor: &Actor, period: Period) -> Option<Finding> {
 }
 
 /// The workloads that a command has written, or whose pods. A custom resource often has the name of its workload.
-fn touched(command: &Command, named: &BTreeMap<&Key, usize>) -> BTreeSet<usize> {
+fn touched<'f>(facts: &Facts, command: &'f Command, named: &Names<'f>) -> BTreeSet<usize> {
     let is_workload = |kind: Kind| {
         use Kind::{DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet};
         matches!(kind, Pod | Deployment | ReplicaSet | StatefulSet | DaemonSet | Job) || kind.definition().is_some()
@@ -81,7 +85,14 @@ fn touched(command: &Command, named: &BTreeMap<&Key, usize>) -> BTreeSet<usize> 
         .writes
         .iter()
         .filter(|write| is_workload(write.kind))
-        .filter_map(|write| named.get(&write.key).copied())
+        .filter_map(|write| Some((write.kind, *named.get(&(write.kind == Kind::Pod, &write.key))?)))
+        // Labels and annotations start nothing, except that those of a pod say whether its workload counts it.
+        .filter(|(kind, place)| {
+            !matches!(command.verb.as_str(), "label" | "annotate")
+                || kind.definition().is_some()
+                || *kind == Kind::Pod && facts.workloads[*place].kind != Kind::Pod
+        })
+        .map(|(_, place)| place)
         .collect()
 }
 
@@ -96,6 +107,9 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
     if deletes(&workload.key) {
         let pods = || workload.pods.iter().filter(|pod| pod.life().0 <= start && pod.life().1 > start);
         let gone = pods().map(|pod| pod.life().1).max().filter(|gone| *gone < until)?;
+        // With --cascade=orphan, pods stay until something else deletes them.
+        let leaves = |pod: &Pod| pod.first(State::Terminating).map_or(pod.life().1, |leaving| leaving.0);
+        pods().map(leaves).min().filter(|at| *at <= command.end + 5 * REACTION)?;
         return Some(match workload.pods.iter().find(|pod| within(pod.life().0, (gone, until))) {
             Some(again)
                 if workload.is_system() && again.node.as_ref().is_some_and(|node| name.ends_with(node.as_str())) =>
@@ -123,14 +137,20 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
     let sent = command.writes.first()?.at.saturating_sub(REPLY).max(start);
     let mut periods = workload.unsettled.iter().filter(|period| period.1 > sent);
     let first = periods.clone().next().filter(|period| period.0 <= written + REACTION)?;
-    let is_old = |pod: &&Pod| pod.life().0 < start;
+    let is_old = |pod: &&Pod| pod.life().0 <= start;
     let old: BTreeSet<&str> = workload.pods_in((start, start + 1)).map(|pod| pod.version()).collect();
     let mut new = workload.pods_in((start, first.1)).filter(|pod| !is_old(pod));
-    let is_rollout =
-        workload.kind == Kind::Deployment && !old.is_empty() && new.any(|pod| !old.contains(pod.version()));
+    let is_rollout = workload.kind == Kind::Deployment
+        && !workload.is_partial
+        && !old.is_empty()
+        && new.any(|pod| !old.contains(pod.version()));
     let serves = |end: u64| workload.pods.iter().filter(is_old).any(|pod| pod.before(end + 1) == Some(State::Ready));
-    let end =
-        periods.find(|period| !is_rollout || !serves(period.1)).map(|period| period.1).filter(|end| *end < until)?;
+    let end = periods.find(|period| !is_rollout || !serves(period.1)).map(|period| period.1);
+    let Some(end) = end.filter(|end| *end < until) else {
+        let (ready, wanted) = (workload.ready_before(until), value_at(&workload.wanted, until));
+        let what = format!("{ready} of {} of {name} ready", count(wanted as usize, "replica"));
+        return (ready < wanted && until > start).then(|| finding(12, until, what));
+    };
     let ready = workload.ready_at(end) as usize;
     if workload.kind == Kind::Job || workload.kind == Kind::Pod && ready == 0 {
         let done = workload.pods.iter().filter_map(|pod| pod.first(State::Completed)).map(|period| period.0);
@@ -142,16 +162,23 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
         };
         return Some(finding(44, done.iter().copied().max()?, format!("{what} completed")));
     }
-    let lost = workload.pods.iter().filter(|pod| deletes(&pod.key)).count();
+    // The new pod of a StatefulSet has the name of the deleted one.
+    let lost = workload.pods_in((start, start + 1)).filter(|pod| deletes(&pod.key)).count();
     let before = value_at(&workload.wanted, start) as usize;
     let replicas = count(ready, if workload.wanted.is_empty() { "pod" } else { "replica" });
-    let renewed = workload.kind != Kind::Pod && !old.is_empty() && ready > 0 && !serves(end) && lost == 0;
+    let renewed =
+        workload.kind != Kind::Pod && !old.is_empty() && ready > 0 && !serves(end) && lost == 0 && !workload.is_partial;
     Some(match workload.kind {
         Kind::Pod => finding(40, end, format!("Pod {name} ready")).ending(Outcome::Ready),
         _ if command.verb == "drain" => return None,
         _ if is_rollout || renewed => finding(54, end, format!("{replicas} of {name} updated")),
         _ if lost == 1 => finding(45, end, format!("The deleted pod of {name} is replaced")),
         _ if lost > 1 => finding(45, end, format!("The {lost} deleted pods of {name} are replaced")),
+        _ if workload.is_partial => {
+            let new = workload.pods.iter().filter(|pod| !is_old(pod) && pod.before(end + 1) == Some(State::Ready));
+            let new = Some(new.count()).filter(|new| *new > 0)?;
+            finding(47, end, format!("{} of {name} ready", count(new, "new pod")))
+        }
         _ if command.replicas().is_some_and(|asked| asked as usize != ready) && command.verb == "scale" => {
             finding(47, end, format!("{name} is back at {replicas}"))
         }
@@ -180,6 +207,8 @@ fn refused(command: &Command, is_first: bool) -> Option<Finding> {
     let refusal = command.refusals.last().filter(|refusal| command.failed() && !refusal.eviction)?;
     let stored = if command.writes.is_empty() {
         "nothing is stored".to_owned()
+    } else if command.writes.iter().any(|write| write.kind == refusal.kind) {
+        format!("it accepts {} of {} writes", command.writes.len(), command.writes.len() + command.refusals.len())
     } else {
         format!("no {} is stored", noun(refusal.kind))
     };
@@ -226,6 +255,23 @@ fn drained(command: &Command, period: Period) -> Option<Finding> {
         ),
     };
     Some(Finding::new(text, weight, Topic::Pods, (command.start, end)).measured())
+}
+
+/// Pods that leave nodes as soon as those get a taint.
+fn tainted(facts: &Facts, command: &Command, period: Period) -> Option<Finding> {
+    let written = command.writes.last().filter(|_| command.verb == "taint")?.at;
+    let next = facts.changes((command.start + 1, period.1)).next().map_or(period.1, |next| next.start + REACTION / 20);
+    let soon = (command.start, next.min(written + REACTION).min(period.1));
+    let nodes: Vec<&str> = command.writes.iter().map(|write| &*write.key.name).collect();
+    let pods = facts.own_workloads().flat_map(|(place, workload)| workload.pods.iter().map(move |pod| (place, pod)));
+    let evicted = pods.filter(|(_, pod)| {
+        pod.node.as_deref().is_some_and(|node| nodes.contains(&node))
+            && pod.first(State::Terminating).is_some_and(|leaving| within(leaving.0, soon))
+    });
+    let end = evicted.clone().map(|(_, pod)| pod.life().1).max()?.min(period.1);
+    let text = format!("A taint on {} evicts {}", list(&nodes), count(evicted.clone().count(), "pod"));
+    let places: BTreeSet<usize> = evicted.map(|(place, _)| place).collect();
+    Some(Finding::new(text, 57, Topic::Pods, (command.start, end)).about(places))
 }
 
 /// An object whose deletion takes time, or which comes back.
@@ -281,7 +327,8 @@ fn deleted(facts: &Facts, command: &Command, period: Period) -> Option<Finding> 
 /// The least that can be said of a command.
 fn stored(command: &Command) -> Option<Finding> {
     let (first, last) = (command.writes.first()?, command.writes.last()?);
-    let what = match command.writes.len() {
+    let objects: BTreeSet<(Kind, &Key)> = command.writes.iter().map(|write| (write.kind, &write.key)).collect();
+    let what = match objects.len() {
         1 => format!("{} {}", first.kind.name(), first.key.name),
         several => count(several, "object"),
     };

@@ -12,13 +12,18 @@ use std::cmp::Reverse;
 
 use kernel::sort::SharedSort;
 
-use super::facts::{Command, Facts};
-use super::{Period, words};
+use super::facts::{Command, Facts, Outage};
+use super::{Period, within, words};
+use crate::duration::SECOND;
 
 /// Findings that are lighter have no chart of their own in a book, and are no second finding.
 const WORTH: u32 = 25;
 /// The weight of anything that only prepares the lesson.
 const SET_UP: u32 = 20;
+/// Limit on the commands that are looked at as causes.
+const CAUSES: usize = 20;
+/// What has been at rest for this long is not the cause of anything new. [ns]
+const AT_REST: u64 = 10 * SECOND;
 
 #[derive(Clone, Debug)]
 pub(super) struct Finding {
@@ -205,11 +210,22 @@ pub(super) fn second(found: &[Finding]) -> Option<&Finding> {
     found.iter().skip(1).find(adds)
 }
 
-/// ` after kubectl scale`, ` with etcd down`: the last thing that was done in a period; empty if nothing was.
-fn cause(facts: &Facts, (start, end): Period) -> (String, Option<u64>) {
+/// ` after kubectl scale`, ` with etcd down`: the last thing that was done in a period; empty if nothing was. With the
+/// instant of an `effect`, only what was still at work then.
+fn cause(facts: &Facts, (start, end): Period, effect: Option<u64>) -> (String, Option<u64>) {
     let period = (start, end + 1);
-    let command =
-        facts.changes(period).next_back().map(|command| (command.start, format!(" after {}", command.name())));
-    let fault = facts.faults(period).last().map(|outage| (outage.period.0, outages::as_cause(facts, outage)));
+    let lasts = |until: u64| effect.is_none_or(|at| at <= until.saturating_add(AT_REST));
+    let acts = |command: &&Command| {
+        let written = facts.workloads.iter().filter(|one| command.writes.iter().any(|write| write.key == one.key));
+        let mut unsettled = written.flat_map(|workload| &workload.unsettled);
+        lasts(command.end) || unsettled.any(|one| within(one.0, (command.start, command.end + SECOND)) && lasts(one.1))
+    };
+    let command = facts.changes(period).rev().take(CAUSES).find(acts);
+    let command = command.map(|command| (command.start, format!(" after {}", command.name())));
+    let fault = facts
+        .faults(period)
+        .filter(|outage: &&Outage| lasts(outage.resumed))
+        .last()
+        .map(|outage| (outage.period.0, outages::as_cause(facts, outage)));
     command.into_iter().chain(fault).max().map_or((String::new(), None), |(at, text)| (text, Some(at)))
 }

@@ -8,7 +8,7 @@ use protocol::client::Agent;
 
 use super::{Finding, Topic};
 use crate::duration::SECOND;
-use crate::lesson::facts::{Component, Facts, Outage, Part, Pod, State, Workload};
+use crate::lesson::facts::{Command, Component, Facts, Outage, Part, Pod, REGISTRY, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, time};
 use crate::lesson::{Period, overlap, within};
@@ -48,6 +48,9 @@ pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
         let mut own: Vec<Finding> = own.into_iter().flatten().collect();
         if own.is_empty() && hit.first.injected && within(hit.first.period.0, period) {
             own.push(hit.harmless());
+        } else if own.is_empty() && hit.first.injected && hit.first.period.1 > period.0 {
+            // A fault that only goes on is no news, but better than to say that there is none.
+            own.push(Finding { weight: 9, ..hit.harmless() });
         }
         let components: Vec<usize> = group.iter().map(|outage| outage.component).collect();
         found.extend(own.into_iter().map(|finding| Finding { components: components.clone(), ..finding }));
@@ -65,7 +68,7 @@ fn many(facts: &Facts, period: Period) -> Option<Finding> {
         workload.unsettled.iter().map(|unsettled| unsettled.1.min(end).saturating_sub(unsettled.0.max(start))).sum()
     };
     let running = facts.own_workloads().filter(|(_, workload)| workload.ready_at(start.saturating_sub(1)) > 0);
-    let worst = running.min_by_key(|(_, workload)| Reverse(short(workload)));
+    let worst = running.min_by_key(|(_, workload)| Reverse(short(workload))).filter(|_| facts.knows_all_pods);
     let effect = match worst {
         None => String::new(),
         Some((_, workload)) if short(workload) == 0 => ": all pods stay ready".to_owned(),
@@ -96,8 +99,9 @@ pub(super) fn phrase(facts: &Facts, group: &[&Outage]) -> String {
 
 /// ` after worker-1 loses power`, ` with etcd down`.
 pub(super) fn as_cause(facts: &Facts, outage: &Outage) -> String {
+    let is_sentence = outage.what.split(' ').any(|word| matches!(word, "has" | "hangs"));
     match outage.nodes.is_empty() {
-        true => format!(" with {}", phrase(facts, &[outage])),
+        true => format!(" {} {}", if is_sentence { "while" } else { "with" }, phrase(facts, &[outage])),
         false => format!(" after {} loses power", facts.components[outage.component].name),
     }
 }
@@ -146,7 +150,7 @@ impl Hit<'_> {
         let running = self.facts.own_workloads().filter(|(_, workload)| workload.ready_at(period.0) > 0);
         let whole = running.clone().all(|(_, workload)| workload.fewest_ready(period) >= workload.ready_at(period.0));
         let pods: u64 = running.clone().map(|(_, workload)| workload.ready_at(period.0)).sum();
-        (whole && pods > 0).then(|| (pods, running.map(|(place, _)| place).collect()))
+        (whole && pods > 0 && self.facts.knows_all_pods).then(|| (pods, running.map(|(place, _)| place).collect()))
     }
 
     fn harmless(&self) -> Finding {
@@ -175,6 +179,23 @@ impl Hit<'_> {
         Some(Finding::new(text, 76, Topic::Outage, (start, at)).measured())
     }
 
+    fn is_registry(&self) -> bool {
+        self.facts.components[self.first.component].name == REGISTRY
+    }
+
+    /// Whether the outage can be why a command failed or hung. A name that is not found, or a wrong flag, is not.
+    fn can_explain(&self, command: &Command) -> bool {
+        let is_node = self.facts.components[self.first.component].part == Part::Node;
+        match (command.status, self.agent()) {
+            _ if self.is_registry() => false,
+            (Some(429 | 500..), _) => true,
+            _ if command.hung() => !is_node,
+            (None, Some(Agent::ApiServer(_))) => command.failed() && command.tool == "kubectl",
+            (None, Some(Agent::Etcd(_))) => command.failed() && command.tool == "etcdctl",
+            _ => false,
+        }
+    }
+
     /// Commands that failed or hung.
     fn commands(&self) -> Option<Finding> {
         if matches!(
@@ -188,7 +209,7 @@ impl Hit<'_> {
             .facts
             .commands_in((start.max(self.asked.0), end))
             .iter()
-            .filter(|command| command.failed() || command.hung());
+            .filter(|command| (command.failed() || command.hung()) && self.can_explain(command));
         // Of two outages at once, the later one has made the difference.
         let hit = hit.filter(|command| {
             self.facts.faults((start + 1, command.start + 1)).all(|later| later.period.1 <= command.start)
@@ -286,6 +307,17 @@ impl Hit<'_> {
             short
                 .retain(|(_, workload, _)| workload.pods.iter().any(|pod| pod.before(resumed) == Some(State::Pending)));
         }
+        // A pod that fits no node, or whose image does not exist, would wait without the outage, too.
+        short.retain(|(_, workload, wait)| {
+            let has_own_reason = |pod: &Pod| {
+                pod.node.is_none() && pod.incidents.unschedulable.is_some()
+                    || pod.without_image().is_some() && !self.is_registry()
+            };
+            let is_open = wait.1 >= self.asked.1;
+            let wanted = value_at(&workload.wanted, self.asked.1);
+            let is_complete = is_open && wanted > 0 && workload.ready_before(self.asked.1) == wanted;
+            !is_complete && !workload.pods_in(*wait).any(has_own_reason)
+        });
         short.shared_sort_by_key(|(.., wait)| Reverse(wait.1 - wait.0));
         let (_, workload, wait) = *short.first()?;
         let until = wait.1.min(self.asked.1);
@@ -306,13 +338,20 @@ impl Hit<'_> {
                 let pending = (pending.0, pending.1.min(until));
                 (format!("{who} pending for {}", time(pending.1 - pending.0)), pending)
             }
-            _ if wanted == 0 => (format!("{name} is not ready for {}", time(until - wait.0)), (wait.0, until)),
-            _ if wait.1 >= self.asked.1 => {
-                (format!("{name} has {} of {wanted} replicas ready", workload.ready_at(until)), (0, 0))
+            _ if !workload.wanted.is_empty() && workload.ready_at(wait.0) > wanted => {
+                let had = count(workload.ready_at(wait.0) as usize, "pod");
+                (format!("{name} keeps {had} instead of {wanted} for {}", time(until - wait.0)), (wait.0, until))
             }
-            _ if self.agent().is_none() && until > end + SECOND => (
+            _ if workload.is_partial => (format!("{name} lacks pods for {}", time(until - wait.0)), (wait.0, until)),
+            _ if wanted == 0 => (format!("{name} is not ready for {}", time(until - wait.0)), (wait.0, until)),
+            _ if wait.1 >= self.asked.1 => (
+                format!("{name} has {} of {} ready", workload.ready_before(until), count(wanted as usize, "replica")),
+                (0, 0),
+            ),
+            _ if self.agent().is_none() && until > end + SECOND && fewest < workload.ready_at(start) => (
                 format!(
-                    "{name} falls to {fewest} of {wanted} replicas, and recovers {} after the fault",
+                    "{name} falls to {fewest} of {}, and recovers {} after the fault",
+                    count(wanted as usize, "replica"),
                     time(until - end)
                 ),
                 (end, until),
@@ -398,7 +437,11 @@ impl Hit<'_> {
         if hit.iter().any(|(_, workload)| workload.kind != Kind::Pod) {
             hit.retain(|(_, workload)| workload.kind != Kind::Pod);
         }
-        let had = |workload: &Workload| workload.ready_at(start.saturating_sub(1));
+        // At the start of a script, its first state is already that of the fault.
+        let had = |workload: &Workload| match start {
+            0 => workload.pods_in((0, 1)).count() as u64,
+            _ => workload.ready_at(start - 1),
+        };
         hit.shared_sort_by_key(|(_, workload)| workload.ready_at(start) * 1_000 / had(workload).max(1));
         // While other nodes fail and return, single pods cannot be attributed.
         let mut others = self
@@ -409,7 +452,9 @@ impl Hit<'_> {
         let goal =
             |workload: &Workload| had(workload).max(if is_mixed { value_at(&workload.wanted, start) } else { 0 });
         let recovered = |workload: &Workload| {
-            let steps = workload.ready.iter().find(|step| step.0 > start && step.1 >= goal(workload));
+            // Pods that a scale-up adds replace nothing.
+            let added = |at| value_at(&workload.wanted, at).saturating_sub(value_at(&workload.wanted, start));
+            let steps = workload.ready.iter().find(|step| step.0 > start && step.1 >= goal(workload) + added(step.0));
             steps.map(|step| step.0).filter(|at| *at <= self.asked.1)
         };
         let not_ready = self.facts.components[self.first.component].not_ready.iter().map(|period| period.0);
@@ -433,7 +478,9 @@ impl Hit<'_> {
         if last.is_some_and(|last| last < self.asked.0) {
             return None;
         }
-        if let ([(_, first), .., (_, other)], 2..=4) = (&hit[..], hit.len()) {
+        if let ([(_, first), .., (_, other)], 2..=4) = (&hit[..], hit.len())
+            && self.facts.knows_all_pods
+        {
             let mut times: Vec<(u64, &str)> =
                 hit.iter().filter_map(|(_, one)| Some((recovered(one)? - start, one.name()))).collect();
             times.sort_unstable();
@@ -458,16 +505,21 @@ impl Hit<'_> {
                 return Some(finding(effect, Topic::Comparison));
             }
         }
-        let lost = count(
-            hit.iter().map(|(_, workload)| had(workload).saturating_sub(workload.ready_at(start))).sum::<u64>()
-                as usize,
-            "pod",
-        );
+        let lacking = |workload: &Workload, at| had(workload).saturating_sub(workload.ready_at(at)) as usize;
+        let number: usize = hit.iter().map(|(_, workload)| lacking(workload, start)).sum();
+        let open = hit.iter().filter(|(_, workload)| recovered(workload).is_none());
+        let open: usize = open.map(|(_, one)| lacking(one, end.saturating_sub(1)).min(lacking(one, start))).sum();
+        let lost = count(number, "pod");
+        if noticed.is_none() && hit.is_empty() && !self.facts.knows_all_pods {
+            return Some(Finding::new(subject.clone(), 60, Topic::Outage, (start.max(self.asked.0), end)));
+        }
         let noticed = noticed
             .map_or("still Ready for the cluster".to_owned(), |at| format!("NotReady after {}", time(at - start)));
         Some(match last {
-            _ if hit.is_empty() => {
-                Finding { weight: 60, ..finding(format!("{noticed}; no pod is lost"), Topic::Outage) }
+            _ if number == 0 => {
+                let is_empty = self.facts.knows_all_pods && !self.facts.workloads.iter().any(is_hit);
+                let effect = if is_empty { format!("{noticed}; no pod is lost") } else { noticed };
+                Finding { weight: 60, ..finding(effect, Topic::Outage) }
             }
             Some(last) if is_mixed => {
                 finding(format!("{noticed}; all pods are ready again after {}", time(last - start)), Topic::Outage)
@@ -477,7 +529,10 @@ impl Hit<'_> {
                 let how = if last < end { "replaced" } else { "back" };
                 finding(format!("{noticed}, {lost} {how} after {}", time(last - start)), Topic::Outage).measured()
             }
-            None => finding(format!("{noticed}, {lost} not replaced after {}", time(end - start)), Topic::Outage),
+            None => {
+                let part = if (1..number).contains(&open) { format!("{open} of ") } else { String::new() };
+                finding(format!("{noticed}, {part}{lost} not replaced after {}", time(end - start)), Topic::Outage)
+            }
         })
     }
 }

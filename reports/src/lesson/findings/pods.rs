@@ -7,9 +7,9 @@ use kernel::sort::SharedSort;
 use objects::Kind;
 use protocol::client::Agent;
 
-use super::{Finding, Topic, cause};
+use super::{Finding, Topic};
 use crate::duration::SECOND;
-use crate::lesson::facts::{CORDONED, Component, Deed, Facts, Pod, State, Workload};
+use crate::lesson::facts::{CORDONED, Command, Component, Deed, Facts, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, time, times};
 use crate::lesson::{Period, overlap, within};
@@ -24,6 +24,7 @@ pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
             rejected(workload, period),
             unschedulable(facts, workload, period),
             stuck(facts, workload, period),
+            was_without_image(facts, workload, period),
             filtered(facts, workload, period),
             failed(workload, period),
         ];
@@ -47,9 +48,11 @@ fn rejected(workload: &Workload, period: Period) -> Option<Finding> {
     let rejections = workload.pods.iter().filter_map(|pod| Some((pod, pod.incidents.rejected.as_ref()?)));
     let rejections: Vec<(&Pod, &(u64, String))> = rejections.filter(|(_, (at, _))| within(*at, period)).collect();
     let ((pod, (first, reason)), (_, (last, _))) = (*rejections.first()?, *rejections.last()?);
-    let (who, node) = (subject(workload, rejections.len()), pod.node.as_deref().unwrap_or_default());
+    let alike = rejections.iter().filter(|(_, (_, other))| other == reason).count();
+    let (who, node) = (subject(workload, alike), pod.node.as_deref().unwrap_or_default());
     let text = match reason.as_str() {
         "Evicted" => format!("{who} evicted by the kubelet, for lack of resources"),
+        "Preempted" => format!("{who} preempted by the scheduler, for a pod of higher priority"),
         _ => format!("{who} bound to {node}, but rejected by its kubelet: {reason}"),
     };
     Some(Finding::new(text, 82, Topic::Pods, (*first.min(last), *last.max(first) + 1)))
@@ -104,7 +107,13 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
         .filter_map(|pod| Some((pod.first(State::Pending)?, pod.incidents.unschedulable.as_ref()?, pod)));
     let waits: Vec<_> =
         waits.filter(|(wait, ..)| wait.1 - wait.0 >= SECOND / 2 && wait.0 < period.1 && wait.1 > period.0).collect();
-    let still: Vec<_> = waits.iter().filter(|(wait, _, pod)| wait.1 >= period.1 || pod.node.is_none()).collect();
+    let mut still: Vec<_> = waits.iter().filter(|(wait, ..)| wait.1 >= period.1).collect();
+    if still.is_empty() {
+        // Deleted pods count if they waited at the same time, and not one in place of another.
+        let unbound = || waits.iter().filter(|(.., pod)| pod.node.is_none());
+        let first_gone = unbound().map(|(wait, ..)| wait.1).min().unwrap_or(0);
+        still.extend(unbound().filter(|(wait, ..)| wait.0 < first_gone));
+    }
     if let Some((wait, message, _)) = still.first() {
         let text = format!("{} pending: no node fits ({})", subject(workload, still.len()), reasons(message));
         // In the sections after its own, a pod that still waits is no news.
@@ -112,15 +121,32 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
         return Some(Finding::new(text, weight, Topic::Scheduling, (wait.0.max(period.0), wait.1.min(period.1))));
     }
     let (wait, message, _) = waits.iter().max_by_key(|(wait, ..)| wait.1 - wait.0)?;
-    let last = facts.changes((wait.0.max(wait.1.saturating_sub(5 * SECOND)), wait.1)).next_back();
-    let until = last.map(|command| format!(", until {}", command.name())).unwrap_or_default();
+    let until = until(facts, *wait);
+    let most =
+        if waits.iter().all(|(other, ..)| time(other.1 - other.0) == time(wait.1 - wait.0)) { "" } else { "up to " };
     let text = format!(
-        "{} pending for {} ({}){until}",
+        "{} pending for {most}{} ({}){until}",
         subject(workload, waits.len()),
         time(wait.1 - wait.0),
         reasons(message)
     );
     Some(Finding::new(text, 55, Topic::Scheduling, *wait).measured())
+}
+
+/// `, until kubectl label`, if a command came just before the end of a wait.
+fn until(facts: &Facts, wait: Period) -> String {
+    let last = facts.changes((wait.0.max(wait.1.saturating_sub(5 * SECOND)), wait.1)).next_back();
+    last.map(|command| format!(", until {}", command.name())).unwrap_or_default()
+}
+
+/// Pods that could not pull their image for a while.
+fn was_without_image(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
+    let waits = || workload.pods.iter().filter_map(Pod::without_image);
+    let ended = waits().filter(|wait| wait.0 >= period.0 && wait.1 < period.1 && wait.1 - wait.0 >= STUCK);
+    let wait = ended.max_by_key(|wait| wait.1 - wait.0)?;
+    let who = subject(workload, waits().filter(|other| overlap(*other, wait)).count());
+    let text = format!("{who} cannot pull the image for {}{}", time(wait.1 - wait.0), until(facts, wait));
+    Some(Finding::new(text, 55, Topic::Pods, wait).measured())
 }
 
 /// The reasons in `0/3 nodes are available: 3 Insufficient cpu. preemption: …`, without numbers and details.
@@ -149,19 +175,29 @@ fn reasons(message: &str) -> String {
 fn stuck(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
     let since = workload.unsettled.iter().find(|unsettled| unsettled.0 < period.1 && unsettled.1 >= period.1)?.0;
     let missed = || workload.pods.iter().filter(|pod| pod.before(period.1).is_some_and(State::is_missed));
-    let pulls = missed().filter(|pod| pod.incidents.pull_failed).count();
+    let pulls = missed().filter_map(Pod::without_image).filter(|wait| wait.0 < period.1 && period.1 <= wait.1).count();
     let refused = facts.actors.iter().flat_map(|actor| &actor.deeds).filter(|done| done.deed == Deed::FailsToCreate);
     let is_refused = refused.flat_map(|done| &done.times).any(|(at, _)| overlap(*at, (since, period.1)));
-    let (ready, wanted) = (workload.ready_at(period.1), value_at(&workload.wanted, period.1));
-    let (after, _) = cause(facts, (period.0, since));
-    let not_ready = missed().filter(|pod| pod.before(period.1) == Some(State::NotReady)).count();
+    let (ready, wanted) = (workload.ready_before(period.1), value_at(&workload.wanted, period.1));
+    let names = |command: &&Command| command.writes.iter().any(|write| write.key == workload.key);
+    let cause = facts.changes((since.saturating_sub(STUCK).max(period.0), since + 1)).rfind(names);
+    let after = cause.map(|command| format!(" after {}", command.name())).unwrap_or_default();
+    // In a long rollout there is always a pod that has just started.
+    let stays = |pod: &Pod, state: State| {
+        let since = period.1.saturating_sub(STUCK / 2);
+        pod.states.iter().any(|(lasts, one)| *one == state && lasts.0 <= since && period.1 <= lasts.1)
+    };
+    let not_ready = missed().filter(|pod| stays(pod, State::NotReady)).count();
+    let unmounted = missed().filter(|pod| pod.incidents.mount_failed && stays(pod, State::Creating)).count();
     let text = if pulls > 0 {
-        let rest = if ready > 0 {
+        let rest = if ready > 0 && !workload.is_partial {
             format!("; {} ready", if ready == 1 { "1 other stays".to_owned() } else { format!("{ready} others stay") })
         } else {
             String::new()
         };
         format!("{} cannot pull the image{after}{rest}", subject(workload, pulls))
+    } else if unmounted > 0 {
+        format!("{} cannot mount a volume{after}", subject(workload, unmounted))
     } else if is_refused && ready < wanted && missed().next().is_none() {
         format!("{} stays at {ready} of {wanted} replicas: the API server refuses more pods", workload.name())
     } else if not_ready > 0 && period.1 - since >= STUCK {
@@ -246,6 +282,7 @@ fn started<'w>(workloads: impl Iterator<Item = &'w Workload> + Clone, period: Pe
 
 /// Many pods whose requests fill nodes.
 fn packed(facts: &Facts, period: Period) -> Option<Finding> {
+    facts.knows_all_pods.then_some(())?;
     let nodes: Vec<&str> = facts.own_workloads().flat_map(|(_, workload)| nodes_of(workload, period)).collect();
     let shares = facts.nodes.iter().filter_map(|node| {
         let load = node.loads.iter().rfind(|load| load.at <= period.1)?;

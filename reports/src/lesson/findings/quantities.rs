@@ -6,7 +6,7 @@ use kernel::sort::SharedSort;
 
 use super::{Finding, Topic, cause, outages};
 use crate::duration::{MILLISECOND, MINUTE, SECOND};
-use crate::lesson::facts::{Facts, Outage, Part};
+use crate::lesson::facts::{Facts, Outage, Part, Rescale};
 use crate::lesson::words::{count, size, time, times};
 use crate::lesson::{Period, overlap, within};
 use crate::series::Line;
@@ -40,23 +40,22 @@ fn peak(line: &Line, period: Period) -> Option<(u64, u64)> {
 /// The workloads that have one of some names.
 fn named<'n>(facts: &Facts, names: impl Iterator<Item = &'n str>) -> Vec<usize> {
     names
-        .filter_map(|name| facts.own_workloads().find(|(_, workload)| workload.name() == name).map(|one| one.0))
+        .filter_map(|name| facts.own_workloads().find(|(_, workload)| &*workload.key.name == name).map(|one| one.0))
         .collect()
 }
 
 fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
-    let flows = facts
-        .flows
-        .iter()
-        .map(|(name, losses)| (name.as_str(), losses.iter().filter(move |loss| within(loss.start, period))));
+    let flows = facts.flows.iter().map(|(name, losses)| {
+        (name.as_str(), losses.iter().filter(move |loss| loss.start < period.1 && loss.end >= period.0))
+    });
     let losses = || flows.clone().flat_map(|(_, losses)| losses);
     let sums = flows.clone().map(|(name, losses)| (name, losses.flat_map(|loss| &loss.lost).map(|lost| lost.1).sum()));
     let mut sums: Vec<(&str, u64)> = sums.collect();
     sums.shared_sort_by_key(|(_, lost)| Reverse(*lost));
     let workloads = named(facts, sums.iter().map(|(name, _)| *name));
-    let Some(first) = losses().map(|loss| loss.start).min() else {
+    let Some(first) = losses().map(|loss| loss.start.max(period.0)).min() else {
         let (sent, _) = values(facts.panel("traffic_requests")?.lines.first()?, period).next()?;
-        let (after, at) = cause(facts, (sent.saturating_sub(SECOND).max(period.0), period.1));
+        let (after, at) = cause(facts, (sent.saturating_sub(SECOND).max(period.0), period.1), None);
         let weight = if at.is_some() { 83 } else { 44 };
         return Some(
             Finding::new(format!("No request lost{after}"), weight, Topic::Traffic, (at.unwrap_or(sent), period.1))
@@ -64,12 +63,18 @@ fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
         );
     };
     let last = losses().map(|loss| loss.end).max()?.min(period.1);
-    let (after, at) = cause(facts, (period.0, first));
+    let (after, at) = cause(facts, (period.0, first), Some(first));
+    // "Within … after" counts from the cause.
+    let since = at.filter(|at| first - at > SECOND).unwrap_or(first);
     let text = match &sums[..] {
         _ if losses().any(|loss| loss.lost.is_empty()) => {
             format!("Requests are lost{after}, and still are {} later", time(last - first))
         }
-        [(_, lost)] => format!("{} lost within {}{after}", count(*lost as usize, "request"), time(last - first)),
+        // The trace has their number only for a whole period of losses.
+        _ if losses().any(|loss| loss.start < period.0 || loss.end > period.1) => {
+            format!("Requests are lost for {}{after}", time(last - since))
+        }
+        [(_, lost)] => format!("{} lost within {}{after}", count(*lost as usize, "request"), time(last - since)),
         several => {
             let each: Vec<String> =
                 several.iter().take(4).map(|(name, lost)| format!("{name} {}", thousands(*lost))).collect();
@@ -77,7 +82,7 @@ fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
         }
     };
     let finding = Finding::new(text, 95, Topic::Traffic, (at.unwrap_or(first), last)).about(workloads);
-    Some(Finding { measure: (sums.len() == 1).then_some((first, last)), ..finding })
+    Some(Finding { measure: (sums.len() == 1).then_some((since, last)), ..finding })
 }
 
 fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
@@ -85,7 +90,7 @@ fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
         .autoscalers
         .iter()
         .map(|one| (&*one.key.name, one.rescales.iter().filter(|step| within(step.0, period)).collect()));
-    let mut each: Vec<(&str, Vec<&(u64, i32, i32)>)> = each.collect();
+    let mut each: Vec<(&str, Vec<&Rescale>)> = each.collect();
     each.shared_sort_by_key(|(_, rescales)| Reverse(rescales.len()));
     let (name, rescales) = each.first()?;
     let (first, last) = (rescales.first()?, rescales.last()?);
@@ -104,9 +109,9 @@ fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
             )
         }
         [] => format!(
-            "The autoscaler scales {name} from {} to {} replicas in {}",
+            "The autoscaler scales {name} from {} to {} in {}",
             first.1,
-            most.2,
+            count(most.2.max(0) as usize, "replica"),
             count(rescales.len(), "step")
         ),
         others => {
@@ -147,7 +152,8 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
     let (top, most) = peak(line, period)?;
     let (start, first) = values(line, period).next()?;
     let pods = || workload.pods.iter().map(|pod| &pod.incidents);
-    let evicted = pods().filter_map(|pod| pod.rejected.as_ref()).filter(|(at, _)| within(*at, period)).count();
+    let rejections = pods().filter_map(|pod| pod.rejected.as_ref());
+    let evicted = rejections.filter(|(at, reason)| reason == "Evicted" && within(*at, period)).count();
     let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
     let grows = format!("{} grows to {} of memory", workload.name(), size(most));
     let (text, weight) = match (evicted, restarts) {
@@ -187,6 +193,7 @@ fn database(facts: &Facts, period: Period) -> Option<Finding> {
         (true, false) => format!(", and shrinks to {}", size(least)),
     };
     let text = match (full, quota) {
+        (Some((at, _)), Some(quota)) if at <= start => format!("etcd is at its quota of {}{shrinks}", size(quota)),
         (Some((at, _)), Some(quota)) => {
             format!("etcd reaches its quota of {} after {}{shrinks}", size(quota), about(at - start))
         }

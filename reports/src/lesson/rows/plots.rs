@@ -121,7 +121,7 @@ fn memory(choice: &Choice<'_>) -> Vec<Row> {
         used.points.extend(pod.incidents.restarts.iter().map(|at| Point { at: *at, value: None }));
         used.points.shared_sort_by_key(|point| point.at);
         plot.curves.push(used);
-        let evicted = pod.incidents.rejected.iter().map(|(at, _)| (*at, "evicted"));
+        let evicted = pod.incidents.rejected.iter().filter(|(_, why)| why == "Evicted").map(|(at, _)| (*at, "evicted"));
         let mut since = 0;
         for (at, label) in pod.incidents.restarts.iter().map(|at| (*at, "killed")).chain(evicted) {
             let before = line.points.iter().filter(|point| since < point.at && point.at <= at);

@@ -65,7 +65,7 @@ impl<'a> Pods<'a> {
                     return None;
                 }
                 None if changes && !choice.is_measured() => {
-                    4 - usize::from(is_named) - usize::from(facts.mentioned.contains(workload.name()))
+                    4 - usize::from(is_named) - usize::from(facts.mentioned.contains(&*workload.key.name))
                 }
                 None if choice.topic == Some(Topic::Outage) => 5,
                 None => return None,
@@ -215,7 +215,7 @@ impl<'a> Pods<'a> {
                     (State::Pending, incidents, _) if incidents.unschedulable.is_some() => {
                         bar.labelled("pending: no node fits")
                     }
-                    (State::BackOff, incidents, _) if incidents.pull_failed => {
+                    (State::BackOff, incidents, _) if incidents.pull_failed.is_some() => {
                         bar.labelled("back-off: cannot pull the image")
                     }
                     (State::Failed, incidents, _) => {
