@@ -6,8 +6,8 @@
 //! Models: kubernetes v1.36.2 plugin/pkg/auth/authorizer/rbac/bootstrappolicy/policy.go,
 //! pkg/registry/rbac/rest/storage_rbac.go, pkg/registry/scheduling/rest/storage_scheduling.go,
 //! pkg/apis/flowcontrol/bootstrap/default.go, pkg/controlplane/controller/defaultservicecidr; `objects.jsonl` is what
-//! the real server returns, without what all roles and bindings have in common. Left out: APIServices of the server's
-//! own groups.
+//! the real server returns, without what all roles and bindings have in common. APIServices are those of
+//! pkg/controlplane/apiserver/aggregator.go. Left out: the APIServices of custom resources.
 
 mod kubernetes;
 
@@ -25,15 +25,16 @@ use super::{ApiServer, storage};
 use kernel::{Instant, Rng};
 use objects::custom::Custom;
 use objects::resource::Cast;
-use objects::{Kind, Object, ObjectMeta, Resource, Uid, compact};
+use objects::{Key, Kind, Object, ObjectMeta, Resource, Uid, compact};
 use protocol::client::Agent;
 use protocol::event::Effects;
+use protocol::request::Verb;
 use protocol::setup::{ServiceNetwork, Setup};
 
 const OBJECTS: &str = include_str!("objects.jsonl");
 
 /// The kinds of which the API server creates objects when they are first used.
-const KINDS: [Kind; 9] = [
+const KINDS: [Kind; 10] = [
     Kind::Role,
     Kind::RoleBinding,
     Kind::ClusterRole,
@@ -43,7 +44,63 @@ const KINDS: [Kind; 9] = [
     Kind::PRIORITY_LEVEL,
     Kind::SERVICE_CIDR,
     Kind::CSI_NODE,
+    Kind::API_SERVICE,
 ];
+
+/// The versions and groups that the server serves itself, with the priorities of the group and of the version.
+const LOCAL: [(&str, u32, u32); 21] = [
+    ("v1.", 18_000, 1),
+    ("v1.admissionregistration.k8s.io", 16_700, 15),
+    ("v1.apiextensions.k8s.io", 16_700, 15),
+    ("v1.apps", 17_800, 15),
+    ("v1.authentication.k8s.io", 17_700, 15),
+    ("v1.authorization.k8s.io", 17_600, 15),
+    ("v1.autoscaling", 17_500, 15),
+    ("v1.batch", 17_400, 15),
+    ("v1.certificates.k8s.io", 17_300, 15),
+    ("v1.coordination.k8s.io", 16_500, 15),
+    ("v1.discovery.k8s.io", 16_200, 15),
+    ("v1.events.k8s.io", 17_750, 15),
+    ("v1.flowcontrol.apiserver.k8s.io", 16_100, 21),
+    ("v1.networking.k8s.io", 17_200, 15),
+    ("v1.node.k8s.io", 16_300, 15),
+    ("v1.policy", 17_100, 15),
+    ("v1.rbac.authorization.k8s.io", 17_000, 15),
+    ("v1.resource.k8s.io", 16_200, 21),
+    ("v1.scheduling.k8s.io", 16_600, 15),
+    ("v1.storage.k8s.io", 16_800, 15),
+    ("v2.autoscaling", 17_500, 30),
+];
+
+fn local_api(&(name, of_group, of_version): &(&str, u32, u32)) -> Value {
+    let (version, group) = name.split_once('.').unwrap_or_default();
+    let mut spec = json!({"version": version, "groupPriorityMinimum": of_group, "versionPriority": of_version});
+    if !group.is_empty() {
+        spec["group"] = group.into();
+    }
+    json!({
+        "metadata": {"name": name, "labels": {"kube-aggregator.kubernetes.io/automanaged": "onstart"}},
+        "spec": spec,
+        "status": available("Local", "Local APIServices are always available"),
+    })
+}
+
+/// The APIService with which a metrics server is installed.
+fn metrics_api() -> Value {
+    json!({
+        "metadata": {"name": "v1beta1.metrics.k8s.io", "labels": {"k8s-app": "metrics-server"}},
+        "spec": {
+            "group": "metrics.k8s.io", "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 100,
+            "insecureSkipTLSVerify": true,
+            "service": {"namespace": "kube-system", "name": "metrics-server", "port": 443},
+        },
+        "status": available("Passed", "all checks passed"),
+    })
+}
+
+fn available(reason: &str, message: &str) -> Value {
+    json!({"conditions": [{"type": "Available", "status": "True", "reason": reason, "message": message}]})
+}
 
 /// The label of the default roles and bindings.
 pub(super) const DEFAULTS: &str = "kubernetes.io/bootstrapping";
@@ -73,6 +130,10 @@ fn missing(cache: &WatchCache, kind: Kind, services: ServiceNetwork, rng: &mut R
         Kind::CSI_NODE => {
             let nodes = cache.all(Kind::Node).map(|node| node.meta());
             nodes.map(|node| json!({"metadata": {"name": *node.name}, "spec": {"drivers": []}})).collect()
+        }
+        Kind::API_SERVICE => {
+            let has_metrics = cache.get(Kind::Service, &Key::new("kube-system", "metrics-server")).is_some();
+            LOCAL.iter().map(local_api).chain(has_metrics.then(metrics_api)).collect()
         }
         _ => recorded(kind).collect(),
     };
@@ -142,8 +203,12 @@ impl ApiServer {
         if !user || flight.asked > 0 || !KINDS.contains(&kind) || self.initial.contains(&kind) {
             return false;
         }
-        // New nodes may come.
-        if kind != Kind::CSI_NODE {
+        // Who installs an APIService by its name must not find one there.
+        if kind == Kind::API_SERVICE && flight.request.verb != Verb::List {
+            return false;
+        }
+        // New nodes may come, and a metrics server.
+        if !matches!(kind, Kind::CSI_NODE | Kind::API_SERVICE) {
             self.initial.push(kind);
         }
         let mut objects =
@@ -176,7 +241,10 @@ mod tests {
         let mut rng = Seed(1).rng(0, 0, 0, 0);
         let mut count = |kind| missing(&cache, kind, ServiceNetwork::USUAL, &mut rng).len();
         let all: usize = KINDS.into_iter().map(&mut count).sum();
-        assert_eq!((all, count(Kind::ClusterRole), count(Kind::SERVICE_CIDR)), (OBJECTS.lines().count() + 1, 69, 1));
+        assert_eq!(
+            (all, count(Kind::ClusterRole), count(Kind::SERVICE_CIDR)),
+            (OBJECTS.lines().count() + 1 + LOCAL.len(), 69, 1)
+        );
         let roles = missing(&cache, Kind::ClusterRole, ServiceNetwork::USUAL, &mut rng);
         let view = roles.iter().find(|role| &*role.meta().name == "view").expect("a role view");
         assert!(view.meta().labels.contains_key("kubernetes.io/bootstrapping"));
