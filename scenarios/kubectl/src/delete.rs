@@ -59,7 +59,13 @@ pub(crate) fn delete(session: &mut Session, args: &Args) -> Step<()> {
     }
     let mut deleted: Vec<DeletedObject> = Vec::new();
     let found = targets.len();
+    // kubectl lists a type when it has deleted those before it, so `all,hpa` finds no object twice.
+    let mut seen = std::collections::BTreeSet::new();
     for info in targets {
+        let key = (info.resource.group, info.resource.plural, info.namespace.clone(), info.name.clone());
+        if selection.is_some() && options.dry_run == DryRun::No && !seen.insert(key) {
+            continue;
+        }
         match attempt(delete_one(session, &info, &options))? {
             Ok(uid) if options.dry_run == DryRun::No => deleted.push(DeletedObject { info, uid }),
             Ok(_) => {}

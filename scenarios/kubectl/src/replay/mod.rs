@@ -60,6 +60,8 @@ pub(crate) struct Session<'a, 'f> {
     pub kubeconfigs: Arc<Kubeconfigs>,
     /// Number of random suffixes so far.
     suffixes: u64,
+    /// Warnings of the server that have been printed; kubectl prints each once.
+    warned: Vec<&'a str>,
 }
 
 impl<'a, 'f> Session<'a, 'f> {
@@ -67,7 +69,17 @@ impl<'a, 'f> Session<'a, 'f> {
         let discovered = replay.process().program.discovered.iter().copied().map(Resource::from).collect();
         let kubeconfigs = replay.process().program.kubeconfigs.clone();
         let globals = Globals::default();
-        Session { replay, files, globals, user: None, acting: None, discovered, kubeconfigs, suffixes: 0 }
+        Session {
+            replay,
+            files,
+            globals,
+            user: None,
+            acting: None,
+            discovered,
+            kubeconfigs,
+            suffixes: 0,
+            warned: Vec::new(),
+        }
     }
 
     pub fn finish(self, progress: Progress) -> Run {
@@ -141,7 +153,10 @@ impl<'a, 'f> Session<'a, 'f> {
             match self.take(|| Call::Api(Box::new(call.clone())))? {
                 Answer::Ok { body, warnings, .. } => {
                     for warning in warnings {
-                        self.warn(warning);
+                        if !self.warned.contains(&warning.as_str()) {
+                            self.warned.push(warning);
+                            self.warn(warning);
+                        }
                     }
                     if call.verb == ApiVerb::Watch {
                         self.replay.watches += 1;
