@@ -33,7 +33,8 @@ impl Kubelet {
     /// The result of a command that has ended.
     pub fn command_result(&self, pod: Uid, container: &str, number: u64) -> Option<&CommandResult> {
         let container = self.pods.get(&pod)?.containers().find(|it| &*it.name == container)?;
-        container.program.inside.as_deref()?.results.get(&number)
+        let last = container.program.last_result.as_deref().filter(|(own, _)| *own == number);
+        last.map(|(_, result)| result).or_else(|| container.program.inside.as_deref()?.results.get(&number))
     }
 
     /// Passes input to an open command.

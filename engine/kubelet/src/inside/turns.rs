@@ -103,6 +103,7 @@ impl PodWorker {
         let program = &mut self.container_mut(n).program;
         let Some(mut inside) = program.inside.take() else { return };
         inside.log(true, &mut program.printed);
+        program.last_result = inside.results.pop_last().map(Box::new);
         let written = inside.container.files().read(path.as_deref().unwrap_or("/dev/termination-log"));
         let mut message = written.unwrap_or_default();
         if message.is_empty() && from_log && code != 0 {

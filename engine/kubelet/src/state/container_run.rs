@@ -3,6 +3,7 @@
 use super::{Inside, LogFile};
 use kernel::Instant;
 use objects::{ContainerState, Text};
+use protocol::inside::CommandResult;
 
 /// Exit code after SIGKILL.
 pub(crate) const KILLED: i32 = 137;
@@ -37,6 +38,8 @@ pub(crate) struct ContainerRun {
     pub(crate) printed: LogFile,
     /// Its simulated programs; `None` as long as there is nothing to simulate.
     pub(crate) inside: Option<Box<Inside>>,
+    /// The result of a command that has ended with the container, such as `kill 1`, and its number.
+    pub(crate) last_result: Option<Box<(u64, CommandResult)>>,
     /// Whether `inside` will be there in a moment.
     pub(crate) opening: bool,
     /// Whether `inside` will decide when it ends.
