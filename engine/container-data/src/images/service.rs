@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default, deny_unknown_fields)]
 pub struct Service {
     pub ports: Vec<u16>,
-    /// A variable that names another port.
+    /// A variable that names another port, also behind an address.
     pub port: String,
     /// Time from the start until it listens. [s]
     pub ready: f64,

@@ -180,7 +180,7 @@
   entrypoint: [/usr/local/bin/registry]
   ports: [5000]
   services:
-    /usr/local/bin/registry: {ports: [5000], ready: 0.5, exit: 0, pages: [{text: "wavetank does not simulate the pages of registry\n"}]}
+    /usr/local/bin/registry: {ports: [5000], port: REGISTRY_HTTP_ADDR, ready: 0.5, exit: 0, pages: [{path: /v2/_catalog, kind: application/json, text: "{\"repositories\":[]}\n"}, {text: "wavetank does not simulate the pages of registry\n"}]}
 - names: [solr]
   base: debian
   entrypoint: [/usr/local/bin/solr]

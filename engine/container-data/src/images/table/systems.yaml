@@ -44,6 +44,13 @@
   complete: true
   base: redhat
   command: [/bin/bash]
+# archlinux/archlinux-docker Dockerfile.template. Its GNU tools are like those of the base.
+- names: [archlinux]
+  base: redhat
+  command: [/usr/bin/bash]
+  files:
+    /etc/os-release: "NAME=\"Arch Linux\"\nPRETTY_NAME=\"Arch Linux\"\nID=arch\nBUILD_ID=rolling\n"
+  programs: {/usr/bin/curl: curl, /usr/bin/ping: ping, /usr/bin/ip: ip, /usr/bin/ps: ps, /usr/bin/dnf: "", /usr/bin/yum: ""}
 
 # docker-library/python 3.14/trixie/Dockerfile. The full image builds on buildpack-deps, which brings curl and wget.
 - names: [python]

@@ -105,7 +105,10 @@ pub(super) fn dot(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -
     let folders = shell.state.variables.get("PATH").filter(|_| !name.contains('/')).cloned().unwrap_or_default();
     let mut paths = folders.split(':').map(|folder| format!("{folder}/{name}"));
     let path = paths.find(|path| system.files().exists(path));
-    match system.files().read(path.as_deref().unwrap_or(name)) {
+    // A builtin cannot wait for a pipe, as that of `<(…)` is, so a program reads it.
+    let number = name.strip_prefix("/dev/fd/").filter(|number| number.parse::<u8>().is_ok());
+    let piped = number.map(|number| Ok(format!("eval \"$(cat <&{number})\"").into_bytes()));
+    match piped.unwrap_or_else(|| system.files().read(path.as_deref().unwrap_or(name))) {
         Ok(text) => {
             let arguments: Arc<[Arc<str>]> = argv[2..].iter().map(|word| Arc::from(word.as_str())).collect();
             let own = !arguments.is_empty();

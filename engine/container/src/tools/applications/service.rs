@@ -120,7 +120,7 @@ impl Server for Running {
             return Err(code);
         }
         let mut ports = service.ports.clone();
-        let named = system.env(&service.port).and_then(|port| port.parse().ok());
+        let named = system.env(&service.port).and_then(|place| place.rsplit(':').next()?.parse().ok());
         if let (Some(first), Some(port)) = (ports.first_mut(), named) {
             *first = port;
         }
