@@ -103,6 +103,10 @@ fn system(setup: &Setup) -> Vec<(Duration, Value)> {
 pub fn add_on(setup: &Setup, name: &str) -> Option<Vec<Value>> {
     match name {
         "ingress" => Some(ingress::objects()),
+        "default-storageclass" => {
+            let all = storage::objects(setup.like.unwrap_or(Distribution::Minikube));
+            Some(all.into_iter().filter(|object| object["kind"] == "StorageClass").collect())
+        }
         "metrics-server" => Some(metrics_server::objects(setup.like.unwrap_or(Distribution::Kind))),
         _ => None,
     }

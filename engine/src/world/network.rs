@@ -1,6 +1,6 @@
 //! The network that programs in containers use: connections to Services, pods, nodes and the API server.
 //!
-//! Models: kubernetes v1.36.2 pkg/proxy. Left out: hosts outside the cluster, which do not exist; network policies; the
+//! Models: kubernetes v1.36.2 pkg/proxy. Left out: hosts outside the cluster, which do not exist; the
 //! API behind `kubernetes.default` except for its version and health.
 
 use std::net::Ipv4Addr;
@@ -139,9 +139,15 @@ impl World {
 
     /// Connects a program to a host, and reports the shortcuts that this takes.
     fn reach(&mut self, place: &Place, id: u64, host: &str, port: u16) -> Result<(Ipv4Addr, Peer), Failure> {
+        if self.drops_lookup(place, host) {
+            return Err((NO_SERVER, NetError::NotFound));
+        }
         let found = self.peer(place, id, host, port);
         self.check_host(place, host, !matches!(found, Err((_, NetError::NotFound | NetError::Unreachable))));
         if let Ok((address, peer)) = &found {
+            if self.drops_connection(place, peer) {
+                return Err((DROPPED, NetError::TimedOut));
+            }
             self.check_connection(place, *address, peer);
         }
         found

@@ -33,10 +33,15 @@ const HTML: &[&str] =
 pub fn placeholders(command: &str) -> Vec<Placeholder> {
     let mut found = Vec::new();
     let mut start = 0;
+    // In a here-document, capitals are the names of variables.
+    let mut in_document = false;
     for line in command.split_inclusive('\n') {
         let code = if line.starts_with('#') { "" } else { line.split(" #").next().unwrap_or_default() };
-        let mut ranges: Vec<Range<usize>> = in_brackets(code).chain(in_capitals(code)).collect();
-        ranges.extend(in_angles(code).filter(|range| !code.contains("</") && !HTML.contains(&&code[range.clone()])));
+        let mut ranges: Vec<Range<usize>> =
+            in_brackets(code).chain(in_capitals(code).filter(|_| !in_document)).collect();
+        let is_meant = |range: &Range<usize>| HTML.contains(&&code[range.clone()]) || is_text(code, range);
+        ranges.extend(in_angles(code).filter(|range| !code.contains("</") && !is_meant(range)));
+        in_document |= code.contains("<<") && !code.contains("<<<");
         ranges.sort_by_key(|range| range.start);
         let mut end = 0;
         for range in ranges {
@@ -80,6 +85,18 @@ pub fn fill(placeholder: &Placeholder, printed: &[String]) -> Option<String> {
         }
     }
     None
+}
+
+/// Whether a word in angle brackets is meant as it stands: it names no object, and is quoted for a program that prints
+/// or searches it.
+fn is_text(line: &str, range: &Range<usize>) -> bool {
+    let before = &line[..range.start];
+    let is_quoted = ['\'', '"'].iter().any(|quote| before.matches(*quote).count() % 2 == 1);
+    let mut words = before.rsplit(['|', ';']).next().unwrap_or_default().split_whitespace();
+    is_quoted
+        && words.any(|word| matches!(word.trim_start_matches(['\'', '"']), "echo" | "egrep" | "grep" | "printf"))
+        && !line[range.clone()].contains([' ', '-', '_'])
+        && objects::named(&line[range.clone()]).is_none()
 }
 
 fn placeholder(line: &str, range: Range<usize>) -> Placeholder {

@@ -1,5 +1,5 @@
 //! Shortcuts of programs that use the network. Their connections follow what the API says: policies, links and the
-//! rules of nodes do not stop them.
+//! rules of nodes do not stop them. Only after [`World::enforce_policies`] do policies.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -17,6 +17,46 @@ use protocol::shortcut::{Shortcut, object_name};
 const OWN_DOMAINS: [&str; 5] = ["local", "cluster", "svc", "pod", "arpa"];
 
 impl World {
+    /// From now on NetworkPolicies stop the connections that programs in pods open, as with a network plugin that
+    /// implements them.
+    pub fn enforce_policies(&mut self) {
+        self.shortcuts.enforces_policies = true;
+    }
+
+    pub fn enforces_policies(&self) -> bool {
+        self.shortcuts.enforces_policies
+    }
+
+    /// Whether a policy drops the question for the address of a host.
+    pub(in crate::world) fn drops_lookup(&self, place: &Place, host: &str) -> bool {
+        let asks = self.enforces_policies() && host != "localhost" && host.parse::<Ipv4Addr>().is_err();
+        asks && self.pod_on(place.node, place.pod).is_some_and(|pod| self.against_lookup(place, &pod).is_some())
+    }
+
+    /// Whether a policy drops the packets of a connection.
+    pub(in crate::world) fn drops_connection(&self, place: &Place, peer: &Peer) -> bool {
+        self.enforces_policies() && self.against_connection(place, peer).is_some()
+    }
+
+    fn against_lookup(&self, place: &Place, client: &Object) -> Option<Key> {
+        let from = self.end_of(place.node, client)?;
+        // A cluster without pods for its name server is taken to have those of kubeadm.
+        let server = labels::from_api(Some(&[("k8s-app".to_owned(), "kube-dns".to_owned())].into()));
+        let to = End { pod: Some(("kube-system", &server)), ..End::default() };
+        self.policy_against(&Connection { from, to, port: Some(("UDP", 53)) })
+    }
+
+    fn against_connection(&self, place: &Place, peer: &Peer) -> Option<Key> {
+        let Peer::Pod { node, pod, port } = *peer else { return None };
+        let (client, server) = (self.pod_on(place.node, place.pod)?, self.pod_on(node, pod)?);
+        let (from, to) = (self.end_of(place.node, &client)?, self.end_of(node, &server)?);
+        // A pod is always open to itself and to its node.
+        if pod == place.pod || from.pod.is_none() && node == place.node {
+            return None;
+        }
+        self.policy_against(&Connection { from, to, port: Some(("TCP", port)) })
+    }
+
     /// A program has asked for a host, by name or address. `found`: whether that has led to an address.
     pub(in crate::world) fn check_host(&mut self, place: &Place, host: &str, found: bool) {
         let Some(client) = self.pod_on(place.node, place.pod).filter(|_| host != "localhost") else { return };
@@ -39,11 +79,10 @@ impl World {
     }
 
     fn check_lookup(&mut self, place: &Place, client: &Object) {
-        let Some(from) = self.end_of(place.node, client) else { return };
-        // A cluster without pods for its name server is taken to have those of kubeadm.
-        let server = labels::from_api(Some(&[("k8s-app".to_owned(), "kube-dns".to_owned())].into()));
-        let to = End { pod: Some(("kube-system", &server)), ..End::default() };
-        if let Some(policy) = self.policy_against(&Connection { from, to, port: Some(("UDP", 53)) }) {
+        if self.end_of(place.node, client).is_none() {
+            return;
+        }
+        if let Some(policy) = self.against_lookup(place, client) {
             self.report_policy(&policy, "names", format!("{} to look up names", name_of(client)));
         }
         if self.faults().next().is_none() {
@@ -61,11 +100,8 @@ impl World {
     pub(in crate::world) fn check_connection(&mut self, place: &Place, address: Ipv4Addr, peer: &Peer) {
         let Peer::Pod { node, pod, port } = *peer else { return };
         let (Some(client), Some(server)) = (self.pod_on(place.node, place.pod), self.pod_on(node, pod)) else { return };
-        let (Some(from), Some(to)) = (self.end_of(place.node, &client), self.end_of(node, &server)) else { return };
-        // A pod is always open to itself and to its node.
-        let exempt = pod == place.pod || from.pod.is_none() && node == place.node;
-        let connection = Connection { from, to, port: Some(("TCP", port)) };
-        if let Some(policy) = (!exempt).then(|| self.policy_against(&connection)).flatten() {
+        let (Some(_), Some(to)) = (self.end_of(place.node, &client), self.end_of(node, &server)) else { return };
+        if let Some(policy) = self.against_connection(place, peer) {
             self.report_policy(
                 &policy,
                 "",

@@ -29,6 +29,8 @@ pub(super) struct Shortcuts {
     /// Number of commands in pods that have called a program that is not simulated, and the last of these programs.
     missing: (u64, String),
     plugin: plugin::PluginCheck,
+    /// Whether NetworkPolicies stop the connections of pods.
+    enforces_policies: bool,
     /// The second in which clients outside the cluster have sent their latest request, and the number of those in it.
     requests: (Instant, u32),
 }

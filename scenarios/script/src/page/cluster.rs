@@ -12,7 +12,9 @@ const WORKERS: usize = 2;
 pub(super) fn like_the_learners(page: &Page) -> String {
     let named = Nodes::of(page);
     let like = installer(page, &named);
-    let workers = if like == "minikube" || named.are_all { 0 } else { WORKERS };
+    let usual = if like == "minikube" || named.are_all { 0 } else { WORKERS };
+    // The control plane is one of the nodes.
+    let workers = if named.are_known { usual } else { usual.max(required_nodes(page).saturating_sub(1)) };
     let others = std::iter::repeat_n("#{}".to_owned(), workers.saturating_sub(named.workers.len()));
     let nodes = named.workers.iter().map(|name| format!("#{{ name: {name:?} }}")).chain(others);
     let nodes = nodes.collect::<Vec<_>>().join(", ");
@@ -50,9 +52,47 @@ fn installer(page: &Page, nodes: &Nodes) -> &'static str {
     let by_names = match nodes.control_plane.as_deref() {
         Some("minikube") => "minikube",
         _ if nodes.are_all && !claims => "kubeadm",
+        None if nodes.workers.is_empty() && is_of_minikube(page) => "minikube",
         _ => "kind",
     };
     ["minikube", "kubeadm"].into_iter().find(|program| calls(program)).unwrap_or(by_names)
+}
+
+/// Whether the page lists only Kubernetes' own namespaces, as minikube has them, and needs no second node.
+fn is_of_minikube(page: &Page) -> bool {
+    let lists = |shown: &page::Shown| {
+        let has = |name: &str| shown.text.lines().any(|line| line.starts_with(name) && line.contains("Active"));
+        has("kube-node-lease") && !has("local-path-storage")
+    };
+    page.commands().filter_map(|command| command.shown.as_ref()).any(lists)
+        && !page.commands().any(|command| command.text.contains("node") || command.text.starts_with("kind "))
+}
+
+/// The number in "a cluster with at least four nodes"; 0 if the page has no such words.
+fn required_nodes(page: &Page) -> usize {
+    const NUMBERS: [&str; 7] = ["zero", "one", "two", "three", "four", "five", "six"];
+    let required = page.text.split("cluster with at least ").skip(1).filter_map(|rest| {
+        let mut words = rest.split_whitespace();
+        let number = words.next()?;
+        let number =
+            NUMBERS.iter().position(|it| *it == number).or(number.parse().ok().filter(|n| *n < NUMBERS.len()))?;
+        match words.next()?.trim_end_matches([',', '.']) {
+            "nodes" => Some(number),
+            "worker" | "workers" => Some(number + 1),
+            _ => None,
+        }
+    });
+    required.max().unwrap_or(0)
+}
+
+/// Whether a command fails in the page as it does where a network plugin enforces the page's NetworkPolicies.
+pub(crate) fn shows_policies_at_work(page: &Page) -> bool {
+    let shown = page.commands().filter_map(|command| command.shown.as_ref());
+    let mut lines = shown.flat_map(|shown| shown.text.lines());
+    lines.any(|line| {
+        ["wget:", "curl:", "nc:"].iter().any(|program| line.trim_start().starts_with(program))
+            && ["timed out", "imeout", "bad address"].iter().any(|words| line.contains(words))
+    }) && ["NetworkPolicy", "networkpolicy", "netpol"].iter().any(|word| page.text.contains(word))
 }
 
 /// Whether an output of the page has the external address of a load balancer.

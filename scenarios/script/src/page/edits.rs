@@ -118,7 +118,7 @@ impl Following {
 }
 
 /// Kind and name of the object in a manifest.
-fn subject(text: &str) -> Option<(String, String)> {
+pub(super) fn subject(text: &str) -> Option<(String, String)> {
     let object = kubectl::yaml_documents(text).ok()?.into_iter().next()?;
     object["apiVersion"].as_str()?;
     Some((object["kind"].as_str()?.to_owned(), object["metadata"]["name"].as_str()?.to_owned()))

@@ -93,6 +93,9 @@ impl Following {
         if let Some((line, _, example, text)) = named {
             return Some((line, content(example, text)?));
         }
+        if ![".yaml", ".yml", ".json"].iter().any(|ending| path.ends_with(ending)) {
+            return None;
+        }
         let manifest = |text: &str| text.contains("apiVersion:") && text.contains("kind:");
         let taken = |line: usize| self.saved.iter().any(|(saved, at)| *at == line && saved != path);
         let (line, _, example, text) = files().find(|(line, names, example, text)| {

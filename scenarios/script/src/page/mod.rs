@@ -11,6 +11,7 @@
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
+//! * `manifests` – those that the page shows and leaves to the reader to apply.
 //! * `moment` – how long a reader waits for the state that the page shows.
 
 mod blanks;
@@ -25,10 +26,13 @@ mod guesses;
 #[cfg(test)]
 mod lesson_tests;
 mod lookup;
+mod manifests;
 mod moment;
 mod names;
 mod nodes;
 mod readable;
+#[cfg(test)]
+mod reader_tests;
 mod report;
 mod source;
 #[cfg(test)]
@@ -46,6 +50,7 @@ use simulation::assumptions::Guess;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
+pub(crate) use self::cluster::shows_policies_at_work;
 pub(crate) use self::desk::{Refused, desk};
 pub use self::desk::{is_marked, start_folder};
 pub(crate) use self::moment::wait_before;
@@ -109,6 +114,8 @@ pub(super) struct Following {
     nodes: Vec<(String, &'static str)>,
     /// Lines of the blocks that were saved.
     used: BTreeSet<usize>,
+    /// Kinds and names of the objects whose manifests were applied for the reader.
+    applied: BTreeSet<(String, String)>,
     /// The terminal for commands that name none.
     pub terminal: TerminalId,
     pub named: BTreeMap<String, TerminalId>,
@@ -172,6 +179,7 @@ impl Following {
             guesses: Vec::new(),
             nodes: if source::describes_cluster(&page) { Vec::new() } else { nodes::Nodes::of(&page).guessed() },
             used: BTreeSet::new(),
+            applied: BTreeSet::new(),
             variables: page::open_variables(&page),
             run: PageRun { page, outcomes: BTreeMap::new() },
             terminal: TerminalId(0),

@@ -29,7 +29,11 @@ fn without_highlights(text: &str) -> String {
         true => found[0].to_owned(),
         false => found[1].to_owned(),
     };
-    marked.replace_all(text, word).into_owned()
+    // As an argument, `$IP` in backticks would run an address.
+    static VARIABLE: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"^((?:curl|ping|wget) [^`]*)`(\$\w+)`").ok());
+    let text = marked.replace_all(text, word).into_owned();
+    VARIABLE.as_ref().map_or_else(|| text.clone(), |variable| variable.replace(&text, "$1$2").into_owned())
 }
 
 impl Following {
@@ -52,6 +56,7 @@ impl Following {
                 self.guess(Guess::Retyped, what, "");
             }
         }
+        let text = self.with_own_context(command, text);
         let mut filled = text.clone();
         for placeholder in page::placeholders(&text).into_iter().rev() {
             let found = blanks::etcd_revision(session, &placeholder, &text);
@@ -80,6 +85,28 @@ impl Following {
         Ok(typed)
     }
 
+    /// The text with this run's cluster and user where a new context has those of the author's current one.
+    fn with_own_context(&mut self, command: &Command, mut text: String) -> String {
+        let page = self.run.page.clone();
+        let before = || page.commands().filter(|it| it.line < command.line);
+        let asked = before().find(|it| it.text.contains("config current-context")).and_then(|it| it.shown.as_ref());
+        let Some(current) = asked.map(|shown| shown.text.trim()).filter(|_| command.text.contains("set-context"))
+        else {
+            return text;
+        };
+        if before().any(|it| it.text.contains(current) && !it.text.contains("set-context")) {
+            return text;
+        }
+        for (flag, own) in [("--cluster", "kubernetes"), ("--user", "kubernetes-admin")] {
+            let given = format!("{flag}={current}");
+            if text.split_whitespace().any(|word| word == given) {
+                self.guess(Guess::Renamed, &given, own);
+                text = text.replace(&given, &format!("{flag}={own}"));
+            }
+        }
+        text
+    }
+
     /// Finds objects for generated names that a command has and that no output has explained: `kubectl logs web-x7k2p`.
     fn find_counterparts(&mut self, command: &Command, session: &Session) {
         let line = command.text.lines().next().unwrap_or_default();
@@ -89,7 +116,13 @@ impl Following {
         if misses || !matches!(words[0], "kubectl" | "k") || !words.iter().any(|word| OF_EXISTING.contains(word)) {
             return;
         }
+        let of_pods = words.iter().any(|word| matches!(*word, "attach" | "exec" | "logs" | "po" | "pod" | "pods"))
+            && !line.contains(['/', '=']);
         for word in words.into_iter().filter(|word| page::is_alike(word, word)) {
+            // `web-xxxxx` is a pattern, which stands for another pod each time.
+            if word.contains("-xxxxx") {
+                self.names.retain(|(shown, _)| shown != word);
+            }
             // A name that this run has printed is its own, also if the object is gone.
             if self.names.iter().any(|(shown, _)| shown == word) || self.printed.iter().any(|it| it.contains(word)) {
                 continue;
@@ -99,11 +132,21 @@ impl Following {
             if all().any(|meta| *meta.name == *word) {
                 continue;
             }
-            let alike = all().filter(|meta| meta.controller().is_some() && !meta.deleting());
-            let alike = alike.filter(|meta| page::is_alike(word, &meta.name));
+            let pods = session.world().objects(Kind::Pod);
+            let is_pod = |uid| pods.iter().any(|pod| pod.meta().uid == uid);
+            let owned = all().filter(|meta| meta.controller().is_some() && !meta.deleting());
+            let mut alike: Vec<_> = owned.filter(|meta| page::is_alike(word, &meta.name)).collect();
+            alike.retain(|meta| !of_pods || is_pod(meta.uid));
+            if alike.is_empty() && of_pods {
+                // Older versions named the pods of a workload without its hash or their index.
+                let stem = word.rsplit_once('-').map(|(stem, _)| stem);
+                let is_of_stem = |name: &str| name.rsplitn(3, '-').nth(2) == stem && page::is_alike(name, name);
+                let owned = pods.iter().map(|pod| pod.meta()).filter(|it| it.controller().is_some() && !it.deleting());
+                alike.extend(owned.filter(|meta| is_of_stem(&meta.name)));
+            }
             // The newest one that stands for no other name yet.
             let is_free = |name: &str| self.names.iter().all(|(_, own)| own != name);
-            if let Some(own) = alike.max_by_key(|meta| (is_free(&meta.name), meta.created)) {
+            if let Some(own) = alike.into_iter().max_by_key(|meta| (is_free(&meta.name), meta.created)) {
                 self.names.push((word.to_owned(), own.name.to_string()));
             }
         }

@@ -1,6 +1,7 @@
 //! The nodes that a page names.
 
 use page::{Directive, Page, Place, Step};
+use wavetank_engine::distribution::STATIC_PODS;
 
 /// Maximum number of nodes that a page names.
 const MAX_NODES: usize = 20;
@@ -51,7 +52,10 @@ impl Nodes {
             names.into_iter().partition(|name| controls(page, name));
         let [plane, worker] = PLAYGROUND;
         let in_playground = page.commands().any(|it| mentions(&it.text, plane) || it.prompt.contains(plane));
-        let control_plane = planes.into_iter().next().or_else(|| in_playground.then(|| plane.to_owned()));
+        let control_plane =
+            planes.into_iter().next().or_else(|| page.commands().find_map(|it| of_static_pod(&it.text)));
+        let control_plane = control_plane.or_else(|| in_playground.then(|| plane.to_owned()));
+        workers.retain(|name| Some(name) != control_plane.as_ref());
         let are_all = control_plane.as_deref() == Some(plane);
         if are_all && workers.is_empty() {
             workers.push(worker.to_owned());
@@ -71,6 +75,16 @@ impl Nodes {
 pub(super) fn mentions(command: &str, node: &str) -> bool {
     let mut words = command.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.'));
     words.any(|word| word.strip_suffix(node).is_some_and(|before| before.is_empty() || before.ends_with('-')))
+}
+
+/// The node in the name of a pod of the control plane that a command names: `logs kube-apiserver-k8s-master`.
+fn of_static_pod(command: &str) -> Option<String> {
+    let words: Vec<&str> = command.lines().next()?.split_whitespace().collect();
+    let is_of_pods = words.iter().any(|word| matches!(*word, "exec" | "logs" | "pod" | "pods" | "po"));
+    let words = words.iter().filter(|_| is_of_pods && command.contains("kube-system"));
+    let mut nodes =
+        words.flat_map(|word| STATIC_PODS.iter().filter_map(|pod| word.strip_prefix(pod)?.strip_prefix('-')));
+    nodes.find(|node| is_name(node) && node.starts_with(char::is_alphabetic)).map(str::to_owned)
 }
 
 /// Whether an output of the page has a name.
@@ -97,6 +111,16 @@ fn named_nodes(line: &str) -> Vec<String> {
         Some("ssh") => {
             let host = words.next().filter(|host| is_name(host) && !host.contains('.'));
             return host.map(str::to_owned).into_iter().collect();
+        }
+        Some("curl" | "wget") => {
+            // Other hosts without a domain are Services.
+            let hosts =
+                words.filter_map(|word| word.trim_start_matches("http://").split_once(':')).map(|(host, _)| host);
+            let is_node = |host: &&str| {
+                let stem = host.trim_end_matches(|c: char| c.is_ascii_digit());
+                stem.len() < host.len() && matches!(stem.trim_end_matches('-'), "node" | "worker")
+            };
+            return hosts.filter(is_node).map(str::to_owned).collect();
         }
         _ => return Vec::new(),
     }

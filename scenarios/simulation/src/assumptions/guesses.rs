@@ -14,6 +14,9 @@ pub enum Guess {
     Retyped,
     Retry,
     EtcdTls,
+    Applied,
+    Meanwhile,
+    Policies,
 }
 
 /// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the guess.
@@ -27,7 +30,7 @@ pub(super) struct Row {
 }
 
 /// In the order of [`Guess`].
-pub(super) const ROWS: [Row; Guess::EtcdTls as usize + 1] = [
+pub(super) const ROWS: [Row; Guess::Policies as usize + 1] = [
     Row {
         id: "node-name",
         manual: ("a lesson names a node and does not describe its cluster", "the cluster has it"),
@@ -86,6 +89,27 @@ pub(super) const ROWS: [Row; Guess::EtcdTls as usize + 1] = [
         what: "a real etcd refuses {subject}, which has no client certificate",
         assumed: "it is assumed to answer",
         setting: Some("`--cacert`, `--cert` and `--key`, or port 2381 for metrics"),
+    },
+    Row {
+        id: "applied",
+        manual: ("a command names an object that only a manifest above it has", "the reader has applied the manifest"),
+        what: "no command has applied the manifest of {subject}",
+        assumed: "the reader is assumed to apply {detail}",
+        setting: Some("a command that applies it"),
+    },
+    Row {
+        id: "meanwhile",
+        manual: ("a lesson shows `Terminating` right after `kubectl delete`", "the reader does not wait for its end"),
+        what: "{subject} ends only when the object is gone",
+        assumed: "the reader is assumed to look before that, as with `--wait=false`",
+        setting: Some("`--wait=false`"),
+    },
+    Row {
+        id: "policies",
+        manual: ("a lesson has a NetworkPolicy and shows a timeout", "policies stop the connections of pods"),
+        what: "the lesson does not say whether its network plugin enforces {subject}",
+        assumed: "it is assumed to, as the lesson shows a timeout",
+        setting: None,
     },
 ];
 

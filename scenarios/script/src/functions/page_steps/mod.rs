@@ -15,7 +15,7 @@ use simulation::transcript::Kind;
 
 use self::lasting::{follows_container, line_lasts, program_lasts};
 use self::prepared::{prepare, type_unseen};
-use self::settle::{is_followed_at_once, is_left_alone, settle};
+use self::settle::{final_state, is_followed_at_once, is_left_alone, settle};
 use self::terminals::{end_section, terminal_for};
 use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
@@ -23,7 +23,7 @@ use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
-use crate::page::{Following, Open, Outcome, readable, wait_before};
+use crate::page::{Following, Open, Outcome, readable, shows_policies_at_work, wait_before};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 const PATIENCE: Nanos = 900_000_000_000;
@@ -96,6 +96,9 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let Some(at) = at else {
         return left_out(call, outcome, number, "no shell in a container is open".to_owned());
     };
+    enforce_policies(call)?;
+    apply_shown(call, at, command)?;
+    let text = without_waiting(call, text, number)?;
     let before = {
         let mut host = borrow(call.host);
         let host = &mut *host;
@@ -183,6 +186,44 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     })?;
     let is_followed = with(call, |following| is_followed_at_once(&following.run.page, number))?;
     if command.place == Place::Container || is_followed { Ok(()) } else { settle(call, before) }
+}
+
+/// Applies a manifest that a command needs and that the page only shows.
+fn apply_shown(call: &Call<'_>, at: TerminalId, command: &Command) -> Fallible<()> {
+    let (before, apply) = {
+        let mut host = borrow(call.host);
+        let host = &mut *host;
+        let (Some(session), Some(following)) = (&mut host.session, &mut host.page) else { return Ok(()) };
+        (session.world().revision(), following.apply_first(session, at, command))
+    };
+    let Some(apply) = apply else { return Ok(()) };
+    let process = type_in(call, at, &apply)?;
+    wait(call, at, process, &apply, command)?;
+    borrow(call.host).flush(process)?;
+    settle(call, before)
+}
+
+/// The command with `--wait=false` if it deletes what the next command shows while it ends.
+fn without_waiting(call: &Call<'_>, text: String, number: usize) -> Fallible<String> {
+    with(call, |following| {
+        let next = following.run.page.commands().nth(number + 1).filter(|next| !line_lasts(&next.text));
+        let is_seen = next.and_then(|next| next.shown.as_ref()).is_some_and(|shown| shown.text.contains("Terminating"));
+        let is_plain = !text.contains(['&', '|', ';', '#', '\n']) && !text.contains("--wait");
+        if !(is_seen && is_plain && text.starts_with("kubectl delete ")) {
+            return text;
+        }
+        following.guess(Guess::Meanwhile, "kubectl delete", "");
+        format!("{text} --wait=false")
+    })
+}
+
+/// Lets NetworkPolicies take effect from the first typed command on, if the page shows that they do.
+fn enforce_policies(call: &Call<'_>) -> Fallible<()> {
+    if with(call, |following| following.printed.is_empty() && shows_policies_at_work(&following.run.page))? {
+        borrow(call.host).session()?.world_mut().enforce_policies();
+        with(call, |following| following.guess(Guess::Policies, "NetworkPolicies", ""))?;
+    }
+    Ok(())
 }
 
 /// Lets time pass if the page shows a state that is still to come.
@@ -299,10 +340,15 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
         } else {
             lines
         };
+        let (state, mut seen) = (final_state(command), 0);
         let alone = with(call, |following| is_left_alone(&following.run.page, command))?;
         pass_until(call, deadline(if alone { LOOK } else { LONG_LOOK }), Test::Always, &mut || {
-            let printed = |id| borrow(call.host).processes.get(&id).map_or(0, |known| known.output.lines().count());
-            Ok(poll(call, process)?.is_some() || printed(process) >= lines)
+            let has_all = borrow(call.host).processes.get(&process).map_or(lines == 0, |known| {
+                let count = known.output.lines().count();
+                let is_new = std::mem::replace(&mut seen, count) != count;
+                count >= lines && state.as_ref().is_none_or(|state| is_new && page::distance(state, &known.output) == 0)
+            });
+            Ok(poll(call, process)?.is_some() || has_all)
         })?;
         borrow(call.host).collect()?;
         return Ok(poll(call, process)?.is_none());

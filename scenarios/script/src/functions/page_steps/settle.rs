@@ -1,5 +1,7 @@
 //! Lets virtual time pass after a command until nothing changes, as a reader looks on before typing the next one.
 
+use std::collections::BTreeMap;
+
 use page::{Command, Page};
 use simulation::session::{Nanos, Session};
 use wavetank_engine::World;
@@ -24,6 +26,18 @@ pub(super) fn is_left_alone(page: &Page, command: &Command) -> bool {
     let next = page.commands().map(|it| it.line).find(|line| *line > command.line).unwrap_or(usize::MAX);
     let mut between = page.text.lines().take(next.saturating_sub(1)).skip(command.line).map(str::to_lowercase);
     between.any(|line| MEANWHILE.iter().any(|words| line.contains(words)))
+}
+
+/// The state in which a watch ends in the page, if all of its pods run then: the last row of each. Further rows are
+/// allowed.
+pub(super) fn final_state(command: &Command) -> Option<String> {
+    let mut lines = command.shown.as_ref()?.text.lines();
+    let heading = lines.next().filter(|line| line.starts_with("NAME "))?;
+    let rows = lines.filter(|row| !row.is_empty() && *row != heading);
+    let last: BTreeMap<_, _> = rows.map(|row| (row.split(' ').next(), row)).collect();
+    let rows: Vec<&str> = last.into_values().collect();
+    let is_final = !rows.is_empty() && rows.iter().all(|row| row.contains(" Running "));
+    is_final.then(|| format!("{heading}\n{}\n...", rows.join("\n")))
 }
 
 /// Whether the next command shows the progress of what the one with this number has begun.

@@ -40,7 +40,9 @@ fn deployment(name: &str) -> Option<(&'static str, &'static str)> {
 
 fn is_enabled(session: &Session, name: &str) -> bool {
     let Some((namespace, name)) = deployment(name) else {
-        return matches!(name, "default-storageclass" | "storage-provisioner");
+        let is_standard = |class: &serde_json::Value| text(class, "/metadata/name") == "standard";
+        return name == "storage-provisioner"
+            || name == "default-storageclass" && session.listed(Kind::StorageClass).iter().any(is_standard);
     };
     let is = |object: &serde_json::Value| {
         text(object, "/metadata/name") == name && text(object, "/metadata/namespace") == namespace
@@ -60,7 +62,7 @@ fn enable(session: &Session, name: &str) -> Done {
         return Done::printed(format!("{tip}{done}"));
     }
     let objects = bootstrap::add_on(session.world().setup(), name);
-    let (Some(objects), Some((namespace, deployment))) = (objects, deployment(name)) else {
+    let Some(objects) = objects.filter(|objects| !objects.is_empty()) else {
         return Done::Missing(format!("minikube addons enable {name}"));
     };
     let mut images: Vec<String> = objects.iter().flat_map(images).collect();
@@ -69,10 +71,12 @@ fn enable(session: &Session, name: &str) -> Done {
     let images: String = images.iter().map(|image| format!("    ▪ Using image {image}\n")).collect();
     let list = serde_json::json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
     let words = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
-    let ready = format!("wait -n {namespace} --for=condition=Available deployment/{deployment} --timeout=6m");
+    let ready = deployment(name).map(|(namespace, deployment)| {
+        (words(&format!("wait -n {namespace} --for=condition=Available deployment/{deployment} --timeout=6m")), None)
+    });
     let verifying = if name == "ingress" { "🔎  Verifying ingress addon...\n" } else { "" };
     Done::After(Rest {
-        calls: [(words("apply -f -"), Some(list)), (words(&ready), None)].into(),
+        calls: [(words("apply -f -"), Some(list))].into_iter().chain(ready).collect(),
         stdout: format!("{tip}{images}{verifying}{done}"),
     })
 }
