@@ -1,13 +1,13 @@
 //! The parts of a page's lesson: its text, with a terminal in the place of each block of commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use page::expectation;
 use page::{CodeBlock, Comparison, Omission, Page, Step, Untyped};
 use script::{PageRun, Run, SAVED};
 use simulation::transcript::Kind;
 
-use super::{Command, Ending, Entry, Part, SIMULATOR, Terminal, Verdict, expected};
+use super::{Command, Ending, Entry, Part, SIMULATOR, Terminal, Verdict, expected, is_assumption, without_advice};
 
 /// The lines of prose below a block in which an expectation about it may stand.
 const NEAR: usize = 6;
@@ -60,6 +60,11 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
     for (line, text) in run.notices.assumptions.all().iter().filter_map(|one| Some((one.line()?, one.text()))) {
         let said = building.said.entry(line).or_default();
         said.extend((!said.contains(&text)).then_some(text));
+    }
+    // A placeholder may be in every command; readers need to hear of it once.
+    let mut seen = BTreeSet::new();
+    for said in building.said.values_mut() {
+        said.retain(|text| !is_assumption(text) || seen.insert(without_advice(text).to_owned()));
     }
     let commands: Vec<Numbered<'_>> = page.page.commands().enumerate().collect();
     let places: Vec<(Option<usize>, Numbered<'_>)> =

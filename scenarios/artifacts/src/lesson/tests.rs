@@ -109,12 +109,12 @@ fn an_output_below_a_block_may_be_that_of_its_watch() {
 
 #[test]
 fn readers_get_an_assumption_without_the_advice_for_the_author() {
-    let text = "```sh\nkubectl run web --image=nginx:1.27\nkubectl get pod <pod-name>\n```\n";
+    let text = "```sh\nkubectl run web --image=nginx:1.27\nkubectl get pod <pod-name>\nkubectl logs <pod-name>\n```\n";
     let lesson = lesson("a.md", text);
     assert!(lesson.assumed[0].starts_with("a.md:3: ") && lesson.assumed[0].contains("to change that"), "{lesson:?}");
     let short = "the reader has to fill in `<pod-name>`: it is assumed to be web";
     assert_eq!(lesson.assumed_for_readers(), [short]);
-    assert_eq!(lesson.commands().last().unwrap().assumed, [short]);
+    assert_eq!(lesson.commands().map(|command| command.assumed.join("")).collect::<Vec<_>>(), ["", short, ""]);
 }
 
 #[test]

@@ -11,8 +11,10 @@ use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
 use artifacts::{Charts, Output, Place, Source, run_page};
 use clap::Args;
+use script::page::is_scenario;
 use script::{Interrupt, Run, Script, Unwatched};
 use simulation::chart_request::Sections;
+use simulation::files::UserFiles;
 use wavetank_reports::Theme;
 
 use self::sources::Found;
@@ -67,7 +69,8 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     place.check()?;
     args.common.allowed.apply()?;
     let sources = sources::find(&args.paths).map_err(|error| error.to_string())?;
-    let is_one_page = matches!(&args.paths[..], [path] if path.is_file()) && args.title.is_none();
+    let is_one_page = matches!(&args.paths[..], [path] if path.is_file() || is_scenario(&UserFiles::real(), path))
+        && args.title.is_none();
     let title = args.title.clone().or_else(|| folder_name(args.paths.first()?)).unwrap_or_default();
     let mut site = Site { title, chapters: Vec::new(), is_one_page };
     let mut code = FINE;
