@@ -83,7 +83,7 @@ pub(super) fn output(text: &str, columns: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     for group in lines.chunk_by(|a, b| is_row(a) && is_row(b) && !is_header(b)) {
         match group {
-            [line] if line.is_empty() => rows.push(Row::new(Role::Output, Token::Plain, String::new())),
+            [""] => rows.push(Row::new(Role::Output, Token::Plain, String::new())),
             [line] if !is_row(line) => rows.extend(words(line, columns)),
             table => rows.extend(narrowed(table, columns).map(|line| Row::new(Role::Output, Token::Plain, line))),
         }
