@@ -221,9 +221,9 @@ impl<'a> Filling<'a> {
     /// The sentences directly below the last terminal, if its slide has room for them.
     fn add_explanation(&mut self, below: &[Paragraph]) {
         let first = below.iter().find(|it| it.sort != Sort::Remark && !it.words.is_empty());
-        // With a colon they lead to a list or to code, which the slide does not have.
+        // With a colon or as a question they lead to a list or to code, which the slide does not have.
         let first =
-            first.filter(|it| it.sort == Sort::Sentences && !it.words.ends_with(':') && !self.blocks.is_empty());
+            first.filter(|it| it.sort == Sort::Sentences && !it.words.ends_with([':', '?']) && !self.blocks.is_empty());
         let Some(block) = first.map(|paragraph| self.prose(&paragraph.words)) else { return };
         if self.has_room(block.height()) {
             self.blocks.push(block);

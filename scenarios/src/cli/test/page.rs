@@ -122,7 +122,7 @@ mod tests {
             (Ok(Verdict::Updated), Ok(Verdict::Passed), Ok(Verdict::Passed))
         );
         let new = step.replace("old", "configmap/till created") + "\r\n\r\n```text\r\n/root\r\n```\r\n";
-        assert_eq!(std::fs::read_to_string(file).unwrap(), new);
+        assert_eq!(String::from_utf8(std::fs::read(file).unwrap()).unwrap(), new);
         folder.write("check.sh", "kubectl get cm other\n");
         let text = check(false).unwrap_err().text(false);
         assert!(text.contains("check.sh succeeds: exit code 1") && text.contains("index.json:3"), "{text}");
