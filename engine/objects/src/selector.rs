@@ -144,6 +144,14 @@ impl Selector {
         }
     }
 
+    /// Key and value of each label that all matching objects have; for indexes.
+    pub fn exact_labels(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<str>)> {
+        self.requirements().iter().filter_map(|requirement| match (requirement.operator, &*requirement.values) {
+            (Operator::Equals | Operator::DoubleEquals | Operator::In, [value]) => Some((&requirement.key, value)),
+            _ => None,
+        })
+    }
+
     /// The text in a column of `kubectl get`: `<none>` if there is nothing to print.
     pub fn column(&self) -> String {
         if self.requirements().is_empty() { "<none>".to_owned() } else { self.to_string() }

@@ -35,6 +35,7 @@ pub mod event;
 pub mod image_registry;
 pub mod inside;
 pub mod kubelet;
+pub mod label_index;
 pub mod machines;
 pub mod metrics;
 pub mod pod_network;

@@ -1,14 +1,17 @@
-//! An informer's cache: objects by key, by the uids of their owners, and pods by their node.
+//! An informer's cache: objects by key, by the uids of their owners, by labels, and pods by their node.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/cache/thread_safe_store.go,
 //! pkg/controller/controller_utils.go (PodControllerIndex), pkg/controller/garbagecollector/graph.go (the dependents of
 //! a node), pkg/controller/nodelifecycle (the index by `spec.nodeName`).
 
 use std::hash::Hash;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use crate::label_index::{LabelIndex, SelectorIndex};
 use kernel::SortedMap;
-use objects::{Key, KeyOf, Name, Object, Uid};
+use objects::pod::same;
+use objects::selector::Selector;
+use objects::{Key, KeyOf, Name, Object, ObjectMeta, Uid};
 
 /// A cache of objects of one kind.
 #[derive(Clone, Debug, Default)]
@@ -22,6 +25,11 @@ pub struct Store {
     /// Pods by the node they are bound to.
     by_node: Index<Name>,
     indexed: bool,
+    /// Built when objects are first selected.
+    by_label: OnceLock<Box<LabelIndex<Key>>>,
+    /// Budgets by their selectors; built when it is needed after a change of a spec.
+    by_selector: OnceLock<Box<SelectorIndex<Key>>>,
+    spec_changes: u64,
 }
 
 /// Keys of objects by what they have in common.
@@ -45,6 +53,40 @@ impl Store {
     pub fn in_namespace<'a>(&'a self, namespace: &'a Name) -> impl Iterator<Item = &'a Arc<Object>> {
         let first = Key { namespace: namespace.clone(), name: "".into() };
         self.objects.range(first..).take_while(move |(key, _)| key.namespace == *namespace).map(|(_, object)| object)
+    }
+
+    /// The objects of a namespace that a selector matches, in key order.
+    pub fn selected(&self, namespace: &Name, selector: &Selector) -> Vec<&Arc<Object>> {
+        let index = self.by_label.get_or_init(|| {
+            let mut index = Box::<LabelIndex<Key>>::default();
+            self.objects.unsorted().for_each(|(key, object)| index.insert(key, &object.meta().labels));
+            index
+        });
+        let matches = |object: &&Arc<Object>| selector.matches(&object.meta().labels);
+        if let Some(keys) = index.candidates(selector) {
+            let keys = keys.filter(|key| key.namespace == *namespace);
+            return keys.filter_map(|key| self.objects.get(key)).filter(matches).collect();
+        }
+        let all = self.objects.range(Key { namespace: namespace.clone(), name: "".into() }..);
+        all.take_while(|(key, _)| key.namespace == *namespace).map(|(_, object)| object).filter(matches).collect()
+    }
+
+    /// The first PodDisruptionBudget that selects a pod.
+    pub fn budget_of(&self, pod: &ObjectMeta) -> Option<&Key> {
+        let index = self.by_selector.get_or_init(|| {
+            let all = self.objects.unsorted().filter_map(|(key, budget)| Some((key.clone(), selector(budget)?)));
+            Box::new(SelectorIndex::of(all))
+        });
+        let selects = |key: &Key| Some(selector(self.objects.get(key)?)?.matches(&pod.labels));
+        index
+            .candidates(&pod.labels)
+            .into_iter()
+            .find(|key| key.namespace == pod.namespace && selects(key) == Some(true))
+    }
+
+    /// Rises when an object is added or removed, or gets another generation.
+    pub fn spec_changes(&self) -> u64 {
+        self.spec_changes
     }
 
     /// The objects whose controller has this uid, in key order; nil: those without a controller.
@@ -80,8 +122,20 @@ impl Store {
 
     /// Adds or replaces an object; returns the previous one.
     pub fn insert(&mut self, object: Arc<Object>) -> Option<Arc<Object>> {
-        let objects = Arc::make_mut(&mut self.objects);
-        let old = match objects.get_mut(&KeyOf::from(object.meta())) {
+        let (objects, new) = (Arc::make_mut(&mut self.objects), object.meta());
+        let known = objects.get_mut(&KeyOf::from(new));
+        let old = known.as_deref().map(|known| known.meta());
+        if old.is_none_or(|old| (old.uid, old.generation) != (new.uid, new.generation)) {
+            (self.spec_changes, self.by_selector) = (self.spec_changes + 1, OnceLock::new());
+        }
+        if let Some(index) = self.by_label.get_mut()
+            && old.is_none_or(|old| !same(&old.labels, &new.labels))
+        {
+            let key = new.key();
+            old.iter().for_each(|old| index.remove(&key, &old.labels));
+            index.insert(&key, &new.labels);
+        }
+        let old = match known {
             Some(known) if !self.indexed || same_indexes(known, &object) => {
                 return Some(std::mem::replace(known, object));
             }
@@ -111,6 +165,10 @@ impl Store {
     pub fn remove(&mut self, key: &Key) -> Option<Arc<Object>> {
         self.objects.get(key)?;
         let old = Arc::make_mut(&mut self.objects).remove(key)?;
+        (self.spec_changes, self.by_selector) = (self.spec_changes + 1, OnceLock::new());
+        if let Some(index) = self.by_label.get_mut() {
+            index.remove(key, &old.meta().labels);
+        }
         if self.indexed {
             self.unindex(&old, key);
             self.leave_node(node(&old), key);
@@ -152,6 +210,10 @@ fn drop_key<K: Ord + Hash + Clone>(index: &mut Index<K>, common: &K, key: &Key) 
 fn others(object: &Object) -> impl Iterator<Item = Uid> {
     let controller = controller(object);
     object.meta().owners.iter().map(|owner| owner.uid).filter(move |uid| *uid != controller)
+}
+
+fn selector(budget: &Object) -> Option<&Selector> {
+    if let Object::PodDisruptionBudget(budget) = budget { Some(&budget.compiled.0) } else { None }
 }
 
 fn node(object: &Object) -> Option<&Name> {
@@ -203,6 +265,32 @@ mod tests {
         store.remove(&Key::new("a", "x"));
         assert_eq!((names(&store, 2).as_str(), store.by_controller.len(), store.by_other_owner.len()), ("", 1, 0));
     }
+
+    #[test]
+    fn a_selector_finds_what_a_search_of_all_objects_does() {
+        let selectors = ["app=1", "app=1,tier=0", "app in (0,2)", "tier=1,app!=0", "app=7", ""];
+        let selectors = selectors.map(|text| text.parse::<Selector>().expect("a selector"));
+        let (mut store, mut rng) = (Store::indexed(), kernel::Seed(1).rng(0, 0, 0, 0));
+        for step in 0..1_000 {
+            let mut object = Object::clone(&map(&rng.below(12).to_string(), &[]));
+            let meta = object.meta_mut();
+            meta.namespace = ["a", "b"][rng.below(2) as usize].into();
+            let labels = [("app", rng.below(3)), ("tier", rng.below(2))];
+            meta.labels = Arc::new(labels.map(|(key, value)| (key.into(), value.to_string().into())).into());
+            if rng.below(4) == 0 {
+                store.remove(&object.key())
+            } else {
+                store.insert(Arc::new(object))
+            };
+            // The index is built from a store that has objects already.
+            for selector in selectors.iter().filter(|_| step > 20) {
+                let namespace = Name::from("a");
+                let all = store.in_namespace(&namespace).filter(|object| selector.matches(&object.meta().labels));
+                assert_eq!(store.selected(&namespace, selector), Vec::from_iter(all), "{step}: {selector}");
+            }
+        }
+    }
+
     #[test]
     fn pods_are_found_by_their_node() {
         let mut store = Store::indexed();

@@ -10,8 +10,6 @@ pub(super) mod scale;
 mod stale;
 pub mod status;
 
-use std::sync::Arc;
-
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 
 pub use self::stale::StaleConditions;
@@ -79,9 +77,7 @@ impl Controller for DisruptionController {
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Inputs> {
         let object = caches.store(Kind::PodDisruptionBudget).get(key)?;
         let budget = object.as_resource::<PodDisruptionBudget>()?;
-        let selector = &budget.compiled.0;
-        let pods: Vec<&Arc<Object>> =
-            caches.pods().in_namespace(&key.namespace).filter(|pod| selector.matches(&pod.meta().labels)).collect();
+        let pods = caches.pods().selected(&key.namespace, &budget.compiled.0);
         let known: Vec<&Pod> = pods.iter().filter_map(|pod| pod.as_pod()).collect();
         let spec = budget.api.spec.clone().unwrap_or_default();
         let mut unmanaged = false;
@@ -161,7 +157,5 @@ fn of_pod(pod: &Pod, caches: &Caches) -> Option<Key> {
     if budgets.is_empty() {
         return None;
     }
-    let mut all = budgets.in_namespace(&pod.meta.namespace).filter_map(|object| object.as_resource());
-    let selects = |budget: &&Resource<PodDisruptionBudget>| budget.compiled.0.matches(&pod.meta.labels);
-    all.find(selects).map(|budget| budget.meta.key())
+    budgets.budget_of(&pod.meta).cloned()
 }

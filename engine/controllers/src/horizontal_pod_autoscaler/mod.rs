@@ -17,7 +17,7 @@ pub mod replicas;
 mod status;
 mod sync;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -35,6 +35,7 @@ use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::custom_metrics::{CustomMetrics, Query};
+use protocol::label_index::SelectorIndex;
 use protocol::shortcut::Taken;
 
 /// Delay of a key; Kubernetes: --horizontal-pod-autoscaler-sync-period, 15 s.
@@ -44,6 +45,8 @@ const PERIOD: Duration = Duration::from_secs(15);
 pub struct HorizontalPodAutoscalerController {
     histories: BTreeMap<Key, History>,
     pub(crate) custom_metrics: CustomMetrics,
+    /// The autoscalers by the selectors of their targets, and the number of changes of workloads that this includes.
+    targets: Option<(u64, SelectorIndex<Key>)>,
 }
 
 /// The inputs of a sync.
@@ -82,6 +85,9 @@ impl Controller for HorizontalPodAutoscalerController {
     type Outcome = Outcome;
 
     fn concerns(&mut self, _: Kind, change: &Change, _: &Caches, wake: &mut Wake<'_>) {
+        if change.old.as_deref().and_then(target) != change.new.as_deref().and_then(target) {
+            self.targets = None;
+        }
         if change.new.is_some() {
             wake.later(change.object().key(), PERIOD);
         }
@@ -94,10 +100,10 @@ impl Controller for HorizontalPodAutoscalerController {
         };
         let hpa = object.as_resource::<HorizontalPodAutoscaler>()?;
         let selector = selector(&hpa.api.spec.scale_target_ref, &key.namespace, caches);
-        let picks = |pod: &&Arc<Object>| selector.as_ref().is_some_and(|selector| selector.matches(&pod.meta().labels));
-        let pods: Vec<Arc<Object>> = caches.pods().in_namespace(&key.namespace).filter(picks).cloned().collect();
+        let pods = selector.map(|selector| caches.pods().selected(&key.namespace, &selector)).unwrap_or_default();
+        let pods: Vec<Arc<Object>> = pods.into_iter().cloned().collect();
         let about = object.reference();
-        let autoscalers = autoscalers(&key.namespace, &pods, caches);
+        let autoscalers = self.autoscalers(&key.namespace, &pods, caches);
         let history = self.histories.get(key).cloned().unwrap_or_default();
         let read = |metric| {
             let query = Query::of(&key.namespace, &hpa.api.spec.scale_target_ref, metric)?;
@@ -164,13 +170,29 @@ fn selector(target: &CrossVersionObjectReference, namespace: &Name, caches: &Cac
     }
 }
 
-/// The autoscalers whose targets select one of the pods.
-fn autoscalers(namespace: &Name, pods: &[Arc<Object>], caches: &Caches) -> Vec<String> {
-    let all = caches.store(Kind::HorizontalPodAutoscaler).in_namespace(namespace);
-    let all = all.filter_map(|object| object.as_resource::<HorizontalPodAutoscaler>());
-    let selects_pods = |hpa: &&Resource<HorizontalPodAutoscaler>| {
-        let selector = selector(&hpa.api.spec.scale_target_ref, namespace, caches);
-        selector.is_some_and(|selector| pods.iter().any(|pod| selector.matches(&pod.meta().labels)))
-    };
-    all.filter(selects_pods).map(|hpa| hpa.meta.key().to_string()).collect()
+fn target(hpa: &Object) -> Option<&CrossVersionObjectReference> {
+    Some(&hpa.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref)
+}
+
+impl HorizontalPodAutoscalerController {
+    /// The autoscalers whose targets select one of the pods.
+    fn autoscalers(&mut self, namespace: &Name, pods: &[Arc<Object>], caches: &Caches) -> Vec<String> {
+        let all = caches.store(Kind::HorizontalPodAutoscaler);
+        let selector_of = |hpa: &Object| selector(target(hpa)?, &hpa.meta().namespace, caches);
+        let kinds = [Kind::Deployment, Kind::ReplicaSet, Kind::StatefulSet, Kind::ReplicationController];
+        let changes = kinds.into_iter().map(|kind| caches.store(kind).spec_changes()).sum::<u64>() + all.spec_changes();
+        self.targets.take_if(|(included, _)| *included != changes);
+        let (_, targets) = self.targets.get_or_insert_with(|| {
+            let selectors: Vec<_> = all.iter().filter_map(|hpa| Some((hpa.key(), selector_of(hpa)?))).collect();
+            (changes, SelectorIndex::of(selectors.iter().map(|(key, selector)| (key.clone(), selector))))
+        });
+        let mut labels: Vec<_> = pods.iter().map(|pod| &pod.meta().labels).collect();
+        labels.dedup_by(|one, other| Arc::ptr_eq(one, other));
+        let selects_pods = |key: &&Key| {
+            let selector = all.get(key).filter(|_| key.namespace == *namespace).and_then(|hpa| selector_of(hpa));
+            selector.is_some_and(|selector| labels.iter().any(|labels| selector.matches(labels)))
+        };
+        let candidates: BTreeSet<&Key> = labels.iter().flat_map(|labels| targets.candidates(labels)).collect();
+        candidates.into_iter().filter(selects_pods).map(Key::to_string).collect()
+    }
 }

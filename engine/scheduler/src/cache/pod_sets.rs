@@ -12,6 +12,7 @@ use super::pod_info::PodInfo;
 use objects::labels::Labels;
 use objects::meta::Name;
 use objects::selector::Selector;
+use protocol::label_index::LabelIndex;
 
 /// Number of sets to keep. A cycle that needs more exceeds it until it ends.
 const KEPT: usize = 128;
@@ -46,6 +47,7 @@ pub struct NodeCounts(Vec<(u32, u32)>);
 pub struct PodSets {
     ids: BTreeMap<GroupKey, u32>,
     groups: Vec<Group>,
+    by_label: LabelIndex<u32>,
     free: Vec<u32>,
     sets: Vec<Set>,
 }
@@ -55,6 +57,7 @@ type GroupKey = (Name, Arc<Labels>, bool);
 
 #[derive(Clone, Debug)]
 struct Group {
+    key: GroupKey,
     by_node: NodeCounts,
     /// Indexes of the sets it belongs to.
     sets: Vec<u32>,
@@ -126,6 +129,7 @@ impl PodSets {
         }
         if group.by_node.is_empty() {
             group.sets = Vec::new();
+            self.by_label.remove(&id, &key.1);
             self.ids.remove(&key);
             self.free.push(id);
         }
@@ -139,9 +143,9 @@ impl PodSets {
         }
         let place = self.place(cycle);
         let mut set = Set { query, counts: Vec::new(), pods: 0, used: cycle };
-        for (key, id) in &self.ids {
-            if set.query.matches(key) {
-                let group = &mut self.groups[*id as usize];
+        for id in self.candidates(&set.query) {
+            let group = &mut self.groups[id as usize];
+            if set.query.matches(&group.key) {
                 group.sets.push(place as u32);
                 group.by_node.iter().for_each(|(node, pods)| set.add(node, pods as i32));
             }
@@ -171,15 +175,23 @@ impl PodSets {
         }
         let oldest = self.sets.iter().enumerate().filter(|(_, set)| set.used < cycle).min_by_key(|(_, set)| set.used);
         let Some((place, _)) = oldest else { return self.sets.len() };
-        for id in self.ids.values() {
-            self.groups[*id as usize].sets.retain(|set| *set as usize != place);
+        for id in self.candidates(&self.sets[place].query) {
+            self.groups[id as usize].sets.retain(|set| *set as usize != place);
         }
         place
     }
 
+    /// Groups among which are all that a query matches.
+    fn candidates(&self, query: &PodQuery) -> Vec<u32> {
+        match query.terms.iter().find_map(|term| self.by_label.candidates(&term.selector)) {
+            Some(ids) => ids.copied().collect(),
+            None => self.ids.values().copied().collect(),
+        }
+    }
+
     fn new_group(&mut self, key: GroupKey) -> u32 {
         let sets = self.sets.iter().enumerate().filter(|(_, set)| set.query.matches(&key)).map(|(at, _)| at as u32);
-        let group = Group { by_node: NodeCounts::default(), sets: sets.collect() };
+        let group = Group { sets: sets.collect(), by_node: NodeCounts::default(), key: key.clone() };
         let id = match self.free.pop() {
             Some(id) => {
                 self.groups[id as usize] = group;
@@ -190,6 +202,7 @@ impl PodSets {
                 (self.groups.len() - 1) as u32
             }
         };
+        self.by_label.insert(&id, &key.1);
         self.ids.insert(key, id);
         id
     }
