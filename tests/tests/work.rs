@@ -132,6 +132,23 @@ fn commands_on_many_pods_cost_as_much_as_there_are() {
 }
 
 #[test]
+fn a_service_adds_little_to_the_start_of_its_pods() {
+    let start = |has_service: bool| {
+        let mut session = cluster(10);
+        if has_service {
+            assert_eq!(kubectl(&mut session, "create service clusterip web --tcp=80", None).code, 0);
+        }
+        measure(|| {
+            assert_eq!(kubectl(&mut session, "create deployment web --image=nginx --replicas=1000", None).code, 0);
+            session.run_until(session.now() + 120_000_000_000);
+        })
+    };
+    let (without, with) = (start(false), start(true));
+    assert!(with.count_total < without.count_total * 2, "{with:?} against {without:?}");
+    assert!(with.bytes_max < without.bytes_max * 2, "{with:?} against {without:?}");
+}
+
+#[test]
 fn commands_on_many_deployments_cost_as_much_as_there_are() {
     let deployments = |count: usize| {
         let mut session = cluster(1);

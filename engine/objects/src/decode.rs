@@ -16,7 +16,7 @@ macro_rules! swapped {
     (status, $one:ident, $other:ident) => {
         std::mem::swap(&mut $one.status, &mut $other.status)
     };
-    (none, $one:ident, $other:ident) => {
+    ($without_status:ident, $one:ident, $other:ident) => {
         ()
     };
 }

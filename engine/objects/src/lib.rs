@@ -3,6 +3,7 @@
 //! A spec is stored once, immutable, behind an `Arc`, together with precomputed values for the hot paths. Metadata and
 //! status, which change often, are compact structs. JSON is used only for input from users and for output.
 
+pub mod address_lists;
 pub mod attachment;
 mod autoscaler_annotations;
 pub mod calendar;
@@ -57,7 +58,7 @@ pub use small::{ConfigMap, Lease, Namespace, ServiceAccount};
 pub use text::{Name, Text};
 pub use workload::{Deployment, DeploymentSpec, DeploymentStatus, ReplicaSet, ReplicaSetSpec, ReplicaSetStatus};
 
-use resource::{Api as _, resources};
+use resource::resources;
 
 macro_rules! objects {
     ($($variant:ident, $type:ty, $compiled:ty, $status:ident, $generation:literal;)*) => {
@@ -156,7 +157,7 @@ macro_rules! objects {
             pub fn share_content(&mut self, other: &Object) {
                 match (self, other) {
                     $((Object::$variant(this), Object::$variant(other))
-                        if this.api.wants_the_same(&other.api) =>
+                        if <$type as resource::Api>::holds_the_same(&this.api, &other.api) =>
                     {
                         (this.api, this.compiled) = (other.api.clone(), other.compiled.clone());
                     })*
@@ -168,8 +169,7 @@ macro_rules! objects {
             pub fn wants_the_same(&self, other: &Object) -> bool {
                 match (self, other) {
                     $((Object::$variant(this), Object::$variant(other)) => {
-                        std::sync::Arc::ptr_eq(&this.api, &other.api)
-                            || this.api.wants_the_same(&other.api)
+                        <$type as resource::Api>::holds_the_same(&this.api, &other.api)
                     })*
                     _ => true,
                 }

@@ -42,7 +42,7 @@ fn estimated_size(object: &Object) -> usize {
         Object::ConfigMap(map) => 150 + map.data.iter().map(|(k, v)| k.len() + v.len()).sum::<usize>(),
         Object::Namespace(_) | Object::ServiceAccount(_) | Object::Lease(_) => SMALL,
         Object::StatefulSet(_) | Object::DaemonSet(_) | Object::Job(_) | Object::CronJob(_) => 1_300,
-        Object::EndpointSlice(slice) => 400 + 180 * slice.api.endpoints.as_ref().map_or(0, Vec::len),
+        Object::EndpointSlice(slice) => 400 + 180 * slice.api.endpoint_count(),
         Object::Secret(secret) => {
             200 + secret.api.data.iter().flatten().map(|(k, v)| k.len() + v.0.len()).sum::<usize>()
         }

@@ -5,6 +5,7 @@
 //! files.
 
 use std::fmt::Debug;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use k8s_openapi::Metadata;
@@ -16,6 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::Object;
+use super::address_lists::{HasLists, Listed};
 use super::compact;
 use super::kind::Kind;
 use super::labels;
@@ -32,14 +34,14 @@ pub type Admit<'a> = &'a dyn Fn(&mut PodSpec);
 pub struct Resource<T: Api> {
     pub meta: ObjectMeta,
     /// The object with empty metadata.
-    pub api: Arc<T>,
+    pub api: T::Held,
     /// Computed from `api`.
     pub compiled: Arc<T::Compiled>,
 }
 
 impl<T: Api> PartialEq for Resource<T> {
     fn eq(&self, other: &Self) -> bool {
-        self.meta == other.meta && super::pod::same(&self.api, &other.api)
+        self.meta == other.meta && self.api.is_same(&other.api)
     }
 }
 
@@ -49,14 +51,35 @@ pub trait Api:
 {
     /// What is precomputed from the content.
     type Compiled: Compile<Self>;
+    /// `Arc<Self>`, or for Endpoints and EndpointSlices [`Listed`].
+    type Held: Holder<Self>;
     const KIND_OF: Kind;
     /// Whether `metadata.generation` counts changes of the spec.
     const GENERATION: bool;
 
     /// Whether both are equal except for their status.
     fn wants_the_same(&self, other: &Self) -> bool;
+    /// The same for the content of two objects, which may be shared.
+    fn holds_the_same(this: &Self::Held, other: &Self::Held) -> bool;
     /// Copies the status of `other`.
-    fn adopt_status(this: &mut Arc<Self>, other: &Self);
+    fn adopt_status(this: &mut Self::Held, other: &Self::Held);
+}
+
+/// Shares the content of a resource between its versions.
+pub trait Holder<T>: Deref<Target = T> + From<T> + Clone + Debug {
+    fn is_same(&self, other: &Self) -> bool;
+}
+
+impl<T: PartialEq + Debug> Holder<T> for Arc<T> {
+    fn is_same(&self, other: &Self) -> bool {
+        super::pod::same(self, other)
+    }
+}
+
+impl<T: HasLists> Holder<T> for Listed<T> {
+    fn is_same(&self, other: &Self) -> bool {
+        self == other
+    }
 }
 
 /// Conversion between [`Object`] and [`Resource`].
@@ -92,7 +115,7 @@ impl<T: Api> Resource<T> {
         let meta = compact::metadata(api.metadata());
         *api.metadata_mut() = meta::ObjectMeta::default();
         let compiled = Arc::new(T::Compiled::compile(&api, admit));
-        Resource { meta, api: Arc::new(api), compiled }
+        Resource { meta, api: api.into(), compiled }
     }
 
     /// The object as JSON, without metadata.
@@ -105,24 +128,24 @@ impl<T: Api> Resource<T> {
         let mut api = (*self.api).clone();
         change(&mut api);
         let compiled = Arc::new(T::Compiled::compile(&api, admit));
-        Resource { meta: self.meta.clone(), api: Arc::new(api), compiled }
+        Resource { meta: self.meta.clone(), api: api.into(), compiled }
     }
 
     /// A copy with a changed status.
     pub fn with_status(&self, change: impl FnOnce(&mut T)) -> Self {
-        let mut next = self.clone();
-        change(Arc::make_mut(&mut next.api));
-        next
+        let mut api = (*self.api).clone();
+        change(&mut api);
+        Resource { meta: self.meta.clone(), api: api.into(), compiled: self.compiled.clone() }
     }
 }
 
-/// Calls a macro with a row per kind: variant, type, compiled type, whether it has a status, whether it has a
-/// generation.
+/// Calls a macro with a row per kind: variant, type, compiled type, whether it has a status (or `lists` of addresses
+/// instead), whether it has a generation.
 macro_rules! resources {
     ($then:ident) => {
         $then! {
             Service, k8s_openapi::api::core::v1::Service, Selects, status, false;
-            Endpoints, k8s_openapi::api::core::v1::Endpoints, (), none, false;
+            Endpoints, k8s_openapi::api::core::v1::Endpoints, (), lists, false;
             Secret, k8s_openapi::api::core::v1::Secret, (), none, false;
             PersistentVolume, k8s_openapi::api::core::v1::PersistentVolume, (), status, false;
             PersistentVolumeClaim, k8s_openapi::api::core::v1::PersistentVolumeClaim, (), status, false;
@@ -135,7 +158,7 @@ macro_rules! resources {
             ControllerRevision, k8s_openapi::api::apps::v1::ControllerRevision, (), none, false;
             Job, k8s_openapi::api::batch::v1::Job, Pods, status, true;
             CronJob, k8s_openapi::api::batch::v1::CronJob, Pods, status, true;
-            EndpointSlice, k8s_openapi::api::discovery::v1::EndpointSlice, (), none, true;
+            EndpointSlice, k8s_openapi::api::discovery::v1::EndpointSlice, (), lists, true;
             PodDisruptionBudget, k8s_openapi::api::policy::v1::PodDisruptionBudget, Selects, status, true;
             HorizontalPodAutoscaler, k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler, (), status, false;
             PriorityClass, k8s_openapi::api::scheduling::v1::PriorityClass, (), none, true;
@@ -167,6 +190,12 @@ macro_rules! implement {
         }
     )*};
     (@status) => {
+        type Held = Arc<Self>;
+
+        fn holds_the_same(this: &Arc<Self>, other: &Arc<Self>) -> bool {
+            Arc::ptr_eq(this, other) || this.wants_the_same(other)
+        }
+
         fn wants_the_same(&self, other: &Self) -> bool {
             if self.status == other.status {
                 return self == other;
@@ -174,18 +203,30 @@ macro_rules! implement {
             Self { status: other.status.clone(), ..self.clone() } == *other
         }
 
-        fn adopt_status(this: &mut Arc<Self>, other: &Self) {
+        fn adopt_status(this: &mut Arc<Self>, other: &Arc<Self>) {
             if this.status != other.status {
                 Arc::make_mut(this).status = other.status.clone();
             }
         }
     };
     (@none) => {
+        implement!(@without_status Arc<Self>);
+    };
+    (@lists) => {
+        implement!(@without_status Listed<Self>);
+    };
+    (@without_status $held:ty) => {
+        type Held = $held;
+
+        fn holds_the_same(this: &$held, other: &$held) -> bool {
+            this.is_same(other)
+        }
+
         fn wants_the_same(&self, other: &Self) -> bool {
             self == other
         }
 
-        fn adopt_status(_: &mut Arc<Self>, _: &Self) {}
+        fn adopt_status(_: &mut $held, _: &$held) {}
     };
 }
 resources!(implement);

@@ -253,7 +253,7 @@ fn take(informer: &mut Informer, events: Vec<WatchEvent>, versions: &mut Version
 /// Number of endpoints in an object.
 fn endpoints(object: &objects::Object) -> u64 {
     let slice = object.as_resource::<k8s_openapi::api::discovery::v1::EndpointSlice>();
-    slice.map_or(0, |slice| slice.api.endpoints.as_ref().map_or(0, Vec::len) as u64)
+    slice.map_or(0, |slice| slice.api.endpoint_count() as u64)
 }
 
 #[cfg(test)]

@@ -20,8 +20,8 @@ use protocol::client::informer::Change;
 /// Namespace, key and value of a label that all pods of a Service have.
 type Label = (Name, Name, Name);
 
-/// The pods of the Services. `T` is what a controller derives from a pod; it is kept until the pod changes, so that a
-/// sync after the change of one pod costs little for the others.
+/// The pods of the Services. `T` is what a controller derives from the pods of one Service; it follows their changes,
+/// so that a sync after the change of one pod costs nothing for the others.
 #[derive(Clone, Debug)]
 pub struct Membership<T> {
     services: BTreeMap<Key, Selected<T>>,
@@ -32,18 +32,20 @@ pub struct Membership<T> {
 struct Selected<T> {
     selector: Arc<Selects>,
     label: Label,
-    pods: BTreeMap<Key, Member<T>>,
+    pods: BTreeMap<Name, Member>,
+    /// The pods that have changed, come or gone since the last sync.
+    changed: BTreeSet<Name>,
     /// The Service's creation as of the last sync; `None` before the first.
     synced: Option<Instant>,
+    /// What was derived from the pods, and the version of the other inputs.
+    derived: Option<(Version, T)>,
 }
 
 #[derive(Clone, Debug)]
-struct Member<T> {
+struct Member {
     object: Arc<Object>,
     /// When the pod became ready or unready, as of the last sync.
     synced: Option<Instant>,
-    /// What was derived from the pod, and the version of the other inputs.
-    derived: Option<(Version, T)>,
 }
 
 /// Versions of what a value depends on besides the pod: the Service, and the nodes.
@@ -55,7 +57,7 @@ impl<T> Default for Membership<T> {
     }
 }
 
-impl<T> Membership<T> {
+impl<T: Default> Membership<T> {
     /// Handles an added, changed or deleted Service. `pods` are all pods.
     pub fn service_changed(&mut self, change: &Change, pods: &Store) {
         let key = change.object().key();
@@ -64,7 +66,7 @@ impl<T> Membership<T> {
         if let (Some(known), Some((selector, _))) = (self.services.get_mut(&key), &selector)
             && known.selector.0 == selector.0
         {
-            known.selector = selector.clone();
+            (known.selector, known.derived) = (selector.clone(), None);
             return;
         }
         let before = self.services.remove(&key);
@@ -77,17 +79,15 @@ impl<T> Membership<T> {
             }
         }
         let Some((selector, label)) = selector else { return };
-        let matches = |pod: &&Arc<Object>| selector.0.matches(&pod.meta().labels);
-        let known = |pod: &Key| before.as_ref().and_then(|before| before.pods.get(pod)?.synced);
-        let members = pods.in_namespace(&key.namespace).filter(matches).map(|pod| {
-            let key = pod.key();
-            let member = Member { object: pod.clone(), synced: known(&key), derived: None };
-            (key, member)
+        let known = |pod: &Name| before.as_ref().and_then(|before| before.pods.get(pod)?.synced);
+        let members = pods.selected(&key.namespace, &selector.0).into_iter().map(|pod| {
+            let name = &pod.meta().name;
+            (name.clone(), Member { object: pod.clone(), synced: known(name) })
         });
-        let pods = members.collect();
+        let pods: BTreeMap<Name, Member> = members.collect();
         self.by_label.entry(label.clone()).or_default().insert(key.clone());
-        let synced = before.as_ref().and_then(|before| before.synced);
-        self.services.insert(key, Selected { selector, label, pods, synced });
+        let (synced, changed) = (before.as_ref().and_then(|before| before.synced), pods.keys().cloned().collect());
+        self.services.insert(key, Selected { selector, label, pods, changed, synced, derived: None });
     }
 
     /// Handles an added, changed or deleted pod. Returns the Services whose endpoints may change.
@@ -112,18 +112,18 @@ impl<T> Membership<T> {
             Some(_) => now.clone(),
             None => BTreeSet::new(),
         };
-        let key = change.object().key();
-        for service in before.difference(&now) {
-            if let Some(selected) = self.services.get_mut(service) {
-                selected.pods.remove(&key);
+        let name = &change.object().meta().name;
+        for service in before.union(&now) {
+            let Some(selected) = self.services.get_mut(service) else { continue };
+            let synced = selected.pods.remove(name).and_then(|member| member.synced);
+            if let Some(object) = change.new.clone().filter(|_| now.contains(service)) {
+                selected.pods.insert(name.clone(), Member { object, synced });
             }
-        }
-        if let Some(object) = &change.new {
-            for service in &now {
-                let Some(selected) = self.services.get_mut(service) else { continue };
-                let synced = selected.pods.get(&key).and_then(|member| member.synced);
-                selected.pods.insert(key.clone(), Member { object: object.clone(), synced, derived: None });
-            }
+            // Without a sync, as for a Service of the type ExternalName, names of pods that are gone must not pile up.
+            match selected.derived.is_some() || selected.pods.contains_key(name) {
+                true => selected.changed.insert(name.clone()),
+                false => selected.changed.remove(name),
+            };
         }
         if changed {
             now.union(&before).cloned().collect()
@@ -142,38 +142,37 @@ impl<T> Membership<T> {
         candidates.flatten().filter(selects).cloned().collect()
     }
 
-    /// What `derive` makes of each pod of a Service, ordered by key. It is called only for pods that have changed since
-    /// the last call, or for all if `version` has.
-    pub fn derived<'a>(
-        &'a mut self,
-        service: &Key,
+    /// Begins a sync: passes each pod that has changed since the last one to `follow`, with `None` if it is gone. With
+    /// another `version`, it starts from the default and passes all pods.
+    ///
+    /// Returns what is derived, and the time of the change that the sync handles, if any; `None` if the Service's
+    /// selector is empty. Kubernetes: ComputeEndpointLastChangeTriggerTime.
+    pub fn sync(
+        &mut self,
+        service: &Resource<Service>,
         version: Version,
-        derive: impl Fn(&Pod) -> T,
-    ) -> impl Iterator<Item = &'a T> {
-        let members = self.services.get_mut(service).into_iter().flat_map(|selected| selected.pods.values_mut());
-        members.filter_map(move |member| {
-            if member.derived.as_ref().is_none_or(|(made, _)| *made != version) {
-                member.derived = Some((version, derive(member.object.as_pod()?)));
-            }
-            member.derived.as_ref().map(|(_, derived)| derived)
-        })
-    }
-
-    /// The time of the change that a sync handles. `None` if nothing changed. Kubernetes:
-    /// ComputeEndpointLastChangeTriggerTime.
-    pub fn trigger(&mut self, service: &Resource<Service>) -> Option<Instant> {
-        let selected = self.services.get_mut(&service.meta.key())?;
+        mut follow: impl FnMut(&mut T, &Name, Option<&Pod>),
+    ) -> Option<(&mut T, Option<Instant>)> {
+        let Selected { pods, changed, synced, derived, .. } = self.services.get_mut(&service.meta.key())?;
+        derived.take_if(|(made, _)| *made != version);
+        if derived.is_none() {
+            changed.extend(pods.keys().cloned());
+        }
+        let (_, derived) = derived.get_or_insert_with(|| (version, T::default()));
         let created = service.meta.created;
-        let before = selected.synced.replace(created);
+        let before = synced.replace(created);
         let mut first = before.is_some_and(|before| created > before).then_some(created);
-        for member in selected.pods.values_mut() {
+        for name in std::mem::take(changed) {
+            let member = pods.get_mut(&name);
+            follow(derived, &name, member.as_deref().and_then(|member| member.object.as_pod()));
+            let Some(member) = member else { continue };
             let at = member.object.as_pod().and_then(|pod| pod.condition("Ready")).map(|ready| ready.transition);
             if let Some(at) = at.filter(|at| member.synced.is_none_or(|before| *at > before)) {
                 first = Some(first.map_or(at, |first| first.min(at)));
             }
             member.synced = at;
         }
-        if before.is_none() { Some(created) } else { first }
+        Some((derived, if before.is_none() { Some(created) } else { first }))
     }
 
     /// Removes the timestamps of a deleted Service.
@@ -227,15 +226,23 @@ mod tests {
 
     #[test]
     fn pods_find_their_services_and_services_their_pods() {
-        let (mut members, mut store) = (Membership::<Key>::default(), Store::indexed());
+        let (mut members, mut store) = (Membership::<BTreeSet<Name>>::default(), Store::indexed());
         let key = |name| Key::new("a", name);
         let first = web("p", "web", None);
         store.insert(first.clone());
         for (name, app) in [("one", "web"), ("other", "db")] {
             members.service_changed(&change(None, Some(&service(name, app))), &store);
         }
-        let of =
-            |members: &mut Membership<Key>, name| members.derived(&key(name), (0, 0), |pod| pod.meta.key()).count();
+        let of = |members: &mut Membership<BTreeSet<Name>>, name| {
+            let follow = |all: &mut BTreeSet<Name>, name: &Name, pod: Option<&Pod>| {
+                if pod.is_some() {
+                    all.insert(name.clone())
+                } else {
+                    all.remove(name)
+                };
+            };
+            members.sync(service(name, "").as_resource().expect("a service"), (0, 0), follow).expect("its pods").0.len()
+        };
         assert_eq!(of(&mut members, "one"), 1);
         // Irrelevant change, new address, new label. The store is only read when a Service changes.
         assert!(members.pod_changed(&change(Some(&first), Some(&first))).is_empty());

@@ -175,7 +175,7 @@ fn wanted(endpoints: &Resource<Endpoints>) -> Vec<Slice> {
             ports: (!ports.is_empty()).then(|| ports.into_iter().map(port).collect()),
             ..EndpointSlice::default()
         };
-        Resource { meta: metadata(&endpoints.meta), api: Arc::new(api), compiled: Arc::new(()) }
+        Resource { meta: metadata(&endpoints.meta), api: api.into(), compiled: Arc::new(()) }
     };
     groups.into_iter().map(slice).collect()
 }

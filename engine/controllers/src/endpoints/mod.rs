@@ -1,12 +1,14 @@
 //! Endpoints of Services: the EndpointSlice controller and the older Endpoints controller.
 //!
 //! Reading order: `membership` (the pods of a Service), `pods` (what endpoints take from a pod), `slices` (the changes
-//! to write, pure), `slice_controller`; then the Endpoints controller in this file, with `subsets`; `mirroring` for
+//! to write, pure), `candidates` (the part of a Service that a sync has to look at), `slice_controller`;
+//! then the Endpoints controller in this file, with `subsets`; `mirroring` for
 //! Services without selector.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/endpoint/endpoints_controller.go. Left out: clean-up of Endpoints whose
 //! Service was deleted while the controller was not running.
 
+mod candidates;
 mod membership;
 mod mirroring;
 mod pods;
@@ -25,6 +27,7 @@ pub use self::slices::SERVICE_NAME;
 use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use kernel::{Duration, Instant};
+use objects::address_lists::Listed;
 use objects::event::EventType;
 use objects::{Key, Kind, Labels, Object, ObjectMeta, ObjectReference, Resource, json as api_json};
 use protocol::client::Agent;
@@ -40,7 +43,7 @@ const MANAGED_BY: &str = "endpoints.kubernetes.io/managed-by";
 
 #[derive(Clone, Debug, Default)]
 pub struct EndpointsController {
-    members: Membership<Option<subsets::Address>>,
+    members: Membership<subsets::Subsets>,
 }
 
 /// The inputs of a sync.
@@ -97,31 +100,24 @@ impl Controller for EndpointsController {
         if !pods::selects(service) {
             return Some(Inputs::Nothing);
         }
-        let trigger = self.members.trigger(service);
         let version = (service.meta.resource_version, 0);
-        let addresses = self.members.derived(key, version, |pod| subsets::Address::of(pod, service));
-        let mut subsets = subsets::of(addresses.flatten());
-        let truncated = subsets::truncate(&mut subsets);
+        let synced = self.members.sync(service, version, |all, name, pod| all.follow(name, pod, service));
+        let ((subsets, truncated), trigger) = synced.map(|(all, trigger)| (all.listed(), trigger)).unwrap_or_default();
         let current = caches.resource::<Endpoints>(key);
         let labels = labels(service);
         if let Some(current) = current
-            && current.api.subsets.as_deref().unwrap_or_default() == subsets
+            && *current.api.lists() == subsets
             && *current.meta.labels == labels
             && !truncated
             && current.meta.annotation(OVER_CAPACITY).is_none()
         {
             return Some(Inputs::Nothing);
         }
-        let mut endpoints = current.cloned().unwrap_or_else(|| Resource {
-            meta: ObjectMeta::named(&key.namespace, &key.name),
-            api: Arc::default(),
-            compiled: Arc::new(()),
-        });
+        let meta = current.map_or_else(|| ObjectMeta::named(&key.namespace, &key.name), |it| it.meta.clone());
+        let mut endpoints = Resource::<Endpoints> { meta, api: Listed::of(subsets), compiled: Arc::new(()) };
         endpoints.meta.labels = Arc::new(labels);
         annotate(&mut endpoints.meta, TRIGGER, trigger.map(api_json::time).as_deref());
         annotate(&mut endpoints.meta, OVER_CAPACITY, truncated.then_some("truncated"));
-        let subsets = Some(subsets).filter(|subsets| !subsets.is_empty());
-        endpoints.api = Arc::new(Endpoints { subsets, ..Endpoints::default() });
         let about = Object::Endpoints(endpoints.clone()).reference();
         Some(Inputs::Write { endpoints: Box::new(endpoints), new: current.is_none(), about })
     }

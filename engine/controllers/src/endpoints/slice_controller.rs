@@ -11,9 +11,10 @@ use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 
 use super::TRIGGER;
+use super::candidates::Candidates;
 use super::membership::Membership;
 use super::pods;
-use super::slices::{self, CONTROLLER, Candidate, MANAGED_BY, Plan, SERVICE_NAME, Slice};
+use super::slices::{CONTROLLER, Candidate, MANAGED_BY, Plan, SERVICE_NAME, Slice};
 use crate::caches::Caches;
 use crate::contract::{Controller, View, Wake};
 use kernel::{Duration, Instant};
@@ -30,7 +31,7 @@ const CHANGED: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Default)]
 pub struct EndpointSliceController {
-    members: Membership<Option<Candidate>>,
+    members: Membership<Candidates>,
     /// Changes when a node appears or disappears, or its labels change.
     nodes: u64,
     /// Generations of the slices as last written, by Service.
@@ -92,14 +93,17 @@ impl Controller for EndpointSliceController {
             .filter(|slice| !slice.meta.deleting() && managed(slice) && of_service(slice).as_ref() == Some(key))
             .cloned()
             .collect();
-        let trigger = self.members.trigger(service);
         let zone = |name: &objects::Name| {
             let node = caches.nodes().get(&Key { namespace: "".into(), name: name.clone() })?;
             Some(node.meta().labels.get("topology.kubernetes.io/zone").map(|zone| &**zone))
         };
         let candidate = |pod: &Pod| Candidate::of(pod, pod.node.as_ref().and_then(zone), service);
-        let candidates = self.members.derived(key, (service.meta.resource_version, self.nodes), candidate);
-        let plan = slices::plan(service, candidates.flatten(), &existing);
+        let follow =
+            |all: &mut Candidates, name: &objects::Name, pod: Option<&Pod>| all.follow(name, pod.and_then(candidate));
+        let (plan, trigger) = match self.members.sync(service, (service.meta.resource_version, self.nodes), follow) {
+            Some((candidates, trigger)) => (candidates.plan(service, &existing), trigger),
+            None => (Candidates::default().plan(service, &existing), None),
+        };
         Some(Inputs { service: service.clone(), about: object.reference(), plan, trigger })
     }
 

@@ -14,6 +14,8 @@ use k8s_openapi::api::discovery::v1::{
 
 use super::pods;
 use crate::ownership::controller_reference;
+use objects::address_lists::{Addresses, Listed, SliceLists};
+use objects::pod::same;
 use objects::{Key, Kind, Labels, Name, ObjectMeta, Pod, Resource};
 
 /// Maximum number of endpoints per slice; Kubernetes: MaxEndpointsPerSlice.
@@ -28,6 +30,9 @@ const IPV4: &str = "IPv4";
 
 pub type Slice = Resource<EndpointSlice>;
 
+/// Whether a slice is known to be right.
+type IsSettled<'a> = &'a dyn Fn(&Slice) -> bool;
+
 /// The slices to write, in this order.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
@@ -36,6 +41,8 @@ pub struct Plan {
     pub delete: Vec<Key>,
     /// Pods that were skipped because their node is unknown.
     pub skipped: Vec<Name>,
+    /// The names of the slices that have endpoints and are as they should be.
+    pub unchanged: Vec<Name>,
 }
 
 /// Ports in a comparable form: name, port, protocol, application protocol.
@@ -44,15 +51,22 @@ type Ports = Vec<(String, Option<i32>, String, Option<String>)>;
 type Identity<'a> = (&'a [String], Option<&'a str>, Option<&'a str>);
 
 fn identity(endpoint: &Endpoint) -> Identity<'_> {
-    let name = endpoint.target_ref.as_ref().and_then(|pod| pod.name.as_deref());
-    (&endpoint.addresses, endpoint.hostname.as_deref(), name)
+    (&endpoint.addresses, endpoint.hostname.as_deref(), pod_of(endpoint))
+}
+
+pub fn pod_of(endpoint: &Endpoint) -> Option<&str> {
+    endpoint.target_ref.as_ref()?.name.as_deref()
+}
+
+pub fn endpoints_of(slice: &Slice) -> &[Arc<Endpoint>] {
+    &slice.api.lists().endpoints.0
 }
 
 /// A pod that can be an endpoint of a Service.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct Candidate {
     ports: Ports,
-    endpoint: Endpoint,
+    endpoint: Arc<Endpoint>,
     /// The pod, if it is left out because its node does not exist.
     skipped: Option<Name>,
 }
@@ -65,7 +79,8 @@ impl Candidate {
         }
         let unready = service.api.spec.as_ref().and_then(|spec| spec.publish_not_ready_addresses).unwrap_or(false);
         let skipped = (zone.is_none() && !unready).then(|| pod.meta.name.clone());
-        Some(Candidate { ports: ports(pod, service), endpoint: endpoint(pod, zone.flatten(), service), skipped })
+        let endpoint = Arc::new(endpoint(pod, zone.flatten(), service));
+        Some(Candidate { ports: ports(pod, service), endpoint, skipped })
     }
 }
 
@@ -119,7 +134,7 @@ fn ports(pod: &Pod, service: &Resource<Service>) -> Ports {
 }
 
 fn ports_of(slice: &Slice) -> Ports {
-    let ports = slice.api.ports.iter().flatten();
+    let ports = slice.api.lists().ports.iter().flatten();
     let mut ports: Ports = ports
         .map(|port| {
             let text = |text: &Option<String>| text.clone().unwrap_or_default();
@@ -130,23 +145,27 @@ fn ports_of(slice: &Slice) -> Ports {
     ports
 }
 
-/// Plans how the `existing` slices become those for the candidates.
+/// Plans how the `existing` slices become those for the candidates. A slice that `is_settled` is known to be right;
+/// the candidates of its endpoints are left out.
 pub fn plan<'a>(
     service: &Resource<Service>,
     candidates: impl Iterator<Item = &'a Candidate>,
     existing: &[Slice],
+    is_settled: IsSettled<'_>,
 ) -> Plan {
     let mut plan = Plan::default();
     let owned = |slice: &&Slice| {
         slice.meta.owners.iter().any(|owner| owner.uid == service.meta.uid && &*owner.kind == Kind::Service.name())
-            && slice.api.address_type == IPV4
+            && slice.api.lists().address_type == IPV4
     };
     let mut by_ports: BTreeMap<Ports, Vec<&Slice>> = BTreeMap::new();
     let mut to_delete: Vec<&Slice> = existing.iter().filter(|slice| !owned(slice)).collect();
     for slice in existing.iter().filter(owned) {
         by_ports.entry(ports_of(slice)).or_default().push(slice);
     }
-    let mut desired: BTreeMap<&Ports, Vec<&Endpoint>> = BTreeMap::new();
+    let settled = by_ports.iter().filter(|(_, slices)| slices.iter().any(|slice| is_settled(slice)));
+    let settled: Vec<Ports> = settled.map(|(ports, _)| ports.clone()).collect();
+    let mut desired: BTreeMap<&Ports, Vec<&Arc<Endpoint>>> = settled.iter().map(|ports| (ports, Vec::new())).collect();
     for candidate in candidates {
         let group = desired.entry(&candidate.ports).or_default();
         match &candidate.skipped {
@@ -156,20 +175,20 @@ pub fn plan<'a>(
     }
     for (ports, endpoints) in desired {
         let slices = by_ports.remove(ports).unwrap_or_default();
-        group(service, ports, endpoints, &slices, &mut plan, &mut to_delete);
+        group(service, ports, endpoints, (&slices, is_settled), &mut plan, &mut to_delete);
     }
     to_delete.extend(by_ports.into_values().flatten());
     if existing.len() == to_delete.len() && plan.create.is_empty() {
         let placeholder = new_slice(service, &Ports::new());
-        let same = |slice: &Slice| {
-            slice.api.endpoints.iter().flatten().next().is_none()
-                && slice.api.ports.iter().flatten().next().is_none()
-                && slice.api.address_type == IPV4
+        let is_placeholder = |slice: &Slice| {
+            endpoints_of(slice).is_empty()
+                && slice.api.lists().ports.iter().flatten().next().is_none()
+                && slice.api.lists().address_type == IPV4
                 && slice.meta.labels == placeholder.meta.labels
                 && slice.meta.owners == placeholder.meta.owners
         };
         match &to_delete[..] {
-            [only] if same(only) => to_delete.clear(),
+            [only] if is_placeholder(only) => to_delete.clear(),
             _ => plan.create.push(placeholder),
         }
     }
@@ -195,20 +214,23 @@ pub fn plan<'a>(
 fn group<'a>(
     service: &Resource<Service>,
     ports: &Ports,
-    endpoints: Vec<&Endpoint>,
-    slices: &[&'a Slice],
+    endpoints: Vec<&Arc<Endpoint>>,
+    (slices, is_settled): (&[&'a Slice], IsSettled<'_>),
     plan: &mut Plan,
     to_delete: &mut Vec<&'a Slice>,
 ) {
-    let mut desired: BTreeMap<Identity<'_>, &Endpoint> =
+    let mut desired: BTreeMap<Identity<'_>, &Arc<Endpoint>> =
         endpoints.iter().map(|endpoint| (identity(endpoint), *endpoint)).collect();
     let (mut changed, mut unchanged): (Vec<Slice>, Vec<&Slice>) = (Vec::new(), Vec::new());
     for slice in slices {
-        let (mut kept, mut differs, mut had) = (Vec::new(), false, 0);
-        for endpoint in slice.api.endpoints.iter().flatten() {
-            had += 1;
+        if is_settled(slice) {
+            unchanged.push(slice);
+            continue;
+        }
+        let (mut kept, mut differs, had) = (Vec::new(), false, endpoints_of(slice).len());
+        for endpoint in endpoints_of(slice) {
             if let Some(wanted) = desired.remove(&identity(endpoint)) {
-                differs |= wanted != endpoint;
+                differs |= !same(wanted, endpoint);
                 kept.push(wanted);
             }
         }
@@ -227,13 +249,16 @@ fn group<'a>(
     }
     let left = endpoints.iter().filter_map(|endpoint| desired.remove(&identity(endpoint)));
     let mut left = left.collect::<Vec<_>>().into_iter();
-    let fill = |slice: &mut Slice, left: &mut std::vec::IntoIter<&Endpoint>| {
-        let api = Arc::make_mut(&mut slice.api);
-        let endpoints = api.endpoints.get_or_insert_default();
-        let room = MAX_ENDPOINTS.saturating_sub(endpoints.len());
-        endpoints.extend(left.by_ref().take(room).cloned());
+    let fill = |slice: &mut Slice, left: &mut std::vec::IntoIter<&Arc<Endpoint>>| {
+        let room = MAX_ENDPOINTS.saturating_sub(slice.api.endpoint_count());
+        if room > 0 && left.len() > 0 {
+            let mut lists = slice.api.lists().clone();
+            lists.endpoints.0.extend(left.by_ref().take(room).cloned());
+            lists.endpoints.0.shrink_to_fit();
+            slice.api = Listed::of(lists);
+        }
     };
-    changed.sort_by_key(|slice| std::cmp::Reverse(slice.api.endpoints.as_ref().map_or(0, Vec::len)));
+    changed.sort_by_key(|slice| std::cmp::Reverse(slice.api.endpoint_count()));
     changed.iter_mut().for_each(|slice| fill(slice, &mut left));
     while left.len() > 0 {
         let place = if left.len() < MAX_ENDPOINTS { roomiest_fit(&unchanged, left.len()) } else { None };
@@ -251,26 +276,27 @@ fn group<'a>(
         }
     }
     plan.update.append(&mut changed);
+    let filled = unchanged.iter().filter(|slice| slice.api.endpoint_count() > 0);
+    plan.unchanged.extend(filled.map(|slice| slice.meta.name.clone()));
 }
 
 /// The fullest slice that has room for `added` more endpoints. Kubernetes: getSliceToFill.
 fn roomiest_fit(slices: &[&Slice], added: usize) -> Option<usize> {
     let fit = |(place, slice): (usize, &&Slice)| {
-        let len = slice.api.endpoints.as_ref().map_or(0, Vec::len);
+        let len = slice.api.endpoint_count();
         MAX_ENDPOINTS.checked_sub(added + len).filter(|room| *room < MAX_ENDPOINTS).map(|room| (room, place))
     };
     slices.iter().enumerate().filter_map(fit).min().map(|(_, place)| place)
 }
 
-fn with_endpoints(slice: &Slice, endpoints: Vec<&Endpoint>, labels: Labels) -> Slice {
+fn with_endpoints(slice: &Slice, endpoints: Vec<&Arc<Endpoint>>, labels: Labels) -> Slice {
     let mut next = slice.clone();
-    next.meta.labels = Arc::new(labels);
-    next.api = Arc::new(EndpointSlice {
-        address_type: slice.api.address_type.clone(),
-        endpoints: Some(endpoints.into_iter().cloned().collect()),
-        ports: slice.api.ports.clone(),
-        ..EndpointSlice::default()
-    });
+    if *next.meta.labels != labels {
+        next.meta.labels = Arc::new(labels);
+    }
+    let SliceLists { address_type, ports, .. } = slice.api.lists();
+    let endpoints = Addresses(endpoints.iter().copied().cloned().collect());
+    next.api = Listed::of(SliceLists { address_type: address_type.clone(), ports: ports.clone(), endpoints });
     next
 }
 
@@ -308,24 +334,20 @@ fn new_slice(service: &Resource<Service>, ports: &Ports) -> Slice {
         protocol: Some(protocol.clone()),
         app_protocol: app.clone(),
     };
-    let api = EndpointSlice {
-        address_type: IPV4.to_owned(),
-        endpoints: Some(Vec::new()),
-        ports: Some(ports.iter().map(port).collect()),
-        ..EndpointSlice::default()
-    };
-    Resource { meta, api: Arc::new(api), compiled: Arc::new(()) }
+    let ports = Some(ports.iter().map(port).collect());
+    let lists = SliceLists { address_type: IPV4.to_owned(), ports, endpoints: Addresses(Vec::new()) };
+    Resource { meta, api: Listed::of(lists), compiled: Arc::new(()) }
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use serde_json::json;
 
     use kernel::Instant;
     use objects::{Condition, Uid, compact};
 
-    fn service() -> Resource<Service> {
+    pub fn service() -> Resource<Service> {
         let value = json!({
             "metadata": {"namespace": "a", "name": "web"},
             "spec": {"clusterIP": "10.96.0.9", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}]},
@@ -335,7 +357,7 @@ mod tests {
         service
     }
 
-    fn pods(n: usize, port: i32) -> Vec<Pod> {
+    pub fn pods(n: usize, port: i32) -> Vec<Pod> {
         let pod = |i: usize| {
             let ports = json!([{"name": "http", "containerPort": port}]);
             let value = json!({
@@ -350,10 +372,10 @@ mod tests {
         (0..n).map(pod).collect()
     }
 
-    fn planned(pods: &[Pod], existing: &[Slice]) -> Plan {
+    pub fn planned(pods: &[Pod], existing: &[Slice]) -> Plan {
         let (service, zone) = (service(), Some(None));
         let candidates: Vec<_> = pods.iter().filter_map(|pod| Candidate::of(pod, zone, &service)).collect();
-        plan(&service, candidates.iter(), existing)
+        plan(&service, candidates.iter(), existing, &|_| false)
     }
 
     fn named(mut slices: Vec<Slice>) -> Vec<Slice> {
@@ -415,7 +437,7 @@ mod tests {
             let mut pods = pods(2, 80);
             pods[1].status.conditions.clear();
             let candidates: Vec<_> = pods.iter().filter_map(|pod| Candidate::of(pod, Some(zone), &service)).collect();
-            let plan = plan(&service, candidates.iter(), &[]);
+            let plan = plan(&service, candidates.iter(), &[], &|_| false);
             let endpoints = plan.create[0].api.endpoints.clone().expect("endpoints");
             assert_eq!(endpoints[1].hints, None, "it is not ready");
             serde_json::to_value(&endpoints[0].hints).expect("hints")

@@ -5,11 +5,13 @@
 //! content; upstream orders them by a hash.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use k8s_openapi::api::core::v1::{EndpointAddress, EndpointPort, EndpointSubset, Service};
+use k8s_openapi::api::core::v1::{EndpointAddress, EndpointPort, Service};
 
 use super::pods;
-use objects::{Pod, Resource, Uid};
+use objects::address_lists::{Addresses, Subset};
+use objects::{Name, Pod, Resource, Uid};
 
 /// Maximum number of addresses; Kubernetes: maxCapacity.
 const CAPACITY: usize = 1000;
@@ -18,17 +20,17 @@ const CAPACITY: usize = 1000;
 type Port = (Option<String>, i32, String, Option<String>);
 
 /// The address of a pod, in the subset of its ports.
-#[derive(Clone, Debug)]
-pub struct Address {
+#[derive(Clone, PartialEq, Debug)]
+struct Address {
     ports: Vec<Port>,
     uid: Uid,
     ready: bool,
-    address: EndpointAddress,
+    address: Arc<EndpointAddress>,
 }
 
 impl Address {
     /// The address of a Service's pod. `None` if the pod is in no subset.
-    pub fn of(pod: &Pod, service: &Resource<Service>) -> Option<Address> {
+    fn of(pod: &Pod, service: &Resource<Service>) -> Option<Address> {
         let spec = service.api.spec.as_ref()?;
         let unready = spec.publish_not_ready_addresses.unwrap_or(false);
         let ports = spec.ports.as_deref().unwrap_or_default();
@@ -53,92 +55,97 @@ impl Address {
             node_name: pod.node.as_ref().map(ToString::to_string),
             target_ref: Some(pods::reference(pod)),
         };
-        Some(Address { ports: offered, uid: pod.meta.uid, ready: unready || pod.ready(), address })
+        Some(Address { ports: offered, uid: pod.meta.uid, ready: unready || pod.ready(), address: Arc::new(address) })
     }
 }
 
-/// The subsets of a Service's addresses.
-pub fn of<'a>(addresses: impl Iterator<Item = &'a Address>) -> Vec<EndpointSubset> {
-    let mut by_ports: BTreeMap<&[Port], Vec<&Address>> = BTreeMap::new();
-    for address in addresses {
-        by_ports.entry(&address.ports).or_default().push(address);
-    }
-    let subset = |(ports, mut all): (&[Port], Vec<&Address>)| {
-        // Compared as strings, as upstream does.
-        all.sort_unstable_by(|a, b| a.address.ip.cmp(&b.address.ip).then(a.uid.cmp(&b.uid)));
-        let some = |wanted: bool| {
-            let some = all.iter().filter(|one| one.ready == wanted).map(|one| one.address.clone());
-            Some(some.collect::<Vec<_>>()).filter(|some| !some.is_empty())
-        };
-        let port = |(name, port, protocol, app): &Port| EndpointPort {
-            name: name.clone(),
-            port: *port,
-            protocol: Some(protocol.clone()),
-            app_protocol: app.clone(),
-        };
-        EndpointSubset {
-            addresses: some(true),
-            not_ready_addresses: some(false),
-            ports: Some(ports.iter().map(port).collect()),
-        }
-    };
-    by_ports.into_iter().map(subset).collect()
+/// The addresses of a Service's pods.
+#[derive(Clone, Debug, Default)]
+pub struct Subsets {
+    by_pod: BTreeMap<Name, Address>,
+    /// The addresses that are not ready, and those that are.
+    by_ports: BTreeMap<Vec<Port>, [Sorted; 2]>,
 }
 
-/// Truncates the addresses of all subsets proportionally, unready ones first. Returns whether any were removed.
-pub fn truncate(subsets: &mut Vec<EndpointSubset>) -> bool {
-    let len = |addresses: &Option<Vec<EndpointAddress>>| addresses.as_ref().map_or(0, Vec::len);
-    let ready: usize = subsets.iter().map(|subset| len(&subset.addresses)).sum();
-    let unready: usize = subsets.iter().map(|subset| len(&subset.not_ready_addresses)).sum();
-    if ready + unready <= CAPACITY {
-        return false;
+/// IPs are compared as strings, as upstream does.
+type Sorted = BTreeMap<(String, Uid), Arc<EndpointAddress>>;
+
+impl Subsets {
+    /// Follows a change of the pod with this name; `None` if it is gone.
+    pub fn follow(&mut self, name: &Name, pod: Option<&Pod>, service: &Resource<Service>) {
+        self.set(name, pod.and_then(|pod| Address::of(pod, service)));
     }
-    let cut_ready = ready > CAPACITY;
-    let (room, total) = if cut_ready { (CAPACITY, ready) } else { (CAPACITY - ready, unready) };
-    let (mut left, last) = (room, subsets.len().saturating_sub(1));
-    for (i, subset) in subsets.iter_mut().enumerate() {
-        let here = if cut_ready { len(&subset.addresses) } else { len(&subset.not_ready_addresses) };
-        let share = if i == last { left } else { (here * room / total.max(1)).min(left) };
-        left = left.saturating_sub(share);
-        if cut_ready {
-            subset.addresses.get_or_insert_default().truncate(share);
-            subset.not_ready_addresses = None;
-        } else if let Some(addresses) = &mut subset.not_ready_addresses {
-            addresses.truncate(share);
+
+    fn set(&mut self, name: &Name, new: Option<Address>) {
+        if self.by_pod.get(name) == new.as_ref() {
+            return;
         }
-        for addresses in [&mut subset.addresses, &mut subset.not_ready_addresses] {
-            if addresses.as_ref().is_some_and(Vec::is_empty) {
-                *addresses = None;
+        if let Some(old) = self.by_pod.remove(name)
+            && let Some(both) = self.by_ports.get_mut(&old.ports)
+        {
+            both[usize::from(old.ready)].remove(&(old.address.ip.clone(), old.uid));
+            if both.iter().all(Sorted::is_empty) {
+                self.by_ports.remove(&old.ports);
             }
         }
+        let Some(new) = new else { return };
+        let both = self.by_ports.entry(new.ports.clone()).or_default();
+        both[usize::from(new.ready)].insert((new.address.ip.clone(), new.uid), new.address.clone());
+        self.by_pod.insert(name.clone(), new);
     }
-    subsets.retain(|subset| subset.addresses.is_some() || subset.not_ready_addresses.is_some());
-    true
+
+    /// The subsets, and whether addresses are left out. All subsets lose them proportionally, unready ones first.
+    pub fn listed(&self) -> (Vec<Subset>, bool) {
+        let [unready, ready] = [0, 1].map(|side| self.by_ports.values().map(|both| both[side].len()).sum::<usize>());
+        let (is_truncated, cuts_ready) = (ready + unready > CAPACITY, ready > CAPACITY);
+        let (room, total) = if cuts_ready { (CAPACITY, ready) } else { (CAPACITY - ready, unready) };
+        let (mut left, mut subsets) = (room, Vec::new());
+        for (place, (ports, both)) in self.by_ports.iter().enumerate() {
+            let mut counts = [if cuts_ready { 0 } else { both[0].len() }, both[1].len()];
+            if is_truncated {
+                let count = &mut counts[usize::from(cuts_ready)];
+                let is_last = place + 1 == self.by_ports.len();
+                let share = if is_last { left } else { (*count * room / total.max(1)).min(left) };
+                (*count, left) = (share.min(*count), left - share);
+            }
+            if counts != [0, 0] {
+                let first = |side: usize| Addresses(both[side].values().take(counts[side]).cloned().collect());
+                subsets.push(Subset { ports: ports.iter().map(port).collect(), ready: first(1), not_ready: first(0) });
+            }
+        }
+        (subsets, is_truncated)
+    }
+}
+
+fn port((name, port, protocol, app): &Port) -> EndpointPort {
+    EndpointPort { name: name.clone(), port: *port, protocol: Some(protocol.clone()), app_protocol: app.clone() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Numbers of ready and unready addresses in each subset, and whether any are left out. Each row of `pods` has a
+    /// port, and these two numbers.
+    fn listed(pods: &[(i32, usize, usize)]) -> (Vec<(usize, usize)>, bool) {
+        let mut all = Subsets::default();
+        for (port, ready, unready) in pods {
+            for n in 0..ready + unready {
+                let ip = format!("10.{port}.{}.{}", n / 250, n % 250);
+                let address = Arc::new(EndpointAddress { ip: ip.clone(), ..Default::default() });
+                let ports = vec![(None, *port, "TCP".to_owned(), None)];
+                all.set(&ip.into(), Some(Address { ports, uid: Uid(1), ready: n < *ready, address }));
+            }
+        }
+        let (subsets, is_truncated) = all.listed();
+        (subsets.iter().map(|subset| (subset.ready.0.len(), subset.not_ready.0.len())).collect(), is_truncated)
+    }
+
     #[test]
     fn a_thousand_addresses_stay() {
-        let addresses = |n: usize| {
-            let address =
-                |i: usize| EndpointAddress { ip: format!("10.0.{}.{}", i / 250, i % 250), ..Default::default() };
-            Some((0..n).map(address).collect::<Vec<_>>())
-        };
-        let mut few = vec![EndpointSubset { addresses: addresses(1000), ..Default::default() }];
-        assert!(!truncate(&mut few));
-        let mut many =
-            vec![EndpointSubset { addresses: addresses(900), not_ready_addresses: addresses(300), ports: None }];
-        assert!(truncate(&mut many));
-        let sizes = |subset: &EndpointSubset| {
-            (subset.addresses.as_ref().map_or(0, Vec::len), subset.not_ready_addresses.as_ref().map_or(0, Vec::len))
-        };
-        assert_eq!(sizes(&many[0]), (900, 100));
-        let mut ready =
-            vec![EndpointSubset { addresses: addresses(1500), not_ready_addresses: addresses(3), ports: None }];
-        assert!(truncate(&mut ready));
-        assert_eq!(sizes(&ready[0]), (1000, 0));
+        assert_eq!(listed(&[(80, 1000, 0)]), (vec![(1000, 0)], false));
+        assert_eq!(listed(&[(80, 900, 300)]), (vec![(900, 100)], true));
+        assert_eq!(listed(&[(80, 1500, 3)]), (vec![(1000, 0)], true));
+        assert_eq!(listed(&[(80, 1500, 0), (81, 0, 7), (82, 500, 0)]), (vec![(750, 0), (250, 0)], true));
     }
 }
