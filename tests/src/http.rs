@@ -198,7 +198,7 @@ fn body(answer: &Answer, kind: Kind) -> Value {
             "metadata": {"resourceVersion": resource_version.to_string()},
             "items": items.iter().map(|item| api_json::to_json(item)).collect::<Vec<_>>(),
         }),
-        Answer::Watching => Value::Object(Map::new()),
+        Answer::Watching | Answer::Usage(_) => Value::Object(Map::new()),
         Answer::Json(value) => (**value).clone(),
     }
 }

@@ -12,8 +12,9 @@ use crate::cache::WatchCache;
 use crate::initial::METRICS;
 use kernel::{Duration, Endpoint};
 use objects::{Key, Kind};
+use protocol::client::Agent;
 use protocol::event::{Effects, Event};
-use protocol::metrics::MetricsEvent;
+use protocol::metrics::{MetricsEvent, PodUsage};
 use protocol::request::{Answer, Body, Request, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
@@ -40,8 +41,18 @@ impl ApiServer {
             _ => None,
         };
         let which = Box::new((request.key.namespace.clone(), labels));
-        let query = MetricsEvent::Query { server: self.me, id, which, nodes: request.kind == Kind::Node };
+        let query = match request.agent {
+            Agent::HorizontalPodAutoscaler => MetricsEvent::Usage { server: self.me, id, which },
+            _ => MetricsEvent::Query { server: self.me, id, which, nodes: request.kind == Kind::Node },
+        };
         out.send(Endpoint::Outside, Duration::ZERO, Event::MetricsServer(query));
+    }
+
+    /// Passes on the usage of pods, unless the request has been given up.
+    pub(super) fn usage_arrived(&mut self, id: u64, pods: Arc<[PodUsage]>, out: &mut Effects) {
+        if self.in_flight.contains_key(&id) {
+            self.reply(id, Ok(Answer::Usage(pods)), out);
+        }
     }
 
     /// Passes on the response of the server behind an aggregated API; `None` if it is not reachable.
@@ -104,7 +115,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use protocol::client::Agent;
     use protocol::request::Subresource;
 
     #[test]

@@ -198,6 +198,7 @@ impl ApiServer {
                 self.hear_all(heard, setup, out);
             }
             ApiServerEvent::Aggregated { id, value } => self.aggregated(id, value, out),
+            ApiServerEvent::Usage { id, pods } => self.usage_arrived(id, pods, out),
             ApiServerEvent::Deadline => self.deadline(setup, out),
             ApiServerEvent::WatchTimeout(number) => self.end_watch(number, out),
             ApiServerEvent::Reconnect { group, timer } => self.storage.client.reconnect(group, timer, setup, out),

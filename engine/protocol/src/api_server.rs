@@ -38,6 +38,11 @@ pub enum ApiServerEvent {
         id: u64,
         value: Option<Arc<serde_json::Value>>,
     },
+    /// The same for the usage of pods that the autoscaler controller has asked for.
+    Usage {
+        id: u64,
+        pods: Arc<[crate::metrics::PodUsage]>,
+    },
     /// Some work on its cores may be done.
     Worked,
     /// Time to check whether the servers behind APIServices can be reached.

@@ -23,6 +23,12 @@ pub enum MetricsEvent {
         /// Of all nodes instead.
         nodes: bool,
     },
+    /// The same for the autoscaler controller. It asks for all its pods every 15 s, so the answer is no JSON.
+    Usage {
+        server: u8,
+        id: u64,
+        which: Box<(Name, Option<Selector>)>,
+    },
 }
 
 /// The container runtime's state of a pod.

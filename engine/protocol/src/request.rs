@@ -346,6 +346,8 @@ pub enum Answer {
     Watching,
     /// JSON of an object that is not stored (a scale, a token, a status).
     Json(Arc<Value>),
+    /// The usage of pods, for the autoscaler controller; other clients get it as JSON.
+    Usage(Arc<[crate::metrics::PodUsage]>),
 }
 
 impl Answer {

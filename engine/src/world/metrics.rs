@@ -61,13 +61,13 @@ impl World {
     }
 
     pub(super) fn metrics_event(&mut self, event: MetricsEvent, out: &mut Effects) {
-        if let MetricsEvent::Query { server, id, .. } = &event
+        if let MetricsEvent::Query { server, id, .. } | MetricsEvent::Usage { server, id, .. } = &event
             && !self.serves_metrics()
         {
             let (server, answer) = (*server, ApiServerEvent::Aggregated { id: *id, value: None });
             return out.send(Endpoint::ApiServer(server), Duration::ZERO, Event::ApiServer(server, answer));
         }
-        if let MetricsEvent::Query { which, nodes: false, .. } = &event
+        if let MetricsEvent::Query { which, nodes: false, .. } | MetricsEvent::Usage { which, .. } = &event
             && let (namespace, Some(labels)) = &**which
         {
             self.check_measured(namespace, labels);
@@ -98,6 +98,10 @@ impl World {
                 server.answer_nodes(from, id, nodes.map(|(node, spec)| (node, &spec.name)), &self.setup, out);
             }
             MetricsEvent::Query { server: from, id, which, .. } => server.answer(from, id, &which, &self.setup, out),
+            MetricsEvent::Usage { server: from, id, which } => {
+                let answer = ApiServerEvent::Usage { id, pods: server.usage(&which, &self.setup) };
+                out.send(Endpoint::ApiServer(from), Duration::ZERO, Event::ApiServer(from, answer));
+            }
         }
         self.metrics_server = Some(server);
         if is_scrape {

@@ -5,7 +5,7 @@ use objects::Key;
 use objects::Kind;
 use protocol::client::Agent;
 use protocol::profiles;
-use protocol::request::{Answer, Body, ListOptions, Subresource, Verb};
+use protocol::request::{Body, ListOptions, Subresource, Verb};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -52,9 +52,7 @@ fn replies(world: &mut World) -> Vec<(u64, u64, u16, String)> {
         let second = mail.at.as_nanos() / 1_000_000_000;
         if let Delivery::Reply(reply) = mail.delivery {
             let (code, message) = match reply.result {
-                Ok(Answer::Object(_) | Answer::List { .. } | Answer::Watching | Answer::Json(_)) => {
-                    (200, String::new())
-                }
+                Ok(_) => (200, String::new()),
                 Err(status) => (status.code, status.message.to_string()),
             };
             replies.push((reply.number, second, code, message));

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::meter::Sample;
 use kernel::Instant;
-use objects::{Key, Object, json as api_json};
+use objects::{Key, Object, json as api_json, moment};
+use protocol::metrics::PodUsage;
 
 pub(super) fn list(kind: &str, items: Vec<Value>) -> Value {
     json!({"kind": kind, "apiVersion": "metrics.k8s.io/v1beta1", "metadata": {}, "items": items})
@@ -39,6 +40,24 @@ pub(super) fn pod(
         },
         "timestamp": api_json::time(at), "window": go::time::format_duration(window.as_nanos()), "containers": containers.collect::<Vec<_>>(),
     })
+}
+
+/// What a client reads from the PodMetrics that [`pod`] makes.
+pub(super) fn usage(
+    object: &Object,
+    (from, to): (Sample, Sample),
+    (nanos, busiest): (u64, usize),
+    at: Instant,
+) -> PodUsage {
+    let capped = |amount: u128| i64::try_from(amount).unwrap_or(i64::MAX);
+    let names = object.as_pod().map(|pod| pod.spec.api.containers.as_slice()).unwrap_or_default();
+    let containers = names.iter().enumerate().map(|(place, container)| {
+        let cpu = if place == busiest { nanos.div_ceil(1_000_000) } else { 0 };
+        let kib = if place == 0 { to.memory.div_ceil(1024) } else { 0 };
+        (container.name.clone(), capped(cpu.into()), capped(u128::from(kib) * 1024 * 1_000))
+    });
+    let (name, at) = (object.meta().name.to_string(), moment::instant(&moment::time(at)));
+    PodUsage { name, at, window: to.at.since(from.at), containers: containers.collect() }
 }
 
 /// The CPU usage between two samples. [10^-9 CPU]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::MetricsServer;
 use super::meter::limit;
 use objects::quantity::Quantity;
+use objects::selector::Selector;
 use objects::{Key, Kind, Object, Pod, Uid};
 use protocol::event::Effects;
 use protocol::kubelet::ProbeKind;
@@ -27,10 +28,12 @@ impl MetricsServer {
     }
 
     /// A measured pod without a demand or other known use, of those that are wanted. An empty namespace stands for all.
-    pub fn without_demand(&self, namespace: &str, is_wanted: impl Fn(&Pod) -> bool) -> Option<&Object> {
-        let points = self.points.range(Key::new(namespace, "")..);
-        let points = points.take_while(|(key, _)| namespace.is_empty() || *key.namespace == *namespace);
-        let meters = points.filter_map(|(_, points)| self.meters.get(&points.uid));
+    pub fn without_demand(
+        &self,
+        which: (&str, Option<&Selector>),
+        is_wanted: impl Fn(&Pod) -> bool,
+    ) -> Option<&Object> {
+        let meters = self.measured(which).into_iter().map(|(_, _, meter)| meter);
         let mut pods = meters.filter(|meter| !meter.is_known || meter.is_guessed).map(|meter| &*meter.object);
         pods.find(|pod| pod.as_pod().is_some_and(&is_wanted) && !self.has_demand(pod.meta().uid))
     }

@@ -29,12 +29,13 @@ use std::sync::Arc;
 use self::demand::Demand;
 use self::meter::{Meter, Sample, Work};
 pub use self::meter::{Target, limit};
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Lookup};
 use objects::selector::Selector;
-use objects::{Key, Name, Object, Uid};
+use objects::{Key, KeyOf, Name, Uid};
 use protocol::api_server::ApiServerEvent;
 use protocol::client::Agent;
 use protocol::event::{Effects, Event};
+use protocol::label_index::LabelIndex;
 use protocol::setup::Setup;
 use protocol::trace::{Note, What};
 
@@ -53,8 +54,10 @@ pub struct MetricsServer {
     resolution: Duration,
     workloads: BTreeMap<Target, Workload>,
     meters: BTreeMap<Uid, Meter>,
+    /// The pods of the meters.
+    by_label: LabelIndex<Uid>,
     /// The last two scraped samples of each pod.
-    points: BTreeMap<Key, Points>,
+    points: Lookup<Key, Points>,
     /// The times of the last scrape and of the one before.
     scrapes: [Option<Instant>; 2],
 }
@@ -77,6 +80,7 @@ struct Points {
     previous: Option<Sample>,
     /// The usage between the two. [10^-9 CPU]
     cpu: u64,
+    scraped: Instant,
 }
 
 impl MetricsServer {
@@ -85,7 +89,8 @@ impl MetricsServer {
             resolution,
             workloads: BTreeMap::new(),
             meters: BTreeMap::new(),
-            points: BTreeMap::new(),
+            by_label: LabelIndex::default(),
+            points: Lookup::default(),
             scrapes: [None; 2],
         }
     }
@@ -124,6 +129,7 @@ impl MetricsServer {
         for uid in gone {
             self.settle_with_others(uid, now, setup);
             self.leave(uid);
+            self.unindex(uid);
             self.meters.remove(&uid);
         }
     }
@@ -135,10 +141,12 @@ impl MetricsServer {
         let uid = object.meta().uid;
         self.settle_with_others(uid, now, setup);
         self.leave(uid);
+        self.unindex(uid);
         let Some(started) = started else {
             self.meters.remove(&uid);
             return;
         };
+        self.by_label.insert(&uid, &object.meta().labels);
         match self.meters.get_mut(&uid).filter(|meter| meter.same_start(started)) {
             Some(meter) => meter.object = object,
             None => {
@@ -153,6 +161,12 @@ impl MetricsServer {
             self.settle(&target, now, setup);
         }
         self.join(uid);
+    }
+
+    fn unindex(&mut self, uid: Uid) {
+        if let Some(meter) = self.meters.get(&uid) {
+            self.by_label.remove(&uid, &meter.object.meta().labels);
+        }
     }
 
     /// The target whose demand applies to a pod: the closest of its owners that has one.
@@ -213,17 +227,22 @@ impl MetricsServer {
         self.report_excess(setup, out);
         self.report_throttled_probes(out);
         self.scrapes = [Some(now), self.scrapes[0]];
-        let mut before = std::mem::take(&mut self.points);
         for (uid, meter) in &mut self.meters {
             // Pods with a demand have been settled for this instant already.
             meter.settle(None, now, setup);
             let Some(sample) = meter.sample.filter(|_| answers(meter.node)) else { continue };
             let key = meter.object.key();
-            let known = before.remove(&key).filter(|points| points.uid == *uid);
-            let previous = self::previous(sample, known.as_ref(), self.resolution);
+            let known = self.points.get_mut(&key);
+            let before = known.as_deref().filter(|points| points.uid == *uid && points.scraped != now);
+            let previous = self::previous(sample, before, self.resolution);
             let cpu = previous.map_or(0, |previous| answer::cpu(previous, sample));
-            self.points.insert(key, Points { uid: *uid, last: sample, previous, cpu });
+            let points = Points { uid: *uid, last: sample, previous, cpu, scraped: now };
+            match known {
+                Some(known) => *known = points,
+                None => drop(self.points.insert(key, points)),
+            }
         }
+        self.points.retain(|_, points| points.scraped == now);
         self.share_cores(setup, out);
         let pods = self.points.len() as u32;
         out.aside(Note::new(Agent::MetricsServer, What::Scraped { pods }));
@@ -238,15 +257,38 @@ impl MetricsServer {
         }
     }
 
+    /// The scraped pods that still run, of a namespace (empty: of all) and with these labels, in key order.
+    fn measured(&self, (namespace, labels): (&str, Option<&Selector>)) -> Vec<(&Key, &Points, &Meter)> {
+        let uids: Vec<&Uid> = match labels.and_then(|labels| self.by_label.candidates(labels)) {
+            Some(uids) => uids.collect(),
+            None => self.meters.keys().collect(),
+        };
+        let measured = |uid: &Uid| {
+            let meter = self.meters.get(uid)?;
+            let meta = meter.object.meta();
+            let is_wanted = (namespace.is_empty() || *meta.namespace == *namespace)
+                && labels.is_none_or(|labels| labels.matches(&meta.labels));
+            let (key, points) = is_wanted.then(|| self.points.get_key_value(&KeyOf::from(meta)))??;
+            (points.uid == *uid).then_some((key, points, meter))
+        };
+        let mut all: Vec<_> = uids.into_iter().filter_map(measured).collect();
+        all.sort_unstable_by_key(|(key, ..)| *key);
+        all
+    }
+
+    /// What [`read`] makes of the response of [`MetricsServer::answer`].
+    pub fn usage(&self, which: &(Name, Option<Selector>), setup: &Setup) -> Arc<[PodUsage]> {
+        let usage = |(_, points, meter): (&Key, &Points, &Meter)| {
+            let samples = (points.previous?, points.last);
+            Some(answer::usage(&meter.object, samples, (points.cpu, meter.busiest), setup.wall(points.last.at)))
+        };
+        self.measured((&which.0, which.1.as_ref())).into_iter().filter_map(usage).collect()
+    }
+
     /// Responds to a request that an API server forwarded.
     pub fn answer(&self, server: u8, id: u64, which: &(Name, Option<Selector>), setup: &Setup, out: &mut Effects) {
-        let (namespace, labels) = which;
-        let wanted = |object: &Object| labels.as_ref().is_none_or(|labels| labels.matches(&object.meta().labels));
         let mut items = Vec::new();
-        let first = Key { namespace: namespace.clone(), name: "".into() };
-        let points = self.points.range(first..);
-        for (key, points) in points.take_while(|(key, _)| namespace.is_empty() || key.namespace == *namespace) {
-            let Some(meter) = self.meters.get(&points.uid).filter(|meter| wanted(&meter.object)) else { continue };
+        for (key, points, meter) in self.measured((&which.0, which.1.as_ref())) {
             let Some(previous) = points.previous else { continue };
             items.push(answer::pod(
                 key,

@@ -4,7 +4,7 @@ use super::demand::Curve;
 use super::*;
 use objects::meta::ObjectMeta;
 use objects::pod::PodSpec;
-use objects::{Kind, Pod, PodStatus};
+use objects::{Kind, Object, Pod, PodStatus};
 use protocol::profiles;
 use serde_json::json;
 
@@ -55,8 +55,9 @@ impl Bench {
         else {
             panic!("no answer")
         };
-        read(&value.expect("an answer"))
-            .into_iter()
+        let pods = read(&value.expect("an answer"));
+        assert_eq!(pods, *self.server.usage(&("default".into(), None), &self.setup), "the autoscaler reads the same");
+        pods.into_iter()
             .map(|usage| (usage.name, usage.containers.iter().map(|it| it.1).sum(), usage.window.as_nanos() / CPU))
             .collect()
     }

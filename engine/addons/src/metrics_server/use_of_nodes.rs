@@ -98,8 +98,7 @@ impl MetricsServer {
         if short.is_empty() {
             return;
         }
-        for (key, points) in &self.points {
-            let Some(meter) = self.meters.get(&points.uid) else { continue };
+        for (key, points, meter) in self.measured(("", None)) {
             let (Some((_, keys, claims)), Some(pod)) = (short.get_mut(&meter.node), meter.object.as_pod()) else {
                 continue;
             };

@@ -18,7 +18,7 @@ use objects::selector::Selector;
 use objects::{ConditionStatus, Phase};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Routine, Step};
-use protocol::metrics::{self, PodUsage};
+use protocol::metrics::PodUsage;
 use protocol::request::Answer;
 
 /// The proposal of a metric.
@@ -126,8 +126,8 @@ impl Sync<'_> {
         };
         let namespace = &self.inputs.hpa.meta.namespace;
         let usages = match routine.call(|| Call::pod_metrics(namespace, selector.clone()))? {
-            Ok(Answer::Json(list)) => Ok(metrics::read(&list)),
-            Ok(_) => Ok(Vec::new()),
+            Ok(Answer::Usage(pods)) => Ok(pods),
+            Ok(_) => Ok([].into()),
             Err(status) => Err(format!("unable to fetch metrics from resource metrics API: {}", status.message)),
         };
         let usages = usages.and_then(|usages| match usages.is_empty() {

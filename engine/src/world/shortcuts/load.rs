@@ -118,7 +118,9 @@ impl World {
         if request.subresource == Subresource::Metrics {
             let fits = |own: &str, wanted: &str| request.kind != Kind::Pod || wanted.is_empty() || own == wanted;
             let Key { namespace, name } = &request.key;
-            self.check_usage("", true, |pod| fits(&pod.meta.namespace, namespace) && fits(&pod.meta.name, name));
+            self.check_usage(("", None), true, |pod| {
+                fits(&pod.meta.namespace, namespace) && fits(&pod.meta.name, name)
+            });
         }
     }
 
@@ -128,13 +130,16 @@ impl World {
             let mut words = container.command.iter().chain(&container.args).flatten();
             words.next().is_some_and(|first| first != "sleep")
         };
-        self.check_usage(namespace, false, |pod| {
-            labels.matches(&pod.meta.labels) && pod.spec.api.containers.iter().any(works)
-        });
+        self.check_usage((namespace, Some(labels)), false, |pod| pod.spec.api.containers.iter().any(works));
     }
 
     /// `is_memory_enough`: whether a pod counts as described if its memory is known.
-    fn check_usage(&mut self, namespace: &str, is_memory_enough: bool, is_read: impl Fn(&Pod) -> bool) {
+    fn check_usage(
+        &mut self,
+        which: (&str, Option<&Selector>),
+        is_memory_enough: bool,
+        is_read: impl Fn(&Pod) -> bool,
+    ) {
         let is_reported = self.shortcuts.subjects.contains_key(&Shortcut::Usage);
         let Some(server) = self.metrics_server.as_ref().filter(|_| !is_reported) else { return };
         let assumed = |pod: &Pod| match () {
@@ -142,7 +147,7 @@ impl World {
             () if server.has_memory(pod) => (!is_memory_enough).then_some("no CPU"),
             () => Some("none"),
         };
-        if let Some(pod) = server.without_demand(namespace, |pod| is_read(pod) && assumed(pod).is_some()) {
+        if let Some(pod) = server.without_demand(which, |pod| is_read(pod) && assumed(pod).is_some()) {
             let detail = pod.as_pod().and_then(assumed).unwrap_or_default();
             self.report_shortcut(Shortcut::Usage.taken(name_of(pod)).subject("").detail(detail));
         }

@@ -430,7 +430,7 @@ fn answer(outcome: Outcome) -> Fallible<Dynamic> {
             items.into_iter().map(|item| Dynamic::from(Object::stored(item))).collect::<Array>().into()
         }
         Ok(Answer::Json(value)) => to_script(&value),
-        Ok(Answer::Watching) => Dynamic::UNIT,
+        Ok(Answer::Watching | Answer::Usage(_)) => Dynamic::UNIT,
     })
 }
 

@@ -253,7 +253,7 @@ fn stored_body(answer: &Answer, kind: Option<Kind>, call: &ApiCall) -> Value {
             list["items"] = items.iter().map(|item| api_json::with_managed_fields(item)).collect();
             list
         }
-        Answer::Watching => Value::Object(serde_json::Map::new()),
+        Answer::Watching | Answer::Usage(_) => Value::Object(serde_json::Map::new()),
         Answer::Json(value) => (**value).clone(),
     }
 }
