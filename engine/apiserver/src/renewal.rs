@@ -47,10 +47,7 @@ impl ApiServer {
     /// The plan of a renewal. `None`: it is late, changes more than the time, or needs more than the usual steps.
     pub fn plan_renewal(&self, request: &Request, setup: &Setup) -> Option<Renewal> {
         let reviewers = [Kind::MUTATING_WEBHOOKS, Kind::VALIDATING_WEBHOOKS, Kind::VALIDATING_POLICY_BINDING];
-        if self.storage.client.ready_member(Kind::Lease) != Some(0)
-            || !self.cache.ready(Kind::Lease)
-            || reviewers.into_iter().any(|kind| self.cache.len(kind) > 0)
-        {
+        if self.member_for_leases().is_none() || reviewers.into_iter().any(|kind| self.cache.len(kind) > 0) {
             return None;
         }
         let Body::Object(wanted) = &request.body else { return None };
@@ -69,6 +66,11 @@ impl ApiServer {
             steps: self.steps(request, setup),
             work: if self.unlimited { Duration::ZERO } else { self.work_of(request, &setup.profile.api.work) },
         })
+    }
+
+    /// The member of etcd that has this server's watch of Leases; `None` unless the watch and its cache work.
+    pub fn member_for_leases(&self) -> Option<u8> {
+        self.storage.client.ready_member(Kind::Lease).filter(|_| self.cache.ready(Kind::Lease))
     }
 
     /// A member of etcd has sent all changes up to `revision` to the watch with this number.

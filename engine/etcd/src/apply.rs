@@ -64,7 +64,8 @@ impl<V: Value> Member<V> {
                 notified = self.store.revision();
             }
             let before = self.store.revision();
-            let (result, full) = self.apply_one(&command.proposal, setup, out);
+            let proposal = if self.is_alone() { &command.proposal } else { command.at_revision(before + 1) };
+            let (result, full) = self.apply_one(proposal, setup, out);
             self.applied = entry.index;
             let pending = self.pending.remove(&command.id);
             let leading = self.causes.remove(&entry.index);
@@ -109,9 +110,8 @@ impl<V: Value> Member<V> {
     /// a snapshot: its entries go at once.
     fn trim_log(&mut self, setup: Setup) {
         if self.beside_log.1 {
-            self.beside_log.1 = self.raft.config().others(self.me).next().is_none();
-            self.raft.trim(0);
-            self.wal.trim(self.raft.log().base().index);
+            self.beside_log.1 = self.is_alone();
+            self.drop_applied_entries();
         }
         if self.applied.saturating_sub(self.raft.log().base().index) > setup.settings.catch_up_entries + TRIM_EVERY {
             self.raft.trim(setup.settings.catch_up_entries);

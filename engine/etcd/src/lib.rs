@@ -11,9 +11,9 @@
 //! Models: etcd v3.6 server/storage/mvcc, server/etcdserver, server/lease; raft v3.6. Left out: users and roles,
 //! downgrades, the corruption checks, member discovery, gRPC's own metrics.
 
-mod alone;
 mod apply;
 pub mod auto_compaction;
+mod beside;
 mod changes;
 pub mod database;
 pub mod disk;
@@ -48,7 +48,7 @@ mod upkeep;
 pub mod wal;
 pub mod watch;
 
-pub use alone::Written;
+pub use beside::Written;
 pub use error::{Code, EtcdError};
 pub use event::{Client, Effects, EtcdEvent, EtcdNote};
 pub use image::{Image, ImageStatus, RestoreOptions};

@@ -69,7 +69,7 @@ impl<V: Value> Member<V> {
         self.named += 1;
         let id = u64::from(self.me) << 56 | self.named;
         let cause = out.cause();
-        let command = Arc::new(Command { id, cause, proposal });
+        let command = Arc::new(Command { id, cause, proposal, stamped: Default::default() });
         let proposed = match self.pass_to_raft(command.clone(), out) {
             Ok(()) => true,
             Err(Dropped::NoLeader) => {

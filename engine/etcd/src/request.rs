@@ -4,7 +4,7 @@
 //! authentication; keys are text (Kubernetes uses no others).
 
 use std::cmp::Ordering;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use super::members::{AlarmRequest, MemberChange};
 use kernel::Payload;
@@ -30,6 +30,10 @@ pub trait Value: Clone {
     /// Called when the value is stored at this revision. Values that contain their own version set it here, because
     /// readers would set it after every read.
     fn committed(&mut self, _revision: u64) {}
+    /// Whether [`Value::committed`] would change it.
+    fn changes_at(&self, _revision: u64) -> bool {
+        false
+    }
     /// Passes the bytes to the hash of the store. A value without real bytes passes something that identifies it.
     fn hash_bytes(&self, hash: &mut dyn FnMut(&[u8])) {
         hash(&self.size().to_be_bytes());
@@ -43,6 +47,10 @@ impl<T: Payload> Value for Arc<T> {
 
     fn order(&self, other: &Self) -> Ordering {
         Payload::order(&**self, other)
+    }
+
+    fn changes_at(&self, revision: u64) -> bool {
+        self.revision() != revision
     }
 
     fn committed(&mut self, revision: u64) {
@@ -433,6 +441,25 @@ pub struct Command<V> {
     /// The cause of the request: on other members no message has it, as one message can serve many requests.
     pub cause: RecordId,
     pub proposal: Proposal<V>,
+    /// See [`Command::at_revision`].
+    pub(super) stamped: OnceLock<Option<Box<Proposal<V>>>>,
+}
+
+impl<V: Value> Command<V> {
+    /// The proposal, whose values have the revision that the first member to apply it has found. The other members
+    /// then share these values instead of copying them.
+    pub(super) fn at_revision(&self, revision: u64) -> &Proposal<V> {
+        let stamp = || {
+            let Proposal::Txn(txn) = &self.proposal else { return None };
+            let [Op::Put(put)] = &txn.success[..] else { return None };
+            let mut value = put.value.clone().filter(|value| value.changes_at(revision))?;
+            value.committed(revision);
+            let success = vec![Op::Put(Put { value: Some(value), ..put.clone() })];
+            let txn = Txn { compare: txn.compare.clone(), success, failure: txn.failure.clone() };
+            Some(Box::new(Proposal::Txn(Arc::new(txn))))
+        };
+        self.stamped.get_or_init(stamp).as_deref().unwrap_or(&self.proposal)
+    }
 }
 
 impl<V: Value> super::raft::Payload for Arc<Command<V>> {

@@ -58,6 +58,10 @@ impl<V: Value> Value for Stored<V> {
         }
     }
 
+    fn changes_at(&self, revision: u64) -> bool {
+        self.object().is_some_and(|object| object.changes_at(revision))
+    }
+
     fn committed(&mut self, revision: u64) {
         if let Stored::Object(object) = self {
             object.committed(revision);

@@ -89,6 +89,9 @@ pub struct Setup {
     pub network: NetworkSettings,
     /// Whether each step of each lease renewal is an event, even while nothing is in its way.
     pub every_renewal: bool,
+    /// With several etcd members or API servers: the entries of etcd's log up to which renewals are simulated step by
+    /// step in any case. So a lesson of some minutes shows all messages of Raft.
+    pub stepwise_entries: u64,
     /// Separates the random streams from those of the run in which the objects were made: uids would be the same.
     pub salt: u64,
 }
@@ -325,6 +328,7 @@ impl Setup {
             services: ServiceNetwork::USUAL,
             network: NetworkSettings::default(),
             every_renewal: false,
+            stepwise_entries: 2_000,
             salt: 0,
         }
     }

@@ -118,6 +118,14 @@ impl World {
         (Endpoint::ApiServer(server), Event::ApiServer(server, event))
     }
 
+    /// The API server to which a process is connected.
+    pub(super) fn server_of(&self, client: Endpoint) -> Option<u8> {
+        if self.apiservers.len() == 1 {
+            return Some(0);
+        }
+        self.balancer.connections.get(&Client::Process(client)).copied()
+    }
+
     fn connect(&mut self, client: Client) -> u8 {
         let servers = self.apiservers.len() as u8;
         let in_turn = (0..servers).map(|place| (self.balancer.next + place) % servers);

@@ -76,6 +76,61 @@ fn in_a_quiet_cluster_a_short_cut_leaves_the_same_history() {
     assert!(short.handled() * 3 < every.handled(), "{} of {} events", short.handled(), every.handled());
 }
 
+/// A cluster of three etcd members and API servers, whose renewals may take one step from the start.
+fn replicated(every_renewal: bool) -> World {
+    let mut setup = Setup::new(5, 4, 3, profiles::production());
+    (setup.every_renewal, setup.stepwise_entries, setup.api_servers) = (every_renewal, 0, 3);
+    let mut world = World::new(setup.shared());
+    run(&mut world, SECOND.times(14));
+    apply_replicas(&mut world, 3);
+    run(&mut world, SECOND.times(600));
+    world
+}
+
+fn assert_members_agree(world: &World) {
+    let changes = |member: &Member<EtcdValue>| Vec::from_iter(member.store().events_from(0).cloned());
+    let last = world.etcd().iter().map(|member| member.store().revision()).min().expect("members");
+    let settled = |member| Vec::from_iter(changes(member).into_iter().filter(|event| event.revision <= last));
+    assert!(world.etcd().iter().all(|member| settled(member) == settled(&world.etcd()[0])));
+    assert!(world.etcd().iter().all(|member| member.store().revision() <= last + 2));
+}
+
+#[test]
+fn several_members_take_a_renewal_in_one_step_and_in_about_the_same_time() {
+    let [every, short] = [true, false].map(replicated);
+    assert!(short.handled() * 5 < every.handled(), "{} of {} events", short.handled(), every.handled());
+    assert_members_agree(&short);
+    let [long, brief] = [&every, &short].map(|world| {
+        histories(world, |object| if let Some(Object::Lease(lease)) = object { Some(lease.renewed) } else { None })
+    });
+    for (key, times) in long.iter().filter(|((kind, _), _)| *kind == Kind::Lease) {
+        assert_eq!(times.len(), brief[key].len(), "{key:?}");
+        // Each renewal is due a fixed time after the reply to the last, so their durations add up.
+        let [a, b] = [times, &brief[key]].map(|times| times.last().copied().flatten().expect("a renewal"));
+        assert!(a.since(b).max(b.since(a)) < Duration::from_millis(300), "{key:?}: {a:?}, {b:?}");
+    }
+    for server in short.apiservers() {
+        assert!(server.cache().all(Kind::Lease).eq(&short.objects(Kind::Lease)));
+    }
+}
+
+#[test]
+fn a_member_that_was_down_catches_up_from_the_log_and_renewals_are_short_again() {
+    let mut world = replicated(false);
+    for member in 0..3 {
+        let fault = world.begin_fault("", vec![Fault::Down { process: Process::Etcd(member), gently: false }]);
+        run(&mut world, SECOND.times(40));
+        world.end_fault(fault);
+        run(&mut world, SECOND.times(60));
+    }
+    let before = world.handled();
+    run(&mut world, SECOND.times(100));
+    assert_members_agree(&world);
+    assert!(world.handled() - before < 1_000, "{} events", world.handled() - before);
+    let is_snapshot = |what: &_| matches!(what, protocol::trace::What::Etcd(etcd::EtcdNote::SnapshotSent { .. }));
+    assert!(!world.trace().records().iter().any(|record| is_snapshot(&record.note.what)));
+}
+
 /// Records of renewals are hashed without being built if they are not kept.
 #[test]
 fn the_fingerprint_does_not_depend_on_the_records_that_are_kept() {

@@ -1,9 +1,9 @@
 //! Renewals of leases: the heartbeats of nodes, and of the processes that lead.
 //!
-//! In a quiet cluster they are nearly all that happens, about twelve events each, from every node every ten seconds.
+//! In a quiet cluster they are nearly all that happens, twelve to thirty events each, of every node every ten seconds.
 //! While nothing is wrong on its way, a renewal is carried out in one step: the Lease changes at once, and the reply
 //! and the watch events count as arrived when they would arrive anyway. Other requests do not wait for its fsync. As
-//! soon as something on its way is broken, slow, busy or duplicated, each step is an event of its own;
+//! soon as something on its way is broken, slow or busy, each step is an event of its own;
 //! [`Setup::every_renewal`] makes this the rule.
 
 use super::World;
@@ -12,7 +12,7 @@ use apiserver::{ApiServerEvent, key_in_etcd, renewal};
 use objects::{Key, Kind, Object};
 use protocol::setup::Setup;
 
-use etcd::{Reply, WatchReply};
+use etcd::{Member, Put, Reply, WatchReply};
 use kernel::out::{Action, Out, RecordId};
 use kernel::{Duration, Endpoint, Instant, Network};
 use kubelet::{Kubelet, KubeletEvent};
@@ -26,8 +26,8 @@ use std::sync::Arc;
 
 type EtcdResponse = etcd::Response<EtcdValue>;
 
-const API_SERVER: Endpoint = Endpoint::ApiServer(0);
-const ETCD: Endpoint = Endpoint::Etcd(0);
+/// Maximum number of etcd members and of API servers with which a renewal takes one step.
+const MAX_REPLICAS: usize = 8;
 
 impl World {
     /// Carries out a kubelet's periodic event, if it finds nothing to do but the usual. Returns whether it did. The
@@ -71,44 +71,53 @@ impl World {
     }
 
     fn way_of_renewals_is_free(&self) -> bool {
+        let replicas = self.etcd.len().max(self.apiservers.len());
+        let is_old = || self.etcd.first().is_some_and(|member| member.applied_index() >= self.setup.stepwise_entries);
         !self.setup.every_renewal
-            && self.apiservers.len() == 1
+            && (replicas == 1 || replicas <= MAX_REPLICAS && is_old())
             && self.network.is_healthy()
             && self.backlog_until < self.now
             && self.hanging.is_empty()
             && self.starved.is_empty()
             && self.faults.watches.is_healthy()
-            && self.processes.running(Process::ApiServer(0))
-            && matches!(self.etcd.as_slice(), [member] if member.takes_writes_beside(&self.setup.profile.etcd, self.now))
-            && self.apiservers[0].has_room(self.now)
-            && self.certificates_hold(0)
-            && self.leases_are_known()
+            && Member::leader_for_writes_beside(&self.etcd, &self.setup.profile.etcd, self.now).is_some()
+            && !self.apiservers.is_empty()
+            && (0..self.apiservers.len() as u8).all(|server| self.takes_renewals(server))
     }
 
-    /// Whether no event about a Lease is on its way from etcd to the API server.
-    fn leases_are_known(&self) -> bool {
-        let ([member, ..], [server, ..]) = (&self.etcd[..], &self.apiservers[..]) else { return false };
-        member.last_event(server.watch_of_leases()).is_some_and(|last| last <= server.leases_known())
+    /// Whether an API server works and has room, and no event about a Lease is on its way to it from etcd.
+    fn takes_renewals(&self, number: u8) -> bool {
+        let server = &self.apiservers[usize::from(number)];
+        let member = server.member_for_leases().and_then(|member| self.etcd.get(usize::from(member)));
+        let last = member.and_then(|member| member.last_event(server.watch_of_leases()));
+        self.processes.running(Process::ApiServer(number))
+            && server.has_room(self.now)
+            && self.certificates_hold(number)
+            && last.is_some_and(|last| last <= server.leases_known())
     }
 
     /// Carries out a renewal that its client sends now.
     pub(super) fn renew(&mut self, from: Endpoint, mut request: Request, cause: RecordId) {
-        let Some((lease, leaves, cause)) = self.renewed_at_once(from, &mut request, cause) else {
+        let renewed = self.server_of(from).and_then(|server| {
+            Some((Endpoint::ApiServer(server), self.renewed_at_once((from, server), &mut request, cause)?))
+        });
+        let Some((server, (lease, leaves, cause))) = renewed else {
             if let Endpoint::Kubelet(node) = from {
                 self.kubelets[node as usize].await_renewal(request.number);
             }
             let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
-            let incarnation = self.processes.incarnation(API_SERVER);
-            return self.transmit(from, API_SERVER, Duration::ZERO, Queued { event, cause, incarnation });
+            let (to, event) = self.route(from, Endpoint::ApiServer(0), event);
+            let incarnation = self.processes.incarnation(to);
+            return self.transmit(from, to, Duration::ZERO, Queued { event, cause, incarnation });
         };
         let Endpoint::Kubelet(node) = from else {
             let (number, result) = (request.number, Ok(Answer::Object(lease)));
             let reply =
                 Delivery::Reply(Box::new(request::Reply { number, result, warnings: Vec::new(), created: false }));
-            return self.send_later(API_SERVER, from, leaves, Event::delivery(from, reply), cause);
+            return self.send_later(server, from, leaves, Event::delivery(from, reply), cause);
         };
         // A kubelet only notes the time, which needs no event.
-        let at = leaves + self.latency(API_SERVER, from);
+        let at = leaves + self.latency(server, from);
         let mut out = self.later(from, at, cause);
         self.kubelets[node as usize].renewed(request.number, lease, &self.setup, &mut out);
         self.apply_later(from, at, out);
@@ -118,13 +127,13 @@ impl World {
     /// has changed.
     fn renewed_at_once(
         &mut self,
-        from: Endpoint,
+        (from, number): (Endpoint, u8),
         request: &mut Request,
         cause: RecordId,
     ) -> Option<(Arc<Object>, Instant, RecordId)> {
-        let (server, member) = (self.apiservers.first()?, self.etcd.first()?);
-        let renewal = server.plan_renewal(request, &self.setup)?;
-        let (_, watch) = server.watch_of_leases();
+        let server = self.apiservers.get(usize::from(number))?;
+        let (renewal, via) = (server.plan_renewal(request, &self.setup)?, server.member_for_leases()?);
+        let member = self.etcd.get(usize::from(via))?;
         let stored = member.stored(&key_in_etcd(request.kind, &request.key));
         let key = stored.filter(|(_, revision)| *revision == renewal.replaces)?.0.clone();
         let revision = member.store().revision() + 1;
@@ -134,41 +143,107 @@ impl World {
         // The client has not kept the object, so this is no copy. All caches share it.
         Arc::make_mut(&mut lease).meta_mut().resource_version = revision;
 
-        let arrives = self.now + self.latency(from, API_SERVER);
+        let (server, member) = (Endpoint::ApiServer(number), Endpoint::Etcd(via));
+        let arrives = self.now + self.latency(from, server);
         let asks = arrives + renewal.before_storage();
-        let at_etcd = asks + self.latency(API_SERVER, ETCD);
+        let at_etcd = asks + self.latency(server, member);
         let what = What::Request { from: request.agent, verb: request.verb, subresource: request.subresource };
-        let arrival = self.record_of_lease(&request.key, cause, what);
-        let mut out = self.later(API_SERVER, self.now, arrival);
-        let mut effects = EtcdEffects { member: 0, members: 1, calm: true, out: &mut out };
-        let (client, value) = ((API_SERVER, renewal.id), (key, EtcdValue::Object(lease.clone())));
+        let arrival = self.record_of_lease(number, &request.key, cause, what);
         let setup = (self.setup.seed, &self.setup.profile.etcd);
-        let written = self.etcd[0].write_beside(client, watch, value, at_etcd, setup, &mut effects);
-        self.apply_later(ETCD, self.now, out);
-        for (client, event) in written.others {
-            let at = written.at + self.latency(ETCD, client.endpoint);
-            let body = Ok(Reply::Watch(WatchReply::Events { causes: vec![arrival], events: vec![event] }));
-            let response = Box::new(etcd::Response { revision, term: self.etcd[0].raft().term(), body });
-            self.push(at, ETCD, Queued::to_any(Event::Operator(client.id, response), arrival));
+        let decoded = at_etcd + self.etcd[usize::from(via)].receive_beside((server, renewal.id), setup);
+        let put = Put::new(key, EtcdValue::Object(lease.clone()));
+        let mut times = self.replicate(&put, via, decoded, arrival);
+        for (member, at) in (0..).zip(&mut times[..self.etcd.len()]) {
+            *at = self.apply_renewal(member, &put, (&request.key, &lease), *at, arrival);
         }
-        if written.watched {
-            self.pass_to_watchers(&request.key, lease.clone(), written.at, arrival);
-        }
-        let at = written.at + self.latency(ETCD, API_SERVER);
-        let (what, delay) = self.apiservers[0].renewed(request, &renewal, at.since(asks));
-        Some((lease, at + delay, self.record_of_lease(&request.key, arrival, what)))
+        let at = times[usize::from(via)] + self.latency(member, server);
+        let (what, delay) = self.apiservers[usize::from(number)].renewed(request, &renewal, at.since(asks));
+        Some((lease, at + delay, self.record_of_lease(number, &request.key, arrival, what)))
     }
 
-    /// Writes a record of the API server about a Lease.
-    fn record_of_lease(&mut self, key: &Key, cause: RecordId, what: What) -> RecordId {
-        self.trace.record_about(self.now, cause, Agent::ApiServer(0), (Kind::Lease, key), what)
+    /// Puts a write that member `via` has at `at` on all disks. Returns when each member may apply it: when it has it
+    /// on its own disk, and the leader has let it know that a majority has.
+    fn replicate(&mut self, put: &Put<EtcdValue>, via: u8, at: Instant, cause: RecordId) -> [Instant; MAX_REPLICAS] {
+        let members = self.etcd.len();
+        let leader = self.etcd.iter().position(|member| member.raft().is_leader()).unwrap_or(0);
+        // One draw serves all messages between members, which take far less than an fsync.
+        let link = if members > 1 { self.latency(Endpoint::Etcd(0), Endpoint::Etcd(1)) } else { Duration::ZERO };
+        let from_leader = |member: usize| if member == leader { Duration::ZERO } else { link };
+        let proposed = at + from_leader(usize::from(via));
+        let mut synced = [Instant::NEVER; MAX_REPLICAS];
+        let mut acknowledged = synced;
+        let mut out = self.later(Endpoint::Etcd(via), self.now, cause);
+        for (place, member) in self.etcd.iter_mut().enumerate() {
+            let mut effects = EtcdEffects { member: place as u8, members: members as u8, calm: true, out: &mut out };
+            let (has, setup) = (proposed + from_leader(place), (self.setup.seed, &self.setup.profile.etcd));
+            synced[place] = has + member.sync_beside(put, has, setup, &mut effects);
+            acknowledged[place] = synced[place] + from_leader(place);
+        }
+        self.apply_later(Endpoint::Etcd(via), self.now, out);
+        acknowledged[..members].sort_unstable();
+        // The leader waits for its own fsync before it sends anything else.
+        let committed = acknowledged[members / 2].max(synced[leader]);
+        (0..members).for_each(|place| synced[place] = synced[place].max(committed + from_leader(place)));
+        synced
     }
 
-    /// Passes a Lease that etcd has written to the API server's cache and its watchers. Usually those are controller
+    /// A member applies a renewal from `at` on, and its watchers get it. Returns when that is done.
+    fn apply_renewal(
+        &mut self,
+        member: u8,
+        put: &Put<EtcdValue>,
+        (key, lease): (&Key, &Arc<Object>),
+        at: Instant,
+        cause: RecordId,
+    ) -> Instant {
+        let (from, mut watching) = (Endpoint::Etcd(member), [false; MAX_REPLICAS]);
+        let mut out = self.later(from, self.now, cause);
+        let World { etcd, apiservers, setup, .. } = self;
+        let is_of_server = |watch: (Endpoint, u64)| {
+            let Endpoint::ApiServer(number) = watch.0 else { return false };
+            let server = &apiservers[usize::from(number)];
+            let is_its_own = server.watch_of_leases() == watch && server.member_for_leases() == Some(member);
+            watching[usize::from(number)] |= is_its_own;
+            is_its_own
+        };
+        let mut effects = EtcdEffects { member, members: etcd.len() as u8, calm: true, out: &mut out };
+        let (state, setup) = (&mut etcd[usize::from(member)], (setup.seed, &setup.profile.etcd));
+        let written = state.apply_beside(put.clone(), at, is_of_server, setup, &mut effects);
+        let (revision, term) = (state.store().revision(), state.raft().term());
+        self.apply_later(from, self.now, out);
+        // An API server ignores the events of a watch that it has given up.
+        for (client, event) in
+            written.others.into_iter().filter(|(it, _)| !matches!(it.endpoint, Endpoint::ApiServer(_)))
+        {
+            let at = written.at + self.latency(from, client.endpoint);
+            let body = Ok(Reply::Watch(WatchReply::Events { causes: vec![cause], events: vec![event] }));
+            let response = Box::new(etcd::Response { revision, term, body });
+            self.push(at, from, Queued::to_any(Event::Operator(client.id, response), cause));
+        }
+        for server in (0..MAX_REPLICAS as u8).filter(|server| watching[usize::from(*server)]) {
+            self.pass_to_watchers((member, server), key, lease.clone(), written.at, cause);
+        }
+        written.at
+    }
+
+    /// Writes a record of an API server about a Lease.
+    fn record_of_lease(&mut self, server: u8, key: &Key, cause: RecordId, what: What) -> RecordId {
+        self.trace.record_about(self.now, cause, Agent::ApiServer(server), (Kind::Lease, key), what)
+    }
+
+    /// Passes a Lease that a member has written to an API server's cache and its watchers. Usually those are controller
     /// managers, which take it without an event; then no latency on its way is needed.
-    fn pass_to_watchers(&mut self, key: &Key, lease: Arc<Object>, written: Instant, cause: RecordId) {
-        let revision = lease.meta().resource_version;
-        let cause = self.record_of_lease(key, cause, What::Committed { revision, change: Change::Modified });
+    fn pass_to_watchers(
+        &mut self,
+        (member, number): (u8, u8),
+        key: &Key,
+        lease: Arc<Object>,
+        written: Instant,
+        cause: RecordId,
+    ) {
+        let (member, server, revision) =
+            (Endpoint::Etcd(member), Endpoint::ApiServer(number), lease.meta().resource_version);
+        let cause = self.record_of_lease(number, key, cause, What::Committed { revision, change: Change::Modified });
         let mut others = Vec::new();
         let World { apiservers, controller_managers, network, setup, .. } = self;
         let mut deliver = |(client, number), event| {
@@ -178,17 +253,17 @@ impl World {
             };
             match left {
                 Some(event) => others.push((client, Delivery::Watch { number, events: vec![event] })),
-                None => count_message(network, setup, API_SERVER, client),
+                None => count_message(network, setup, server, client),
             }
         };
-        apiservers[0].renewal_seen((key, lease), (written, cause), &mut deliver);
+        apiservers[usize::from(number)].renewal_seen((key, lease), (written, cause), &mut deliver);
         if others.is_empty() {
-            return count_message(&mut self.network, &self.setup, ETCD, API_SERVER);
+            return count_message(&mut self.network, &self.setup, member, server);
         }
-        let leaves =
-            written + self.latency(ETCD, API_SERVER) + self.apiservers[0].fan_out(Kind::Lease, revision, &self.setup);
+        let fan_out = self.apiservers[usize::from(number)].fan_out(Kind::Lease, revision, &self.setup);
+        let leaves = written + self.latency(member, server) + fan_out;
         for (client, delivery) in others {
-            self.send_later(API_SERVER, client, leaves, Event::delivery(client, delivery), cause);
+            self.send_later(server, client, leaves, Event::delivery(client, delivery), cause);
         }
     }
 

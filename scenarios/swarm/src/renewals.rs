@@ -24,17 +24,15 @@ pub(super) const COMPARISON: Comparison =
 /// Whether renewals can take one step in the plan's cluster. Near its limits, a server's load at the very instant of a
 /// renewal decides what waits.
 fn are_short(plan: &Plan) -> bool {
-    plan.cluster["etcd"]["members"] == 1
-        && plan.cluster["api_servers"] == 1
-        && plan.steps.iter().all(|step| step.kind != OVERLOAD)
+    plan.steps.iter().all(|step| step.kind != OVERLOAD)
 }
 
 fn session(plan: &Plan, every_renewal: bool) -> Result<Session, String> {
     const NONE: Latency = Latency::constant(0.0);
     let (mut setup, _) = simulation::spec::cluster(&plan.cluster, &Overrides::default().context(&UserFiles::real()))?;
-    setup.every_renewal = every_renewal;
+    (setup.every_renewal, setup.stepwise_entries) = (every_renewal, 0);
     let profile = &mut setup.profile;
-    (profile.link_clients, profile.link_etcd, profile.api.watch) = (NONE, NONE, NONE);
+    (profile.link_clients, profile.link_etcd, profile.link_peers, profile.api.watch) = (NONE, NONE, NONE, NONE);
     let api = &mut profile.api;
     for step in
         [&mut api.authentication, &mut api.authorization, &mut api.admission, &mut api.validation, &mut api.reply]

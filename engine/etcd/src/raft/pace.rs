@@ -203,6 +203,11 @@ impl<P: Payload, S: Clone> Raft<P, S> {
         }
     }
 
+    /// A follower has got an entry that needed no message: its election time-out starts again.
+    pub fn hear_leader(&mut self, now: Instant) {
+        self.clock.leader_contact(now);
+    }
+
     /// Skips this many ticks of the next election time-out.
     pub fn advance_ticks(&mut self, ticks: u64) {
         self.clock.credit = ticks;
