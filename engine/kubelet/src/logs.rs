@@ -25,19 +25,20 @@ pub(super) const MOST_LINES: usize = 10_000;
 /// A line with the time of its output.
 pub type Line = (Instant, String);
 
+/// Selects lines by their time, and of these the last so many.
+pub(super) type Wanted<'a> = (&'a dyn Fn(Instant) -> bool, usize);
+
 impl PodWorker {
     /// The output of a container up to `now`, or with `previous` that of its previous run.
     ///
     /// # Errors
     /// Why there is no output, in the kubelet's wording.
-    ///
-    /// `wanted` selects lines by their time.
     pub(super) fn logs(
         &self,
         name: &str,
         previous: bool,
         now: Instant,
-        wanted: &dyn Fn(Instant) -> bool,
+        wanted: Wanted<'_>,
     ) -> Result<Vec<Line>, String> {
         let pod = &self.pod().meta.name;
         let Some((n, container)) = self.containers().enumerate().find(|(_, container)| &*container.name == name) else {
@@ -78,7 +79,7 @@ fn lines(
     (begun, ended): (Instant, Instant),
     printed: &LogFile,
     simulated: bool,
-    wanted: &dyn Fn(Instant) -> bool,
+    (wanted, tail): Wanted<'_>,
 ) -> Vec<Line> {
     let limit = ended.since(begun);
     let mut lines = match annotation_of(meta, LOG, &spec.name) {
@@ -89,8 +90,9 @@ fn lines(
     lines.truncate(MOST_LINES);
     let mut lines: Vec<Line> =
         lines.into_iter().map(|(at, text)| (begun + at, text)).filter(|(at, _)| wanted(*at)).collect();
-    lines.extend(printed.lines(wanted).map(|(at, line)| (at, line.to_owned())));
+    lines.extend(printed.lines(wanted, tail).into_iter().map(|(at, line)| (at, line.to_owned())));
     lines.sort_by_key(|(at, _)| *at);
+    lines.drain(..lines.len().saturating_sub(tail));
     lines
 }
 

@@ -53,7 +53,23 @@ impl Kubelet {
     ) -> Result<Vec<logs::Line>, String> {
         self.pods
             .get(&self.translate(pod))
-            .map_or_else(|| Ok(Vec::new()), |worker| worker.logs(container, previous, now, wanted))
+            .map_or_else(|| Ok(Vec::new()), |worker| worker.logs(container, previous, now, (wanted, usize::MAX)))
+    }
+
+    /// As [`Kubelet::logs`], with only the last `tail` lines.
+    ///
+    /// # Errors
+    /// Why there is no output, in the kubelet's wording.
+    pub fn end_of_logs(
+        &self,
+        pod: Uid,
+        container: &str,
+        previous: bool,
+        now: Instant,
+        tail: usize,
+    ) -> Result<Vec<logs::Line>, String> {
+        let worker = self.pods.get(&self.translate(pod));
+        worker.map_or_else(|| Ok(Vec::new()), |worker| worker.logs(container, previous, now, (&|_| true, tail)))
     }
 
     /// Whether a container runs and may print more.

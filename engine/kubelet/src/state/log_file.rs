@@ -19,6 +19,8 @@ pub(crate) struct LogFile {
     size: usize,
     /// Whether there is a full file before it.
     is_rotated: bool,
+    /// Whether a part is older than the one before it, as the lines of a server about past probes are.
+    is_unsorted: bool,
 }
 
 /// Lines that were written together; they are split only when they are read.
@@ -59,6 +61,7 @@ impl LogFile {
             text = &text[text.len() - length..];
         }
         self.size += size;
+        self.is_unsorted |= self.parts.last().is_some_and(|last| last.at > at);
         self.parts.push(Written { at, text: text.into(), simulated });
     }
 
@@ -72,12 +75,15 @@ impl LogFile {
         *self = LogFile { is_rotated: true, ..LogFile::default() };
     }
 
-    /// The lines of the times that are wanted.
-    pub(crate) fn lines<'a>(&'a self, wanted: &'a dyn Fn(Instant) -> bool) -> impl Iterator<Item = (Instant, &'a str)> {
-        self.parts.iter().filter(|part| wanted(part.at)).flat_map(|part| {
-            let lines = part.split().filter(|line| !(part.simulated && line.is_empty()));
+    /// The lines of the times that are wanted. Of those before the newest `tail`, some or all are left out.
+    pub(crate) fn lines(&self, wanted: &dyn Fn(Instant) -> bool, tail: usize) -> Vec<(Instant, &str)> {
+        let from_end = self.parts.iter().rev().filter(|part| wanted(part.at)).flat_map(|part| {
+            let lines = part.split().rev().filter(|line| !(part.simulated && line.is_empty()));
             lines.map(|line| (part.at, line))
-        })
+        });
+        let mut lines: Vec<_> = from_end.take(if self.is_unsorted { usize::MAX } else { tail }).collect();
+        lines.reverse();
+        lines
     }
 
     /// The last lines with their line breaks. A simulated program may have left out the last one.
@@ -107,8 +113,19 @@ mod tests {
     }
 
     fn span(log: &LogFile) -> (usize, usize) {
-        let lines: Vec<usize> = log.lines(&|_| true).map(|(_, line)| line.parse().expect("a number")).collect();
+        let lines: Vec<usize> =
+            log.lines(&|_| true, usize::MAX).iter().map(|(_, line)| line.parse().expect("a number")).collect();
         (lines[0], lines.len())
+    }
+
+    #[test]
+    fn the_tail_has_the_newest_lines() {
+        let (mut log, at) = (LogFile::default(), Instant::from_nanos);
+        log.print(at(1), b"a\nb\n");
+        log.print(at(3), b"c\n\n");
+        assert_eq!(log.lines(&|_| true, 2), [(at(1), "b"), (at(3), "c")]);
+        log.print(at(2), b"late\n");
+        assert!(log.lines(&|_| true, 1).contains(&(at(3), "c")));
     }
 
     #[test]

@@ -229,12 +229,11 @@ impl Dial {
         let options = self.call.body.as_ref().unwrap_or(&empty);
         let previous = options["previous"].as_bool() == Some(true);
         let Some(kubelet) = world.kubelets().get(node as usize) else { return Ok(json!({"text": "", "over": true})) };
-        let mut lines = kubelet.logs(uid, container, previous, now).map_err(|text| status("BadRequest", &text, 400))?;
+        let tail = options["tailLines"].as_u64().map_or(usize::MAX, |tail| tail as usize);
+        let lines = kubelet.end_of_logs(uid, container, previous, now, tail);
+        let mut lines = lines.map_err(|text| status("BadRequest", &text, 400))?;
         if let Some(since) = options["sinceTime"].as_i64() {
             lines.retain(|(at, _)| super::wall(world, *at) >= since);
-        }
-        if let Some(tail) = options["tailLines"].as_u64() {
-            lines.drain(..lines.len().saturating_sub(tail as usize));
         }
         let mut text = text(&lines, options["timestamps"].as_bool() == Some(true), world);
         if let Some(limit) = options["limitBytes"].as_u64() {
