@@ -14,7 +14,8 @@ pub(super) type Step = Box<str>;
 pub struct Fields {
     /// Whether the path to this node is in the set.
     member: bool,
-    below: BTreeMap<Step, Fields>,
+    /// In the order of the steps. Most nodes have one or two, for which a tree would take ten times the memory.
+    below: Vec<(Step, Fields)>,
 }
 
 impl Fields {
@@ -37,26 +38,42 @@ impl Fields {
     }
 
     pub(super) fn below(&self, step: &str) -> Option<&Fields> {
-        self.below.get(step)
+        self.find(step).ok().map(|place| &self.below[place].1)
+    }
+
+    fn find(&self, step: &str) -> Result<usize, usize> {
+        self.below.binary_search_by(|(other, _)| (**other).cmp(step))
+    }
+
+    /// The node below this step, which is added if it is missing.
+    fn entry(&mut self, step: &Step) -> &mut Fields {
+        let place = self.find(step).unwrap_or_else(|place| {
+            if self.below.len() < 4 {
+                self.below.reserve_exact(1);
+            }
+            self.below.insert(place, (step.clone(), Fields::default()));
+            place
+        });
+        &mut self.below[place].1
     }
 
     pub(super) fn insert(&mut self, path: &[Step]) {
         let mut at = self;
         for step in path {
-            at = at.below.entry(step.clone()).or_default();
+            at = at.entry(step);
         }
         at.member = true;
     }
 
     /// Removes the paths that begin with this step.
     pub(super) fn remove(&mut self, step: &str) {
-        self.below.remove(step);
+        self.below.retain(|(other, _)| **other != *step);
     }
 
     pub(super) fn contains(&self, path: &[&str]) -> bool {
         let mut at = Some(self);
         for step in path {
-            at = at.and_then(|at| at.below.get(*step));
+            at = at.and_then(|at| at.below(step));
         }
         at.is_some_and(|at| at.member)
     }
@@ -65,7 +82,7 @@ impl Fields {
     pub(super) fn add(&mut self, other: &Fields) {
         self.member |= other.member;
         for (step, fields) in &other.below {
-            self.below.entry(step.clone()).or_default().add(fields);
+            self.entry(step).add(fields);
         }
     }
 
@@ -73,17 +90,19 @@ impl Fields {
     #[must_use]
     pub(super) fn without(&self, other: &Fields) -> Fields {
         let below = self.below.iter().map(|(step, fields)| {
-            let rest = other.below.get(step).map_or_else(|| fields.clone(), |other| fields.without(other));
+            let rest = other.below(step).map_or_else(|| fields.clone(), |other| fields.without(other));
             (step.clone(), rest)
         });
-        Fields { member: self.member && !other.member, below: below.filter(|(_, fields)| !fields.is_empty()).collect() }
+        let mut below: Vec<_> = below.filter(|(_, fields)| !fields.is_empty()).collect();
+        below.shrink_to_fit();
+        Fields { member: self.member && !other.member, below }
     }
 
     /// The paths that are in both sets.
     #[must_use]
     pub(super) fn common(&self, other: &Fields) -> Fields {
         let below = self.below.iter().filter_map(|(step, fields)| {
-            let both = fields.common(other.below.get(step)?);
+            let both = fields.common(other.below(step)?);
             (!both.is_empty()).then(|| (step.clone(), both))
         });
         Fields { member: self.member && other.member, below: below.collect() }
