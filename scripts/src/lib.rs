@@ -83,6 +83,9 @@ pub const OUTAGES: &[Script] = embedded!["":
 /// A saved cluster, for trying `wavetank what-if` without a cluster of one's own.
 pub const SAMPLE_CLUSTER: Script = Script { name: "sample-cluster", text: include_str!("../clusters/shop.yaml") };
 
+/// The headline workload of `wavetank bench`.
+pub const PRODUCTION: Script = Script { name: "bench/production", text: include_str!("../bench/production.rhai") };
+
 impl Script {
     /// The extension of a copy: `rhai`, `md` or `yaml`.
     pub fn extension(&self) -> &'static str {

@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::process::{Command, ExitCode};
 
+use wavetank::script::{Options, Script, Unwatched};
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::TraceLevel;
@@ -25,12 +26,32 @@ const WORKLOADS: [(&str, usize, usize, u64); 3] = [
     ("500 nodes join", 500, 0, 1),
 ];
 
+/// Name and script of the workloads that need commands.
+const SCRIPTS: [(&str, &str); 3] = [
+    ("production with 10 nodes", include_str!("../../scripts/bench/production.rhai")),
+    (
+        "start of 500 pods behind a Service",
+        r#"cluster(#{ nodes: 10, trace: "fingerprint" });
+        kubectl("create service clusterip web --tcp=80");
+        kubectl("create deployment web --image=nginx:1.25 --replicas=500");
+        run_for("1m");"#,
+    ),
+    (
+        "a quiet hour of 50 nodes and 3 etcd members",
+        r#"cluster(#{ nodes: 50, etcd: 3, trace: "fingerprint" }); run_for("1h");"#,
+    ),
+];
+
 fn main() -> ExitCode {
     let args: Vec<String> = std::env::args().skip(1).collect();
     if let [flag, place] = &args[..]
         && flag == "--workload"
     {
-        run(place.parse().expect("the number of a workload"));
+        let place: usize = place.parse().expect("the number of a workload");
+        match place.checked_sub(WORKLOADS.len()) {
+            Some(script) => run_script(SCRIPTS[script]),
+            None => run(place),
+        }
         return ExitCode::SUCCESS;
     }
     if !cfg!(debug_assertions) {
@@ -38,7 +59,8 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
     let mut counts = BTreeMap::new();
-    for (place, (name, ..)) in WORKLOADS.iter().enumerate() {
+    let names = WORKLOADS.iter().map(|(name, ..)| name).chain(SCRIPTS.iter().map(|(name, _)| name));
+    for (place, name) in names.enumerate() {
         match count(place) {
             Ok(count) => drop(counts.insert((*name).to_owned(), count)),
             Err(problem) => {
@@ -75,6 +97,14 @@ fn run(place: usize) {
     world.run_until(world.now() + Duration::from_secs(seconds));
 }
 
+fn run_script((name, text): (&str, &str)) {
+    let script = Script { name: name.into(), folder: Default::default(), text: text.into() };
+    let until = Duration::from_secs(7_200).as_nanos();
+    let settings = Vec::from_iter(text.contains("setting(").then(|| ("nodes".to_owned(), "10".to_owned())));
+    let run = wavetank::script::run(&script, &Options { until, settings, ..Options::default() }, Box::new(Unwatched));
+    assert!(run.reports.is_empty(), "{name} has failed");
+}
+
 /// The instructions of a workload in a process of its own.
 fn count(place: usize) -> Result<u64, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
@@ -83,6 +113,9 @@ fn count(place: usize) -> Result<u64, String> {
     let output = valgrind.args(["--workload", &place.to_string()]).output();
     let output = output.map_err(|error| format!("valgrind, which counts the instructions, does not start: {error}"))?;
     let text = String::from_utf8_lossy(&output.stderr);
+    if !output.status.success() {
+        return Err(text.into_owned());
+    }
     let line = text.lines().find_map(|line| line.split_once("I refs:").or(line.split_once("I   refs:")));
     let number = line.map(|(_, number)| number.replace(',', "")).and_then(|number| number.trim().parse().ok());
     number.ok_or_else(|| format!("valgrind has counted nothing:\n{text}"))

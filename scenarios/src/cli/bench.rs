@@ -40,7 +40,13 @@ struct Workload {
     long: bool,
 }
 
-const WORKLOADS: [Workload; 9] = [
+const WORKLOADS: [Workload; 12] = [
+    Workload {
+        name: "production",
+        what: "500 nodes, 300 Services, 10,000 pods: a rollout, a lost zone, a quiet hour",
+        script: wavetank_scripts::PRODUCTION.text,
+        long: true,
+    },
     Workload {
         name: "rollout-100",
         what: "1,000 pods start on 100 nodes",
@@ -69,6 +75,21 @@ const WORKLOADS: [Workload; 9] = [
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=900\");\n\
             kubectl(\"expose deployment web --port=80\");\nrun_for(\"100s\");\n\
             kubectl(\"set image deployment/web nginx=nginx:1.26\");\nrun_for(\"120s\");",
+        long: false,
+    },
+    Workload {
+        name: "service-5000",
+        what: "5,000 pods start behind one Service",
+        script: "cluster(#{ nodes: 100, trace: \"fingerprint\" });\n\
+            kubectl(\"create service clusterip web --tcp=80\");\n\
+            kubectl(\"create deployment web --image=nginx:1.25 --replicas=5000\");\nrun_for(\"6m\");",
+        long: false,
+    },
+    Workload {
+        name: "quiet-etcd",
+        what: "100 nodes with 1,000 pods and 3 etcd members, 6 quiet hours",
+        script: "cluster(#{ nodes: 100, etcd: 3, trace: \"fingerprint\" });\n\
+            kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"6h\");",
         long: false,
     },
     Workload {
