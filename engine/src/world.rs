@@ -99,7 +99,7 @@ pub struct World {
     operators: VecDeque<EtcdMail>,
     /// Messages over links that are cut: they are resent when the link is restored, as TCP does.
     held: Vec<(Endpoint, Endpoint, Queued)>,
-    /// The last arrival of a message that was sent during a fault of a link: later messages may queue up behind it.
+    /// The last arrival of a message sent during a fault of a link or a watch: later messages may queue up behind it.
     backlog_until: Instant,
     faults: faults::Faults,
     shortcuts: shortcuts::Shortcuts,
@@ -619,7 +619,7 @@ impl World {
             (!self.network.is_cut(from, to)).then(|| leaves + latency)
         } else {
             let arrival = self.network.arrival(from, to, leaves, latency);
-            if let Some(at) = arrival.filter(|_| !self.network.is_healthy()) {
+            if let Some(at) = arrival.filter(|_| !self.network.is_healthy() || !self.faults.watches.is_healthy()) {
                 self.backlog_until = self.backlog_until.max(at);
             }
             arrival

@@ -39,6 +39,14 @@ fn renewals_do_not_overtake_what_a_slow_link_has_left_behind() {
 }
 
 #[test]
+fn renewals_do_not_overtake_the_events_of_a_late_watch() {
+    let mut options = Options { renewals: true, ..Options::default() };
+    options.choice.only.extend(["power".into(), "late-watch".into()]);
+    let outcome = run(900_238, &options);
+    assert_eq!((outcome.failure, outcome.sometimes.get(renewals::COMPARED)), (None, 1));
+}
+
+#[test]
 fn a_renewal_waits_for_the_rate_limit_of_its_client() {
     // Its scheduler has used up its burst.
     let outcome = run(1113, &Options { renewals: true, ..Options::default() });
