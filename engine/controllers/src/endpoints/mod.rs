@@ -2,8 +2,7 @@
 //!
 //! Reading order: `membership` (the pods of a Service), `pods` (what endpoints take from a pod), `slices` (the changes
 //! to write, pure), `candidates` (the part of a Service that a sync has to look at), `slice_controller`;
-//! then the Endpoints controller in this file, with `subsets`; `mirroring` for
-//! Services without selector.
+//! then the Endpoints controller in this file, with `subsets`; `mirroring` for Services without selector.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/endpoint/endpoints_controller.go. Left out: clean-up of Endpoints whose
 //! Service was deleted while the controller was not running.
