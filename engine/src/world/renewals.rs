@@ -1,6 +1,6 @@
 //! Renewals of leases: the heartbeats of nodes, and of the processes that lead.
 //!
-//! In a quiet cluster they are nearly all that happens, twelve to thirty events each, of every node every ten seconds.
+//! In a quiet cluster they are nearly all that happens, twelve or more events each, from every node every ten seconds.
 //! While nothing is wrong on its way, a renewal is carried out in one step: the Lease changes at once, and the reply
 //! and the watch events count as arrived when they would arrive anyway. Other requests do not wait for its fsync. As
 //! soon as something on its way is broken, slow or busy, each step is an event of its own;
