@@ -59,12 +59,11 @@ impl Store {
     pub fn selected(&self, namespace: &Name, selector: &Selector) -> Vec<&Arc<Object>> {
         let index = self.by_label.get_or_init(|| {
             let mut index = Box::<LabelIndex<Key>>::default();
-            self.objects.unsorted().for_each(|(key, object)| index.insert(key, &object.meta().labels));
+            self.objects.unsorted().for_each(|(key, object)| index.insert(key, &key.namespace, &object.meta().labels));
             index
         });
         let matches = |object: &&Arc<Object>| selector.matches(&object.meta().labels);
-        if let Some(keys) = index.candidates(selector) {
-            let keys = keys.filter(|key| key.namespace == *namespace);
+        if let Some(keys) = index.candidates(namespace, selector) {
             return keys.filter_map(|key| self.objects.get(key)).filter(matches).collect();
         }
         let all = self.objects.range(Key { namespace: namespace.clone(), name: "".into() }..);
@@ -74,12 +73,15 @@ impl Store {
     /// The first PodDisruptionBudget that selects a pod.
     pub fn budget_of(&self, pod: &ObjectMeta) -> Option<&Key> {
         let index = self.by_selector.get_or_init(|| {
-            let all = self.objects.unsorted().filter_map(|(key, budget)| Some((key.clone(), selector(budget)?)));
+            let all = self
+                .objects
+                .unsorted()
+                .filter_map(|(key, budget)| Some((key.clone(), &key.namespace, selector(budget)?)));
             Box::new(SelectorIndex::of(all))
         });
         let selects = |key: &Key| Some(selector(self.objects.get(key)?)?.matches(&pod.labels));
         index
-            .candidates(&pod.labels)
+            .candidates(&pod.namespace, &pod.labels)
             .into_iter()
             .find(|key| key.namespace == pod.namespace && selects(key) == Some(true))
     }
@@ -132,8 +134,8 @@ impl Store {
             && old.is_none_or(|old| !same(&old.labels, &new.labels))
         {
             let key = new.key();
-            old.iter().for_each(|old| index.remove(&key, &old.labels));
-            index.insert(&key, &new.labels);
+            old.iter().for_each(|old| index.remove(&key, &key.namespace, &old.labels));
+            index.insert(&key, &key.namespace, &new.labels);
         }
         let old = match known {
             Some(known) if !self.indexed || same_indexes(known, &object) => {
@@ -167,7 +169,7 @@ impl Store {
         let old = Arc::make_mut(&mut self.objects).remove(key)?;
         (self.spec_changes, self.by_selector) = (self.spec_changes + 1, OnceLock::new());
         if let Some(index) = self.by_label.get_mut() {
-            index.remove(key, &old.meta().labels);
+            index.remove(key, &key.namespace, &old.meta().labels);
         }
         if self.indexed {
             self.unindex(&old, key);

@@ -146,7 +146,7 @@ impl MetricsServer {
             self.meters.remove(&uid);
             return;
         };
-        self.by_label.insert(&uid, &object.meta().labels);
+        self.by_label.insert(&uid, &object.meta().namespace, &object.meta().labels);
         match self.meters.get_mut(&uid).filter(|meter| meter.same_start(started)) {
             Some(meter) => meter.object = object,
             None => {
@@ -165,7 +165,7 @@ impl MetricsServer {
 
     fn unindex(&mut self, uid: Uid) {
         if let Some(meter) = self.meters.get(&uid) {
-            self.by_label.remove(&uid, &meter.object.meta().labels);
+            self.by_label.remove(&uid, &meter.object.meta().namespace, &meter.object.meta().labels);
         }
     }
 
@@ -259,7 +259,8 @@ impl MetricsServer {
 
     /// The scraped pods that still run, of a namespace (empty: of all) and with these labels, in key order.
     fn measured(&self, (namespace, labels): (&str, Option<&Selector>)) -> Vec<(&Key, &Points, &Meter)> {
-        let uids: Vec<&Uid> = match labels.and_then(|labels| self.by_label.candidates(labels)) {
+        let indexed = labels.filter(|_| !namespace.is_empty());
+        let uids: Vec<&Uid> = match indexed.and_then(|labels| self.by_label.candidates(&namespace.into(), labels)) {
             Some(uids) => uids.collect(),
             None => self.meters.keys().collect(),
         };

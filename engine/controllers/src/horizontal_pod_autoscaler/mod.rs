@@ -184,7 +184,10 @@ impl HorizontalPodAutoscalerController {
         self.targets.take_if(|(included, _)| *included != changes);
         let (_, targets) = self.targets.get_or_insert_with(|| {
             let selectors: Vec<_> = all.iter().filter_map(|hpa| Some((hpa.key(), selector_of(hpa)?))).collect();
-            (changes, SelectorIndex::of(selectors.iter().map(|(key, selector)| (key.clone(), selector))))
+            (
+                changes,
+                SelectorIndex::of(selectors.iter().map(|(key, selector)| (key.clone(), &key.namespace, selector))),
+            )
         });
         let mut labels: Vec<_> = pods.iter().map(|pod| &pod.meta().labels).collect();
         labels.dedup_by(|one, other| Arc::ptr_eq(one, other));
@@ -192,7 +195,8 @@ impl HorizontalPodAutoscalerController {
             let selector = all.get(key).filter(|_| key.namespace == *namespace).and_then(|hpa| selector_of(hpa));
             selector.is_some_and(|selector| labels.iter().any(|labels| selector.matches(labels)))
         };
-        let candidates: BTreeSet<&Key> = labels.iter().flat_map(|labels| targets.candidates(labels)).collect();
+        let candidates: BTreeSet<&Key> =
+            labels.iter().flat_map(|labels| targets.candidates(namespace, labels)).collect();
         candidates.into_iter().filter(selects_pods).map(Key::to_string).collect()
     }
 }

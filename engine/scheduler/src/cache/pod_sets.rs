@@ -129,7 +129,7 @@ impl PodSets {
         }
         if group.by_node.is_empty() {
             group.sets = Vec::new();
-            self.by_label.remove(&id, &key.1);
+            self.by_label.remove(&id, &key.0, &key.1);
             self.ids.remove(&key);
             self.free.push(id);
         }
@@ -183,7 +183,11 @@ impl PodSets {
 
     /// Groups among which are all that a query matches.
     fn candidates(&self, query: &PodQuery) -> Vec<u32> {
-        match query.terms.iter().find_map(|term| self.by_label.candidates(&term.selector)) {
+        let indexed = |term: &QueryTerm| match &term.namespaces {
+            Namespaces::Only(names) if names.len() == 1 => self.by_label.candidates(&names[0], &term.selector),
+            _ => None,
+        };
+        match query.terms.iter().find_map(indexed) {
             Some(ids) => ids.copied().collect(),
             None => self.ids.values().copied().collect(),
         }
@@ -202,7 +206,7 @@ impl PodSets {
                 (self.groups.len() - 1) as u32
             }
         };
-        self.by_label.insert(&id, &key.1);
+        self.by_label.insert(&id, &key.0, &key.1);
         self.ids.insert(key, id);
         id
     }
