@@ -98,6 +98,14 @@ impl TryRng for ChaCha8 {
 
     #[inline]
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        if self.next == WORDS {
+            self.refill();
+        }
+        if self.next < WORDS - 1 {
+            let (low, high) = (self.words[self.next], self.words[self.next + 1]);
+            self.next += 2;
+            return Ok(u64::from(low) | u64::from(high) << 32);
+        }
         let low = self.word();
         Ok(u64::from(low) | u64::from(self.word()) << 32)
     }

@@ -103,6 +103,7 @@ impl Latency {
         }
     }
 
+    #[inline(always)]
     fn sample_ms(&self, rng: &mut Rng) -> f64 {
         match self {
             Latency::Constant { ms } => *ms,
@@ -115,6 +116,7 @@ impl Latency {
     }
 }
 
+#[inline(always)]
 fn standard_normal(rng: &mut Rng) -> f64 {
     rand_distr::StandardNormal.sample(rng.generator())
 }

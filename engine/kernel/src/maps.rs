@@ -35,6 +35,8 @@ struct Order<K> {
 
 /// Changes that the order of even the smallest map follows.
 const MIN_CHANGES: usize = 32;
+/// Maps with fewer entries grow by a quarter.
+const SMALL: usize = 2_000;
 
 impl<K, V> Default for SortedMap<K, V> {
     fn default() -> Self {
@@ -116,6 +118,11 @@ impl<K: Ord + Hash + Clone, V> SortedMap<K, V> {
 
     /// The caller must fill a vacant entry.
     fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+        let length = self.entries.len();
+        // A cluster has thousands of small maps, whose spare room counts. That of large ones is never touched.
+        if length < SMALL && length == self.entries.capacity() {
+            self.entries.reserve_exact(length / 4 + 3);
+        }
         let entry = self.entries.entry(key);
         if let Entry::Vacant(new) = &entry
             && let Some(places) = changing(&mut self.order)

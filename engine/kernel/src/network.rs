@@ -120,6 +120,16 @@ impl Links {
 
     #[inline]
     fn at(&mut self, from: Endpoint, to: Endpoint) -> &mut Link {
+        if let Some([kind, number, direction]) = Links::place(from, to)
+            && number < self.of_server[kind].len()
+        {
+            return &mut self.of_server[kind][number][direction];
+        }
+        self.other_or_new(from, to)
+    }
+
+    #[inline(never)]
+    fn other_or_new(&mut self, from: Endpoint, to: Endpoint) -> &mut Link {
         let Some([kind, number, direction]) = Links::place(from, to) else {
             return self.others.entry((from.address(), to.address())).or_default();
         };
@@ -133,8 +143,9 @@ impl Links {
 
 impl Network {
     /// Arrival time of a message sent now; `None` if the link is cut.
+    #[inline]
     pub fn arrival(&mut self, from: Endpoint, to: Endpoint, now: Instant, latency: Duration) -> Option<Instant> {
-        if !self.cut.is_empty() && self.cut.contains(&(from, to)) {
+        if self.is_cut(from, to) {
             return None;
         }
         let link = self.links.at(from, to);
@@ -170,7 +181,12 @@ impl Network {
 
     #[inline]
     pub fn trouble_of(&self, from: Endpoint, to: Endpoint) -> Option<Trouble> {
-        if self.troubled.is_empty() { None } else { self.troubled.get(&(from, to)).copied() }
+        if self.troubled.is_empty() { None } else { self.find_trouble(from, to) }
+    }
+
+    #[cold]
+    fn find_trouble(&self, from: Endpoint, to: Endpoint) -> Option<Trouble> {
+        self.troubled.get(&(from, to)).copied()
     }
 
     /// Links that are cut, lossy or slow.
@@ -202,6 +218,11 @@ impl Network {
 
     #[inline]
     pub fn is_cut(&self, from: Endpoint, to: Endpoint) -> bool {
+        !self.cut.is_empty() && self.find_cut(from, to)
+    }
+
+    #[cold]
+    fn find_cut(&self, from: Endpoint, to: Endpoint) -> bool {
         self.cut.contains(&(from, to))
     }
 }

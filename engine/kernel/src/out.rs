@@ -46,12 +46,16 @@ pub struct Out<E, N> {
 impl<E, N> Out<E, N> {
     /// An empty `Out` for an event that happens at `now` because of `cause`; `next_record` is the id the next note
     /// gets.
+    #[inline]
     pub fn new(now: Instant, cause: RecordId, next_record: u64, mut buffer: Vec<Action<E, N>>) -> Self {
-        buffer.clear();
+        if !buffer.is_empty() {
+            buffer.clear();
+        }
         Out { now, cause, next_record, skew: 0, slower: 0, actions: buffer }
     }
 
     /// Sets the wall clock's offset in nanoseconds and the CPU's slowdown in hundredths.
+    #[inline]
     pub fn on_machine(self, skew: i64, slower: u64) -> Self {
         Out { skew, slower, ..self }
     }

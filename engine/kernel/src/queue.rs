@@ -23,6 +23,8 @@ const LONG_WHEEL: usize = 4;
 const LONG_SPAN: u64 = 1 << (LONG_WHEEL as u32 * DIGIT);
 const FEW_CHUNKS: usize = 8;
 const FEW_PUSHES: u64 = 512;
+/// A new entry is put among the sorted ones if fewer are before it, as with most messages; a heap moves more memory.
+const SOON: usize = 12;
 
 /// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -36,7 +38,7 @@ pub struct TimerId {
 pub struct Queue<T> {
     /// Entries up to `horizon`, sorted in descending order.
     near: Vec<Entry<T>>,
-    /// Entries up to `horizon` that were pushed after it had passed them.
+    /// Entries up to `horizon` that were pushed after it had passed them, and were not due [`SOON`].
     late: BinaryHeap<Entry<T>>,
     /// Separates `near` and `late` (up to here) from `far` (after). It never goes back.
     horizon: Instant,
@@ -87,8 +89,12 @@ impl<T> Queue<T> {
         // Constructed in place: an entry is large, and this runs for every event.
         if at > self.horizon {
             self.far.room(self.horizon, at).push(Entry { at, tie, sequence, payload });
-        } else {
-            self.late.push(Entry { at, tie, sequence, payload });
+            return TimerId { at, sequence };
+        }
+        let earlier = self.near.iter().rev().take(SOON).take_while(|entry| (entry.at, entry.tie) <= (at, tie)).count();
+        match earlier < SOON {
+            true => self.near.insert(self.near.len() - earlier, Entry { at, tie, sequence, payload }),
+            false => self.late.push(Entry { at, tie, sequence, payload }),
         }
         TimerId { at, sequence }
     }
@@ -149,25 +155,39 @@ impl<T> Queue<T> {
     }
 
     /// Whether `timer`, the next entry, was cancelled; also removes it from the set.
+    #[inline]
     fn forget(&mut self, timer: TimerId) -> bool {
+        !self.cancelled.is_empty() && self.forget_if_cancelled(timer)
+    }
+
+    #[inline(never)]
+    fn forget_if_cancelled(&mut self, timer: TimerId) -> bool {
         // Usually the earliest cancelled entry, which is cheap to find, settles it.
         self.cancelled.first().is_some_and(|first| first.at <= timer.at) && self.cancelled.remove(&timer)
     }
 
+    #[inline]
     fn late_is_next(&self) -> bool {
         self.late.peek().is_some_and(|late| self.near.last().is_none_or(|near| late > near))
     }
 
+    #[inline]
     fn look(&self) -> Option<&Entry<T>> {
         if self.late_is_next() { self.late.peek() } else { self.near.last() }
     }
 
     #[inline]
     fn take(&mut self) -> Option<Entry<T>> {
-        if self.late_is_next() { self.late.pop() } else { self.near.pop() }
+        if self.late_is_next() { self.take_late() } else { self.near.pop() }
+    }
+
+    #[inline(never)]
+    fn take_late(&mut self) -> Option<Entry<T>> {
+        self.late.pop()
     }
 
     /// Moves the horizon to the next entries, which makes them near or late; false if there are none.
+    #[inline(never)]
     fn refill(&mut self) -> bool {
         let Some((bucket, mut chunks)) = self.far.take_first() else { return false };
         let first = chunks.iter().flatten().map(|entry| entry.at).min().unwrap_or(self.horizon);

@@ -50,8 +50,19 @@ impl Spread {
     /// The counts since `earlier`, an earlier copy of this histogram. If the process was restarted in between, all
     /// counts are returned.
     pub fn since(&self, earlier: &Spread) -> Spread {
+        // In a long run, new buckets are rare.
+        if self.classes.len() == earlier.classes.len() {
+            let mut classes = Vec::new();
+            for (now, then) in self.classes.iter().zip(&earlier.classes).filter(|(now, then)| now != then) {
+                match now.1.checked_sub(then.1).filter(|_| now.0 == then.0) {
+                    Some(more) => classes.push((now.0, more)),
+                    None => return self.clone(),
+                }
+            }
+            return Spread { classes: classes.to_vec() };
+        }
         let mut old = earlier.classes.iter().peekable();
-        let mut classes = Vec::new();
+        let mut classes = Vec::with_capacity(self.classes.len());
         for &(class, count) in &self.classes {
             if old.peek().is_some_and(|(other, _)| *other < class) {
                 return self.clone();
@@ -63,7 +74,8 @@ impl Spread {
                 None => return self.clone(),
             }
         }
-        if old.next().is_some() { self.clone() } else { Spread { classes } }
+        // A copy has no spare room, and samples are kept.
+        if old.next().is_some() { self.clone() } else { Spread { classes: classes.to_vec() } }
     }
 
     fn add(&mut self, class: u16, count: u32) {
