@@ -20,6 +20,7 @@ use super::node::{NodeStatus, Taint};
 use super::pod::PodTemplate;
 use super::remainder::{Difference, Part, Remainder};
 use super::selector::Selector;
+use super::text::common;
 use super::workload::{IntOrPercent, Strategy, WorkloadSelector};
 use super::{
     ConfigMap, Deployment, DeploymentSpec, EventObject, EventType, Kind, Lease, Name, Namespace, Node, ObjectMeta,
@@ -32,7 +33,7 @@ pub fn metadata(from: &meta::ObjectMeta) -> ObjectMeta {
     let text = |text: &Option<String>| -> Name { text.as_deref().unwrap_or("").into() };
     let mut meta = ObjectMeta {
         name: text(&from.name),
-        namespace: text(&from.namespace),
+        namespace: common(from.namespace.as_deref().unwrap_or("")),
         generate_name: from.generate_name.as_deref().filter(|prefix| !prefix.is_empty()).map(Name::from),
         uid: from.uid.as_deref().and_then(Uid::parse).unwrap_or_default(),
         resource_version: from.resource_version.as_deref().and_then(|text| text.parse().ok()).unwrap_or(0),

@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::text::common;
+
 /// Labels or annotations of an object, ordered by key.
 pub type Labels = BTreeMap<Arc<str>, Arc<str>>;
 
@@ -21,7 +23,7 @@ pub const ZONE_BETA: &str = "failure-domain.beta.kubernetes.io/zone";
 pub const REGION_BETA: &str = "failure-domain.beta.kubernetes.io/region";
 
 pub fn from_api(labels: Option<&BTreeMap<String, String>>) -> Labels {
-    labels.into_iter().flatten().map(|(key, value)| (Arc::from(key.as_str()), Arc::from(value.as_str()))).collect()
+    labels.into_iter().flatten().map(|(key, value)| (common(key), common(value))).collect()
 }
 
 /// `None` if there are no labels, because the API server omits an empty map.

@@ -34,6 +34,7 @@ pub mod resource;
 pub mod schedule;
 mod schema;
 pub mod selector;
+pub mod sharing;
 pub mod small;
 pub mod status;
 pub mod suffix;

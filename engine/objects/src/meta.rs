@@ -3,11 +3,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go (ObjectMeta). Left out:
 //! selfLink.
 
+use std::cmp::Ordering;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::labels::Labels;
 use super::managed_fields::Managers;
+use super::pod::same;
 use super::remainder::{Difference, Part, Remainder};
+use super::text::common;
 use kernel::Instant;
 
 pub use crate::text::Name;
@@ -151,6 +155,30 @@ impl ObjectMeta {
         Key { namespace: self.namespace.clone(), name: self.name.clone() }
     }
 
+    pub(crate) fn equals_except_version(&self, other: &ObjectMeta) -> bool {
+        let ObjectMeta {
+            name,
+            namespace,
+            generate_name,
+            uid,
+            resource_version: _,
+            generation,
+            created,
+            deletion,
+            labels,
+            annotations,
+            owners,
+            finalizers,
+            managers,
+            remainder,
+        } = self;
+        (uid, generation, created, deletion) == (&other.uid, &other.generation, &other.created, &other.deletion)
+            && (same(name, &other.name) && same(namespace, &other.namespace) && *generate_name == other.generate_name)
+            && (same(labels, &other.labels) && same(annotations, &other.annotations))
+            && (same(owners, &other.owners) && same(finalizers, &other.finalizers))
+            && (managers, remainder) == (&other.managers, &other.remainder)
+    }
+
     /// The owner that is the managing controller.
     pub fn controller(&self) -> Option<&OwnerReference> {
         self.owners.iter().find(|owner| owner.controller)
@@ -190,7 +218,7 @@ impl ObjectMeta {
 }
 
 /// Namespace and name: the key in work queues and caches.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+#[derive(Clone, Debug)]
 pub struct Key {
     /// Empty for cluster-scoped kinds.
     pub namespace: Name,
@@ -199,14 +227,45 @@ pub struct Key {
 
 impl Key {
     pub fn new(namespace: &str, name: &str) -> Self {
-        Key { namespace: namespace.into(), name: name.into() }
+        Key { namespace: common(namespace), name: name.into() }
+    }
+}
+
+// The versions of an object share their names, and so do most of its keys; that saves comparing their bytes.
+impl PartialEq for Key {
+    #[inline]
+    fn eq(&self, other: &Key) -> bool {
+        same(&self.name, &other.name) && same(&self.namespace, &other.namespace)
+    }
+}
+
+impl Eq for Key {}
+
+impl Ord for Key {
+    #[inline]
+    fn cmp(&self, other: &Key) -> Ordering {
+        let order = |one: &Name, other: &Name| if Arc::ptr_eq(one, other) { Ordering::Equal } else { one.cmp(other) };
+        order(&self.namespace, &other.namespace).then_with(|| order(&self.name, &other.name))
+    }
+}
+
+impl PartialOrd for Key {
+    #[inline]
+    fn partial_cmp(&self, other: &Key) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Hash for Key {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        KeyOf { namespace: &self.namespace, name: &self.name }.hash(state);
     }
 }
 
 /// Finds an object's [`Key`] in a map without a copy of it.
 #[derive(Hash)]
 pub struct KeyOf<'a> {
-    // In the order of the key's fields, for the same hash.
     namespace: &'a Name,
     name: &'a Name,
 }
@@ -221,8 +280,6 @@ impl<'a> From<&'a ObjectMeta> for KeyOf<'a> {
 impl kernel::maps::Equivalent<Key> for KeyOf<'_> {
     #[inline]
     fn equivalent(&self, key: &Key) -> bool {
-        // The versions of an object share their names, which saves reading them.
-        let same = |one: &Name, other: &Name| Arc::ptr_eq(one, other) || one == other;
         same(self.name, &key.name) && same(self.namespace, &key.namespace)
     }
 }

@@ -1,7 +1,7 @@
 //! `Payload` for objects: their estimated size in etcd, and the revision that readers see.
 
 use crate::{Labels, Lease, Object};
-use kernel::Payload;
+use kernel::{Instant, Payload};
 
 /// Size of an object with little more than a name. [bytes]
 const SMALL: usize = 300;
@@ -28,12 +28,28 @@ impl Payload for Object {
     fn set_revision(&mut self, revision: u64) {
         self.meta_mut().resource_version = revision;
     }
+
+    #[inline]
+    fn difference(&self, newer: &Self) -> Option<u64> {
+        let (Object::Lease(old), Object::Lease(new)) = (self, newer) else { return None };
+        new.is_renewal_of(old).then_some(old.renewed.as_nanos())
+    }
+
+    fn earlier(&self, difference: u64) -> Self {
+        match self {
+            Object::Lease(lease) => Object::Lease(Lease { renewed: Instant::from_nanos(difference), ..lease.clone() }),
+            other => other.clone(),
+        }
+    }
 }
 
 /// An estimate of the protobuf size from the parts that vary between objects. [bytes]
 fn estimated_size(object: &Object) -> usize {
     let meta = object.meta();
-    let labels = |labels: &Labels| labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>();
+    let labels = |labels: &Labels| match labels.is_empty() {
+        true => 0,
+        false => labels.iter().map(|(k, v)| k.len() + v.len() + 8).sum::<usize>(),
+    };
     let base = match object {
         Object::Pod(pod) => 1_600 + 400 * pod.spec.api.containers.len(),
         Object::Node(node) => 2_000 + 120 * node.status.images.len(),

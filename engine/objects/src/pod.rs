@@ -97,7 +97,8 @@ impl PodTemplate {
 }
 
 /// Equality with a shortcut for the same allocation.
-pub fn same<T: PartialEq>(a: &Arc<T>, b: &Arc<T>) -> bool {
+#[inline]
+pub fn same<T: PartialEq + ?Sized>(a: &Arc<T>, b: &Arc<T>) -> bool {
     Arc::ptr_eq(a, b) || a == b
 }
 

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1 as api;
 
 use super::condition::Condition;
 use super::meta::{Name, ObjectMeta};
+use super::pod::same;
 use kernel::Instant;
 
 #[derive(Clone, PartialEq, Debug)]
@@ -69,4 +70,14 @@ pub struct Lease {
     pub renewed: Instant,
     /// `leaseTransitions`: how often the holder changed.
     pub transitions: i32,
+}
+
+impl Lease {
+    /// Whether it differs from `old` in no more than its time of renewal and its version.
+    pub fn is_renewal_of(&self, old: &Lease) -> bool {
+        let Lease { meta, holder, duration_seconds, acquired, transitions, renewed: _ } = self;
+        same(holder, &old.holder)
+            && (duration_seconds, acquired, transitions) == (&old.duration_seconds, &old.acquired, &old.transitions)
+            && meta.equals_except_version(&old.meta)
+    }
 }

@@ -5,6 +5,8 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use kernel::sharing::OfThread;
+
 #[derive(Clone)]
 pub enum Text {
     /// A constant.
@@ -25,8 +27,9 @@ impl Deref for Text {
 }
 
 impl PartialEq for Text {
+    #[inline]
     fn eq(&self, other: &Text) -> bool {
-        **self == **other
+        std::ptr::eq::<str>(&**self, &**other) || **self == **other
     }
 }
 
@@ -45,6 +48,7 @@ impl PartialOrd for Text {
 }
 
 impl PartialEq<str> for Text {
+    #[inline]
     fn eq(&self, other: &str) -> bool {
         &**self == other
     }
@@ -69,12 +73,14 @@ impl fmt::Display for Text {
 }
 
 impl Default for Text {
+    #[inline]
     fn default() -> Self {
         Text::Known("")
     }
 }
 
 impl From<&'static str> for Text {
+    #[inline]
     fn from(text: &'static str) -> Self {
         Text::Known(text)
     }
@@ -94,3 +100,18 @@ impl From<Arc<str>> for Text {
 
 /// A name or any other short text, shared.
 pub type Name = Arc<str>;
+
+/// Maximum length of a text that [`common`] remembers. [bytes]
+const MAX_COMMON: usize = 256;
+
+thread_local! {
+    static COMMON: OfThread<str, 4_096> = OfThread::default();
+}
+
+/// A text that many objects have, such as the name of an image or the message of an Event: usually they share it.
+pub fn common(text: &str) -> Name {
+    if text.len() > MAX_COMMON {
+        return text.into();
+    }
+    COMMON.with(|recent| recent.get_or(text, text, || text.into()))
+}

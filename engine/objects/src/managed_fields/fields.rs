@@ -33,6 +33,11 @@ impl Fields {
         !self.member && self.below.is_empty()
     }
 
+    /// Number of its paths.
+    pub(crate) fn count(&self) -> usize {
+        usize::from(self.member) + self.below.iter().map(|(_, fields)| fields.count()).sum::<usize>()
+    }
+
     pub(super) fn is_member(&self) -> bool {
         self.member
     }

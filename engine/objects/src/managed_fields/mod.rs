@@ -133,6 +133,11 @@ pub struct Applied {
     pub managers: Managers,
 }
 
+thread_local! {
+    /// Those of every kubelet that has written a status. One per thread, so that parallel runs do not contend.
+    static NO_FIELDS: Arc<Fields> = Arc::default();
+}
+
 impl Managers {
     /// Records an update from `before` (null for a new object) to `after`. Entries of the subresource `scale` have no
     /// time.
@@ -261,6 +266,10 @@ impl Managers {
         self.0.iter().filter_map(|manager| manager.time).max()
     }
 
+    pub(crate) fn fields_mut(&mut self) -> impl Iterator<Item = &mut Arc<Fields>> {
+        self.0.iter_mut().map(|manager| &mut manager.fields)
+    }
+
     fn conflicts(&self, changed: &Fields, writer: &Writer) -> Vec<(Writer, String)> {
         let mut others: Vec<&Manager> = self.0.iter().filter(|manager| !same(&manager.writer, writer)).collect();
         others.shared_sort_by_key(|manager| named(&manager.writer));
@@ -300,7 +309,13 @@ impl Managers {
     /// The entry of a client, new if there is none.
     fn entry(&mut self, writer: Writer) -> &mut Manager {
         let at = self.0.iter().position(|manager| same(&manager.writer, &writer)).unwrap_or_else(|| {
-            self.0.push(Manager { writer: writer.clone(), time: None, fields: Arc::default(), status: false });
+            self.0.reserve_exact(1);
+            self.0.push(Manager {
+                writer: writer.clone(),
+                time: None,
+                fields: NO_FIELDS.with(Arc::clone),
+                status: false,
+            });
             self.0.len() - 1
         });
         self.0[at].writer = writer;
@@ -313,6 +328,7 @@ impl Managers {
             (writer.operation, seconds, writer.name.clone(), writer.api_version, writer.subresource)
         };
         self.0.sort_by_cached_key(order);
+        self.0.shrink_to_fit();
         self
     }
 }
