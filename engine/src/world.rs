@@ -1,8 +1,9 @@
 //! The cluster at one instant, and the match that passes each event to its component.
 //!
 //! The world is a value: cloning it forks the run, including timers, queues and random streams. Components get `&mut`
-//! their own state, the constant setup and an `Out`; the actions in it are applied here and nowhere else.
+//! their own state, the constant setup and an `Out`; `actions` applies what they request in it.
 
+mod actions;
 mod active_faults;
 mod affinity;
 mod api_access;
@@ -55,12 +56,12 @@ use apiserver::{ApiServer, ApiServerEvent};
 use controllers::custom::{CustomController, CustomEvent, ScriptMessage};
 use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::{EtcdEvent, Member};
-use kernel::out::{Action, Out, RecordId};
+use kernel::out::{Action, RecordId};
 use kernel::{Duration, Endpoint, Instant, Network, Queue, Seed};
 use kubelet::{Kubelet, KubeletEvent};
-use protocol::event::{Effects, EtcdValue, Event, Queued};
+use protocol::event::{EtcdValue, Event, Queued};
 use protocol::image_registry::Registries;
-use protocol::process::{Ending, Process, Processes};
+use protocol::process::{Process, Processes};
 use protocol::request::{Delivery, Request};
 use protocol::scripted::Scripts;
 use protocol::setup::{NodeSpec, Setup};
@@ -280,7 +281,6 @@ impl World {
         self.trace.drain(count)
     }
 
-    #[inline]
     pub fn next_at(&mut self) -> Option<Instant> {
         self.queue.next_at()
     }
@@ -367,17 +367,28 @@ impl World {
         self.mailbox.pop_front()
     }
 
+    /// Whether anything waits to be taken: by clients outside the cluster, or by the host of the run.
+    pub fn has_output(&self) -> bool {
+        !(self.mailbox.is_empty() && self.operators.is_empty() && self.messages.is_empty())
+            || self.shortcuts.has_new()
+            || self.outside.as_ref().is_some_and(|outside| outside.has_output())
+    }
+
     fn handle(&mut self, Queued { event, cause, incarnation }: Queued) {
         self.handled += 1;
         let undisturbed = self.processes.none_has_ended() && self.hanging.is_empty() && self.starved.is_empty();
-        let event = if undisturbed && !matches!(event, Event::ApiServer(_, ApiServerEvent::Silent(_))) {
-            Some(event)
-        } else {
-            self.arrives(event, incarnation, cause)
-                .and_then(|event| self.hold_up(event, cause, incarnation))
-                .and_then(|event| self.starve(event, cause, incarnation))
-        };
-        if let Some(event) = event
+        if !undisturbed || matches!(event, Event::ApiServer(_, ApiServerEvent::Silent(_))) {
+            return self.handle_disturbed(Queued { event, cause, incarnation });
+        }
+        if !self.calm_heartbeat(&event, cause) {
+            self.carry_out(event, cause);
+        }
+    }
+
+    #[inline(never)]
+    fn handle_disturbed(&mut self, Queued { event, cause, incarnation }: Queued) {
+        let event = self.arrives(event, incarnation, cause).and_then(|event| self.hold_up(event, cause, incarnation));
+        if let Some(event) = event.and_then(|event| self.starve(event, cause, incarnation))
             && !self.calm_heartbeat(&event, cause)
         {
             self.carry_out(event, cause);
@@ -391,65 +402,114 @@ impl World {
         self.carry_out(event, cause);
     }
 
-    /// Passes an event to its component.
+    /// Passes an event to its component. Those with most events have functions of their own, which keeps their way
+    /// short.
+    #[inline(always)]
     fn carry_out(&mut self, event: Event, cause: RecordId) {
-        let receiver = event.receiver();
-        let buffer = std::mem::take(&mut self.buffer);
-        let mut out: Effects = Out::new(self.now, cause, self.trace.next_id().0, buffer)
-            .on_machine(self.clock_of(receiver), self.slowness_of(receiver));
-        if let Event::Kubelet(node, event) = &event
-            && self.setup.network.shares_addresses()
-        {
-            self.provide_addresses(*node, event, &mut out);
-        }
-        let setup = &*self.setup;
-        let starts = matches!(
-            event,
-            Event::ApiServer(_, ApiServerEvent::Start) | Event::ControllerManager(_, ControllerManagerEvent::Start)
-        )
-        .then(|| event.clone());
         match event {
-            // The header of the message identifies another cluster: the member ignores it.
-            Event::Etcd(member, EtcdEvent::Peer { from, .. }) if self.in_different_clusters(member, from) => {}
-            Event::Etcd(member, event) => {
-                let calm = self.network.between_etcd_whole()
-                    && self.etcd.iter().all(Member::running)
-                    && !self.some_member_hangs();
-                let members = self.etcd.len() as u8;
-                let mut effects = EtcdEffects { member, members, calm, out: &mut out };
-                if let Some(state) = self.etcd.get_mut(member as usize) {
-                    state.handle(event, setup.seed, &setup.profile.etcd, &mut effects);
-                }
-            }
-            Event::ApiServer(number, ApiServerEvent::Request(request))
+            Event::Etcd(member, event) => self.pass_to_etcd(member, event, cause),
+            Event::ApiServer(number, event) => self.pass_to_api_server(number, event, cause),
+            Event::ControllerManager(number, event) => self.pass_to_manager(number, event, cause),
+            Event::Scheduler(number, event) => self.pass_to_scheduler(number, event, cause),
+            Event::Kubelet(node, event) => self.pass_to_kubelet(node, event, cause),
+            other => self.pass_to_other(other, cause),
+        }
+    }
+
+    #[inline(never)]
+    fn pass_to_etcd(&mut self, member: u8, event: EtcdEvent<EtcdValue>, cause: RecordId) {
+        // The header of the message identifies another cluster: the member ignores it.
+        if matches!(event, EtcdEvent::Peer { from, .. } if self.in_different_clusters(member, from)) {
+            return;
+        }
+        let mut out = self.out_of(Endpoint::Etcd(member), self.now, cause);
+        let calm =
+            self.network.between_etcd_whole() && self.etcd.iter().all(Member::running) && !self.some_member_hangs();
+        let mut effects = EtcdEffects { member, members: self.etcd.len() as u8, calm, out: &mut out };
+        if let Some(state) = self.etcd.get_mut(member as usize) {
+            state.handle(event, self.setup.seed, &self.setup.profile.etcd, &mut effects);
+        }
+        self.apply(Endpoint::Etcd(member), out);
+    }
+
+    #[inline(never)]
+    fn pass_to_api_server(&mut self, number: u8, event: ApiServerEvent, cause: RecordId) {
+        let mut out = self.out_of(Endpoint::ApiServer(number), self.now, cause);
+        let starts = matches!(event, ApiServerEvent::Start);
+        match event {
+            ApiServerEvent::Request(request)
                 if !self.certificates_hold(number) && self.refuses_certificate(number, &request, &mut out) => {}
-            Event::ApiServer(number, ApiServerEvent::Discover) => self.check_discovery(number, &mut out),
-            Event::ApiServer(number, event) => {
+            ApiServerEvent::Discover => self.check_discovery(number, &mut out),
+            event => {
                 if let Some(server) = self.apiservers.get_mut(usize::from(number)) {
-                    server.handle(event, setup, &mut out);
-                    self.messages.extend(server.take_messages());
-                }
-            }
-            Event::ControllerManager(number, event) => {
-                if let Some(manager) = self.controller_managers.get_mut(usize::from(number)) {
-                    manager.handle(event, setup, &mut out);
-                }
-            }
-            Event::Scheduler(number, event) => {
-                if let Some(scheduler) = self.schedulers.get_mut(usize::from(number)) {
-                    scheduler.handle(event, setup, &mut out);
-                    self.messages.extend(scheduler.take_messages());
-                }
-            }
-            Event::Kubelet(node, event) => {
-                if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
-                    let started = way::started_in(&event);
-                    kubelet.handle(event, setup, &mut out);
-                    self.kubelet_watches += kubelet.take_opened_watches();
-                    if let Some(pod) = started {
-                        self.container_has_started(node, pod, &mut out);
+                    server.handle(event, &self.setup, &mut out);
+                    if server.has_messages() {
+                        self.messages.extend(server.take_messages());
                     }
                 }
+            }
+        }
+        self.apply(Endpoint::ApiServer(number), out);
+        if self.apiservers.get(usize::from(number)).is_some_and(ApiServer::has_new_extensions) {
+            self.publish_extensions(number);
+        }
+        if starts {
+            self.announce_extensions(&Event::ApiServer(number, ApiServerEvent::Start));
+        }
+    }
+
+    #[inline(never)]
+    fn pass_to_manager(&mut self, number: u8, event: ControllerManagerEvent, cause: RecordId) {
+        let mut out = self.out_of(Endpoint::ControllerManager(number), self.now, cause);
+        let starts = matches!(event, ControllerManagerEvent::Start);
+        if let Some(manager) = self.controller_managers.get_mut(usize::from(number)) {
+            manager.handle(event, &self.setup, &mut out);
+        }
+        self.apply(Endpoint::ControllerManager(number), out);
+        if starts {
+            self.announce_extensions(&Event::ControllerManager(number, ControllerManagerEvent::Start));
+        }
+    }
+
+    #[inline(never)]
+    fn pass_to_scheduler(&mut self, number: u8, event: SchedulerEvent, cause: RecordId) {
+        let mut out = self.out_of(Endpoint::Scheduler(number), self.now, cause);
+        if let Some(scheduler) = self.schedulers.get_mut(usize::from(number)) {
+            scheduler.handle(event, &self.setup, &mut out);
+            self.messages.extend(scheduler.take_messages());
+        }
+        self.apply(Endpoint::Scheduler(number), out);
+    }
+
+    #[inline(never)]
+    fn pass_to_kubelet(&mut self, node: u32, event: KubeletEvent, cause: RecordId) {
+        let mut out = self.out_of(Endpoint::Kubelet(node), self.now, cause);
+        if self.setup.network.shares_addresses() {
+            self.provide_addresses(node, &event, &mut out);
+        }
+        if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
+            let started = way::started_in(&event);
+            kubelet.handle(event, &self.setup, &mut out);
+            self.kubelet_watches += kubelet.take_opened_watches();
+            if let Some(pod) = started {
+                self.container_has_started(node, pod, &mut out);
+            }
+        }
+        self.apply(Endpoint::Kubelet(node), out);
+    }
+
+    #[inline(never)]
+    fn pass_to_other(&mut self, event: Event, cause: RecordId) {
+        let receiver = event.receiver();
+        let mut out = self.out_of(receiver, self.now, cause);
+        let setup = &*self.setup;
+        match event {
+            Event::Etcd(..)
+            | Event::ApiServer(..)
+            | Event::ControllerManager(..)
+            | Event::Scheduler(..)
+            | Event::Kubelet(..) => {
+                unreachable!("carry_out passes it on")
             }
             Event::Custom(number, event) => {
                 if let Some(controller) = self.custom.get_mut(usize::from(number)) {
@@ -510,12 +570,6 @@ impl World {
             }
         }
         self.apply(receiver, out);
-        if let Endpoint::ApiServer(server) = receiver {
-            self.publish_extensions(server);
-        }
-        if let Some(started) = starts {
-            self.announce_extensions(&started);
-        }
     }
 
     /// Whether two etcd members belong to different clusters, as after restoring a snapshot.
@@ -524,122 +578,7 @@ impl World {
         let (a, b) = (cluster(a), cluster(b));
         a != b && a != 0 && b != 0
     }
-
-    /// Applies the actions that a component returned; the only place that does.
-    fn apply(&mut self, from: Endpoint, out: Effects) {
-        let mut actions = out.into_actions();
-        let (mut ended, mut renewal) = (None, None);
-        for action in actions.drain(..) {
-            match action {
-                Action::Note { cause, note } => self.record(cause, note),
-                Action::Send { delay, event: Event::ApiServer(_, ApiServerEvent::Request(request)), cause, .. }
-                    if renewal.is_none() && self.is_short(&request, delay) =>
-                {
-                    renewal = Some((request, cause));
-                }
-                Action::Send { event: Event::ApiServer(server, ApiServerEvent::Etcd { id, ref response }), .. }
-                    if self.progressed(from, server, id, response) => {}
-                Action::Send { to, delay, event, cause }
-                    if self.apiservers.len() == 1 && self.faults.watches.is_healthy() =>
-                {
-                    let incarnation = self.processes.incarnation(to);
-                    self.transmit(from, to, delay, Queued { event, cause, incarnation });
-                }
-                Action::Send { to, delay, event, cause } => {
-                    let (to, event) = self.route(from, to, event);
-                    let incarnation = self.processes.incarnation(to);
-                    if let Some((delay, event)) = self.disturb_watch(from, to, delay, event, cause) {
-                        self.transmit(from, to, delay, Queued { event, cause, incarnation });
-                    }
-                }
-                Action::Timer { at, event: Event::Registry(request), cause } => {
-                    let incarnation = self.processes.incarnation(from);
-                    let (takes, event) = self.registries.serve(&request, at);
-                    self.push(at + takes, from, Queued { event, cause, incarnation });
-                }
-                Action::Timer { event: Event::Shortcut(taken), .. } => self.report_shortcut(*taken),
-                Action::Timer { at, event: event @ Event::Retry(_), cause } => self.plan_retry(at, event, cause),
-                // A provider carries out an order also after its client has crashed.
-                Action::Timer { at, event: event @ Event::Machine(_), cause } => {
-                    self.push(at, from, Queued::to_any(event, cause));
-                }
-                Action::Timer { at, event, cause } => {
-                    let incarnation = self.processes.incarnation(from);
-                    self.push(at, from, Queued { event, cause, incarnation });
-                }
-                Action::Exit { cause } => ended = Some(cause),
-            }
-        }
-        self.buffer = actions;
-        if let Some((request, cause)) = renewal {
-            self.renew(from, *request, cause);
-        }
-        if let (Some(cause), Some(process)) = (ended, Process::at(from)) {
-            let terminated = self.processes.is_stopping(process);
-            let how = match process {
-                _ if terminated => Ending::Terminated,
-                Process::Etcd(_) => Ending::DiskFull,
-                Process::ApiServer(_) => Ending::OutOfMemory,
-                _ => Ending::LeaseLost,
-            };
-            self.end(process, how, cause);
-        }
-    }
-
-    /// Writes a record, and what a component logs at the same time.
-    fn record(&mut self, cause: RecordId, note: Note) {
-        if self.setup.like.is_some() {
-            self.log_note(&note);
-        }
-        self.trace.record(self.now, cause, note);
-    }
-
-    /// The latency of the next message on a link.
-    fn latency(&mut self, from: Endpoint, to: Endpoint) -> Duration {
-        let latency = self.setup.link(from, to);
-        let trouble = self.network.trouble_of(from, to);
-        match (latency.fixed(), trouble) {
-            (Some(latency), None) => latency,
-            (_, trouble) => {
-                let link = from.address() << 32 | to.address();
-                let mut rng = self.setup.seed.rng(LINK_STREAM, 0, link, self.network.sent(from, to));
-                latency.sample(&mut rng) + trouble.map_or(Duration::ZERO, |trouble| trouble.delay(&mut rng))
-            }
-        }
-    }
-
-    fn transmit(&mut self, from: Endpoint, to: Endpoint, delay: Duration, queued: Queued) {
-        let leaves = self.now + delay;
-        let latency = self.latency(from, to);
-        // Messages of one stream arrive in order (etcd's messages, a watch's events). A request to the API server and
-        // its reply are a stream of their own: one that is delayed, by its client's rate limit or by work, delays no
-        // other.
-        let request = matches!(to, Endpoint::ApiServer(_)) && !matches!(from, Endpoint::Etcd(_));
-        let arrival = if request || queued.event.is_reply() {
-            (!self.network.is_cut(from, to)).then(|| leaves + latency)
-        } else {
-            let arrival = self.network.arrival(from, to, leaves, latency);
-            if let Some(at) = arrival.filter(|_| !self.network.is_healthy() || !self.faults.watches.is_healthy()) {
-                self.backlog_until = self.backlog_until.max(at);
-            }
-            arrival
-        };
-        match arrival {
-            Some(at) => self.push(at, from, queued),
-            // Raft resends by itself, so lost messages between etcd members are not kept.
-            None if matches!((from, to), (Endpoint::Etcd(_), Endpoint::Etcd(_))) => {}
-            None => self.held.push((from, to, queued)),
-        }
-    }
-
-    fn push(&mut self, at: Instant, source: Endpoint, queued: Queued) {
-        let address = source.address();
-        self.queue.push(at, (address >> 24) as u8, address as u32 & 0xff_ffff, queued);
-    }
 }
-
-/// Key of the links' random streams.
-const LINK_STREAM: u64 = kernel::hash_bytes(b"link");
 
 #[cfg(test)]
 mod balancer_tests;

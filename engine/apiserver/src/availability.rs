@@ -60,6 +60,11 @@ pub(super) struct Availability {
 }
 
 impl Availability {
+    #[inline]
+    pub(super) fn has_changed(&self) -> bool {
+        self.changed
+    }
+
     /// What the next process takes over, as it stands for stored objects.
     pub fn after_crash(&self) -> Self {
         Availability { remotes: Vec::new(), timer: None, ..self.clone() }

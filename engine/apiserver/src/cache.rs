@@ -21,6 +21,7 @@ use super::selectable;
 use super::stock::Stock;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Lookup, Payload, SortedMap};
+use objects::text::common;
 use objects::{Key, Kind, Name, Object};
 use protocol::request::{ListOptions, WatchEvent, WatchKind};
 use protocol::status::Status;
@@ -63,6 +64,8 @@ struct KindCache {
     /// The oldest version from which the window is complete.
     window_start: u64,
     watchers: SortedMap<WatcherId, Watcher>,
+    /// Of those that the server does not end. Apart from them, because each sample of a run reads all.
+    lifetimes: Lookup<WatcherId, Lifetime>,
     /// Watchers without a value of the indexed field.
     general: Vec<WatcherId>,
     /// Watchers by the value of the indexed field.
@@ -77,9 +80,11 @@ struct Watcher {
     field: Option<Name>,
     /// Time and version at which it began.
     opened: (Instant, u64),
-    /// Time after which the client reopens it. `None`: the server ends it instead.
-    lifetime: Option<Duration>,
 }
+
+/// When a watch began, and the time after which its client reopens it.
+#[derive(Clone, Copy, Debug)]
+struct Lifetime(Instant, Duration);
 
 /// A change of an object in the cache.
 #[derive(Clone, Debug)]
@@ -127,7 +132,7 @@ impl WatchCache {
 
     /// The objects of a kind in a namespace, in key order.
     pub fn in_namespace<'a>(&'a self, kind: Kind, namespace: &'a str) -> impl Iterator<Item = &'a Arc<Object>> {
-        let within = self.of(kind).objects.range(Key::new(namespace, "")..);
+        let within = self.of(kind).objects.range(Key { namespace: common(namespace), name: common("") }..);
         within.take_while(move |(key, _)| *key.namespace == *namespace).map(|(_, object)| object)
     }
 
@@ -136,19 +141,15 @@ impl WatchCache {
         let cache = self.of_mut(kind);
         cache.general.clear();
         cache.by_field.clear();
-        let watchers = std::mem::take(&mut cache.watchers);
-        self.ended(watchers, now)
-    }
-
-    fn ended(&mut self, watchers: SortedMap<WatcherId, Watcher>, now: Instant) -> Vec<WatcherId> {
-        self.reopened += watchers.values().map(|watcher| watcher.reopened(now)).sum::<u64>();
+        let (watchers, reopened) = (std::mem::take(&mut cache.watchers), cache.reopened(now));
+        cache.lifetimes.clear();
+        self.reopened += reopened;
         watchers.keys().copied().collect()
     }
 
     /// How often informers have reopened their watches after the usual time.
     pub fn reopened(&self, now: Instant) -> u64 {
-        let open = self.kinds.iter().chain(self.defined.values()).flat_map(|cache| cache.watchers.values());
-        self.reopened + open.map(|watcher| watcher.reopened(now)).sum::<u64>()
+        self.reopened + self.kinds.iter().chain(self.defined.values()).map(|cache| cache.reopened(now)).sum::<u64>()
     }
 
     pub fn get(&self, kind: Kind, key: &Key) -> Option<&Arc<Object>> {
@@ -219,11 +220,12 @@ impl WatchCache {
     /// The watch of a kind at etcd is lost: no reads and watches until the cache is filled again; these watches end.
     /// The objects stay.
     pub fn suspend(&mut self, kind: Kind, now: Instant) -> Vec<WatcherId> {
+        let ended = self.end_watches(kind, now);
         let cache = self.of_mut(kind);
         let (objects, bytes, version) = (std::mem::take(&mut cache.objects), cache.bytes, cache.version);
         let on_node = std::mem::take(&mut cache.on_node);
-        let before = std::mem::replace(cache, KindCache { objects, bytes, on_node, version, ..KindCache::default() });
-        self.ended(before.watchers, now)
+        *cache = KindCache { objects, bytes, on_node, version, ..KindCache::default() };
+        ended
     }
 
     /// Number of objects of a kind.
@@ -308,7 +310,7 @@ impl WatchCache {
         }
         let cache = self.of_mut(kind);
         let field = exact(&options, indexed_field(kind)).cloned();
-        let watcher = Watcher { namespace, options, field, opened: (now, cache.version), lifetime };
+        let watcher = Watcher { namespace, options, field, opened: (now, cache.version) };
         if initial {
             if watcher.options.initial_events {
                 first.push(WatchEvent {
@@ -328,6 +330,10 @@ impl WatchCache {
             None => cache.general.push(id),
         }
         cache.watchers.insert(id, watcher);
+        match lifetime {
+            Some(lifetime) => cache.lifetimes.insert(id, Lifetime(now, lifetime)),
+            None => cache.lifetimes.swap_remove(&id),
+        };
         Ok(first)
     }
 
@@ -372,7 +378,7 @@ impl WatchCache {
         let reopened = &mut self.reopened;
         self.kinds.iter_mut().chain(self.defined.values_mut()).any(|cache| {
             let Some(watcher) = cache.watchers.remove(&id) else { return false };
-            *reopened += watcher.reopened(now);
+            *reopened += cache.lifetimes.swap_remove(&id).map_or(0, |lifetime| lifetime.reopened(now));
             match watcher.field {
                 None => cache.general.retain(|other| *other != id),
                 Some(value) => {
@@ -390,6 +396,10 @@ impl WatchCache {
 }
 
 impl KindCache {
+    fn reopened(&self, now: Instant) -> u64 {
+        self.lifetimes.values().map(|lifetime| lifetime.reopened(now)).sum()
+    }
+
     fn has_changes_since(&self, from: u64) -> Result<(), Status> {
         if from >= self.window_start {
             return Ok(());
@@ -452,11 +462,14 @@ impl KindCache {
     }
 }
 
-impl Watcher {
-    fn reopened(&self, now: Instant) -> u64 {
-        self.lifetime.map_or(0, |lifetime| now.since(self.opened.0).as_nanos() / lifetime.as_nanos().max(1))
+impl Lifetime {
+    fn reopened(self, now: Instant) -> u64 {
+        let (open, lifetime) = (now.since(self.0).as_nanos(), self.1.as_nanos().max(1));
+        if open < lifetime { 0 } else { open / lifetime }
     }
+}
 
+impl Watcher {
     /// The event that a watcher gets for a change: an object that starts to match is `ADDED` for it, one that no longer
     /// matches is `DELETED`, in the last state that matched.
     fn sees(&self, change: &Change) -> Option<WatchEvent> {

@@ -107,7 +107,7 @@ impl ApiServer {
     /// Whether a creation has to wait until admission knows the cluster, which is so only right after the start of the
     /// process.
     pub(super) fn waits_for_admission(&mut self, id: u64) -> bool {
-        let Some(InFlight { request, .. }) = self.in_flight.get(&id) else { return true };
+        let Some(InFlight { request, .. }) = self.in_flight.get(&id).map(Box::as_ref) else { return true };
         let missing = admission::informed_by(request.kind).iter().find(|kind| !self.cache.known(**kind));
         if let Some(kind) = missing {
             self.waiting.cold.entry(*kind).or_default().push(id);

@@ -67,7 +67,7 @@ impl ApiServer {
             _ => None,
         };
         let flight = first.and_then(|first| first.as_custom()).and_then(|_| self.in_flight.get(&id));
-        let Some(InFlight { request, converted, .. }) = flight else { return };
+        let Some(InFlight { request, converted, .. }) = flight.map(Box::as_ref) else { return };
         let objects = match answer {
             _ if converted.as_ref().is_some_and(|converted| converted.shown) => return,
             Answer::Object(object) => std::slice::from_mut(object),

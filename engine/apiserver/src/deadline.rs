@@ -74,7 +74,7 @@ impl ApiServer {
             };
             self.give_up(id, status, out);
         }
-        let next = self.in_flight.values().filter_map(InFlight::deadline).min();
+        let next = self.in_flight.values().filter_map(|flight| flight.deadline()).min();
         let next = next.map(|next| if self.in_flight.len() > MANY { next.max(now + COARSE) } else { next });
         self.deadlines.set = next;
         if let Some(next) = next {

@@ -68,7 +68,7 @@ const GROUPS: usize = Kind::ALL.len() + 3;
 const MOST_GROUPS: usize = 250;
 
 /// A message of the client to the API server.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Heard {
     /// A response, with the ID of the request.
     Answer(u64, Response<EtcdValue>),

@@ -52,6 +52,12 @@ impl ApiServer {
         self.extending.begun.take()
     }
 
+    /// Whether [`Self::take_begun`], [`Self::take_kinds`] or [`Self::take_unavailable`] has something.
+    #[inline]
+    pub fn has_new_extensions(&self) -> bool {
+        self.extending.begun.is_some() || self.extending.changed || self.availability.has_changed()
+    }
+
     /// The kinds that definitions add, if they have changed since the last call.
     pub fn take_kinds(&mut self) -> Option<Arc<[Kind]>> {
         std::mem::take(&mut self.extending.changed).then(|| self.custom_kinds().map(|defined| defined.kind).collect())

@@ -119,7 +119,7 @@ pub struct ApiServer {
     availability: availability::Availability,
     cache: WatchCache,
     bookmarks: Bookmarks,
-    in_flight: BTreeMap<u64, InFlight>,
+    in_flight: BTreeMap<u64, Box<InFlight>>,
     storage: Storage,
     leases: EventLeases,
     quotas: Quotas,
@@ -139,6 +139,9 @@ pub struct ApiServer {
     initial: Vec<Kind>,
     /// Mistakes in the programs of webhooks, for their author.
     messages: Vec<ScriptMessage>,
+    shared: objects::sharing::SharedParts,
+    /// Kept between events to save allocations; empty in between.
+    heard: Vec<etcd_client::Heard>,
 }
 
 /// Interval of progress requests for a resumed watch; Kubernetes: progressRequestPeriod, 100 ms.
@@ -158,6 +161,11 @@ impl ApiServer {
     /// Takes the mistakes in webhooks' programs since the last call.
     pub fn take_messages(&mut self) -> Vec<ScriptMessage> {
         std::mem::take(&mut self.messages)
+    }
+
+    #[inline]
+    pub fn has_messages(&self) -> bool {
+        !self.messages.is_empty()
     }
 
     pub fn handle(&mut self, event: ApiServerEvent, setup: &Setup, out: &mut Effects) {
@@ -193,7 +201,7 @@ impl ApiServer {
             ApiServerEvent::Disconnected { client, before } => self.disconnected(client, before, out),
             ApiServerEvent::Checked(id) => self.checked(id, setup, out),
             ApiServerEvent::Etcd { id, response } => {
-                let mut heard = Vec::new();
+                let mut heard = std::mem::take(&mut self.heard);
                 self.storage.client.hear(id, *response, setup, out, &mut heard);
                 self.hear_all(heard, setup, out);
             }
@@ -224,10 +232,9 @@ impl ApiServer {
         Endpoint::ApiServer(self.me)
     }
 
-    fn hear_all(&mut self, heard: Vec<etcd_client::Heard>, setup: &Setup, out: &mut Effects) {
-        for one in heard {
-            self.heard(one, setup, out);
-        }
+    fn hear_all(&mut self, mut heard: Vec<etcd_client::Heard>, setup: &Setup, out: &mut Effects) {
+        heard.drain(..).for_each(|one| self.heard(one, setup, out));
+        self.heard = heard;
     }
 
     /// The process ended: drops its state, and returns what clients with connections to it get.
@@ -340,7 +347,7 @@ impl ApiServer {
         let steps = self.steps(&request, setup);
         let id = address(&request);
         let (arrived, since, warnings) = (out.now(), out.now(), registry::warnings_of(&request));
-        let mut flight = InFlight {
+        let mut flight = Box::new(InFlight {
             request,
             record,
             arrived,
@@ -361,7 +368,7 @@ impl ApiServer {
             seat: None,
             job: None,
             retry_after: 0,
-        };
+        });
         let has_place = self.takes_place(id, &mut flight, setup, out);
         if !flight.waits {
             self.begin(id, &mut flight, setup, out);
@@ -489,7 +496,7 @@ impl ApiServer {
 
     /// Starts with the cached version of the object.
     fn change_cached(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(InFlight { request, .. }) = self.in_flight.get(&id) else { return };
+        let Some(InFlight { request, .. }) = self.in_flight.get(&id).map(Box::as_ref) else { return };
         match self.cache.get(request.kind, &request.key).cloned() {
             Some(current) => self.change(id, current, false, setup, out),
             None => self.reread(id, out),
@@ -548,7 +555,7 @@ impl ApiServer {
         }
         self.leave_quotas(id, out);
         self.settle_addresses(id, result.is_ok(), out);
-        if let Some(InFlight { collection: Some(collection), .. }) = self.in_flight.get_mut(&id)
+        if let Some(InFlight { collection: Some(collection), .. }) = self.in_flight.get_mut(&id).map(Box::as_mut)
             && result.as_ref().map_or_else(Status::is_not_found, |_| true)
         {
             collection.done += 1;
@@ -625,7 +632,7 @@ pub fn change_note(created: bool, new: &Option<Arc<Object>>, object: &Arc<Object
     match (new, &**object) {
         (None, _) => ChangeNote::Deleted,
         (Some(_), Object::Pod(pod)) => {
-            let node = pod.node.clone().unwrap_or_else(|| "".into());
+            let node = pod.node.clone().unwrap_or_else(|| objects::text::common(""));
             let Resources { cpu, memory, .. } = pod.spec.terms.requests.effective;
             let requests = created.then(|| Box::new(CpuMemory { cpu, memory }));
             ChangeNote::Pod { created, state: pod_state(pod), node, requests }

@@ -11,7 +11,7 @@ use super::etcd_client::Own;
 use super::in_flight::{ATTEMPTS, REPLY, STORAGE, address};
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
-use objects::{Key, Kind, Lease, Object, ObjectMeta, Text};
+use objects::{Key, Kind, Lease, Object, Text};
 use protocol::request::{Body, Request, Subresource, Verb, WatchEvent};
 use protocol::setup::Setup;
 use protocol::trace::What;
@@ -115,21 +115,9 @@ impl ApiServer {
 }
 
 fn changes_time_only(before: &Lease, wanted: &Lease) -> bool {
-    let Lease { meta, holder, duration_seconds, acquired, transitions, renewed } = wanted;
-    let old = &before.meta;
-    // The fields by hand, because a comparison of the whole would include the version.
-    let ObjectMeta { name, namespace, generate_name, uid, resource_version, generation, created, .. } = meta;
-    let ObjectMeta { deletion, labels, annotations, owners, finalizers, managers, .. } = meta;
-    (holder, duration_seconds, acquired, transitions)
-        == (&before.holder, &before.duration_seconds, &before.acquired, &before.transitions)
-        && *renewed != before.renewed
-        && *resource_version == old.resource_version
-        && (uid, generation, created, generate_name) == (&old.uid, &old.generation, &old.created, &old.generate_name)
-        && (name, namespace) == (&old.name, &old.namespace)
-        && deletion.is_none()
-        && old.deletion.is_none()
-        && managers.is_none()
-        && old.managers.is_none()
-        && (labels, annotations) == (&old.labels, &old.annotations)
-        && (owners, finalizers) == (&old.owners, &old.finalizers)
+    wanted.is_renewal_of(before)
+        && wanted.renewed != before.renewed
+        && wanted.meta.resource_version == before.meta.resource_version
+        && before.meta.deletion.is_none()
+        && before.meta.managers.is_none()
 }

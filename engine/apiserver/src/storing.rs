@@ -74,6 +74,11 @@ impl ApiServer {
             Err(status) => return self.reply(id, Err(status), out),
             Ok(registry::Write::Answer(answer)) => return self.reply(id, Ok(answer), out),
             Ok(registry::Write::Put(mut object)) => {
+                match current {
+                    None => self.shared.created(&mut object),
+                    Some(_) if flight.request.subresource == Subresource::Binding => self.shared.bound(&mut object),
+                    Some(_) => {}
+                }
                 if !flight.request.options.dry_run {
                     // etcd sets the revision. If this is the one, its members share the object instead of copying it.
                     object.meta_mut().resource_version = self.storage.client.likely_revision();

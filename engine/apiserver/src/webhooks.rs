@@ -251,7 +251,9 @@ impl ApiServer {
 
     /// Makes the mutated object the body of the request, so that it is defaulted, pruned and validated.
     fn end_mutation(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id) else { return };
+        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id).map(Box::as_ref) else {
+            return;
+        };
         let has_body = match review.resume {
             Resume::Request => matches!(request.body, Body::Json(_)) && !is_connection(request),
             _ => true,
@@ -260,7 +262,9 @@ impl ApiServer {
         if changed && !self.has_view(id, &home, out) {
             return;
         }
-        let Some(InFlight { request, review: Some(review), warnings: found, .. }) = self.in_flight.get_mut(&id) else {
+        let Some(InFlight { request, review: Some(review), warnings: found, .. }) =
+            self.in_flight.get_mut(&id).map(Box::as_mut)
+        else {
             return;
         };
         review.stage = ReviewStage::Mutated;

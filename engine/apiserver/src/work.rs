@@ -301,7 +301,10 @@ impl ApiServer {
     /// Whether a list or watch has to wait for the work on its objects. That comes first, so that no change overtakes
     /// the first events of a watch.
     pub(super) fn works_on_objects(&mut self, id: u64, setup: &Setup, out: &mut Effects) -> bool {
-        let Some(InFlight { request, .. }) = self.in_flight.get(&id).filter(|_| !self.unlimited) else { return false };
+        let Some(InFlight { request, .. }) = self.in_flight.get(&id).map(Box::as_ref).filter(|_| !self.unlimited)
+        else {
+            return false;
+        };
         let (kind, costs) = (request.kind, &setup.profile.api.work);
         let Some(options) = reads_all(request).filter(|_| self.cache.len(kind) > 0) else { return false };
         if request.verb == Verb::Watch && !self.cache.ready(kind) {

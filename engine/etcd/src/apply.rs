@@ -10,7 +10,7 @@ use super::event::{Effects, EtcdEvent, EtcdNote, ProcessEvent};
 use super::member::{Member, Pending, Setup};
 use super::members::AlarmKind;
 use super::reply::Reply;
-use super::request::{Proposal, Value};
+use super::request::{Proposal, SharedWrite, Value};
 use kernel::{Duration, hash_bytes};
 
 /// Applied entries between two attempts to trim the log. – constant; etcd: 100.
@@ -54,7 +54,7 @@ impl<V: Value> Member<V> {
         let mut notified = self.store.revision();
         for entry in std::mem::take(&mut self.applying) {
             let Some(command) = entry.data else {
-                self.causes.remove(&entry.index);
+                self.causes.remove(entry.index);
                 self.applied = entry.index;
                 continue;
             };
@@ -64,11 +64,10 @@ impl<V: Value> Member<V> {
                 notified = self.store.revision();
             }
             let before = self.store.revision();
-            let proposal = if self.is_alone() { &command.proposal } else { command.at_revision(before + 1) };
-            let (result, full) = self.apply_one(proposal, setup, out);
+            let (result, full) = self.apply_one(&command.proposal, &command.stored, setup, out);
             self.applied = entry.index;
-            let pending = self.pending.remove(&command.id);
-            let leading = self.causes.remove(&entry.index);
+            let pending = self.pending.remove(command.id);
+            let leading = self.causes.remove(entry.index);
             out.because(leading.unwrap_or(command.cause));
             let revision = self.store.revision();
             if leading.is_some() || pending.is_some() || !self.watchers.is_empty() && revision > before {
@@ -123,17 +122,18 @@ impl<V: Value> Member<V> {
     pub(super) fn apply_one(
         &mut self,
         proposal: &Proposal<V>,
+        shared: &SharedWrite<V>,
         setup: Setup,
         out: &mut impl Effects<V>,
     ) -> (Result<Reply<V>, EtcdError>, bool) {
         let before = self.store.revision();
         let alarmed = self.store.members().alarmed(AlarmKind::NoSpace);
-        let fits = proposal.quota_cost() == 0 || self.fits(proposal, setup);
+        let fits = !proposal.needs_space() || self.fits(proposal, setup);
         let change = match proposal {
             Proposal::Members(change) => self.store.members().change(change),
             _ => None,
         };
-        let mut result = self.store.apply(proposal);
+        let mut result = self.store.apply_sharing(proposal, Some(shared));
         if let Some(change) = change.filter(|_| result.is_ok()) {
             self.raft.apply_change(change, setup.moment(out));
         }

@@ -10,7 +10,7 @@ use super::member::{Member, Setup};
 use super::members::AlarmKind;
 use super::raft::progress::Sending;
 use super::reply::Response;
-use super::request::{Key, KeyEvent, Proposal, Put, Txn, Value};
+use super::request::{Key, KeyEvent, Proposal, Put, SharedWrite, Txn, Value};
 use super::rpc::Rpc;
 use super::settings::EtcdSettings;
 use kernel::out::RecordId;
@@ -69,7 +69,7 @@ impl<V: Value> Member<V> {
 
     fn is_unhindered(&self, settings: &EtcdSettings, now: Instant) -> bool {
         self.running
-            && self.pending.first_key_value().is_none_or(|(_, oldest)| now.since(oldest.since) < QUEUE)
+            && self.pending.first().is_none_or(|oldest| now.since(oldest.since) < QUEUE)
             && self.database.size() + ROOM < settings.quota_bytes
             && self.stopping.is_none()
             && self.disk.is_healthy()
@@ -110,7 +110,7 @@ impl<V: Value> Member<V> {
     ) -> Written<V> {
         let (put, at) = (Put::new(key, value), arrival + self.receive_beside((endpoint, id), setup));
         let at = at + self.sync_beside(&put, at, setup, out);
-        self.apply_beside(put, at, |client| client == (endpoint, watch), setup, out)
+        self.apply_beside((put, &SharedWrite::default()), at, |client| client == (endpoint, watch), setup, out)
     }
 
     /// Counts the request for a write as a transaction of this client; returns the time to decode it.
@@ -144,7 +144,9 @@ impl<V: Value> Member<V> {
             return took;
         }
         // No present member needs them, and one that joins must not start from a log that lacks this write.
-        self.drop_applied_entries();
+        if self.raft.log().base().index < self.applied {
+            self.drop_applied_entries();
+        }
         let leads = self.raft.is_leader();
         for peer in self.raft.config().others(self.me).filter(|peer| leads || self.raft.leader() == Some(*peer)) {
             let sent = if leads { 2 * MESSAGE + bytes as u64 } else { MESSAGE };
@@ -160,7 +162,7 @@ impl<V: Value> Member<V> {
     /// watches that `is_served` accepts: it gets each client, with the id of its request.
     pub fn apply_beside(
         &mut self,
-        put: Put<V>,
+        (put, shared): (Put<V>, &SharedWrite<V>),
         at: Instant,
         mut is_served: impl FnMut((Endpoint, u64)) -> bool,
         (seed, settings): (Seed, &EtcdSettings),
@@ -169,15 +171,14 @@ impl<V: Value> Member<V> {
         let (setup, mut at) = (Setup { seed, settings }, Later { now: at, out });
         self.settle(setup, &at);
         let (apply, place) = (&settings.costs.apply, self.raft.log().last_index() + self.beside_log.0);
+        let draw = || apply.sample(&mut seed.rng(hash_bytes(b"etcd"), hash_bytes(b"apply"), u64::from(self.me), place));
         let wait = self.database.busy_until().since(at.now)
-            + apply.fixed().unwrap_or_else(|| {
-                apply.sample(&mut seed.rng(hash_bytes(b"etcd"), hash_bytes(b"apply"), u64::from(self.me), place))
-            });
+            + *shared.applying.get_or_init(|| apply.fixed().unwrap_or_else(draw));
         self.metrics.apply.observe(wait);
         at.now = at.now + wait;
         let before = self.store.revision();
         // It fits, and has no lease: it succeeds.
-        let _previous = self.store.put(&put);
+        let _previous = self.store.put_sharing(&put, Some(shared));
         self.after_change(before, &Proposal::Put(put), setup, &mut at);
         self.metrics.puts += 1;
         self.metrics.txns += 1;

@@ -5,19 +5,29 @@
 use super::error::EtcdError;
 use super::members::{AlarmKind, MemberChange};
 use super::reply::{DeleteReply, Reply};
-use super::request::{DeleteRange, KeyRange, Proposal, Value};
+use super::request::{DeleteRange, KeyRange, Proposal, SharedWrite, Value};
 use super::store::{Store, Write};
 
 impl<V: Value> Store<V> {
     /// Applies one committed change. After an error the store is unchanged.
     pub fn apply(&mut self, proposal: &Proposal<V>) -> Result<Reply<V>, EtcdError> {
-        if self.members.alarmed(AlarmKind::NoSpace) && proposal.quota_cost() > 0 {
+        self.apply_sharing(proposal, None)
+    }
+
+    /// The same, if other members apply it too.
+    pub(super) fn apply_sharing(
+        &mut self,
+        proposal: &Proposal<V>,
+        shared: Option<&SharedWrite<V>>,
+    ) -> Result<Reply<V>, EtcdError> {
+        let shared = shared.filter(|_| proposal.has_one_value());
+        if self.members.alarmed(AlarmKind::NoSpace) && proposal.needs_space() {
             return Err(EtcdError::NoSpace);
         }
         match proposal {
-            Proposal::Put(put) => self.put(put).map(Reply::Put),
+            Proposal::Put(put) => self.put_sharing(put, shared).map(Reply::Put),
             Proposal::Delete(delete) => Ok(Reply::Delete(self.delete_range(delete))),
-            Proposal::Txn(txn) => self.txn(txn).map(Reply::Txn),
+            Proposal::Txn(txn) => self.txn_sharing(txn, shared).map(Reply::Txn),
             Proposal::Compact(revision) => self.compact(*revision).map(|()| Reply::Compacted),
             Proposal::LeaseGrant { id, ttl } => {
                 self.leases.grant(*id, *ttl).map(|()| Reply::Lease { id: *id, ttl: *ttl })
@@ -39,13 +49,13 @@ impl<V: Value> Store<V> {
 
     /// Deletes keys. The revision does not change if there are none.
     pub fn delete_range(&mut self, delete: &DeleteRange) -> DeleteReply<V> {
-        let mut write = self.begin();
+        let mut write = self.begin(None);
         let reply = self.delete_in(&mut write, delete);
         self.end(write);
         reply
     }
 
-    pub(super) fn delete_in(&mut self, write: &mut Write, delete: &DeleteRange) -> DeleteReply<V> {
+    pub(super) fn delete_in(&mut self, write: &mut Write<'_, V>, delete: &DeleteRange) -> DeleteReply<V> {
         let deleted: Vec<_> = match &delete.range {
             KeyRange::Key(key) => self.get(key).cloned().into_iter().collect(),
             range => self.current(range).cloned().collect(),

@@ -105,7 +105,10 @@ impl Database {
 
     /// Schedules records for removal that a compaction has removed from the store.
     pub fn add_compacted(&mut self, records: Vec<Record>) {
-        self.compacted.extend(records);
+        match self.compacted.is_empty() {
+            true => self.compacted = records.into(),
+            false => self.compacted.extend(records),
+        }
     }
 
     /// Removes a batch of compacted records and commits. Returns the duration, and whether more batches follow. A full
@@ -117,8 +120,9 @@ impl Database {
             self.touch(work);
             return (Duration::ZERO, false);
         }
-        for Record { place, bytes } in self.compacted.drain(..count) {
-            self.pages.remove(place, bytes);
+        self.pages.remove_all(self.compacted.drain(..count).map(|record| (record.place, record.bytes)));
+        if self.compacted.is_empty() {
+            self.compacted.shrink_to_fit();
         }
         let took = self.commit(work.now, work);
         match count == COMPACTION_BATCH {

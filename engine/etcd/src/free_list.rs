@@ -104,7 +104,11 @@ impl PageSet {
             if words.len() <= place {
                 words.resize(place + 1, 0);
             }
-            words[place] |= bit;
+            let before = words[place];
+            words[place] = before | bit;
+            if before != 0 {
+                return;
+            }
         }
     }
 

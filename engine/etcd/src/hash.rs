@@ -6,9 +6,11 @@
 //!
 //! Models: etcd v3.6 server/storage/mvcc/hash.go, revision.go, api/mvccpb/kv.proto.
 
+use kernel::Lookup;
+
 use super::index::Version;
 use super::reply::HashKv;
-use super::request::Value;
+use super::request::{Key, Value};
 use super::store::Store;
 
 /// CRC-32C (Castagnoli).
@@ -49,21 +51,18 @@ impl<V: Value> Store<V> {
     /// The hash as of `revision`; 0 is the current one. Reads the whole store.
     pub fn hash_kv(&self, revision: u64) -> HashKv {
         let revision = if revision == 0 { self.revision() } else { revision.min(self.revision()) };
-        let mut records = Vec::new();
-        let mut kept = 0usize;
-        for (key, index) in self.keys.iter() {
-            let newest = index.at(revision).map_or(0, |kv| kv.mod_revision);
-            kept += usize::from(newest > 0);
-            let within = index.all().filter(|version| version.revision() <= revision);
-            records.extend(within.map(|version| (key, version, version.revision() == newest)));
-        }
+        let mut versions = self.versions();
+        versions.retain(|(_, version)| version.revision() <= revision);
+        let mut newest: Lookup<_, _> = versions.iter().map(|(key, version)| (*key, version)).collect();
+        newest.retain(|_, version| matches!(version, Version::Put(..)));
         // etcd skips nothing if a compaction would keep nothing.
-        let compacted = if kept > 0 { self.compact_revision() } else { 0 };
-        records.retain(|(_, version, newest)| version.revision() > compacted || *newest);
-        records.sort_unstable_by_key(|(_, version, _)| version.place());
+        let compacted = if newest.is_empty() { 0 } else { self.compact_revision() };
+        let is_kept = |(key, version): &&(&Key, Version<V>)| {
+            version.revision() > compacted || newest.get(key).is_some_and(|it| it.revision() == version.revision())
+        };
         let mut crc = Crc(!0);
         crc.add(b"key");
-        for (key, version, _) in records {
+        for (key, version) in versions.iter().filter(is_kept) {
             record(&mut crc, key, version);
         }
         HashKv { hash: !crc.0, revision, compact_revision: self.compact_revision() }

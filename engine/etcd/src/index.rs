@@ -23,8 +23,9 @@ pub enum Version<V> {
 #[derive(Clone, Debug)]
 pub struct KeyIndex<V> {
     latest: Version<V>,
-    /// Older versions in ascending order. Usually empty in a compacted store, which needs no allocation.
-    older: Vec<Version<V>>,
+    /// Older versions in ascending order. Few keys have any, as the archive takes them.
+    #[expect(clippy::box_collection, reason = "a third of the size in each of many keys")]
+    older: Option<Box<Vec<Version<V>>>>,
 }
 
 impl<V> Version<V> {
@@ -80,12 +81,13 @@ pub(super) fn record_size<V: Value>(key: &str, kv: Option<&KeyValue<V>>) -> u32 
 /// Length of a number in a protobuf message. [bytes]
 #[inline]
 fn varint(n: u64) -> usize {
-    (64 - (n | 1).leading_zeros() as usize).div_ceil(7)
+    // One for each 7 bits, without a division.
+    (((n | 1).ilog2() * 9 + 73) / 64) as usize
 }
 
 impl<V> KeyIndex<V> {
     pub fn new(first: Version<V>) -> Self {
-        KeyIndex { latest: first, older: Vec::new() }
+        KeyIndex { latest: first, older: None }
     }
 
     /// The current value, if the key exists.
@@ -98,37 +100,47 @@ impl<V> KeyIndex<V> {
         if self.latest.revision() <= at {
             return self.latest.live();
         }
-        let after = self.older.partition_point(|version| version.revision() <= at);
-        self.older.get(after.checked_sub(1)?)?.live()
+        let older = self.older.as_ref()?;
+        older[..older.partition_point(|version| version.revision() <= at)].last()?.live()
     }
 
     /// All versions, oldest first.
     pub fn all(&self) -> impl Iterator<Item = &Version<V>> {
-        self.older.iter().chain([&self.latest])
+        self.older.iter().flat_map(|older| older.iter()).chain([&self.latest])
     }
 
     /// Adds a version, which must be the newest.
     pub fn push(&mut self, version: Version<V>) {
         debug_assert!(version.revision() >= self.latest.revision());
-        self.older.push(std::mem::replace(&mut self.latest, version));
+        self.older.get_or_insert_default().push(std::mem::replace(&mut self.latest, version));
     }
 
     /// Compacts at revision `at`: removes all versions before the newest one up to `at`, and that one too if it is a
     /// tombstone from before `at`. Calls `forgotten` for each. Returns true if no version is left.
-    pub fn compact(&mut self, at: u64, mut forgotten: impl FnMut(&Version<V>)) -> bool {
+    pub fn compact(&mut self, at: u64, forgotten: impl FnMut(&Version<V>)) -> bool {
+        let gone = self.forget(at, forgotten);
+        self.shrink();
+        gone
+    }
+
+    /// Frees the room for older versions, if there are none.
+    pub(super) fn shrink(&mut self) {
+        self.older.take_if(|older| older.is_empty());
+    }
+
+    /// As [`KeyIndex::compact`], but keeps the room.
+    pub(super) fn forget(&mut self, at: u64, mut forgotten: impl FnMut(&Version<V>)) -> bool {
         let dead = |version: &Version<V>| matches!(version, Version::Tombstone(revision, _) if *revision < at);
         let latest_is_settled = self.latest.revision() <= at;
-        let mut keep_from = if latest_is_settled {
-            self.older.len()
-        } else {
-            self.older.partition_point(|v| v.revision() <= at).saturating_sub(1)
-        };
-        if self.older.get(keep_from).is_some_and(dead) {
-            keep_from += 1;
-        }
-        self.older.drain(..keep_from).for_each(|version| forgotten(&version));
-        if self.older.is_empty() {
-            self.older = Vec::new();
+        if let Some(older) = &mut self.older {
+            let mut keep_from = match latest_is_settled {
+                true => older.len(),
+                false => older.partition_point(|v| v.revision() <= at).saturating_sub(1),
+            };
+            if older.get(keep_from).is_some_and(dead) {
+                keep_from += 1;
+            }
+            older.drain(..keep_from).for_each(|version| forgotten(&version));
         }
         let gone = latest_is_settled && dead(&self.latest);
         if gone {
@@ -168,6 +180,11 @@ mod tests {
     }
 
     #[test]
+    fn a_number_takes_a_byte_for_each_seven_bits() {
+        (0..64).for_each(|bit| assert_eq!(varint(1 << bit), bit / 7 + 1));
+    }
+
+    #[test]
     fn a_read_finds_the_newest_version_not_after_its_revision() {
         let seen: Vec<_> = (0..7).map(|at| example().at(at).map_or(0, |kv| kv.mod_revision)).collect();
         assert_eq!(seen, [0, 1, 2, 0, 4, 0, 0]);
@@ -178,9 +195,7 @@ mod tests {
         let left = |at| {
             let mut index = example();
             let gone = index.compact(at, |_| ());
-            let mut revisions: Vec<_> = index.older.iter().map(Version::revision).collect();
-            revisions.push(index.latest.revision());
-            (gone, revisions)
+            (gone, index.all().map(Version::revision).collect::<Vec<_>>())
         };
         assert_eq!(left(2), (false, vec![2, 3, 4, 5]));
         assert_eq!(left(3), (false, vec![3, 4, 5]));

@@ -10,14 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::error::EtcdError;
 use super::request::Key;
 pub use super::request::LeaseId;
-use kernel::{Duration, Instant, SortedMap};
+use kernel::{Duration, Instant, Lookup};
 
 #[derive(Clone, Debug)]
 pub struct Lease {
     /// Granted time to live. [s]
     pub ttl: i64,
-    /// The attached keys, which are deleted with the lease.
-    keys: SortedMap<Key, ()>,
+    /// The keys that are deleted with the lease, and some that have left it. A list, because nearly all Events stay.
+    keys: Vec<Key>,
+    /// Those of them that have left.
+    detached: Lookup<Key, ()>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -31,7 +33,9 @@ const MAX_TTL: i64 = 9_000_000_000;
 impl Lease {
     /// The attached keys in order.
     pub fn keys(&self) -> impl Iterator<Item = &Key> {
-        self.keys.keys()
+        let mut keys: Vec<&Key> = self.keys.iter().filter(|key| !self.detached.contains_key(*key)).collect();
+        keys.sort_unstable();
+        keys.into_iter()
     }
 }
 
@@ -55,7 +59,7 @@ impl Leases {
         if self.leases.contains_key(&id) {
             return Err(EtcdError::LeaseExists);
         }
-        self.leases.insert(id, Lease { ttl, keys: SortedMap::default() });
+        self.leases.insert(id, Lease { ttl, keys: Vec::new(), detached: Lookup::default() });
         Ok(())
     }
 
@@ -63,12 +67,14 @@ impl Leases {
         self.leases.remove(&id)
     }
 
+    /// The key must not be attached to it yet.
     #[inline]
     pub(super) fn attach(&mut self, id: LeaseId, key: &Key) {
         if id != LeaseId::NONE
             && let Some(lease) = self.leases.get_mut(&id)
+            && lease.detached.swap_remove(key).is_none()
         {
-            lease.keys.insert(key.clone(), ());
+            lease.keys.push(key.clone());
         }
     }
 
@@ -77,7 +83,11 @@ impl Leases {
         if id != LeaseId::NONE
             && let Some(lease) = self.leases.get_mut(&id)
         {
-            lease.keys.remove(key);
+            lease.detached.insert(key.clone(), ());
+            if lease.detached.len() > lease.keys.len() / 2 {
+                let detached = std::mem::take(&mut lease.detached);
+                lease.keys.retain(|key| !detached.contains_key(key));
+            }
         }
     }
 }
@@ -154,7 +164,7 @@ impl Lessor {
 
 #[cfg(test)]
 mod tests {
-    use super::super::request::{Proposal, Put};
+    use super::super::request::{DeleteRange, KeyRange, Proposal, Put};
     use super::super::store::Store;
     use super::*;
 
@@ -172,6 +182,23 @@ mod tests {
         let gone: Vec<_> = store.events_from(before + 1).map(|event| (&*event.key, event.sub_revision)).collect();
         assert_eq!(gone, [("a", 0), ("b", 1)], "c has left the lease");
         assert_eq!(store.apply(&Proposal::LeaseRevoke(id)).err(), Some(EtcdError::LeaseNotFound));
+    }
+
+    #[test]
+    fn a_lease_has_the_keys_whose_values_name_it() {
+        let (mut store, mut rng) = (Store::<String>::default(), kernel::Seed(1).rng(0, 0, 0, 0));
+        (1..3).for_each(|id| drop(store.apply(&Proposal::LeaseGrant { id: LeaseId(id), ttl: 10 })));
+        for step in 0..1_000 {
+            let key = Key::from(rng.below(12).to_string());
+            match rng.below(4) as i64 {
+                3 => drop(store.delete_range(&DeleteRange { range: KeyRange::Key(key), prev_kv: false })),
+                id => drop(store.put(&Put { lease: LeaseId(id), ..Put::new(key, String::new()) })),
+            }
+            for (id, lease) in store.leases().iter() {
+                let all = KeyRange::Prefix("".into());
+                assert!(lease.keys().eq(store.current(&all).filter(|kv| kv.lease == id).map(|kv| &kv.key)), "{step}");
+            }
+        }
     }
 
     #[test]

@@ -12,6 +12,7 @@
 //! downgrades, the corruption checks, member discovery, gRPC's own metrics.
 
 mod apply;
+mod archive;
 pub mod auto_compaction;
 mod beside;
 mod changes;

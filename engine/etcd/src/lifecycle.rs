@@ -25,7 +25,7 @@ use super::settings::EtcdSettings;
 use super::store::Store;
 use super::wal::Wal;
 use super::watch::Watchers;
-use kernel::{Duration, Instant, Seed};
+use kernel::{Duration, Instant, Open, Seed};
 
 impl<V: Value> Member<V> {
     /// Member `me` of a new cluster with an empty store. The first leader leads in term 2, and all processes are
@@ -143,10 +143,10 @@ impl<V: Value> Member<V> {
             delayed_reads: Vec::new(),
             compacting: Vec::new(),
             named: 0,
-            pending: BTreeMap::new(),
+            pending: Open::default(),
             blocked: VecDeque::new(),
             lease_requests: VecDeque::new(),
-            causes: BTreeMap::new(),
+            causes: Open::default(),
             reads: Reads::new(me),
             watchers: Watchers::default(),
             lessor: Lessor::default(),

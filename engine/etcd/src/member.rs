@@ -32,7 +32,7 @@ use super::store::Store;
 use super::wal::Wal;
 use super::watch::Watchers;
 use kernel::out::RecordId;
-use kernel::{Duration, Instant, Seed};
+use kernel::{Duration, Instant, Open, Seed};
 
 pub type MemberLog<V> = Raft<Arc<Command<V>>, Arc<Image<V>>>;
 
@@ -75,13 +75,13 @@ pub struct Member<V> {
     /// Number of proposals so far, from which the next id is made.
     pub(super) named: u64,
     /// This member's proposals that are not applied yet, by id.
-    pub(super) pending: BTreeMap<u64, Pending>,
+    pub(super) pending: Open<Pending>,
     /// Proposals that wait for a leader.
     pub(super) blocked: VecDeque<Arc<Command<V>>>,
     /// Lease requests that wait for a leader.
     pub(super) lease_requests: VecDeque<(Instant, Client, Box<Request<V>>)>,
     /// Trace records of the leader's entries that are not applied yet, by index.
-    pub(super) causes: BTreeMap<u64, RecordId>,
+    pub(super) causes: Open<RecordId>,
     pub(super) reads: Reads<Read<V>>,
     pub(super) watchers: Watchers<Client>,
     pub(super) lessor: Lessor,
@@ -354,6 +354,7 @@ impl<V: Value> Member<V> {
         self.arm(setup, out);
     }
 
+    #[inline(never)]
     fn carry_out(&mut self, ready: Ready<Arc<Command<V>>, Arc<Image<V>>>, setup: Setup, out: &mut impl Effects<V>) {
         let saved = ready.saved();
         for (context, index) in ready.reads {
@@ -361,12 +362,15 @@ impl<V: Value> Member<V> {
         }
         self.release_reads(setup, out);
         for entry in &ready.committed {
-            if let Some(cause) = self.causes.get_mut(&entry.index) {
+            if let Some(cause) = self.causes.get_mut(entry.index) {
                 out.because(*cause);
                 *cause = out.note(EtcdNote::Committed { index: entry.index });
             }
         }
-        self.committed.extend(ready.committed);
+        match self.committed.is_empty() {
+            true => self.committed = ready.committed.into(),
+            false => self.committed.extend(ready.committed),
+        }
         for to in ready.snapshots {
             self.send_snapshot(to, setup, out);
         }
@@ -392,7 +396,7 @@ impl<V: Value> Member<V> {
 
     /// What has led to an entry: on its leader the latest record about it, elsewhere the client's request.
     pub(super) fn cause_of(&self, entry: &Entry<Arc<Command<V>>>) -> Option<RecordId> {
-        self.causes.get(&entry.index).copied().or_else(|| entry.data.as_ref().map(|command| command.cause))
+        self.causes.get(entry.index).copied().or_else(|| entry.data.as_ref().map(|command| command.cause))
     }
 
     fn start_fsync(&mut self, bytes: usize, setup: Setup, out: &mut impl Effects<V>) -> Duration {
@@ -434,7 +438,14 @@ impl<V: Value> Member<V> {
         }
     }
 
+    #[inline]
     pub(super) fn send_all(&mut self, messages: Vec<(u8, PeerMessage<V>)>, out: &mut impl Effects<V>) {
+        if !messages.is_empty() {
+            self.send_each(messages, out);
+        }
+    }
+
+    fn send_each(&mut self, messages: Vec<(u8, PeerMessage<V>)>, out: &mut impl Effects<V>) {
         for (to, message) in messages {
             let id = self.store.members().id(to);
             if self.unreachable(to, out.now()) {

@@ -11,6 +11,7 @@
 //! server/storage/backend/{backend,batch_tx}.go. Left out: the small buckets beside `key` (one page represents them).
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
 use super::free_list::{FreeList, Run};
 
@@ -34,6 +35,8 @@ pub type Place = (u64, u32);
 #[derive(Clone, Debug)]
 pub struct Pages {
     leaves: BTreeMap<Place, Leaf>,
+    /// The number of leaves at which their map is built anew.
+    rebuild_at: usize,
     /// The records of the last leaf, including uncommitted ones.
     tail: Vec<(Place, u32)>,
     /// The pages of the last leaf.
@@ -69,6 +72,7 @@ impl Default for Pages {
         free.put(page(4));
         Pages {
             leaves: BTreeMap::new(),
+            rebuild_at: 1_000,
             tail: Vec::new(),
             tail_run: None,
             touched: Vec::new(),
@@ -100,16 +104,31 @@ impl Pages {
     }
 
     pub fn remove(&mut self, place: Place, bytes: u32) {
-        if self.tail.first().is_some_and(|(first, _)| *first <= place) {
-            self.tail.retain(|(other, _)| *other != place);
-            self.tail_touched = true;
-            return;
-        }
-        let Some((first, leaf)) = self.leaves.range_mut(..=place).next_back() else { return };
-        leaf.records = leaf.records.saturating_sub(1);
-        leaf.bytes = leaf.bytes.saturating_sub(bytes + ELEMENT);
-        if !std::mem::replace(&mut leaf.touched, true) {
-            self.touched.push(*first);
+        self.remove_all([(place, bytes)].into_iter());
+    }
+
+    /// Removes records; one search serves those that follow each other in a leaf.
+    pub(super) fn remove_all(&mut self, records: impl Iterator<Item = (Place, u32)>) {
+        let mut records = records.peekable();
+        while let Some((place, bytes)) = records.next() {
+            let tail = self.tail.first().map(|(first, _)| *first);
+            if tail.is_some_and(|first| first <= place) {
+                self.tail.retain(|(other, _)| *other != place);
+                self.tail_touched = true;
+                continue;
+            }
+            let after = self.leaves.range((Bound::Excluded(place), Bound::Unbounded)).next().map(|(first, _)| *first);
+            let end = after.or(tail).unwrap_or((u64::MAX, 0));
+            let Some((first, leaf)) = self.leaves.range_mut(..=place).next_back() else { continue };
+            let mut next = Some(bytes);
+            while let Some(bytes) = next {
+                leaf.records = leaf.records.saturating_sub(1);
+                leaf.bytes = leaf.bytes.saturating_sub(bytes + ELEMENT);
+                next = records.next_if(|(place, _)| (*first..end).contains(place)).map(|(_, bytes)| bytes);
+            }
+            if !std::mem::replace(&mut leaf.touched, true) {
+                self.touched.push(*first);
+            }
         }
     }
 
@@ -174,6 +193,11 @@ impl Pages {
             rest -= bytes;
         }
         self.tail.drain(..done);
+        // A tree that grows at its end has half-empty nodes; one that is built at once has full ones.
+        if self.leaves.len() > self.rebuild_at {
+            self.leaves = std::mem::take(&mut self.leaves).into_iter().collect();
+            self.rebuild_at = self.leaves.len() * 5 / 4;
+        }
         written
     }
 

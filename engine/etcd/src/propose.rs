@@ -36,7 +36,7 @@ impl<V: Value> Member<V> {
         if proposal.size() > setup.settings.max_request_bytes {
             return Err(EtcdError::RequestTooLarge);
         }
-        if proposal.quota_cost() > 0 {
+        if proposal.needs_space() {
             self.settle(setup, out);
             if !self.fits(&proposal, setup) {
                 return self.raise_alarm(client, out);
@@ -69,7 +69,7 @@ impl<V: Value> Member<V> {
         self.named += 1;
         let id = u64::from(self.me) << 56 | self.named;
         let cause = out.cause();
-        let command = Arc::new(Command { id, cause, proposal, stamped: Default::default() });
+        let command = Arc::new(Command { id, cause, proposal, stored: Default::default() });
         let proposed = match self.pass_to_raft(command.clone(), out) {
             Ok(()) => true,
             Err(Dropped::NoLeader) => {
@@ -100,7 +100,7 @@ impl<V: Value> Member<V> {
     /// Proposes what has waited for a leader.
     pub(super) fn unblock(&mut self, out: &mut impl Effects<V>) {
         while let Some(command) = self.blocked.pop_front() {
-            let Some(pending) = self.pending.get_mut(&command.id) else { continue };
+            let Some(pending) = self.pending.get_mut(command.id) else { continue };
             pending.proposed = true;
             out.because(pending.cause);
             if self.pass_to_raft(command.clone(), out) == Err(Dropped::NoLeader) {
@@ -128,19 +128,19 @@ impl<V: Value> Member<V> {
     fn deadline(&self, setup: Setup) -> Option<Instant> {
         let timeout = setup.settings.request_timeout;
         let raft = self.raft.deadline(&setup.settings.pace).filter(|_| !self.tick_missed);
-        let request = self.pending.first_key_value().map(|(_, pending)| pending.since + timeout);
+        let request = self.pending.first().map(|pending| pending.since + timeout);
         let lease_requests = self.lease_requests.front().map(|(since, ..)| *since + timeout);
         let transfer = self.transfer.map(|(.., since)| since + timeout);
         let watches = self.leader_wait_ends(setup);
-        [raft, request, lease_requests, transfer, watches, self.reads.deadline(), self.stopping]
-            .into_iter()
-            .flatten()
-            .min()
+        let at = |deadline: Option<Instant>| deadline.unwrap_or(Instant::NEVER);
+        let first = at(raft).min(at(request)).min(at(lease_requests)).min(at(transfer)).min(at(watches));
+        Some(first.min(at(self.reads.deadline())).min(at(self.stopping))).filter(|first| *first < Instant::NEVER)
     }
 
+    #[inline]
     fn leader_wait_ends(&self, setup: Setup) -> Option<Instant> {
-        let patience = setup.settings.pace.election_timeout().times(LEADERLESS);
-        (self.leader.is_none() && self.watchers.any_require_leader()).then(|| self.leader_since + patience)
+        let patience = || setup.settings.pace.election_timeout().times(LEADERLESS);
+        (self.leader.is_none() && self.watchers.any_require_leader()).then(|| self.leader_since + patience())
     }
 
     pub(super) fn tick(&mut self, setup: Setup, out: &mut impl Effects<V>) {
@@ -185,8 +185,9 @@ impl<V: Value> Member<V> {
     /// Replies with an error to clients whose requests have timed out.
     fn time_out(&mut self, setup: Setup, out: &mut impl Effects<V>) {
         let (now, timeout) = (out.now(), setup.settings.request_timeout);
-        while let Some(first) = self.pending.first_entry().filter(|first| first.get().since + timeout <= now) {
-            let pending = first.remove();
+        while self.pending.first().is_some_and(|first| first.since + timeout <= now)
+            && let Some(pending) = self.pending.pop_first()
+        {
             self.metrics.proposals_failed += 1;
             if pending.publish {
                 self.publish(out);
@@ -197,7 +198,7 @@ impl<V: Value> Member<V> {
             self.reply(client, self.response(Err(error)), out);
         }
         let pending = &self.pending;
-        self.blocked.retain(|command| pending.contains_key(&command.id));
+        self.blocked.retain(|command| pending.get(command.id).is_some());
         while self.lease_requests.front().is_some_and(|(since, ..)| *since + timeout <= now) {
             let Some((_, client, _)) = self.lease_requests.pop_front() else { break };
             self.reply(client, self.response(Err(EtcdError::NoLeader)), out);

@@ -56,6 +56,13 @@ impl<V: Value> Store<V> {
             return (found.into_iter().take(most).cloned().collect(), usize::from(found.is_some()));
         }
         let mut found = self.keys.range(&request.range).filter_map(|(_, index)| index.at(at));
+        if at < self.archive.last() {
+            // Of keys that the archive has changed since, the index has only later versions.
+            let changed = self.archive.changed_since(at, &self.keys, |key| request.range.contains(key));
+            let mut all: Vec<_> = found.chain(changed.into_values().flatten()).collect();
+            all.sort_by_key(|kv| &kv.key);
+            return (all.iter().take(most).copied().cloned().collect(), all.len());
+        }
         let kvs: Vec<_> = found.by_ref().take(most).cloned().collect();
         let count = kvs.len() + found.count();
         (kvs, count)

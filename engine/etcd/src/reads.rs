@@ -71,6 +71,10 @@ impl<R> Reads<R> {
         }
     }
 
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.needed.is_some()
+    }
+
     /// The reads that may be served now that everything up to `applied` is applied.
     pub fn release(&mut self, applied: u64) -> Vec<R> {
         if self.needed.is_none_or(|needed| needed > applied) {

@@ -30,9 +30,13 @@ pub trait Value: Clone {
     /// Called when the value is stored at this revision. Values that contain their own version set it here, because
     /// readers would set it after every read.
     fn committed(&mut self, _revision: u64) {}
-    /// Whether [`Value::committed`] would change it.
-    fn changes_at(&self, _revision: u64) -> bool {
-        false
+    /// A number from which [`Value::earlier`] makes it of the next version of its key, so that it need not be kept.
+    fn difference(&self, _newer: &Self) -> Option<u64> {
+        None
+    }
+    /// The version before it, except for what [`Value::committed`] sets.
+    fn earlier(&self, _difference: u64) -> Self {
+        self.clone()
     }
     /// Passes the bytes to the hash of the store. A value without real bytes passes something that identifies it.
     fn hash_bytes(&self, hash: &mut dyn FnMut(&[u8])) {
@@ -49,8 +53,12 @@ impl<T: Payload> Value for Arc<T> {
         Payload::order(&**self, other)
     }
 
-    fn changes_at(&self, revision: u64) -> bool {
-        self.revision() != revision
+    fn difference(&self, newer: &Self) -> Option<u64> {
+        Payload::difference(&**self, newer)
+    }
+
+    fn earlier(&self, difference: u64) -> Self {
+        Arc::new(Payload::earlier(&**self, difference))
     }
 
     fn committed(&mut self, revision: u64) {
@@ -409,6 +417,28 @@ impl<V: Value> Proposal<V> {
         }
     }
 
+    /// Whether its [cost](Self::quota_cost) is more than zero.
+    pub(super) fn needs_space(&self) -> bool {
+        match self {
+            Proposal::Put(_) | Proposal::LeaseGrant { .. } => true,
+            Proposal::Txn(txn) => txn.success.iter().chain(&txn.failure).any(|op| matches!(op, Op::Put(_))),
+            _ => false,
+        }
+    }
+
+    /// Whether all members that write anything for it write the same value.
+    pub(super) fn has_one_value(&self) -> bool {
+        let put = match self {
+            Proposal::Put(put) => put,
+            Proposal::Txn(txn) => match (&txn.success[..], &txn.failure[..]) {
+                ([Op::Put(put)], [] | [Op::Range(_)]) => put,
+                _ => return false,
+            },
+            _ => return false,
+        };
+        put.value.is_some()
+    }
+
     /// The size that counts towards the quota: zero unless it writes. [bytes] – etcd: BackendQuota.Cost.
     pub fn quota_cost(&self) -> usize {
         match self {
@@ -434,31 +464,34 @@ impl<V: Value> Txn<V> {
 }
 
 /// A proposal with its id.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, Debug)]
 pub struct Command<V> {
     /// The proposing member in the upper byte, its counter below.
     pub id: u64,
     /// The cause of the request: on other members no message has it, as one message can serve many requests.
     pub cause: RecordId,
     pub proposal: Proposal<V>,
-    /// See [`Command::at_revision`].
-    pub(super) stamped: OnceLock<Option<Box<Proposal<V>>>>,
+    pub(super) stored: SharedWrite<V>,
 }
 
-impl<V: Value> Command<V> {
-    /// The proposal, whose values have the revision that the first member to apply it has found. The other members
-    /// then share these values instead of copying them.
-    pub(super) fn at_revision(&self, revision: u64) -> &Proposal<V> {
-        let stamp = || {
-            let Proposal::Txn(txn) = &self.proposal else { return None };
-            let [Op::Put(put)] = &txn.success[..] else { return None };
-            let mut value = put.value.clone().filter(|value| value.changes_at(revision))?;
-            value.committed(revision);
-            let success = vec![Op::Put(Put { value: Some(value), ..put.clone() })];
-            let txn = Txn { compare: txn.compare.clone(), success, failure: txn.failure.clone() };
-            Some(Box::new(Proposal::Txn(Arc::new(txn))))
-        };
-        self.stamped.get_or_init(stamp).as_deref().unwrap_or(&self.proposal)
+/// What the first member has made of a write. The others take it instead of keeping their own.
+#[derive(Clone, Debug)]
+pub struct SharedWrite<V> {
+    pub(super) value: OnceLock<Arc<KeyValue<V>>>,
+    /// The time to apply a write beside the log, which is far less than that of its fsync.
+    pub(super) applying: OnceLock<kernel::Duration>,
+    pub(super) archived: OnceLock<super::archive::Lines<V>>,
+}
+
+impl<V> Default for SharedWrite<V> {
+    fn default() -> Self {
+        SharedWrite { value: OnceLock::new(), applying: OnceLock::new(), archived: OnceLock::new() }
+    }
+}
+
+impl<V: PartialEq> PartialEq for Command<V> {
+    fn eq(&self, other: &Self) -> bool {
+        (self.id, self.cause, &self.proposal) == (other.id, other.cause, &other.proposal)
     }
 }
 

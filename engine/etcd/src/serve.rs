@@ -63,7 +63,7 @@ impl<V: Value> Member<V> {
             Request::Compact(revision) => Proposal::Compact(revision),
             Request::CompactPhysical(revision) => {
                 self.propose(Some(client), Proposal::Compact(revision), setup, out)?;
-                if let Some(last) = self.pending.values_mut().next_back() {
+                if let Some(last) = self.pending.last_mut() {
                     last.physical = true;
                 }
                 return Ok(());
@@ -127,7 +127,11 @@ impl<V: Value> Member<V> {
     }
 
     /// Serves the linearizable reads whose round is complete.
+    #[inline]
     pub(super) fn release_reads(&mut self, setup: Setup, out: &mut impl Effects<V>) {
+        if !self.reads.is_confirmed() {
+            return;
+        }
         for read in self.reads.release(self.applied) {
             out.because(read.cause);
             self.read(read, setup, out);

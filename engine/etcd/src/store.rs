@@ -2,7 +2,7 @@
 //!
 //! Every change gets a revision (main, sub): main counts write transactions, sub the changes inside one. A tree of keys
 //! contains each key's versions; a log contains the changes since the compact revision in order, so that a watch from a
-//! revision reads a slice. Both share the key-values.
+//! revision reads a slice. Both share the key-values, and have only the last changes: `archive` has the others.
 //!
 //! Models: etcd v3.6 server/storage/mvcc/kvstore.go, kvstore_txn.go, index.go, kvstore_compaction.go. `database`
 //! models the records on disk.
@@ -10,19 +10,26 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use super::archive::Archive;
 pub use super::database::Record;
 use super::error::EtcdError;
-use super::index::{KeyIndex, Version, record_size};
+use super::index::{Version, record_size};
 use super::keys::Keys;
 use super::lease::{LeaseId, Leases};
 use super::members::Members;
-use super::request::{DeleteRange, Key, KeyEvent, KeyRange, KeyValue, Put, Value};
+use super::request::{DeleteRange, Key, KeyEvent, KeyRange, KeyValue, Put, SharedWrite, Value};
+
+/// Changes that stay in the log, for those who follow the store; as many go to the archive at a time. They are few
+/// enough to be in the processor's cache until then.
+const RECENT: usize = 128;
 
 /// The store. It applies committed changes in order, and serves reads.
 #[derive(Clone, Debug)]
 pub struct Store<V> {
     pub(super) keys: Keys<V>,
-    /// Changes from `compact_revision` on, in order.
+    /// Changes from `compact_revision` on that are not in the log.
+    pub(super) archive: Archive<V>,
+    /// The last changes, in order.
     log: VecDeque<KeyEvent<V>>,
     /// Main revision of the last change; 1 if there was none.
     revision: u64,
@@ -48,15 +55,17 @@ pub struct Size {
 
 /// A running write transaction: its revision, and the number of its changes.
 #[derive(Debug)]
-pub(super) struct Write {
+pub(super) struct Write<'a, V> {
     main: u64,
     changes: u32,
+    shared: Option<&'a SharedWrite<V>>,
 }
 
 impl<V> Default for Store<V> {
     fn default() -> Self {
         Store {
             keys: Keys::new(),
+            archive: Archive::default(),
             log: VecDeque::new(),
             revision: 1,
             compact_revision: 0,
@@ -71,8 +80,16 @@ impl<V> Default for Store<V> {
 impl<V: Value> Store<V> {
     /// Writes a key; returns the previous key-value, if requested.
     pub fn put(&mut self, put: &Put<V>) -> Result<Option<Arc<KeyValue<V>>>, EtcdError> {
+        self.put_sharing(put, None)
+    }
+
+    pub(super) fn put_sharing(
+        &mut self,
+        put: &Put<V>,
+        shared: Option<&SharedWrite<V>>,
+    ) -> Result<Option<Arc<KeyValue<V>>>, EtcdError> {
         self.check_put(put)?;
-        let mut write = self.begin();
+        let mut write = self.begin(shared);
         let before = self.put_in(&mut write, put);
         self.end(write);
         Ok(before)
@@ -87,30 +104,23 @@ impl<V: Value> Store<V> {
             return Err(EtcdError::FutureRevision);
         }
         self.compact_revision = revision;
-        let end = self.log.partition_point(|event| event.revision <= revision);
-        let oldest = self.log.front().map_or(0, |event| event.revision);
-        // A key that has changed before in the log is compacted already.
-        let is_first = |event: &&KeyEvent<V>| event.prev_kv.as_ref().is_none_or(|before| before.mod_revision < oldest);
-        for event in self.log.range(..end).filter(is_first) {
-            let Some(index) = self.keys.get_mut(&event.key) else { continue };
-            let (total, compacted) = (&mut self.size.total_bytes, &mut self.compacted);
-            let gone = index.compact(revision, |version| {
-                *total -= version.size(&event.key);
-                compacted.push(Record { place: version.place(), bytes: version.record_size(&event.key) });
-            });
-            if gone {
-                self.keys.remove(&event.key);
-            }
-        }
-        let drop = self.log.partition_point(|event| event.revision < revision);
-        self.log.drain(..drop);
+        self.archive_until(revision, None);
+        let (size, records) = self.archive.compact(revision);
+        self.size.total_bytes -= size;
+        self.compacted.extend(records);
         Ok(())
+    }
+
+    #[inline(never)]
+    fn archive_until(&mut self, revision: u64, shared: Option<&SharedWrite<V>>) {
+        let end = self.log.partition_point(|event| event.revision <= revision);
+        self.archive.add(self.log.drain(..end), &mut self.keys, shared.map(|shared| &shared.archived));
     }
 
     /// Revokes a lease: deletes its keys in one revision, in alphabetical order.
     pub fn revoke(&mut self, id: LeaseId) -> Result<(), EtcdError> {
         let lease = self.leases.remove(id).ok_or(EtcdError::LeaseNotFound)?;
-        let mut write = self.begin();
+        let mut write = self.begin(None);
         for key in lease.keys().cloned() {
             self.delete_in(&mut write, &DeleteRange { range: KeyRange::Key(key), prev_kv: false });
         }
@@ -135,6 +145,11 @@ impl<V: Value> Store<V> {
 
     /// The key-value at main revision `at`, compacted or not.
     pub fn get_at(&self, key: &str, at: u64) -> Option<&Arc<KeyValue<V>>> {
+        if at < self.archive.last()
+            && let Some((_, then)) = self.archive.changed_since(at, &self.keys, |other| other == key).first()
+        {
+            return *then;
+        }
         self.keys.get(key)?.at(at)
     }
 
@@ -150,6 +165,13 @@ impl<V: Value> Store<V> {
 
     /// The changes from revision `from` on, in order, without compacted ones.
     pub fn events_from(&self, from: u64) -> impl Iterator<Item = &KeyEvent<V>> {
+        let mut archived = (from <= self.archive.last()).then(|| self.archive.events_from(from, &self.keys));
+        let mut recent = self.recent_from(from);
+        std::iter::from_fn(move || archived.as_mut().and_then(Iterator::next).or_else(|| recent.next()))
+    }
+
+    #[inline]
+    fn recent_from(&self, from: u64) -> impl Iterator<Item = &KeyEvent<V>> {
         // Most callers ask for the last few.
         let recent = self.log.iter().rev().take(8).position(|event| event.revision < from);
         let first =
@@ -182,20 +204,26 @@ impl<V: Value> Store<V> {
 
     /// The database records of the changes from revision `from` on.
     pub fn records_from(&self, from: u64) -> impl Iterator<Item = Record> {
-        self.events_from(from).map(|event| Record {
-            place: (event.revision, event.sub_revision),
-            bytes: record_size(&event.key, event.kv.as_deref()),
-        })
+        self.events_from(from).map(record_of)
+    }
+
+    /// The same for the last write, which is never archived.
+    pub(super) fn last_records(&self) -> impl Iterator<Item = Record> {
+        self.recent_from(self.revision).map(record_of)
     }
 
     /// All database records, ordered by revision.
     pub fn records(&self) -> Vec<Record> {
-        let of = |(key, index): (&Key, &KeyIndex<V>)| -> Vec<Record> {
-            index.all().map(|v| Record { place: v.place(), bytes: v.record_size(key) }).collect()
-        };
-        let mut records: Vec<Record> = self.keys.iter().flat_map(of).collect();
-        records.sort_unstable_by_key(|record| record.place);
-        records
+        let record = |(key, it): (&Key, Version<V>)| Record { place: it.place(), bytes: it.record_size(key) };
+        self.versions().into_iter().map(record).collect()
+    }
+
+    /// All versions that are not compacted, ordered by revision.
+    pub(super) fn versions(&self) -> Vec<(&Key, Version<V>)> {
+        let recent = self.keys.iter().flat_map(|(key, index)| index.all().map(move |version| (key, version.clone())));
+        let mut versions: Vec<_> = self.archive.versions(&self.keys).chain(recent).collect();
+        versions.sort_by_cached_key(|(_, version)| version.place());
+        versions
     }
 
     /// Called after restoring a snapshot into a new cluster: increases the revision by `by`; `mark_compacted` makes the
@@ -220,11 +248,14 @@ impl<V: Value> Store<V> {
         event
     }
 
-    pub(super) fn begin(&self) -> Write {
-        Write { main: self.revision + 1, changes: 0 }
+    pub(super) fn begin<'a>(&mut self, shared: Option<&'a SharedWrite<V>>) -> Write<'a, V> {
+        if self.log.len() >= 2 * RECENT {
+            self.archive_until(self.log[self.log.len() - RECENT].revision - 1, shared);
+        }
+        Write { main: self.revision + 1, changes: 0, shared }
     }
 
-    pub(super) fn end(&mut self, write: Write) {
+    pub(super) fn end(&mut self, write: Write<'_, V>) {
         if write.changes > 0 {
             self.revision = write.main;
         }
@@ -241,26 +272,38 @@ impl<V: Value> Store<V> {
     }
 
     /// Writes without validation; `check_put` must have passed.
-    pub(super) fn put_in(&mut self, write: &mut Write, put: &Put<V>) -> Option<Arc<KeyValue<V>>> {
+    pub(super) fn put_in(&mut self, write: &mut Write<'_, V>, put: &Put<V>) -> Option<Arc<KeyValue<V>>> {
         let mut reply = None;
         self.keys.push(&put.key, |before| {
             let key = before.map_or(&put.key, |kv| &kv.key);
-            let mut value = put.value.as_ref().or(before.map(|kv| &kv.value))?.clone();
-            value.committed(write.main);
+            let value = put.value.as_ref().or(before.map(|kv| &kv.value))?;
             let old_lease = before.map_or(LeaseId::NONE, |kv| kv.lease);
             let lease = if put.ignore_lease { old_lease } else { put.lease };
-            self.leases.detach(old_lease, key);
-            self.leases.attach(lease, key);
-            let kv = Arc::new(KeyValue {
-                key: key.clone(),
-                create_revision: before.map_or(write.main, |kv| kv.create_revision),
-                mod_revision: write.main,
-                version: before.map_or(1, |kv| kv.version + 1),
-                lease,
-                value,
-            });
+            if lease != old_lease {
+                self.leases.detach(old_lease, key);
+                self.leases.attach(lease, key);
+            }
+            let (create_revision, version) = before.map_or((write.main, 1), |kv| (kv.create_revision, kv.version + 1));
+            let new = || {
+                let mut value = value.clone();
+                value.committed(write.main);
+                Arc::new(KeyValue {
+                    key: key.clone(),
+                    create_revision,
+                    mod_revision: write.main,
+                    version,
+                    lease,
+                    value,
+                })
+            };
+            // In a fork, the same entry may have found another store.
+            let fits = |kv: &&Arc<KeyValue<V>>| {
+                (kv.create_revision, kv.mod_revision, kv.version, kv.lease)
+                    == (create_revision, write.main, version, lease)
+            };
+            let kv = write.shared.map(|shared| shared.value.get_or_init(new)).filter(fits).map_or_else(new, Arc::clone);
             let version = Version::Put(kv.clone(), write.changes);
-            self.size.add(key, &version, Some(&kv), before);
+            self.size.add(key, Some(&kv), before);
             reply = before.filter(|_| put.prev_kv).cloned();
             let (key, revision, sub_revision) = (key.clone(), write.main, write.changes);
             self.log.push_back(KeyEvent { key, revision, sub_revision, kv: Some(kv), prev_kv: before.cloned() });
@@ -271,10 +314,10 @@ impl<V: Value> Store<V> {
     }
 
     /// Records a deletion in the versions, the log and the sizes.
-    pub(super) fn record_deletion(&mut self, write: &mut Write, before: Arc<KeyValue<V>>) {
+    pub(super) fn record_deletion(&mut self, write: &mut Write<'_, V>, before: Arc<KeyValue<V>>) {
         let key = before.key.clone();
         let version = Version::Tombstone(write.main, write.changes);
-        self.size.add(&key, &version, None, Some(&before));
+        self.size.add(&key, None, Some(&before));
         self.keys.push(&key, |_| Some(version));
         let (revision, sub_revision) = (write.main, write.changes);
         self.log.push_back(KeyEvent { key, revision, sub_revision, kv: None, prev_kv: Some(before) });
@@ -282,18 +325,17 @@ impl<V: Value> Store<V> {
     }
 }
 
+fn record_of<V: Value>(event: &KeyEvent<V>) -> Record {
+    Record { place: (event.revision, event.sub_revision), bytes: record_size(&event.key, event.kv.as_deref()) }
+}
+
 impl Size {
     /// Counts a new version of a key, whose value was `before` and is `now`.
-    fn add<V: Value>(
-        &mut self,
-        key: &Key,
-        version: &Version<V>,
-        now: Option<&Arc<KeyValue<V>>>,
-        before: Option<&Arc<KeyValue<V>>>,
-    ) {
+    fn add<V: Value>(&mut self, key: &Key, now: Option<&Arc<KeyValue<V>>>, before: Option<&Arc<KeyValue<V>>>) {
         let bytes = |kv: &Arc<KeyValue<V>>| (key.len() + kv.value.size()) as u64;
-        self.total_bytes += version.size(key);
-        self.live_bytes += now.map_or(0, bytes);
+        let live = now.map(bytes);
+        self.total_bytes += live.unwrap_or(key.len() as u64);
+        self.live_bytes += live.unwrap_or(0);
         self.live_bytes -= before.map_or(0, bytes);
         self.keys += u64::from(now.is_some());
         self.keys -= u64::from(before.is_some());

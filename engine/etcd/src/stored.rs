@@ -58,8 +58,12 @@ impl<V: Value> Value for Stored<V> {
         }
     }
 
-    fn changes_at(&self, revision: u64) -> bool {
-        self.object().is_some_and(|object| object.changes_at(revision))
+    fn difference(&self, newer: &Self) -> Option<u64> {
+        self.object()?.difference(newer.object()?)
+    }
+
+    fn earlier(&self, difference: u64) -> Self {
+        self.object().map_or_else(|| self.clone(), |object| Stored::Object(object.earlier(difference)))
     }
 
     fn committed(&mut self, revision: u64) {

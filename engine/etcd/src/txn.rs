@@ -12,17 +12,27 @@ use std::collections::BTreeSet;
 use super::error::EtcdError;
 use super::lease::LeaseId;
 use super::reply::{Reply, TxnReply};
-use super::request::{Compare, CompareTarget, Key, KeyRange, Op, Put, Relation, Request, Txn, Value};
+use super::request::{Compare, CompareTarget, Key, KeyRange, Op, Put, Relation, Request, SharedWrite, Txn, Value};
 use super::store::{Store, Write};
 
 impl<V: Value> Store<V> {
     /// Executes a transaction, which must have passed [`Txn::check`].
     pub fn txn(&mut self, txn: &Txn<V>) -> Result<TxnReply<V>, EtcdError> {
-        let mut path = Vec::new();
-        self.choose(txn, &mut path);
-        self.check_ops(txn, &mut path.iter())?;
-        let mut write = self.begin();
-        let reply = self.execute(txn, &mut write, &mut path.iter());
+        self.txn_sharing(txn, None)
+    }
+
+    pub(super) fn txn_sharing(
+        &mut self,
+        txn: &Txn<V>,
+        shared: Option<&SharedWrite<V>>,
+    ) -> Result<TxnReply<V>, EtcdError> {
+        let mut nested = Vec::new();
+        let succeeded = [self.holds(txn)];
+        self.choose(txn, succeeded[0], &mut nested);
+        let path = succeeded.iter().chain(&nested);
+        self.check_ops(txn, &mut path.clone())?;
+        let mut write = self.begin(shared);
+        let reply = self.execute(txn, &mut write, &mut path.clone());
         self.end(write);
         Ok(reply)
     }
@@ -41,13 +51,13 @@ impl<V: Value> Store<V> {
         Ok(TxnReply { succeeded, replies })
     }
 
-    /// Evaluates all comparisons in advance; `path` gets the results in the order in which `execute` needs them.
-    fn choose(&self, txn: &Txn<V>, path: &mut Vec<bool>) {
-        let succeeded = self.holds(txn);
-        path.push(succeeded);
+    /// Evaluates the comparisons of nested transactions in advance, in the order in which `execute` needs them.
+    fn choose(&self, txn: &Txn<V>, succeeded: bool, path: &mut Vec<bool>) {
         for op in branch(txn, succeeded) {
             if let Op::Txn(inner) = op {
-                self.choose(inner, path);
+                let succeeded = self.holds(inner);
+                path.push(succeeded);
+                self.choose(inner, succeeded, path);
             }
         }
     }
@@ -89,7 +99,7 @@ impl<V: Value> Store<V> {
     fn execute<'a>(
         &mut self,
         txn: &Txn<V>,
-        write: &mut Write,
+        write: &mut Write<'_, V>,
         path: &mut impl Iterator<Item = &'a bool>,
     ) -> TxnReply<V> {
         let succeeded = path.next() == Some(&true);

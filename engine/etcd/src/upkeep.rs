@@ -41,7 +41,7 @@ impl<V: Value> Member<V> {
         let (member, now) = (self.me, out.now());
         let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &self.disk };
         if self.store.revision() > before {
-            self.database.write(self.store.records_from(before + 1), work);
+            self.database.write(self.store.last_records(), work);
         } else {
             self.database.touch(work);
         }

@@ -135,6 +135,7 @@ impl Agent {
 
 /// A first replica hashes like a single process, so that fingerprints stay comparable.
 impl Hash for Agent {
+    #[inline(always)]
     fn hash<H: Hasher>(&self, state: &mut H) {
         std::mem::discriminant(self).hash(state);
         match self {

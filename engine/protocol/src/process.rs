@@ -221,9 +221,11 @@ impl Processes {
     /// The incarnation of the process at an address: events for another one are dropped.
     #[inline]
     pub fn incarnation(&self, endpoint: Endpoint) -> u32 {
-        if self.incarnations.is_empty() {
-            return 0;
-        }
+        if self.incarnations.is_empty() { 0 } else { self.find_incarnation(endpoint) }
+    }
+
+    #[inline(never)]
+    fn find_incarnation(&self, endpoint: Endpoint) -> u32 {
         Process::at(endpoint)
             .and_then(|process| self.incarnations.get(&process))
             .map_or(0, |incarnation| incarnation.number)

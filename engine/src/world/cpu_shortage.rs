@@ -39,10 +39,13 @@ impl World {
     }
 
     /// Duration of the work of an endpoint's process. [% of the profile's]
+    #[inline]
     pub(super) fn slowness_of(&self, endpoint: Endpoint) -> u64 {
-        if self.starved.is_empty() {
-            return 0;
-        }
+        if self.starved.is_empty() { 0 } else { self.find_slowness(endpoint) }
+    }
+
+    #[cold]
+    fn find_slowness(&self, endpoint: Endpoint) -> u64 {
         Process::at(endpoint).and_then(|process| self.starved.get(&process)).map_or(0, |starved| starved.slower)
     }
 

@@ -1,6 +1,8 @@
 //! Tests of faults with a handle: their effects, and that ending one leaves the others active.
 
 use super::tests::{SECOND, apply, cluster, ready, run};
+use protocol::process::Ending;
+
 use super::*;
 use crate::faults::{DropWhen, Fault};
 use kernel::Trouble;

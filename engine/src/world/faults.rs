@@ -356,10 +356,13 @@ impl World {
     }
 
     /// The clock offset of an endpoint's machine. [ns]
+    #[inline]
     pub(super) fn clock_of(&self, endpoint: Endpoint) -> i64 {
-        if self.faults.clocks.is_empty() {
-            return self.setup.calendar;
-        }
+        if self.faults.clocks.is_empty() { self.setup.calendar } else { self.clock_with_skew(endpoint) }
+    }
+
+    #[cold]
+    fn clock_with_skew(&self, endpoint: Endpoint) -> i64 {
         let skew = Process::at(endpoint).and_then(|process| self.faults.clocks.get(&process));
         self.setup.calendar + skew.copied().unwrap_or(0)
     }

@@ -107,7 +107,7 @@ impl World {
     }
 
     pub(super) fn some_member_hangs(&self) -> bool {
-        self.hanging.keys().any(|process| matches!(process, Process::Etcd(_)))
+        !self.hanging.is_empty() && self.hanging.keys().any(|process| matches!(process, Process::Etcd(_)))
     }
 
     /// The etcd members have to simulate heartbeats again.

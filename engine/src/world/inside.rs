@@ -49,6 +49,12 @@ pub(super) struct Outside {
     pub(super) webhooks: super::webhooks::HostedWebhooks,
 }
 
+impl Outside {
+    pub(super) fn has_output(&self) -> bool {
+        !(self.replies.is_empty() && self.clients.is_empty() && self.api_requests.is_empty() && self.sent.is_empty())
+    }
+}
+
 impl World {
     /// Starts a command in a container, as `kubectl exec` does; see [`World::command_result`].
     pub fn run_command(&mut self, command: Command) {

@@ -12,8 +12,8 @@ use apiserver::{ApiServerEvent, key_in_etcd, renewal};
 use objects::{Key, Kind, Object};
 use protocol::setup::Setup;
 
-use etcd::{Member, Put, Reply, WatchReply};
-use kernel::out::{Action, Out, RecordId};
+use etcd::{Member, Put, Reply, SharedWrite, WatchReply};
+use kernel::out::{Action, RecordId};
 use kernel::{Duration, Endpoint, Instant, Network};
 use kubelet::{Kubelet, KubeletEvent};
 use protocol::client::Agent;
@@ -41,6 +41,7 @@ impl World {
         }
     }
 
+    #[inline(never)]
     fn calm_status_check(&mut self, node: u32, cause: RecordId) -> bool {
         self.check_network(cause);
         let calm = |kubelet: &&mut Kubelet| kubelet.has_nothing_to_report(&self.setup, self.now);
@@ -55,6 +56,7 @@ impl World {
         true
     }
 
+    #[inline(never)]
     fn calm_renewal(&mut self, node: u32, cause: RecordId) -> bool {
         let from = Endpoint::Kubelet(node);
         let (free, wall) = (self.way_of_renewals_is_free(), self.now.moved(self.clock_of(from)));
@@ -97,6 +99,7 @@ impl World {
     }
 
     /// Carries out a renewal that its client sends now.
+    #[inline(never)]
     pub(super) fn renew(&mut self, from: Endpoint, mut request: Request, cause: RecordId) {
         let renewed = self.server_of(from).and_then(|server| {
             Some((Endpoint::ApiServer(server), self.renewed_at_once((from, server), &mut request, cause)?))
@@ -118,7 +121,7 @@ impl World {
         };
         // A kubelet only notes the time, which needs no event.
         let at = leaves + self.latency(server, from);
-        let mut out = self.later(from, at, cause);
+        let mut out = self.out_of(from, at, cause);
         self.kubelets[node as usize].renewed(request.number, lease, &self.setup, &mut out);
         self.apply_later(from, at, out);
     }
@@ -153,8 +156,9 @@ impl World {
         let decoded = at_etcd + self.etcd[usize::from(via)].receive_beside((server, renewal.id), setup);
         let put = Put::new(key, EtcdValue::Object(lease.clone()));
         let mut times = self.replicate(&put, via, decoded, arrival);
+        let shared = SharedWrite::default();
         for (member, at) in (0..).zip(&mut times[..self.etcd.len()]) {
-            *at = self.apply_renewal(member, &put, (&request.key, &lease), *at, arrival);
+            *at = self.apply_renewal(member, (&put, &shared), (&request.key, &lease), *at, arrival);
         }
         let at = times[usize::from(via)] + self.latency(member, server);
         let (what, delay) = self.apiservers[usize::from(number)].renewed(request, &renewal, at.since(asks));
@@ -172,7 +176,7 @@ impl World {
         let proposed = at + from_leader(usize::from(via));
         let mut synced = [Instant::NEVER; MAX_REPLICAS];
         let mut acknowledged = synced;
-        let mut out = self.later(Endpoint::Etcd(via), self.now, cause);
+        let mut out = self.out_of(Endpoint::Etcd(via), self.now, cause);
         for (place, member) in self.etcd.iter_mut().enumerate() {
             let mut effects = EtcdEffects { member: place as u8, members: members as u8, calm: true, out: &mut out };
             let (has, setup) = (proposed + from_leader(place), (self.setup.seed, &self.setup.profile.etcd));
@@ -191,13 +195,13 @@ impl World {
     fn apply_renewal(
         &mut self,
         member: u8,
-        put: &Put<EtcdValue>,
+        (put, shared): (&Put<EtcdValue>, &SharedWrite<EtcdValue>),
         (key, lease): (&Key, &Arc<Object>),
         at: Instant,
         cause: RecordId,
     ) -> Instant {
         let (from, mut watching) = (Endpoint::Etcd(member), [false; MAX_REPLICAS]);
-        let mut out = self.later(from, self.now, cause);
+        let mut out = self.out_of(from, self.now, cause);
         let World { etcd, apiservers, setup, .. } = self;
         let is_of_server = |watch: (Endpoint, u64)| {
             let Endpoint::ApiServer(number) = watch.0 else { return false };
@@ -208,7 +212,7 @@ impl World {
         };
         let mut effects = EtcdEffects { member, members: etcd.len() as u8, calm: true, out: &mut out };
         let (state, setup) = (&mut etcd[usize::from(member)], (setup.seed, &setup.profile.etcd));
-        let written = state.apply_beside(put.clone(), at, is_of_server, setup, &mut effects);
+        let written = state.apply_beside((put.clone(), shared), at, is_of_server, setup, &mut effects);
         let (revision, term) = (state.store().revision(), state.raft().term());
         self.apply_later(from, self.now, out);
         // An API server ignores the events of a watch that it has given up.
@@ -283,12 +287,6 @@ impl World {
             count_message(&mut self.network, &self.setup, from, Endpoint::ApiServer(server));
         }
         arrives
-    }
-
-    /// For an event that a component handles at a later instant.
-    pub(super) fn later(&mut self, component: Endpoint, at: Instant, cause: RecordId) -> Effects {
-        Out::new(at, cause, self.trace.next_id().0, std::mem::take(&mut self.buffer))
-            .on_machine(self.clock_of(component), self.slowness_of(component))
     }
 
     /// Applies what a component requests at a later instant. The records count as written now.

@@ -97,8 +97,11 @@ impl World {
         let read = events.filter_map(|event| {
             let (kind, name) =
                 prefixes.iter().find_map(|(kind, prefix)| Some((*kind, event.key.strip_prefix(prefix.as_str())?)))?;
+            let object = event.kv.as_ref().and_then(|kv| kv.value.object().cloned());
             let (namespace, name) = name.split_once('/').unwrap_or(("", name));
-            Some((kind, Key::new(namespace, name), event.kv.as_ref().and_then(|kv| kv.value.object().cloned())))
+            let key =
+                object.as_deref().map(Object::key).filter(|key| (&*key.namespace, &*key.name) == (namespace, name));
+            Some((kind, key.unwrap_or_else(|| Key::new(namespace, name)), object))
         });
         read.collect()
     }

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 use k8s_openapi::api::node::v1::RuntimeClass;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
+use objects::text::common;
 use serde_json::Value;
 
 use super::cache::WatchCache;
@@ -69,7 +70,7 @@ pub(crate) fn admit_pod_with(
     }
     .map_err(|why| Status::forbidden(Kind::Pod, name, &why))?;
     if let Some(node) = pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) {
-        let node = cache.get(Kind::Node, &Key { namespace: "".into(), name: node.into() });
+        let node = cache.get(Kind::Node, &Key { namespace: common(""), name: node.into() });
         let labels = node.map(|node| &node.meta().labels);
         manifests::admission::topology_labels(pod, |label| labels?.get(label).map(|value| &**value));
     }
@@ -182,7 +183,7 @@ pub fn admit_namespace(cache: &WatchCache, kind: Kind, namespace: &Name, name: &
     if !kind.namespaced() {
         return Ok(());
     }
-    let key = Key { namespace: "".into(), name: namespace.clone() };
+    let key = Key { namespace: common(""), name: namespace.clone() };
     match cache.get(Kind::Namespace, &key).map(|found| &**found) {
         None => Err(Status::not_found(Kind::Namespace, namespace)),
         Some(Object::Namespace(found)) if found.terminating || found.meta.deleting() => {

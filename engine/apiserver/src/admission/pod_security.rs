@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
+use objects::text::common;
 
 use crate::cache::WatchCache;
 use manifests::pod_security::{self, Policy};
@@ -47,7 +48,10 @@ pub fn check(cache: &WatchCache, object: &Object, warnings: &mut Vec<String>) ->
         return Ok(());
     }
     let meta = object.meta();
-    let Some(namespace) = cache.get(Kind::Namespace, &Key::new("", &meta.namespace)) else { return Ok(()) };
+    let Some(namespace) = cache.get(Kind::Namespace, &Key { namespace: common(""), name: meta.namespace.clone() })
+    else {
+        return Ok(());
+    };
     let labels = &namespace.meta().labels;
     // Most namespaces have only the label with their name.
     if labels.len() < 2 {

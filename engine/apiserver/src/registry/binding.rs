@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use objects::text::common;
 use serde_json::Value;
 
 use super::{Context, Write, set_condition};
@@ -51,10 +52,10 @@ pub fn bind(context: &Context<'_>, current: &Arc<Object>) -> Result<Write, Statu
 /// Copies the zone and region labels of the node to the pod. Upstream: PodTopologyLabels.
 fn topology(context: &Context<'_>, pod: &mut Pod) {
     let Some(node) = &pod.node else { return };
-    let Some(node) = context.cache.get(Kind::Node, &Key { namespace: "".into(), name: node.clone() }) else { return };
+    let Some(node) = context.cache.get(Kind::Node, &Key { namespace: common(""), name: node.clone() }) else { return };
     for label in manifests::admission::TOPOLOGY_LABELS {
         if let Some(value) = node.meta().labels.get(label) {
-            Arc::make_mut(&mut pod.meta.labels).insert(label.into(), value.clone());
+            Arc::make_mut(&mut pod.meta.labels).insert(common(label), value.clone());
         }
     }
 }

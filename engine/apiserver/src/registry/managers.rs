@@ -44,7 +44,7 @@ fn process(agent: Agent) -> &'static str {
 
 pub(super) fn writer(context: &Context<'_>, operation: Operation) -> Writer {
     let request = context.request;
-    let name = request.options.manager.clone().unwrap_or_else(|| process(request.agent).into());
+    let name = request.options.manager.clone().unwrap_or_else(|| objects::text::common(process(request.agent)));
     let of_custom = custom::defined(context.cache, request.kind).and_then(|it| it.version(request.requested_version()));
     let other = of_custom.map(|version| version.api_version).or_else(|| request.options.built_in_version());
     let api_version = other.unwrap_or(request.kind.api_version());
@@ -207,7 +207,7 @@ pub(super) fn record(context: &mut Context<'_>, current: Option<&Arc<Object>>, w
     if status {
         managers = managers.with_status(writer, context.now);
     }
-    next.meta_mut().managers = Some(Arc::new(managers));
+    next.meta_mut().managers = Some(if *old == managers { old } else { Arc::new(managers) });
 }
 
 /// The object that a check has refused, with the managers that [`record`] would have given it.

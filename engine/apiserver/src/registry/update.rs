@@ -105,7 +105,10 @@ pub(crate) fn set_condition(conditions: &mut Vec<Condition>, new: Condition) {
             *old = Condition { transition, ..new };
         }
         Some(old) => *old = new,
-        None => conditions.push(new),
+        None => {
+            conditions.reserve_exact(1);
+            conditions.push(new);
+        }
     }
 }
 

@@ -34,7 +34,10 @@ const ALLOWS: &str = "allow every request, and to change nothing";
 impl ApiServer {
     /// Calls a webhook of the stage.
     pub(super) fn call_webhook(&mut self, id: u64, place: usize, setup: &Setup, out: &mut Effects) {
-        let Some(InFlight { request, review: Some(review), record, .. }) = self.in_flight.get_mut(&id) else { return };
+        let Some(InFlight { request, review: Some(review), record, .. }) = self.in_flight.get_mut(&id).map(Box::as_mut)
+        else {
+            return;
+        };
         let Some((webhook, view)) = review.round.view_of(place) else { return };
         let (webhook, agent, counter) = (webhook.clone(), request.agent, request.sequence << 8 | review.calls);
         let rng = |purpose: &str| setup.rng("kube-apiserver", purpose, agent.name(), counter);

@@ -27,7 +27,7 @@ use protocol::status::Status;
 impl ApiServer {
     /// Marks a request whose kind has a conversion webhook, and holds back its selector of the kind's own fields.
     pub(crate) fn plan_conversion(&mut self, id: u64) {
-        let Some(InFlight { request, converted: None, .. }) = self.in_flight.get(&id) else { return };
+        let Some(InFlight { request, converted: None, .. }) = self.in_flight.get(&id).map(Box::as_ref) else { return };
         if !self.has_conversion(request.kind) {
             return;
         }
@@ -59,7 +59,7 @@ impl ApiServer {
         out: &mut Effects,
     ) -> Option<Arc<Object>> {
         let flight = if self.calls.converts { self.in_flight.get_mut(&id) } else { None };
-        let Some(InFlight { request, converted: Some(converted), .. }) = flight else {
+        let Some(InFlight { request, converted: Some(converted), .. }) = flight.map(Box::as_mut) else {
             return Some(current);
         };
         let identity = |object: &Object| (object.meta().uid, object.meta().resource_version);
@@ -86,7 +86,8 @@ impl ApiServer {
         write: &Result<Write, Status>,
         out: &mut Effects,
     ) -> bool {
-        let Some(InFlight { request, converted: Some(converted), .. }) = self.in_flight.get_mut(&id) else {
+        let Some(InFlight { request, converted: Some(converted), .. }) = self.in_flight.get_mut(&id).map(Box::as_mut)
+        else {
             return false;
         };
         // What is not written comes from the converted object.
@@ -106,7 +107,9 @@ impl ApiServer {
 
     /// Converts the objects of a reply; returns whether the request waits for that.
     pub(crate) fn converts_reply(&mut self, id: u64, answer: &Answer, out: &mut Effects) -> bool {
-        let Some(InFlight { request, converted: Some(converted), collection, .. }) = self.in_flight.get_mut(&id) else {
+        let Some(InFlight { request, converted: Some(converted), collection, .. }) =
+            self.in_flight.get_mut(&id).map(Box::as_mut)
+        else {
             return false;
         };
         // Of a collection only the list at the end is sent.
@@ -128,7 +131,7 @@ impl ApiServer {
     /// Converts the listed objects of a deletion by a field selector; returns whether the request waits for that.
     pub(crate) fn converts_collection(&mut self, id: u64, out: &mut Effects) -> bool {
         let Some(InFlight { request, converted: Some(converted), collection: Some(collection), .. }) =
-            self.in_flight.get_mut(&id)
+            self.in_flight.get_mut(&id).map(Box::as_mut)
         else {
             return false;
         };
@@ -162,7 +165,9 @@ impl ApiServer {
             Ok(objects) => objects,
             Err(status) => return self.reply(id, Err(status), out),
         };
-        let Some(InFlight { request, converted: Some(converted), collection, .. }) = self.in_flight.get_mut(&id) else {
+        let Some(InFlight { request, converted: Some(converted), collection, .. }) =
+            self.in_flight.get_mut(&id).map(Box::as_mut)
+        else {
             return;
         };
         let (kind, mut objects) = (request.kind, objects.into_iter());

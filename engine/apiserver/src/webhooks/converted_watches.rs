@@ -21,7 +21,7 @@ use protocol::status::Status;
 impl ApiServer {
     /// Notes that the events of a new watch are converted, if its kind has a webhook for that.
     pub(crate) fn plan_converted_watch(&mut self, id: u64) {
-        let Some(InFlight { request, converted, .. }) = self.in_flight.get_mut(&id) else { return };
+        let Some(InFlight { request, converted, .. }) = self.in_flight.get_mut(&id).map(Box::as_mut) else { return };
         let watcher = (request.from, request.number);
         self.calls.watches.remove(&watcher);
         let Some(converted) = converted else { return };

@@ -60,7 +60,9 @@ impl ApiServer {
 
     /// Whether the selectors of a webhook of the stage match the objects as they are now.
     pub(super) fn selectors_match(&self, id: u64, place: usize) -> bool {
-        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id) else { return false };
+        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id).map(Box::as_ref) else {
+            return false;
+        };
         let both = review.round.webhooks.get(place).zip(review.round.views.first());
         both.is_some_and(|((webhook, _), view)| self.selects(webhook, request, view))
     }
@@ -83,7 +85,9 @@ impl ApiServer {
 
     /// Whether all match conditions of a webhook of the stage hold; the error is the reply to the request.
     pub(super) fn conditions_hold(&self, id: u64, place: usize, setup: &Setup, now: Instant) -> Result<bool, Status> {
-        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id) else { return Ok(false) };
+        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get(&id).map(Box::as_ref) else {
+            return Ok(false);
+        };
         let Some((webhook, view)) = review.round.view_of(place) else { return Ok(false) };
         if webhook.conditions.is_empty() {
             return Ok(true);

@@ -147,10 +147,12 @@ impl<P: Payload, S: Clone> Raft<P, S> {
             let peer = self.progress.get(voter).map(|peer| peer.matched);
             if *voter == self.me { self.log.stable() } else { peer.unwrap_or(0) }
         };
-        let mut copies: Vec<u64> = self.config.voters.iter().map(copied).collect();
-        copies.sort_unstable_by_key(|index| std::cmp::Reverse(*index));
-        let Some(index) = copies.get(self.config.quorum() - 1).copied() else { return };
-        if index > self.log.commit() && self.log.term(index) == Some(self.term) {
+        let copies = self.config.voters.iter().map(copied);
+        let on_majority = |index: &u64| copies.clone().filter(|copy| copy >= index).count() >= self.config.quorum();
+        let Some(index) = copies.clone().filter(|index| *index > self.log.commit()).filter(on_majority).max() else {
+            return;
+        };
+        if self.log.term(index) == Some(self.term) {
             self.log.commit_to(index);
             for (from, context) in std::mem::take(&mut self.early_reads) {
                 self.read_for(from, context);

@@ -25,8 +25,10 @@ impl Hasher for Fingerprint {
         self.word(bytes.len() as u64);
         let (words, rest) = bytes.as_chunks();
         words.iter().for_each(|word| self.word(u64::from_le_bytes(*word)));
-        if !rest.is_empty() {
-            self.word(rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte)));
+        match bytes.last_chunk() {
+            _ if rest.is_empty() => {}
+            Some(last) => self.word(u64::from_le_bytes(*last) >> (64 - 8 * rest.len())),
+            None => self.word(rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte))),
         }
     }
 
@@ -85,6 +87,10 @@ mod tests {
         };
         assert_ne!(of(&|h| ("ab", "c").hash(h)), of(&|h| ("a", "bc").hash(h)));
         assert_ne!(of(&|h| (1u32, 2u32).hash(h)), of(&|h| (2u32, 1u32).hash(h)));
+        assert_eq!(
+            of(&|h| h.write(b"kube-system")),
+            of(&|h| (11u64, 0x7379_732d_6562_756b_u64, 0x6d_6574_u64).hash(h))
+        );
         assert_eq!(of(&|h| ("nginx", 7u64).hash(h)), 2_450_314_197_662_510_420);
     }
 }

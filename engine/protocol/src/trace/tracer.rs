@@ -51,6 +51,7 @@ impl Trace {
     }
 
     /// Adds a record; returns its id.
+    #[inline]
     pub fn record(&mut self, at: Instant, cause: RecordId, note: Note) -> RecordId {
         let id = self.count(at, cause, note.by, note.object.as_ref().map(|(kind, key)| (*kind, key)), &note.what);
         if is_landmark(&note.what) {
@@ -109,6 +110,7 @@ impl Trace {
     }
 
     /// The records kept.
+    #[inline]
     pub fn records(&self) -> &[Record] {
         &self.records
     }

@@ -28,6 +28,12 @@ pub(super) struct Shortcuts {
     missing: (u64, String),
 }
 
+impl Shortcuts {
+    pub(super) fn has_new(&self) -> bool {
+        !self.new.is_empty()
+    }
+}
+
 impl World {
     /// Notes a shortcut, unless it is known for its subject, or concerns a program that comes with the cluster.
     pub fn report_shortcut(&mut self, taken: Taken) {

@@ -101,7 +101,7 @@ impl World {
             let node = self.node_of(address);
             let pod = self.kubelets.get(node as usize).and_then(|it| it.pod_addresses().find(|it| it.1 == address));
             let Some((pod, _)) = pod else { continue };
-            let mut out = self.later(Endpoint::Kubelet(node), self.now, cause);
+            let mut out = self.out_of(Endpoint::Kubelet(node), self.now, cause);
             self.check_idle_memory(node, pod, &mut out);
             self.apply(Endpoint::Kubelet(node), out);
         }
