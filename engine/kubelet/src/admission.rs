@@ -10,6 +10,7 @@
 
 use super::node::own_labels;
 use super::preemption::Short;
+use super::state::workers::Totals;
 use super::state::{PodWorker, Rejection, Stage};
 use super::{Context, Kubelet, Outcome, Purpose, memory, pod_of, static_pods, sysctls};
 use kernel::Duration;
@@ -161,12 +162,8 @@ impl Kubelet {
 
     /// The admitted pods except one.
     fn others(&self, uid: Uid) -> impl Iterator<Item = &PodWorker> {
-        // Pods that have ended use no resources any more (filterOutInactivePods).
-        let taken = |worker: &&PodWorker| {
-            let here = (Stage::Admitted..Stage::Terminated).contains(&worker.stage);
-            here && !(pod_of(&worker.object).status.phase.terminal() && worker.stage < Stage::Terminating)
-        };
-        self.pods.iter().filter(move |(other, _)| **other != uid).map(|(_, worker)| worker).filter(taken)
+        let others = self.pods.iter().filter(move |(other, _)| **other != uid);
+        others.map(|(_, worker)| worker).filter(|worker| worker.takes_room())
     }
 
     /// The resources of which the node has too little for a pod, given the pods it has admitted.
@@ -178,15 +175,9 @@ impl Kubelet {
                 short.push(Short { resource: resource.into(), requested, used, capacity });
             }
         };
-        let (mut count, mut used) = (0, Resources::default());
-        for worker in self.others(uid) {
-            let theirs = &worker.allocated().terms.requests.effective;
-            count += 1;
-            used.cpu += theirs.cpu;
-            used.memory += theirs.memory;
-            used.ephemeral += theirs.ephemeral;
-        }
-        check("pods", 1, count, self.offer.pods);
+        let mut used = self.pods.totals();
+        used.add(-1, self.pods.get(&uid).map(Totals::of).unwrap_or_default());
+        check("pods", 1, used.pods, self.offer.pods);
         check("cpu", wants.cpu, used.cpu, has.cpu);
         check("memory", wants.memory, used.memory, has.memory);
         check("ephemeral-storage", wants.ephemeral, used.ephemeral, has.ephemeral);

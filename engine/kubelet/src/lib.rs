@@ -71,7 +71,6 @@ mod view;
 mod volumes;
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use self::admission::Offer;
@@ -86,10 +85,11 @@ use self::outage::LostContainers;
 pub use self::precedents::Precedents;
 use self::program_override::StandingOverride;
 use self::shutdown::ShuttingDown;
+use self::state::workers::Workers;
 use self::state::{PodWorker, Stage};
 use self::static_pods::StaticPods;
 pub use self::static_pods::read as read_static_pod;
-use kernel::{Duration, Endpoint, Instant, Latency};
+use kernel::{Duration, Endpoint, Instant, Latency, Open};
 use objects::selector::FieldSelector;
 use objects::{Kind, Name, Object, Pod, Uid};
 use protocol::client::informer::Change;
@@ -113,7 +113,7 @@ pub struct Kubelet {
     informer: Informer,
     other_watches: OtherWatches,
     node: NodeState,
-    pods: BTreeMap<Uid, PodWorker>,
+    pods: Workers,
     /// Events of containers while no kubelet ran.
     missed_events: Vec<(Uid, PodEvent)>,
     /// Containers that ended with the machine's power, as recorded on its disk.
@@ -133,7 +133,7 @@ pub struct Kubelet {
     preempting: BTreeMap<Uid, Vec<Uid>>,
     /// Whether the resize of a pod may be unfinished.
     resizes: bool,
-    requests: BTreeMap<u64, Purpose>,
+    requests: Open<Purpose>,
     network: pod_network::PodNetwork,
     next_ip: u32,
     containers: u64,
@@ -181,7 +181,7 @@ pub(crate) struct Context<'a, 'b> {
     connection: &'a mut Connection,
     recorder: &'a mut Recorder,
     images: &'a mut Images,
-    requests: &'a mut BTreeMap<u64, Purpose>,
+    requests: &'a mut Open<Purpose>,
     next_ip: &'a mut u32,
     containers: &'a mut u64,
     node_ip: std::net::Ipv4Addr,
@@ -204,7 +204,7 @@ impl Kubelet {
             informer: Informer::new(Kind::Pod, Store::default(), options),
             other_watches: OtherWatches::default(),
             node: NodeState::new(index),
-            pods: BTreeMap::new(),
+            pods: Workers::default(),
             missed_events: Vec::new(),
             lost_containers: BTreeMap::new(),
             boots: 0,
@@ -217,7 +217,7 @@ impl Kubelet {
             static_pods: StaticPods::default(),
             preempting: BTreeMap::new(),
             resizes: false,
-            requests: BTreeMap::new(),
+            requests: Open::default(),
             network: pod_network::PodNetwork::default(),
             next_ip: 2,
             containers: 0,
@@ -348,7 +348,7 @@ impl Kubelet {
                 Err(status) => self.watch_broke(Some(status), setup, out),
             };
         }
-        let Some(purpose) = self.requests.remove(&reply.number) else { return };
+        let Some(purpose) = self.requests.remove(reply.number) else { return };
         match purpose {
             Purpose::Register => self.registered(reply.result, setup, out),
             Purpose::OwnNode => self.own_node_read(reply.result, setup, out),
@@ -408,10 +408,10 @@ impl Kubelet {
         if !pod.status.phase.terminal() && !self.pods.contains_key(&uid) {
             self.watch_objects_of(pod);
         }
-        if let Entry::Vacant(place) = self.pods.entry(uid) {
+        if !self.pods.contains_key(&uid) {
             if pod.status.phase.terminal() {
                 if pod.meta.deleting() {
-                    place.insert(PodWorker::over(object.clone()));
+                    self.pods.insert(uid, PodWorker::over(object.clone()));
                     self.with_worker(uid, setup, out, PodWorker::delete);
                 }
                 return;
@@ -420,7 +420,7 @@ impl Kubelet {
             if let Some(lost) = self.lost_containers.remove(&uid) {
                 worker.remember(lost, second(out.wall()));
             }
-            place.insert(worker);
+            self.pods.insert(uid, worker);
             self.with_worker(uid, setup, out, PodWorker::seen);
         }
         let mut resizes = false;
@@ -472,9 +472,6 @@ impl Kubelet {
         out: &'b mut Effects,
         work: impl FnOnce(&mut PodWorker, &mut Context<'_, 'b>),
     ) {
-        let Some(worker) = self.pods.get_mut(&uid) else { return };
-        let metered = setup.metrics_server.is_some();
-        let before = metered.then(|| worker.at_work());
         let mut ctx = Context {
             precedents: &self.precedents,
             setup,
@@ -490,21 +487,24 @@ impl Kubelet {
             node_ip: setup.node_ip(self.index),
             standing: &self.standing,
         };
-        work(worker, &mut ctx);
-        if let Some(before) = before {
-            let after = worker.at_work();
-            if after != before {
-                worker.report_usage_change(after.0, after.1, &mut ctx);
+        let found = self.pods.change(uid, |worker| {
+            let before = setup.metrics_server.is_some().then(|| worker.at_work());
+            work(worker, &mut ctx);
+            if let Some(before) = before {
+                let after = worker.at_work();
+                if after != before {
+                    worker.report_usage_change(after.0, after.1, &mut ctx);
+                }
             }
-        }
-        if setup.traffic {
-            worker.choose_server(setup);
-            worker.report_server(self.index, ctx.out);
-        }
-        if setup.like.is_some() {
-            worker.report_component(self.index, setup, ctx.out);
-        }
-        if self.network.awaits_agent() {
+            if setup.traffic {
+                worker.choose_server(setup);
+                worker.report_server(self.index, ctx.out);
+            }
+            if setup.like.is_some() {
+                worker.report_component(self.index, setup, ctx.out);
+            }
+        });
+        if found && self.network.awaits_agent() {
             let out = ctx.out;
             self.look_for_agent(uid, setup, out);
         }

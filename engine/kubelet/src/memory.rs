@@ -200,7 +200,7 @@ impl PodWorker {
 
     fn memories(&self) -> Vec<(Memory, Instant)> {
         let meta = &self.pod().meta;
-        if meta.annotations.is_empty() && self.containers().all(|it| !it.program.holds_memory()) {
+        if !self.may_use_memory() {
             return Vec::new();
         }
         let runs = self.containers().filter(|it| matches!(it.run, Run::Running { .. }) && !it.program.over);

@@ -11,6 +11,7 @@ use super::{Kubelet, KubeletEvent, Outcome, Pressure, Purpose, second};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::node::{NodeImage, NodeStatus, Taint};
+use objects::text::common;
 use objects::{Condition, Key, Kind, Labels, Lease, Name, Node, Object, ObjectMeta, ObjectReference};
 use protocol::client::connection::Call;
 use protocol::event::{Effects, Event};
@@ -112,7 +113,7 @@ pub fn own_labels(spec: &NodeSpec) -> Labels {
         ("kubernetes.io/hostname", &spec.name),
         ("kubernetes.io/os", "linux"),
     ];
-    let mut labels: Labels = own.iter().map(|(key, value)| (Name::from(*key), Name::from(*value))).collect();
+    let mut labels: Labels = own.iter().map(|(key, value)| (common(key), common(value))).collect();
     labels.extend(spec.labels.iter().cloned());
     labels
 }
@@ -403,10 +404,7 @@ impl Kubelet {
 
     /// Handles the successful reply to the renewal with this number.
     pub fn renewed(&mut self, number: u64, lease: Arc<Object>, setup: &Setup, out: &mut Effects) {
-        // An emptied tree keeps a node, which a search would fetch from memory.
-        if !self.requests.is_empty() {
-            self.requests.remove(&number);
-        }
+        self.requests.remove(number);
         self.node.lease = Some(lease);
         self.lease_written(setup, out);
         self.upkeep(setup, out);
@@ -417,8 +415,7 @@ impl Kubelet {
         meta.labels = Arc::new(own_labels(spec));
         // The first annotation belongs to the ttl controller, which would add it a moment later.
         let annotations = [TTL, ("volumes.kubernetes.io/controller-managed-attach-detach", "true")];
-        meta.annotations =
-            Arc::new(annotations.iter().map(|(key, value)| (Name::from(*key), Name::from(*value))).collect());
+        meta.annotations = Arc::new(annotations.iter().map(|(key, value)| (common(key), common(value))).collect());
         let taint = |(key, value, effect): &(Name, Name, Name)| Taint {
             key: key.clone(),
             value: value.clone(),

@@ -9,6 +9,8 @@
 //! kuberuntime/kuberuntime_manager.go (computePodActions: a sandbox that is gone); exit code and reason of containers
 //! whose end was not observed: containerd, internal/cri/server/restart.go (unknownExitCode 255, unknownExitReason).
 
+use std::sync::Arc;
+
 use super::node::node_reference;
 use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage, UNKNOWN_EXIT};
 use super::{Kubelet, pod_of, static_pods, status};
@@ -62,8 +64,8 @@ impl Kubelet {
         self.boots += 1;
         self.agent_loses_power();
         self.missed_events.clear();
-        for (uid, worker) in std::mem::take(&mut self.pods) {
-            let PodWorker { init_containers, containers, ephemeral, .. } = worker;
+        for (uid, worker) in std::mem::take(&mut *self.pods) {
+            let PodWorker { init_containers, containers, ephemeral, .. } = Arc::unwrap_or_clone(worker);
             let lost = LostContainers { init_containers, containers, ephemeral };
             self.lost_containers.insert(uid, lost);
         }

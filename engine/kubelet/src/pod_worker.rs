@@ -4,6 +4,7 @@
 //! admission, first status, `volumes` and sandbox, `containers` one after the other (`pulls`, create, start); then
 //! `termination`.
 
+use objects::text::common;
 use protocol::kubelet::PodEvent;
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use protocol::trace::{Note, What};
 
 impl PodWorker {
     pub(super) fn note(&self, step: PodStep, detail: &str, ctx: &mut Context<'_, '_>) {
-        let what = What::Pod { step, detail: detail.into() };
+        let what = What::Pod { step, detail: common(detail) };
         ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), what));
     }
 
@@ -34,8 +35,8 @@ impl PodWorker {
     ) {
         let mut regarding = self.object.reference();
         let (list, container) = self.locate(container);
-        regarding.field_path = Some(format!("spec.{list}{{{}}}", container.name).into());
-        ctx.recorder.record(ctx.agent(), regarding, kind, reason, message.into(), ctx.out);
+        regarding.field_path = Some(common(&["spec.", list, "{", &container.name, "}"].concat()));
+        ctx.recorder.record(ctx.agent(), regarding, kind, reason, common(&message), ctx.out);
     }
 
     /// The next container to start. Init containers start one after the other; afterwards the regular ones start

@@ -241,7 +241,8 @@ impl Kubelet {
         };
         if new {
             let of_it = |worker: &&PodWorker| worker.object.key() == key && is_static(pod_of(&worker.object));
-            if let Some(uid) = self.pods.values().find(of_it).map(|worker| worker.uid) {
+            let found = self.pods.values().find(of_it).map(|worker| worker.uid);
+            if let Some(uid) = found {
                 self.with_worker(uid, setup, out, |worker, ctx| worker.report_now(ctx));
             }
         }

@@ -3,6 +3,7 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (generateAPIPodStatus), status/generate.go,
 //! prober/prober_manager.go (UpdatePodStatus). The phase is computed in `phase`.
 
+use objects::text::common;
 use protocol::kubelet::full_image_name;
 use std::sync::Arc;
 
@@ -10,6 +11,10 @@ use super::state::{Container, PodWorker, Run, Stage, UNKNOWN_EXIT};
 use super::{Context, phase, pod_of, static_pods};
 use kernel::Instant;
 use objects::{Condition, ContainerState, ContainerStatus, Name, Phase, Pod, PodStatus, Text, condition};
+
+thread_local! {
+    static NOT_STARTED_YET: kernel::sharing::OfThread<[ContainerStatus], 256> = Default::default();
+}
 
 /// The status of a pod; `stored`: the pod in the API server.
 pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> PodStatus {
@@ -31,6 +36,21 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
     // Reason and message are set only after the last container has ended.
     let failure = worker.failure.as_deref().filter(|_| worker.stage == Stage::Terminated);
     let told = |text: Option<&str>| text.map_or(Text::default(), |text| text.to_owned().into());
+    // Versions share the statuses that have not changed.
+    let statuses_of = |containers: &[Container], before: &Arc<[ContainerStatus]>, init| {
+        if containers.is_empty() && before.is_empty() {
+            return before.clone();
+        }
+        let now = statuses(containers.iter(), worker, init);
+        match &*now {
+            _ if now == *before => before.clone(),
+            // The same in all pods of a template.
+            [first, ..] if now.iter().all(|status| status.container_id.is_none()) => {
+                NOT_STARTED_YET.with(|recent| recent.get_or((&first.name, &first.image), &now, || now.clone()))
+            }
+            _ => now,
+        }
+    };
     let mut status = PodStatus {
         phase,
         conditions: Vec::new(),
@@ -40,8 +60,8 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
         // Known before there is a sandbox.
         pod_ip: worker.ip.or((pod.spec.api.host_network == Some(true)).then_some(ctx.node_ip)),
         start_time: worker.admitted,
-        init_containers: statuses(worker.init_containers.iter(), worker, true),
-        containers: statuses(worker.containers.iter(), worker, false),
+        init_containers: statuses_of(&worker.init_containers, &stored.status.init_containers, true),
+        containers: statuses_of(&worker.containers, &stored.status.containers, false),
         ephemeral_containers: (!worker.ephemeral.is_empty())
             .then(|| statuses(worker.ephemeral.iter().map(|it| &it.container), worker, false)),
         observed_generation: pod.meta.generation,
@@ -74,7 +94,7 @@ fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Contex
     let initialized = worker.init_containers.iter().all(Container::passed) || worker.containers.iter().any(began);
     let list = |kind: &str, names: &[Name]| -> Text {
         let names: Vec<&str> = names.iter().map(|name| &**name).collect();
-        format!("containers with {kind} status: [{}]", names.join(" ")).into()
+        common(&["containers with ", kind, " status: [", &names.join(" "), "]"].concat()).into()
     };
     let terminal = match status.phase {
         Phase::Succeeded => Some("PodCompleted"),
@@ -169,8 +189,8 @@ fn statuses<'a>(
             };
             ContainerStatus {
                 name: container.name.clone(),
-                image: if id.is_some() { full_image_name(&container.image).into() } else { container.image.clone() },
-                image_id: if id.is_some() { image_id(&container.image).into() } else { Text::default() },
+                image: if id.is_some() { common(&full_image_name(&container.image)) } else { container.image.clone() },
+                image_id: if id.is_some() { common(&image_id(&container.image)).into() } else { Text::default() },
                 container_id: id,
                 state,
                 last: container.last.clone(),

@@ -139,6 +139,11 @@ impl Kubelet {
         self.pods.values().map(move |worker| (&*worker.object, worker.memory_at(now)))
     }
 
+    /// The number of its pods, if none of them can have a value in [`Kubelet::memory_by_pod`].
+    pub fn pods_without_memory(&self) -> Option<usize> {
+        (self.pods.totals().with_usage == 0).then(|| self.pods.len())
+    }
+
     /// The next time at which a pod's memory usage exceeds `bytes`, if no container ends or starts before.
     pub fn pod_memory_crosses(&self, uid: Uid, bytes: i64, now: Instant) -> Option<Instant> {
         self.pods.get(&uid)?.memory_crosses(bytes, now)

@@ -50,8 +50,12 @@ impl Call {
     }
 
     pub fn create(object: Object) -> Self {
-        let (kind, key) = (object.kind(), object.key());
-        Call::new(Verb::Create, kind, key, Body::Object(Arc::new(object)))
+        Call::create_shared(Arc::new(object))
+    }
+
+    /// The same for an object that the client keeps.
+    pub(crate) fn create_shared(object: Arc<Object>) -> Self {
+        Call::new(Verb::Create, object.kind(), object.key(), Body::Object(object))
     }
 
     #[inline]

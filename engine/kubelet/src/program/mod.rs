@@ -64,7 +64,9 @@ pub(super) fn annotation_of<'a>(pod: &'a ObjectMeta, key: &str, container: &str)
     if pod.annotations.is_empty() {
         return None;
     }
-    pod.annotation(&format!("{key}.{container}")).or_else(|| pod.annotation(key))
+    let mut with_key = pod.annotations.iter().filter_map(|(name, value)| Some((name.strip_prefix(key)?, &**value)));
+    let own = with_key.clone().find(|(rest, _)| rest.strip_prefix('.') == Some(container));
+    own.or_else(|| with_key.find(|(rest, _)| rest.is_empty())).map(|(_, value)| value)
 }
 
 /// The end of a container's program.

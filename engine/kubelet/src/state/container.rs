@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1 as api;
+use objects::text::common;
 
 use super::{ContainerRun, Log, Probes};
 use kernel::{Duration, Instant};
@@ -41,7 +42,7 @@ pub(crate) enum Run {
 impl Container {
     pub(crate) fn of(spec: &api::Container) -> Self {
         let run = Run::Waiting { reason: Text::default(), message: Text::default() };
-        let (name, image) = (spec.name.as_str().into(), spec.image.as_deref().unwrap_or("").into());
+        let (name, image) = (common(&spec.name), common(spec.image.as_deref().unwrap_or("")));
         let sidecar = pod_terms::requests::is_sidecar(spec);
         Container {
             name,

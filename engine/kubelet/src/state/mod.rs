@@ -11,6 +11,7 @@ mod pod;
 mod prober;
 mod probes;
 mod resize;
+pub(crate) mod workers;
 
 pub(crate) use self::container::{Container, Crashes, EphemeralContainer, Run};
 pub(crate) use self::container_run::{ContainerRun, Ending, KILLED, Log, Stop, StopStep, UNKNOWN_EXIT};

@@ -126,6 +126,17 @@ impl PodWorker {
         pod_of(&self.object)
     }
 
+    /// Whether it is admitted, and has not ended. Kubernetes: filterOutInactivePods.
+    pub(crate) fn takes_room(&self) -> bool {
+        let here = (Stage::Admitted..Stage::Terminated).contains(&self.stage);
+        here && !(self.pod().status.phase.terminal() && self.stage < Stage::Terminating)
+    }
+
+    /// False if neither its annotations nor its programs tell how much memory it uses.
+    pub(crate) fn may_use_memory(&self) -> bool {
+        !self.pod().meta.annotations.is_empty() || self.containers().any(|it| it.program.holds_memory())
+    }
+
     /// The n-th container, and its kind in the spec. Init containers come first, ephemeral ones last.
     pub(crate) fn locate(&self, n: usize) -> (&'static str, &Container) {
         let (init, regular) = (self.init_containers.len(), self.containers.len());

@@ -10,19 +10,23 @@
 //! Left out: the refresh of a long series every 30 minutes. One cache of 4096 objects stands for the three upstream
 //! has.
 
-use std::collections::{BTreeMap, VecDeque};
+mod memory;
 
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use self::memory::Memory;
 use super::connection::{Call, Connection};
 use super::routine::Outcome;
 use crate::agent::Agent;
 use crate::event::Effects;
-use crate::rate_limit::TokenBucket;
 use crate::request::Patch;
 use crate::trace::{Note, What};
 use kernel::out::RecordId;
-use kernel::{Duration, Instant, Lookup, hash_words};
+use kernel::{Duration, Instant, Lookup, Open, hash_words};
 use objects::event::EventType;
 use objects::json;
+use objects::text::common;
 use objects::{EventObject, Key, Kind, Name, Object, ObjectMeta, ObjectReference, Text, Uid};
 
 /// Length of the queue; Kubernetes: maxQueuedEvents.
@@ -30,13 +34,6 @@ const MAX_QUEUED: usize = 1000;
 /// Kubernetes: maxTriesPerEvent and defaultSleepDuration.
 const MAX_TRIES: u32 = 12;
 const SLEEP: Duration = Duration::from_secs(10);
-/// Kubernetes: defaultAggregateMaxEvents and defaultAggregateIntervalInSeconds.
-const AGGREGATE_FROM: usize = 10;
-const AGGREGATE_WITHIN: Duration = Duration::from_secs(600);
-/// Kubernetes: maxLruCacheEntries.
-const MAX_OBJECTS: usize = 4096;
-/// Number of messages remembered per object; aggregation keeps it far lower.
-const MAX_SEEN: usize = 128;
 /// A series without an event for this long ends; Kubernetes: finishTime.
 const SERIES_QUIET: Duration = Duration::from_secs(6 * 60);
 /// Longest name of an object. [bytes]
@@ -54,10 +51,11 @@ pub struct Recorder {
     queue: VecDeque<Said>,
     /// A request that failed, and the time of its next attempt.
     retry: Option<(Instant, Sending)>,
-    in_flight: BTreeMap<u64, Sending>,
+    in_flight: Open<Sending>,
     posted: u64,
-    memory: Memory,
-    series: Series,
+    /// Forks share both until they record an event.
+    memory: Arc<Memory>,
+    series: Arc<Series>,
 }
 
 /// The result of [`Recorder::reply`].
@@ -82,7 +80,8 @@ struct Said {
 
 #[derive(Clone, Debug)]
 struct Sending {
-    event: Box<EventObject>,
+    /// Shared with its request.
+    event: Arc<Object>,
     /// Whether the event exists already and its count is patched.
     patch: bool,
     tries: u32,
@@ -99,10 +98,10 @@ impl Recorder {
             last_stamp: 0,
             queue: VecDeque::new(),
             retry: None,
-            in_flight: BTreeMap::new(),
+            in_flight: Open::default(),
             posted: 0,
-            memory: Memory::default(),
-            series: Series::default(),
+            memory: Arc::default(),
+            series: Arc::default(),
         }
     }
 
@@ -152,15 +151,15 @@ impl Recorder {
         }
         let now = out.now();
         let stamp = self.stamp(now);
-        let namespace = if regarding.namespace.is_empty() { "default".into() } else { regarding.namespace.clone() };
+        let namespace = if regarding.namespace.is_empty() { common("default") } else { regarding.namespace.clone() };
         let event = EventObject {
-            meta: ObjectMeta::of(Key { namespace, name: event_name(&regarding.name, stamp).into() }),
+            meta: ObjectMeta::of(Key { namespace, name: event_name(&regarding.name, stamp) }),
             regarding,
             kind,
             reason: reason.clone(),
             message,
             component: self.component.clone(),
-            host: if self.newer { "".into() } else { self.host.clone() },
+            host: if self.newer { common("") } else { self.host.clone() },
             first: (!self.newer).then_some(out.wall()),
             last: (!self.newer).then_some(out.wall()),
             count: i32::from(!self.newer),
@@ -189,14 +188,12 @@ impl Recorder {
         let before = out.cause();
         while self.newer || self.in_flight.is_empty() {
             let Some(sending) = self.next(out.now()) else { break };
-            let namespace = sending.event.meta.namespace.clone();
-            let key = Key { namespace, name: sending.event.meta.name.clone() };
-            let call = if sending.patch {
-                let last = sending.event.last.unwrap_or(out.wall());
-                let (count, message) = (sending.event.count, sending.event.message.clone());
-                Call::patch(Kind::Event, key, Patch::EventCount { count, last, message })
-            } else {
-                Call::create(Object::Event((*sending.event).clone()))
+            let call = match &*sending.event {
+                Object::Event(event) if sending.patch => {
+                    let (count, last, message) = (event.count, event.last.unwrap_or(out.wall()), event.message.clone());
+                    Call::patch(Kind::Event, event.meta.key(), Patch::EventCount { count, last, message })
+                }
+                _ => Call::create_shared(sending.event.clone()),
             };
             out.because(sending.cause);
             let number = connection.send(agent, call, work, out);
@@ -208,11 +205,7 @@ impl Recorder {
 
     /// Handles a reply. A request is only repeated if the API server was not reachable (status code 0).
     pub fn reply(&mut self, number: u64, outcome: &Outcome, now: Instant) -> Verdict {
-        // An emptied tree keeps a node, which a search would fetch from memory.
-        if self.in_flight.is_empty() {
-            return Verdict::NotMine;
-        }
-        let Some(mut sending) = self.in_flight.remove(&number) else { return Verdict::NotMine };
+        let Some(mut sending) = self.in_flight.remove(number) else { return Verdict::NotMine };
         match outcome {
             Err(status) if sending.patch && status.is_not_found() => {
                 sending.patch = false;
@@ -247,10 +240,13 @@ impl Recorder {
         loop {
             let said = self.queue.pop_front()?;
             let cause = said.cause;
-            let correlated =
-                if self.newer { self.series.correlate(said, now) } else { self.memory.correlate(said, now) };
+            let correlated = if self.newer {
+                Arc::make_mut(&mut self.series).correlate(said, now)
+            } else {
+                Arc::make_mut(&mut self.memory).correlate(said, now)
+            };
             if let Some((event, patch)) = correlated {
-                return Some(Sending { event, patch, tries: 0, cause });
+                return Some(Sending { event: Arc::new(Object::Event(*event)), patch, tries: 0, cause });
             }
         }
     }
@@ -267,9 +263,16 @@ fn unix(at: Instant) -> u64 {
 }
 
 /// Kubernetes: GenerateEventName.
-fn event_name(object: &str, stamp: u64) -> String {
-    let name = format!("{object}.{stamp:x}");
-    if name.len() <= MAX_NAME { name } else { Uid::random(u128::from(stamp) << 32).to_string() }
+fn event_name(object: &str, stamp: u64) -> Name {
+    let digits = (stamp | 1).ilog2() / 4 + 1;
+    if object.len() + 1 + digits as usize > MAX_NAME {
+        return Uid::random(u128::from(stamp) << 32).to_string().into();
+    }
+    // By hand, because every pod has five.
+    let mut name = String::with_capacity(object.len() + 17);
+    name.extend([object, "."]);
+    name.extend((0..digits).rev().filter_map(|digit| char::from_digit((stamp >> (4 * digit)) as u32 & 15, 16)));
+    name.into()
 }
 
 /// The key by which events are throttled: the object.
@@ -282,135 +285,10 @@ struct About {
     event: EventType,
 }
 
-/// The remembered events. Kubernetes: EventCorrelator.
-#[derive(Clone, Debug, Default)]
-struct Memory {
-    objects: Lookup<About, Remembered>,
-    /// Candidates for removal, the oldest last, each with the age that it had when they were sorted.
-    oldest: Vec<(u64, About)>,
-    age: u64,
-}
-
-#[derive(Clone, Debug)]
-struct Remembered {
-    age: u64,
-    bucket: TokenBucket,
-    similar: Vec<Similar>,
-    seen: Vec<Seen>,
-}
-
-/// Messages with one reason.
-#[derive(Clone, Debug)]
-struct Similar {
-    reason: Text,
-    last: Instant,
-    messages: Vec<Name>,
-}
-
-/// An event that exists in the API server.
-#[derive(Clone, Debug)]
-struct Seen {
-    reason: Text,
-    field_path: Option<Name>,
-    /// `None` for an aggregated event.
-    message: Option<Name>,
-    count: i32,
-    first: Option<Instant>,
-    name: Name,
-}
-
-impl Memory {
-    /// The event to send, and whether as a patch; `None` if it is throttled.
-    fn correlate(&mut self, said: Said, now: Instant) -> Option<(Box<EventObject>, bool)> {
-        let Said { mut event, stamp, reason, .. } = said;
-        let remembered = self.remembered(&event);
-        let mut message = Some(event.message.clone());
-        if remembered.aggregates(&reason, &event.message, now, stamp) {
-            message = None;
-            event.meta.name = event_name(&event.regarding.name, unix(now)).into();
-            event.message = format!("(combined from similar events): {}", event.message).into();
-            (event.first, event.last) = (Some(now), Some(now));
-        }
-        let patch = remembered.observe(&mut event, reason, message);
-        remembered.bucket.try_take(now).then_some((event, patch))
-    }
-
-    fn remembered(&mut self, event: &EventObject) -> &mut Remembered {
-        let regarding = &event.regarding;
-        let about = About {
-            kind: regarding.kind,
-            namespace: regarding.namespace.clone(),
-            name: regarding.name.clone(),
-            uid: regarding.uid,
-            event: event.kind,
-        };
-        self.age += 1;
-        let age = self.age;
-        if self.objects.len() >= MAX_OBJECTS && !self.objects.contains_key(&about) {
-            self.forget_oldest();
-        }
-        let fresh = || Remembered { age, bucket: TokenBucket::event_spam(), similar: Vec::new(), seen: Vec::new() };
-        let remembered = self.objects.entry(about).or_insert_with(fresh);
-        remembered.age = age;
-        remembered
-    }
-
-    /// Removes the object whose last event is the oldest.
-    fn forget_oldest(&mut self) {
-        while self.objects.len() >= MAX_OBJECTS {
-            let Some((age, about)) = self.oldest.pop() else {
-                self.oldest = self.objects.iter().map(|(about, known)| (known.age, about.clone())).collect();
-                self.oldest.sort_unstable_by_key(|(age, _)| std::cmp::Reverse(*age));
-                continue;
-            };
-            if self.objects.get(&about).is_some_and(|known| known.age == age) {
-                self.objects.swap_remove(&about);
-            }
-        }
-    }
-}
-
-impl Remembered {
-    /// Remembers a message; returns whether its reason has too many different ones. Kubernetes: EventAggregate.
-    fn aggregates(&mut self, reason: &Text, message: &Name, now: Instant, rng: u64) -> bool {
-        let place = self.similar.iter().position(|similar| similar.reason == *reason).unwrap_or_else(|| {
-            self.similar.push(Similar { reason: reason.clone(), last: now, messages: Vec::with_capacity(1) });
-            self.similar.len() - 1
-        });
-        let similar = &mut self.similar[place];
-        if now.since(similar.last) > AGGREGATE_WITHIN {
-            similar.messages.clear();
-        }
-        similar.last = now;
-        if let Err(place) = similar.messages.binary_search(message) {
-            similar.messages.insert(place, message.clone());
-        }
-        if similar.messages.len() < AGGREGATE_FROM {
-            return false;
-        }
-        // Upstream removes an arbitrary one: the first in the iteration order of a Go map.
-        let any = hash_words(&[rng]) as usize % similar.messages.len();
-        similar.messages.remove(any);
-        true
-    }
-
-    /// Counts the event; returns whether it exists already. Kubernetes: eventObserve.
-    fn observe(&mut self, event: &mut EventObject, reason: Text, message: Option<Name>) -> bool {
-        let field_path = event.regarding.field_path.clone();
-        let same = |seen: &&mut Seen| seen.reason == reason && seen.message == message && seen.field_path == field_path;
-        if let Some(seen) = self.seen.iter_mut().find(same) {
-            seen.count = seen.count.saturating_add(1);
-            event.meta.name = seen.name.clone();
-            event.first = seen.first;
-            event.count = seen.count;
-            return true;
-        }
-        if self.seen.len() >= MAX_SEEN {
-            self.seen.remove(0);
-        }
-        let (name, first) = (event.meta.name.clone(), event.first);
-        self.seen.push(Seen { reason, field_path, message, count: 1, first, name });
-        false
+impl About {
+    fn of(event: &EventObject) -> Self {
+        let ObjectReference { kind, namespace, name, uid, .. } = &event.regarding;
+        About { kind: *kind, namespace: namespace.clone(), name: name.clone(), uid: *uid, event: event.kind }
     }
 }
 
@@ -448,13 +326,7 @@ impl Series {
         }
         let regarding = &event.regarding;
         let key = SeriesKey {
-            about: About {
-                kind: regarding.kind,
-                namespace: regarding.namespace.clone(),
-                name: regarding.name.clone(),
-                uid: regarding.uid,
-                event: event.kind,
-            },
+            about: About::of(&event),
             resource_version: regarding.resource_version,
             field_path: regarding.field_path.clone(),
             reason: reason.clone(),

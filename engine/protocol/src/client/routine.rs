@@ -5,6 +5,8 @@
 //! the first request that has none. Its other effects (events, expectations, requeues) are carried out once, when they
 //! are first reached. So the state of a worker is a value: inputs and replies.
 
+use std::sync::OnceLock;
+
 use super::connection::Call;
 use crate::status::Status;
 use crate::trace::What;
@@ -94,7 +96,15 @@ pub struct Answers {
     /// In the order of the requests; `None`: no reply yet.
     slots: Vec<Option<(Instant, Outcome)>>,
     /// Slots in the order in which the replies arrived.
-    arrivals: Vec<usize>,
+    arrivals: Vec<Arrival>,
+}
+
+#[derive(Clone, Debug)]
+struct Arrival {
+    slot: usize,
+    /// The routine's effects up to and including those of this reply. Later passes skip it: a ReplicaSet would
+    /// otherwise read all replies of its 500 pods at each of them.
+    effects: OnceLock<usize>,
 }
 
 impl Answers {
@@ -109,7 +119,7 @@ impl Answers {
     pub fn arrived(&mut self, slot: usize, at: Instant, outcome: Outcome) {
         if let Some(place @ None) = self.slots.get_mut(slot) {
             *place = Some((at, outcome));
-            self.arrivals.push(slot);
+            self.arrivals.push(Arrival { slot, effects: OnceLock::new() });
         }
     }
 }
@@ -171,16 +181,26 @@ impl<'a> Routine<'a> {
             return Err(Interrupt::Waiting);
         };
         // All replies to earlier requests have arrived before these, so these start here.
-        let arrived = answers.arrivals.iter().skip(self.cursor).take(n);
-        for (at, outcome, i) in arrived.filter_map(|&slot| {
-            let (at, outcome) = answers.slots.get(slot)?.as_ref()?;
-            Some((*at, outcome, slot.checked_sub(self.cursor)?))
-        }) {
-            self.now = self.now.max(at);
+        let arrived = answers.arrivals.get(self.cursor..).unwrap_or_default();
+        let arrived = &arrived[..arrived.len().min(n)];
+        let reply = |arrival: &Arrival| answers.slots.get(arrival.slot)?.as_ref();
+        let is_done = |arrival: &Arrival| arrival.effects.get().is_some_and(|all| *all <= self.asked.carried_out);
+        let (done, new) = arrived.split_at(arrived.partition_point(is_done));
+        if let Some(last) = done.last()
+            && let (Some((at, _)), Some(effects)) = (reply(last), last.effects.get())
+        {
+            (self.now, self.asked.reached) = (self.now.max(*at), *effects);
+        }
+        for arrival in new {
+            let (Some((at, outcome)), Some(i)) = (reply(arrival), arrival.slot.checked_sub(self.cursor)) else {
+                continue;
+            };
+            self.now = self.now.max(*at);
             then(i, outcome, &mut self.asked);
+            arrival.effects.get_or_init(|| self.asked.reached);
         }
         self.cursor += n;
-        if slots.iter().any(Option::is_none) {
+        if arrived.len() < n {
             return Err(Interrupt::Waiting);
         }
         Ok(slots.iter().flatten().map(|(_, outcome)| outcome))

@@ -170,7 +170,7 @@ fn only_an_absent_server_is_asked_again() {
 fn names_of_one_instant_differ_and_fit() {
     let mut recorder = Recorder::new("x", "");
     assert_ne!(recorder.stamp(Instant::START), recorder.stamp(Instant::START));
-    assert_eq!(event_name("web", 0x1234), "web.1234");
+    assert_eq!(&*event_name("web", 0x1234), "web.1234");
     assert_eq!(event_name(&"x".repeat(250), 0x1234).len(), 36);
 }
 
@@ -216,6 +216,6 @@ fn the_object_with_the_oldest_event_is_forgotten_first() {
         count
     };
     // The last of these displaces object 0.
-    assert!((0..=MAX_OBJECTS).all(|object| count(object) == 1));
+    assert!((0..=memory::MAX_OBJECTS).all(|object| count(object) == 1));
     assert_eq!([1, 0, 1, 3, 2].map(count), [2, 1, 3, 2, 1]);
 }
