@@ -168,22 +168,29 @@ impl Cycle<'_> {
 
     fn rate(&self, cache: &Cache, prepared: &plugins::Prepared, kept: &mut Results, decision: &mut Decision) {
         let candidates: Vec<u32> = decision.feasible.iter().map(|(node, _)| *node).collect();
-        let mut ratings = Vec::with_capacity(candidates.len());
+        let (mut ratings, mut totals) = (Vec::with_capacity(candidates.len()), vec![0_i64; candidates.len()]);
         let scores = plugins::pre_score(self.pod, self.profile, cache, prepared, &candidates);
         decision.work.scored(candidates.len(), scores.len());
         for (score, weight) in scores {
             decision.failure = decision.failure.take().or_else(|| score.failure());
+            if !self.explain && matches!(score, plugins::Score::DynamicResources) {
+                continue;
+            }
             ratings.clear();
-            score.score(&cache.nodes, &candidates, kept, &mut ratings);
+            score.score_checked(&cache.nodes, &candidates, kept, &mut ratings);
             let raw = if self.explain { ratings.clone() } else { Vec::new() };
             score.normalize(&mut ratings, &candidates);
-            for ((_, total), rating) in decision.feasible.iter_mut().zip(&ratings) {
-                *total += rating * weight;
+            // Scores are at most 100. Without a check for overflow, the processor adds several at once.
+            let sums = totals.iter_mut().zip(&ratings);
+            match weight {
+                1 => sums.for_each(|(total, rating)| *total = total.wrapping_add(*rating)),
+                _ => sums.for_each(|(total, rating)| *total = total.wrapping_add(rating.wrapping_mul(weight))),
             }
             if self.explain {
                 decision.ratings.push(Rating { plugin: score.plugin(), weight, raw, normalized: ratings.clone() });
             }
         }
+        decision.feasible.iter_mut().zip(totals).for_each(|((_, total), sum)| *total = sum);
     }
 
     fn choose(&self, feasible: &[(u32, i64)], draw: &mut dyn FnMut(u64) -> u64) -> Option<u32> {
@@ -265,21 +272,13 @@ impl Decision {
 
 /// The node at the root of the heap that Go's heap.Init builds from the nodes by descending total.
 fn heap_root(feasible: &[(u32, i64)]) -> Option<u32> {
-    let mut heap = feasible.to_vec();
-    for top in (0..heap.len() / 2).rev() {
-        let mut parent = top;
-        loop {
-            let left = 2 * parent + 1;
-            let Some(total) = heap.get(left).map(|(_, total)| *total) else { break };
-            let child = left + usize::from(heap.get(left + 1).is_some_and(|(_, right)| *right > total));
-            if heap[child].1 <= heap[parent].1 {
-                break;
-            }
-            heap.swap(parent, child);
-            parent = child;
-        }
+    // Of equal nodes, a parent stays above its children, and the left child wins.
+    fn first_with(feasible: &[(u32, i64)], place: usize, best: i64) -> Option<u32> {
+        let (node, total) = feasible.get(place)?;
+        let below = |child| first_with(feasible, 2 * place + child, best);
+        if *total == best { Some(*node) } else { below(1).or_else(|| below(2)) }
     }
-    heap.first().map(|(index, _)| *index)
+    first_with(feasible, 0, feasible.iter().map(|(_, total)| *total).max()?)
 }
 
 #[cfg(test)]

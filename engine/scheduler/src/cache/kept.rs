@@ -68,6 +68,12 @@ impl Results {
         }
         known
     }
+
+    /// The scores of a node that [`Results::of`] has checked in this cycle.
+    #[inline]
+    pub(crate) fn scores(&mut self, index: u32) -> &mut [Option<u8>; 3] {
+        &mut self.nodes[index as usize].scores
+    }
 }
 
 #[cfg(test)]

@@ -163,6 +163,11 @@ impl PodSets {
         self.sets[set].counts.get(node as usize).copied().unwrap_or(0).into()
     }
 
+    /// The same for all nodes; later ones have none.
+    pub(crate) fn counts(&self, set: usize) -> &[u32] {
+        &self.sets[set].counts
+    }
+
     /// Number of pods in a set.
     pub fn pods(&self, set: usize) -> u64 {
         self.sets[set].pods

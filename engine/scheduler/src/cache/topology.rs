@@ -41,6 +41,11 @@ impl Topology {
         self.of_node.get(node as usize).copied().unwrap_or(NO_DOMAIN)
     }
 
+    /// The domain of each node, by its index; later nodes are in none.
+    pub(crate) fn of_nodes(&self) -> &[u32] {
+        &self.of_node
+    }
+
     /// Upper bound of the domains' numbers.
     pub fn domains(&self) -> usize {
         self.sizes.len()

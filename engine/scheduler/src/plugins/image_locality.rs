@@ -36,7 +36,21 @@ impl<'a> ImageLocality<'a> {
     /// The sum of the scores of the images that the node has, scaled between the bounds.
     pub fn score(&self, node: u32) -> i64 {
         let there = self.images.iter().filter(|(image, _)| image.is_on(node));
-        let worth = there.fold(0, |sum: i64, (_, worth)| sum.saturating_add(*worth));
+        self.scaled(there.fold(0, |sum: i64, (_, worth)| sum.saturating_add(*worth)))
+    }
+
+    pub(super) fn score_all(&self, nodes: &[u32], scores: &mut Vec<i64>) {
+        match self.images[..] {
+            [] => scores.resize(scores.len() + nodes.len(), 0),
+            [(image, worth)] => {
+                let there = self.scaled(worth);
+                scores.extend(nodes.iter().map(|node| if image.is_on(*node) { there } else { 0 }));
+            }
+            _ => scores.extend(nodes.iter().map(|node| self.score(*node))),
+        }
+    }
+
+    fn scaled(&self, worth: i64) -> i64 {
         let max = MAX_PER_CONTAINER * self.containers;
         // Without containers the bounds leave no range to scale to.
         if max <= MIN { 0 } else { MAX_SCORE * (worth.clamp(MIN, max) - MIN) / (max - MIN) }

@@ -293,27 +293,38 @@ impl Score<'_> {
 
     /// Appends the nodes' scores on the plugin's own scale.
     pub fn score(&self, nodes: &Nodes, feasible: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
-        let feasible = feasible.iter().copied();
+        for node in feasible {
+            kept.of(nodes, *node);
+        }
+        self.score_checked(nodes, feasible, kept, scores);
+    }
+
+    /// The same for nodes whose kept results this cycle has checked.
+    pub(crate) fn score_checked(&self, nodes: &Nodes, all: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
+        let feasible = all.iter().copied();
         let place = match self {
             Score::TaintToleration(_) => 0,
             Score::NodeResourcesFit(_) => 1,
             Score::NodeResourcesBalancedAllocation(_) => 2,
             // A loop for each of those that nearly all pods have.
-            Score::PodTopologySpread(plugin) => return scores.extend(feasible.map(|node| plugin.score(node))),
-            Score::ImageLocality(plugin) => return scores.extend(feasible.map(|node| plugin.score(node))),
+            Score::PodTopologySpread(plugin) => return plugin.score_all(all, scores),
+            Score::ImageLocality(plugin) => return plugin.score_all(all, scores),
             Score::DynamicResources => return scores.extend(feasible.map(|_| 0)),
             _ => return scores.extend(feasible.map(|node| self.of_node(nodes, node))),
         };
-        scores.extend(feasible.map(|node| {
-            let known = &mut kept.of(nodes, node).scores[place];
-            known.map(i64::from).unwrap_or_else(|| {
+        let start = scores.len();
+        scores.resize(start + all.len(), 0);
+        for (score, node) in scores[start..].iter_mut().zip(feasible) {
+            let known = &mut kept.scores(node)[place];
+            *score = known.map(i64::from).unwrap_or_else(|| {
                 let score = self.of_node(nodes, node);
                 *known = u8::try_from(score).ok();
                 score
-            })
-        }));
+            });
+        }
     }
 
+    #[inline(never)]
     fn of_node(&self, nodes: &Nodes, node: u32) -> i64 {
         let Some(candidate) = Candidate::of(nodes, node) else { return 0 };
         match self {
@@ -348,9 +359,13 @@ impl Score<'_> {
 
 /// Scales the scores so that the highest becomes 100. `reverse` inverts them. Kubernetes: DefaultNormalizeScore.
 fn normalize(scores: &mut [i64], reverse: bool) {
-    let highest = scores.iter().copied().max().unwrap_or(0);
+    let all_zero = scores.iter().fold(0, |bits, score| bits | score) == 0;
+    let highest = if all_zero { 0 } else { scores.iter().copied().max().unwrap_or(0) };
+    if highest == 0 {
+        return scores.fill(if reverse { MAX_SCORE } else { 0 });
+    }
     for score in scores {
-        let scaled = if highest == 0 { 0 } else { MAX_SCORE * *score / highest };
+        let scaled = MAX_SCORE * *score / highest;
         *score = if reverse { MAX_SCORE - scaled } else { scaled };
     }
 }

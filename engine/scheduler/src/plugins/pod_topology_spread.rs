@@ -115,6 +115,11 @@ impl Constraint {
     fn pods(&self, cache: &Cache, node: u32) -> i64 {
         self.set.map_or(0, |set| cache.sets.count(set, node))
     }
+
+    /// Its pods by the index of the node; later nodes have none.
+    fn on_nodes<'a>(&self, cache: &'a Cache) -> &'a [u32] {
+        self.set.map_or(&[], |set| cache.sets.counts(set))
+    }
 }
 
 impl<'a> PodTopologySpread<'a> {
@@ -237,10 +242,12 @@ impl<'a> SpreadScore<'a> {
     /// Registers the domains of the feasible nodes. The more domains there are, the higher is the weight of a pod.
     fn weigh(&mut self, feasible: &[u32]) {
         let mut nodes = feasible.to_vec();
-        nodes.retain(|node| !self.ignores(*node));
+        if self.strict {
+            nodes.retain(|node| !self.ignores(*node));
+        }
         for part in &mut self.parts {
             let (mut size, mut outside) = (0, false);
-            for node in nodes.iter().filter(|_| !part.constraint.per_node) {
+            for node in if part.constraint.per_node { &[][..] } else { &nodes } {
                 match part.topology.domain(*node) {
                     NO_DOMAIN => outside = true,
                     domain if part.counts[domain as usize] == ABSENT => {
@@ -265,13 +272,15 @@ impl<'a> SpreadScore<'a> {
             let all = !constraint.of.honor_taints && pod.terms().required_nodes.is_none();
             let counts_node =
                 |node| Candidate::of(nodes, node).is_some_and(|node| constraint.counts_node(pod.terms(), node));
-            for &node in if counts.is_empty() { &[] } else { nodes.order() } {
-                if let Some(count) = counts.get_mut(topology.domain(node) as usize)
+            let on_nodes = if counts.is_empty() { &[] } else { constraint.on_nodes(self.cache) };
+            // A node that is gone is in no domain.
+            for ((node, pods), domain) in (0..).zip(on_nodes).zip(topology.of_nodes()) {
+                if let Some(count) = counts.get_mut(*domain as usize)
                     && *count != ABSENT
                     && !self.ignores(node)
                     && (all || counts_node(node))
                 {
-                    *count += constraint.pods(self.cache, node);
+                    *count += i64::from(*pods);
                 }
             }
             self.parts[place].counts = counts;
@@ -279,46 +288,60 @@ impl<'a> SpreadScore<'a> {
     }
 
     /// Whether the node isn't scored because it lacks a topology label.
+    #[inline]
     fn ignores(&self, node: u32) -> bool {
         self.strict && self.parts.iter().any(|part| part.topology.domain(node) == NO_DOMAIN)
     }
 
     /// The weighted number of pods in the node's domains. Lower is better.
-    #[inline]
     pub fn score(&self, node: u32) -> i64 {
-        if self.ignores(node) {
-            return 0;
-        }
-        let mut score = 0.0;
+        let mut scores = Vec::new();
+        self.score_all(&[node], &mut scores);
+        scores[0]
+    }
+
+    /// Appends the scores of nodes. A loop for each constraint takes a third of the time of one for each node.
+    pub(super) fn score_all(&self, nodes: &[u32], scores: &mut Vec<i64>) {
+        let mut sums = vec![0.0; nodes.len()];
         for part in &self.parts {
-            let domain = part.topology.domain(node);
-            if domain == NO_DOMAIN {
-                continue;
+            let (on_nodes, skew) = (part.constraint.on_nodes(self.cache), (part.constraint.of.max_skew - 1) as f64);
+            for (sum, node) in sums.iter_mut().zip(nodes) {
+                let domain = part.topology.domain(*node);
+                if domain == NO_DOMAIN {
+                    continue;
+                }
+                let pods = match part.counts.get(domain as usize) {
+                    Some(count) => (*count).max(0),
+                    None => on_nodes.get(*node as usize).map_or(0, |pods| i64::from(*pods)),
+                };
+                *sum += pods as f64 * part.weight + skew;
             }
-            let pods = match part.counts.get(domain as usize) {
-                Some(count) => (*count).max(0),
-                None => part.constraint.pods(self.cache, node),
-            };
-            score += pods as f64 * part.weight + (part.constraint.of.max_skew - 1) as f64;
         }
-        // As `round`, which is a call on most processors.
-        let whole = score as i64;
-        whole.saturating_add(((score - whole as f64) * 2.0) as i64)
+        // Most nodes have the sum of the one before.
+        let mut last = (0.0, 0);
+        scores.extend(sums.into_iter().zip(nodes).map(|(sum, node)| {
+            if sum != last.0 {
+                // As `round`, which is a call on most processors.
+                let whole = sum as i64;
+                last = (sum, whole.saturating_add(((sum - whole as f64) * 2.0) as i64));
+            }
+            if self.ignores(*node) { 0 } else { last.1 }
+        }));
     }
 
     /// Inverts the scores, so that the domain with the fewest pods gets the highest.
     pub fn normalize(&self, scores: &mut [i64], feasible: &[u32]) {
-        let rated = |place: usize| feasible.get(place).is_some_and(|node| !self.ignores(*node));
-        let (mut lowest, mut highest) = (i64::MAX, 0);
-        for (_, score) in scores.iter().enumerate().filter(|(place, _)| rated(*place)) {
-            lowest = lowest.min(*score);
-            highest = highest.max(*score);
-        }
-        for (place, score) in scores.iter_mut().enumerate() {
-            *score = match (rated(place), highest) {
-                (false, _) => 0,
-                (true, 0) => MAX_SCORE,
-                (true, _) => MAX_SCORE * (highest + lowest - *score) / highest,
+        let rated = scores.iter().zip(feasible).filter(|(_, node)| !self.ignores(**node));
+        let (lowest, highest) =
+            rated.fold((i64::MAX, 0), |(low, high), (score, _)| (low.min(*score), high.max(*score)));
+        // Most nodes have the score of the one before, and a division is slow.
+        let mut last = None;
+        for (score, node) in scores.iter_mut().zip(feasible) {
+            *score = match last {
+                _ if self.ignores(*node) => 0,
+                _ if highest == 0 => MAX_SCORE,
+                Some((raw, normalized)) if raw == *score => normalized,
+                _ => last.insert((*score, MAX_SCORE * (highest + lowest - *score) / highest)).1,
             };
         }
     }
