@@ -1,15 +1,20 @@
 //! Measures how the cost of commands grows: for ten times the objects, the work may be about ten times as much.
 //!
 //! Work is measured in allocations, which are the same on every machine. Each command runs in a fork of a prepared
-//! cluster, so that only the command itself and the cluster's reaction count.
+//! cluster, so that only the command itself and the cluster's reaction count. Also here: the means that save work.
+
+use std::sync::Arc;
 
 use allocation_counter::{AllocationInfo, measure};
 use serde_json::{Value, json};
 use wavetank::script::{Options, Script, Unwatched};
 use wavetank::session::{Exit, Overrides, Session};
+use wavetank_engine::objects::{Key, Kind, Object};
 
 /// Accepted growth for ten times the objects: trees become a little deeper, tables a little wider.
 const GROWTH: u64 = 13;
+/// [ns]
+const SECOND: u64 = 1_000_000_000;
 
 /// Runs a command until it ends.
 fn kubectl(session: &mut Session, line: &str, stdin: Option<String>) -> Exit {
@@ -132,6 +137,26 @@ fn commands_on_many_pods_cost_as_much_as_there_are() {
 }
 
 #[test]
+fn running_until_a_time_gives_the_same_as_single_steps() {
+    let [mut at_once, mut in_steps] = [(); 2].map(|()| {
+        let mut session = cluster(3);
+        for line in ["create deployment web --image=nginx --replicas=9", "get pods --watch", "delete pods --all"] {
+            session.start_kubectl(line.split(' ').map(str::to_owned).collect(), None);
+        }
+        session
+    });
+    at_once.run_until(60 * SECOND);
+    while in_steps.next_at().is_some_and(|at| at <= 60 * SECOND) {
+        in_steps.step();
+    }
+    in_steps.run_until(60 * SECOND);
+    let printed = |session: &mut Session| Vec::from_iter(session.take_output().into_iter().map(|it| (it.at, it.text)));
+    let lines = printed(&mut at_once);
+    assert!(lines.len() > 20, "{lines:?}");
+    assert_eq!((at_once.statistics(), lines), (in_steps.statistics(), printed(&mut in_steps)));
+}
+
+#[test]
 fn a_service_adds_little_to_the_start_of_its_pods() {
     let start = |has_service: bool| {
         let mut session = cluster(10);
@@ -146,6 +171,43 @@ fn a_service_adds_little_to_the_start_of_its_pods() {
     let (without, with) = (start(false), start(true));
     assert!(with.count_total < without.count_total * 2, "{with:?} against {without:?}");
     assert!(with.bytes_max < without.bytes_max * 2, "{with:?} against {without:?}");
+}
+
+#[test]
+fn pods_of_a_manifest_share_equal_specs_and_keep_different_ones() {
+    let mut session = cluster(1);
+    let pod = |(name, value): (&str, &str)| {
+        let container = json!({"name": "c", "image": "nginx", "env": [{"name": "A", "value": value}]});
+        json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {"containers": [container]}})
+    };
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": ([("a", "1"), ("b", "1"), ("c", "2")].map(pod))});
+    assert_eq!(kubectl(&mut session, "apply -f -", Some(list.to_string())).code, 0);
+    let spec =
+        |name| session.world().object(Kind::Pod, &Key::new("default", name)).unwrap().as_pod().unwrap().spec.clone();
+    assert!(Arc::ptr_eq(&spec("a"), &spec("b")));
+    assert_eq!(kubectl(&mut session, "set image pod/a c=redis", None).code, 0);
+    let shown = "get pods -o jsonpath={.items[*].spec.containers[0].image}{.items[*].spec.containers[0].env[0].value}";
+    assert_eq!(kubectl(&mut session, shown, None).stdout, "redis nginx nginx1 1 2");
+}
+
+#[test]
+fn the_history_of_a_lease_takes_less_memory_than_its_versions() {
+    let mut session =
+        Session::create(&json!({"nodes": 300, "etcd": 3, "trace": "fingerprint"}), &Overrides::default()).unwrap();
+    // By then the API server's window is full; the first compaction removes nothing.
+    session.run_until(240 * SECOND);
+    let before = session.object_version();
+    let kept = measure(|| session.run_until(480 * SECOND)).bytes_current as u64;
+    let each = kept / (session.object_version() - before);
+    assert!(each < size_of::<Object>() as u64, "{each} bytes for each renewal");
+}
+
+#[test]
+fn a_fork_shares_most_of_the_memory() {
+    let mut kept = Vec::new();
+    let whole = measure(|| kept.push(pods(1_000))).bytes_current;
+    let fork = measure(|| kept.push(kept[0].clone())).bytes_current;
+    assert!(fork < whole / 4, "{fork} of {whole} bytes");
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn compact_node(out: &mut String, value: &Value) {
                 if i > 0 {
                     out.push(',');
                 }
-                out.push_str(&json_text(key));
+                push_json_text(out, key);
                 out.push(':');
                 compact_node(out, value);
             }
@@ -62,7 +62,7 @@ fn compact_node(out: &mut String, value: &Value) {
             }
             out.push(']');
         }
-        Value::String(text) => out.push_str(&json_text(text)),
+        Value::String(text) => push_json_text(out, text),
         other => out.push_str(&other.to_string()),
     }
 }
@@ -71,6 +71,13 @@ fn compact_node(out: &mut String, value: &Value) {
 fn json_text(text: &str) -> String {
     let quoted = Value::String(text.into()).to_string();
     quoted.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
+}
+
+fn push_json_text(out: &mut String, text: &str) {
+    match text.bytes().all(|byte| byte >= b' ' && !matches!(byte, b'"' | b'\\' | b'<' | b'>' | b'&')) {
+        true => out.extend(["\"", text, "\""]),
+        false => out.push_str(&json_text(text)),
+    }
 }
 
 fn json_node(out: &mut String, value: &Value, depth: usize) {

@@ -9,9 +9,9 @@ pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-config
 
 /// The object with its own manifest in the last-applied annotation.
 pub(crate) fn with_last_applied(object: &Value) -> Value {
-    let bare = without_last_applied(object);
-    let mut annotated = bare.clone();
-    annotated["metadata"]["annotations"][LAST_APPLIED] = Value::String(yaml_out::compact(&bare) + "\n");
+    let mut annotated = without_last_applied(object);
+    let bare = yaml_out::compact(&annotated) + "\n";
+    annotated["metadata"]["annotations"][LAST_APPLIED] = Value::String(bare);
     annotated
 }
 

@@ -59,11 +59,12 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message("no objects passed to apply").into());
     }
     let mut applied = Vec::new();
-    for info in &mut found.infos {
+    // Each manifest is dropped when it is done: thousands take as much memory as the cluster.
+    for mut info in found.infos {
         record::note(args, &mut info.object);
         let outcome = match args.bool("server-side") {
-            true => attempt(apply_on_server(session, args, info, dry_run))?,
-            false => attempt(apply_one(session, args, info, dry_run))?,
+            true => attempt(apply_on_server(session, args, &info, dry_run))?,
+            false => attempt(apply_one(session, args, &info, dry_run))?,
         };
         match outcome {
             Ok((object, outcome)) => {
@@ -71,7 +72,7 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
                 if matches!(format, None | Some(Format::Name)) || !args.has("output") {
                     writing::print_result(session, args, &info.resource, &object, outcome, dry_run)?;
                 }
-                applied.push(object);
+                applied.extend((args.has("output") || args.bool("prune")).then_some(object));
             }
             Err(failure) => found.failures.push(failure),
         }

@@ -66,11 +66,11 @@ pub(super) fn pass_until(
     let mut tested = borrow(call.host).session()?.object_version();
     let mut next_second = borrow(call.host).now().saturating_add(SECOND);
     while !holds {
-        let (printed, now) = one_instant(call, deadline.min(next_second))?;
+        let (printed, now) = one_instant(call, deadline.min(next_second), test)?;
         let ran = act_and_check(call)?;
         let version = borrow(call.host).session()?.object_version();
         let due = match test {
-            Test::Always => true,
+            Test::Always | Test::OnOutput => true,
             Test::OnChange => printed || ran || version != tested || now >= next_second || now >= deadline,
             Test::OnRead => has_changed(call, watched.as_mut())? || ran,
         };
@@ -109,16 +109,20 @@ fn has_changed(call: &Call<'_>, watched: Option<&mut Watch>) -> Fallible<bool> {
     Ok(watched.is_none_or(|watched| watched.changed(session)))
 }
 
-/// Handles the events of the next instant, at most up to `limit`; returns whether something was printed, and the time.
-fn one_instant(call: &Call<'_>, limit: Nanos) -> Fallible<(bool, Nanos)> {
+/// Handles the events of the next instant that matters to the test, up to `limit`. Returns whether something was
+/// printed, and the time.
+fn one_instant(call: &Call<'_>, limit: Nanos, test: Test) -> Fallible<(bool, Nanos)> {
     let mut host = borrow(call.host);
     let next = host.schedule.first_key_value().map_or(Nanos::MAX, |((at, _), _)| *at);
     let limit = limit.min(next).min(host.options.until).min(host.standing.next());
+    let skips = test == Test::OnOutput && host.standing.is_empty();
     let Host { session, options, .. } = &mut *host;
     let session = session.as_mut().ok_or_else(no_cluster)?;
     match session.next_at() {
         Some(at) if at <= limit => {
-            while session.next_at() == Some(at) && options.interrupt.signal().is_none() && session.step() {}
+            let interrupted = || options.interrupt.signal().is_some();
+            let at = if skips && session.run_cluster(limit, &interrupted) { session.now() } else { at };
+            while session.next_at() == Some(at) && !interrupted() && session.step() {}
         }
         _ => session.run_until(limit.max(session.now())),
     }
@@ -211,7 +215,7 @@ fn strike(call: &Call<'_>, fault: &ChaosFault, handle: FaultHandle) -> Fallible<
 
 /// Lets virtual time pass until a process ends, at most until `deadline`; `None` if it is still running.
 pub(super) fn pass_until_exit(call: &Call<'_>, process: ProcessId, deadline: Nanos) -> Fallible<Option<Exit>> {
-    pass_until(call, deadline, Test::Always, &mut || Ok(poll(call, process)?.is_some()))?;
+    pass_until(call, deadline, Test::OnOutput, &mut || Ok(poll(call, process)?.is_some()))?;
     let exit = poll(call, process)?;
     if exit.is_some() {
         borrow(call.host).flush(process)?;

@@ -188,7 +188,8 @@ fn measure(workload: &Workload) -> Result<Value, String> {
     let script = Script { name: workload.name.into(), folder: PathBuf::new(), text: workload.script.into() };
     let options = Options { until: HORIZON, ..Options::default() };
     let time = clock();
-    let run = run(&script, &options, Box::new(Unwatched));
+    // The process ends next, which frees the cluster faster.
+    let run = std::mem::ManuallyDrop::new(run(&script, &options, Box::new(Unwatched)));
     let seconds = time().as_secs_f64();
     if let Some(report) = run.reports.first() {
         return Err(report.render(false));

@@ -206,7 +206,9 @@ impl Cluster {
 
     /// Starts the cluster, for each of the seeds. `files` are those that questions will read.
     pub fn start(&self, seeds: &[u64], files: &[PathBuf]) -> Result<Vec<Fork>, AnswerError> {
-        let (folder, spec, files) = self.located(files)?;
+        let (folder, mut spec, files) = self.located(files)?;
+        // No answer reads the trace, which takes a tenth of the time.
+        spec["trace"] = "fingerprint".into();
         let (scheduler, saved_cluster) = (self.scheduler.clone(), Some(self.saved.clone()));
         let overrides = Overrides { scheduler, folder, saved_cluster, ..Overrides::default() };
         let started = |seed: &u64| {

@@ -15,6 +15,8 @@ use crate::reading::vacuous::ListName;
 pub(crate) enum Test {
     /// After every instant: cheap tests.
     Always,
+    /// After every instant in which the cluster has had output, or a program has run.
+    OnOutput,
     /// When an object changed, something was printed or a closure ran, and once a virtual second.
     OnChange,
     /// When an object changed that the condition has read, or one was created or deleted in a list that it has read, or

@@ -54,6 +54,13 @@ pub(super) struct Callers {
     http: Option<Box<http::Http>>,
 }
 
+impl Callers {
+    /// Whether no answer waits to be handled.
+    pub(super) fn is_idle(&self) -> bool {
+        self.http.as_ref().is_none_or(|http| http.arrived.is_empty())
+    }
+}
+
 #[derive(Clone)]
 enum Sent {
     Answer(Box<Answer>),

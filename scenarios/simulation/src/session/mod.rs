@@ -36,6 +36,7 @@ mod start;
 pub mod states;
 #[cfg(test)]
 mod states_tests;
+mod stepping;
 mod steps;
 pub mod stored;
 mod suspended;
@@ -65,7 +66,7 @@ use wavetank_engine::world::Mail;
 use wavetank_reports::player::history::History;
 
 pub use self::callers::CallId;
-use self::callers::{CALLERS, Callers};
+use self::callers::Callers;
 use self::dial::Job;
 pub use self::endings::Started;
 pub use self::etcd::Signal;
@@ -239,102 +240,6 @@ impl Session {
         self.zero
     }
 
-    /// Handles all events up to and including `at`.
-    pub fn run_until(&mut self, at: Nanos) {
-        self.run_unless(at, false, &|| false);
-    }
-
-    /// Handles the events up to and including `at`, but stops after the first instant in which etcd is written to.
-    pub fn run_until_change(&mut self, at: Nanos) {
-        self.run_unless(at, true, &|| false);
-    }
-
-    /// [`Session::run_until`], or with `to_change` [`Session::run_until_change`], for a run that Ctrl-C may end: it
-    /// stops before any event, also within an instant, once `interrupted` says so.
-    pub fn run_unless(&mut self, at: Nanos, to_change: bool, interrupted: &dyn Fn() -> bool) {
-        let version = to_change.then(|| self.object_version());
-        while let Some(next) = self.next_at().filter(|next| *next <= at) {
-            if interrupted() {
-                return;
-            }
-            self.step();
-            if version.is_some_and(|version| self.object_version() != version) {
-                while self.next_at() == Some(next) && !interrupted() && self.step() {}
-                return;
-            }
-        }
-        let at = self.zero + Duration::from_nanos(at);
-        self.sample_until(at);
-        self.world.run_until(at);
-    }
-
-    /// Handles the next event of the world or of a process; false if there is none.
-    pub fn step(&mut self) -> bool {
-        self.keep_trace();
-        if let Some((at, load)) = self.next_write()
-            && self.world.next_at().is_none_or(|next| at < next)
-            && self.timers.first().is_none_or(|(timer, ..)| at < *timer)
-        {
-            self.sample_until(at);
-            self.world.run_until(at);
-            self.write(load);
-            return true;
-        }
-        let timer = self.timers.first().copied();
-        if let Some(at) = self.workstation_at()
-            && self.world.next_at().is_none_or(|next| at < next)
-            && timer.is_none_or(|(timer, ..)| at <= timer)
-        {
-            self.sample_until(at);
-            self.world.run_until(at);
-            self.run_workstation();
-            return true;
-        }
-        match (timer, self.world.next_at()) {
-            (Some((at, process, wake)), next) if next.is_none_or(|next| at < next) => {
-                self.sample_until(at);
-                self.timers.pop_first();
-                self.world.run_until(at);
-                match process {
-                    CALLERS => self.wake_caller(wake),
-                    _ => self.wake(process, Wake::Timer(wake)),
-                }
-                self.serve_http();
-                true
-            }
-            (_, None) => false,
-            (_, Some(next)) => {
-                self.sample_until(next);
-                self.world.step();
-                self.follower.look(&self.world, self.zero);
-                if let Some(recorder) = &mut self.recorder {
-                    recorder.look(&self.world);
-                }
-                if let Some(states) = &mut self.states {
-                    states.look(&self.world);
-                }
-                while let Some(mail) = self.world.receive() {
-                    self.deliver(mail);
-                }
-                self.deliver_from_etcd();
-                self.serve_containers();
-                self.take_network_replies();
-                self.serve_http();
-                true
-            }
-        }
-    }
-
-    /// Takes the samples that are due before `at`; nothing happens until then.
-    fn sample_until(&mut self, at: Instant) {
-        if self.sampler.is_due(at) {
-            self.sampler.advance(&self.world, at);
-        }
-        if let Some(states) = &mut self.states {
-            states.advance(&self.world, at);
-        }
-    }
-
     /// The workloads as observed since the first fault.
     pub fn follower(&self) -> &follower::Follower {
         &self.follower
@@ -373,15 +278,6 @@ impl Session {
     /// The samples of the last `window`, as one.
     pub fn recent(&self, window: Nanos) -> sampler::Sample {
         self.sampler.recent(&self.world, window)
-    }
-
-    /// Time of the next event.
-    pub fn next_at(&mut self) -> Option<Nanos> {
-        let timer = self.timers.first().map(|(at, _, _)| *at);
-        let write = self.next_write().map(|(at, _)| at);
-        let earlier = |one: Option<Instant>, other| one.min(other).or(one).or(other);
-        let next = earlier(earlier(timer, write), earlier(self.workstation_at(), self.world.next_at()))?;
-        Some(next.since(self.zero).as_nanos())
     }
 
     /// Adds a file to those of the run.

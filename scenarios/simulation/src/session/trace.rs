@@ -22,15 +22,20 @@ const PIECE: usize = 64 << 10;
 
 impl Session {
     /// Moves older records out of the world, if there are enough of them.
+    #[inline(always)]
     pub(super) fn keep_trace(&mut self) {
         if self.world.trace().records().len() >= 2 * BATCH {
-            let oldest = &self.world.trace().records()[..BATCH];
-            if let Some(states) = &mut self.states {
-                states.take(oldest, &self.world);
-            }
-            self.recording.add(oldest);
-            drop(self.world.drain_trace(BATCH));
+            self.record_batch();
         }
+    }
+
+    fn record_batch(&mut self) {
+        let oldest = &self.world.trace().records()[..BATCH];
+        if let Some(states) = &mut self.states {
+            states.take(oldest, &self.world);
+        }
+        self.recording.add(oldest);
+        drop(self.world.drain_trace(BATCH));
     }
 
     /// Passes the wanted records since the script's time zero to `take`, in order. It reads them from the recording,

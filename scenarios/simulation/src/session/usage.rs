@@ -39,8 +39,10 @@ impl Usage {
         }
         let (mut pods, mut declaring) = (world.kubelets().len() as u64, 0);
         for (node, kubelet) in world.kubelets().iter().enumerate() {
-            let mut sum = 0_i64;
-            for (pod, bytes) in kubelet.memory_by_pod(zero + Duration::from_nanos(at)) {
+            let (mut sum, now) = (0_i64, zero + Duration::from_nanos(at));
+            let without = kubelet.pods_without_memory();
+            pods += without.unwrap_or(0) as u64;
+            for (pod, bytes) in without.is_none().then(|| kubelet.memory_by_pod(now)).into_iter().flatten() {
                 pods += 1;
                 let Some(bytes) = bytes else { continue };
                 (declaring, sum) = (declaring + 1, sum.saturating_add(bytes));
