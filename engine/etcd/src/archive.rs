@@ -1,9 +1,9 @@
 //! The older part of a store's history, in little memory.
 //!
-//! Until a compaction, etcd keeps five to ten minutes of versions that hardly anything reads; most are Leases that differ
-//! in one time. The archive has a line for each change with the version that it replaced, if possible only as its
-//! [difference](Value::difference). Events are made from the lines when they are read, from the newest back. Parts never
-//! change, so forks and snapshots share them.
+//! Until a compaction, etcd keeps five to ten minutes of versions that hardly anything reads; most are Leases that
+//! differ in one time. The archive has a line for each change with the version that it replaced, if possible only as
+//! its [difference](Value::difference). Events are made from the lines when they are read, from the newest back. Parts
+//! never change, so forks and snapshots share them.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
@@ -12,6 +12,7 @@ use kernel::Lookup;
 
 use super::database::Record;
 use super::index::{Version, record_size};
+use super::key_value::{Change, Line, Lines};
 use super::keys::Keys;
 use super::request::{Key, KeyEvent, KeyValue, Value};
 
@@ -30,35 +31,6 @@ struct Part<V> {
     lines: Lines<V>,
     /// One for each line, once they were read.
     events: OnceLock<Vec<KeyEvent<V>>>,
-}
-
-pub(super) type Lines<V> = Arc<[Line<V>]>;
-
-#[derive(Clone, Debug)]
-pub(super) struct Line<V> {
-    key: Key,
-    revision: u64,
-    sub_revision: u32,
-    /// That of the replaced version.
-    old_sub_revision: u32,
-    change: Change<V>,
-}
-
-#[derive(Clone, Debug)]
-enum Change<V> {
-    Created,
-    Replaced(Arc<KeyValue<V>>),
-    Deleted(Arc<KeyValue<V>>),
-    /// The replaced version follows from the new one.
-    Changed {
-        difference: u64,
-        /// Its age. [revisions]
-        age: u32,
-        /// Size of its value. [bytes]
-        size: u16,
-        /// Size of its record besides key and value. [bytes]
-        frame: u8,
-    },
 }
 
 impl<V> Default for Archive<V> {
@@ -134,8 +106,8 @@ impl<V: Value> Archive<V> {
         })
     }
 
-    /// Removes the history before a revision, up to which it must have all changes. Returns the size of the removed keys
-    /// and values, and their records in the order of their revisions, in which etcd deletes them.
+    /// Removes the history before a revision, up to which it must have all changes. Returns the size of the removed
+    /// keys and values, and their records in the order of their revisions, in which etcd deletes them.
     pub(super) fn compact(&mut self, revision: u64) -> (u64, Vec<Record>) {
         let (mut records, mut size) = (Vec::new(), 0);
         let lines = self.parts.iter().flat_map(|part| &*part.lines);

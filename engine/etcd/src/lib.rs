@@ -25,6 +25,7 @@ mod hash;
 pub mod identity;
 pub mod image;
 pub mod index;
+mod key_value;
 mod keys;
 pub mod lease;
 mod lifecycle;

@@ -4,22 +4,12 @@
 //! authentication; keys are text (Kubernetes uses no others).
 
 use std::cmp::Ordering;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
+pub use super::key_value::{Key, KeyValue, LeaseId, SharedWrite};
 use super::members::{AlarmRequest, MemberChange};
 use kernel::Payload;
 use kernel::out::RecordId;
-
-/// A shared key.
-pub type Key = Arc<str>;
-
-/// A lease id; etcdctl prints it in hexadecimal.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
-pub struct LeaseId(pub i64);
-
-impl LeaseId {
-    pub const NONE: LeaseId = LeaseId(0);
-}
 
 /// The value of a key; etcd treats it as bytes.
 pub trait Value: Clone {
@@ -103,21 +93,6 @@ impl KeyRange {
             KeyRange::From(_) => true,
         }
     }
-}
-
-/// A key with its value at some revision. Revisions are main revisions: Kubernetes' resourceVersion is `mod_revision`.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct KeyValue<V> {
-    pub key: Key,
-    /// Revision of the creation.
-    pub create_revision: u64,
-    /// Revision of the last put.
-    pub mod_revision: u64,
-    /// Number of puts since the creation.
-    pub version: u64,
-    /// The attached lease; 0 is none.
-    pub lease: LeaseId,
-    pub value: V,
 }
 
 /// A change of one key, as sent to watches.
@@ -472,21 +447,6 @@ pub struct Command<V> {
     pub cause: RecordId,
     pub proposal: Proposal<V>,
     pub(super) stored: SharedWrite<V>,
-}
-
-/// What the first member has made of a write. The others take it instead of keeping their own.
-#[derive(Clone, Debug)]
-pub struct SharedWrite<V> {
-    pub(super) value: OnceLock<Arc<KeyValue<V>>>,
-    /// The time to apply a write beside the log, which is far less than that of its fsync.
-    pub(super) applying: OnceLock<kernel::Duration>,
-    pub(super) archived: OnceLock<super::archive::Lines<V>>,
-}
-
-impl<V> Default for SharedWrite<V> {
-    fn default() -> Self {
-        SharedWrite { value: OnceLock::new(), applying: OnceLock::new(), archived: OnceLock::new() }
-    }
 }
 
 impl<V: PartialEq> PartialEq for Command<V> {

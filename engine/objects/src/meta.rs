@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use super::labels::Labels;
 use super::managed_fields::Managers;
-use super::pod::same;
 use super::remainder::{Difference, Part, Remainder};
 use super::text::common;
 use kernel::Instant;
@@ -215,6 +214,12 @@ impl ObjectMeta {
         Arc::make_mut(&mut self.annotations).insert(key.into(), value.into());
         true
     }
+}
+
+/// Equality with a shortcut for the same allocation.
+#[inline]
+pub fn same<T: PartialEq + ?Sized>(a: &Arc<T>, b: &Arc<T>) -> bool {
+    Arc::ptr_eq(a, b) || a == b
 }
 
 /// Namespace and name: the key in work queues and caches.

@@ -13,6 +13,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 
 use super::condition::{self, Condition};
 use super::labels::Labels;
+pub use super::meta::same;
 use super::meta::{Name, ObjectMeta};
 use super::pod_terms::PodTerms;
 use super::text::Text;
@@ -94,12 +95,6 @@ impl PodTemplate {
         let given = self.other_meta.iter().flat_map(|meta| meta.finalizers.iter().flatten());
         given.map(|name| Name::from(name.as_str())).collect()
     }
-}
-
-/// Equality with a shortcut for the same allocation.
-#[inline]
-pub fn same<T: PartialEq + ?Sized>(a: &Arc<T>, b: &Arc<T>) -> bool {
-    Arc::ptr_eq(a, b) || a == b
 }
 
 #[derive(Clone, PartialEq, Debug)]

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 
 use super::condition::Condition;
-use super::meta::{Name, ObjectMeta};
-use super::pod::same;
+use super::meta::{Name, ObjectMeta, same};
 use kernel::Instant;
 
 #[derive(Clone, PartialEq, Debug)]

@@ -1,6 +1,7 @@
 //! What a recorder of the older generation remembers of the events of each object. Kubernetes: EventCorrelator.
 //!
-//! A kubelet remembers every pod that it has run, so an object takes little room: events with the same words share them.
+//! A kubelet remembers every pod that it has run, so an object takes little room: events with the same words share
+//! them.
 
 use std::sync::Arc;
 
