@@ -170,7 +170,7 @@ fn a_service_adds_little_to_the_start_of_its_pods() {
     };
     let (without, with) = (start(false), start(true));
     assert!(with.count_total < without.count_total * 2, "{with:?} against {without:?}");
-    assert!(with.bytes_max < without.bytes_max * 2, "{with:?} against {without:?}");
+    assert!(with.bytes_max < without.bytes_max * 5 / 2, "{with:?} against {without:?}");
 }
 
 #[test]

@@ -185,7 +185,8 @@ fn database(facts: &Facts, period: Period) -> Option<Finding> {
         .last()
         .map_or(period.0, |point| point.0);
     let quota = panel.limits.first().map(|limit| limit.value);
-    let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 5_000));
+    // The files of members differ by some megabytes, and the first that is full stops all writes.
+    let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 500));
     let defragments = facts.commands_in((top.min(low), low + 1)).iter().any(|command| command.verb == "defrag");
     let shrinks = match (least * 2 < most, defragments) {
         (false, _) => String::new(),
