@@ -29,6 +29,11 @@ fn a_seed_is_the_same_each_time() {
 }
 
 #[test]
+fn a_late_scale_down_may_lose_a_request() {
+    assert_eq!(run(1_003_006, &Options::default()).failure, None);
+}
+
+#[test]
 fn renewals_do_not_overtake_what_a_slow_link_has_left_behind() {
     let mut options = Options { renewals: true, ..Options::default() };
     options.choice.only.push("slow-link".into());

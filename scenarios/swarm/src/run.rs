@@ -301,13 +301,15 @@ impl Run {
 
     /// Without faults, requests to a Service with ready pods must succeed, and each gets one answer.
     fn answered(&mut self) -> Result<(), Broken> {
-        let before: Vec<Tally> = self.session.flows().iter().map(|flow| flow.tally).collect();
+        let ready_for = |service: &Key| settled::ready_endpoints(self.session.world(), service);
+        let before: Vec<(Tally, usize)> =
+            self.session.flows().iter().map(|flow| (flow.tally, ready_for(&flow.spec.service))).collect();
         if before.is_empty() {
             return Ok(());
         }
         let until = self.session.now() + TRAFFIC_CHECK;
         self.run_until(until)?;
-        for (number, (flow, before)) in self.session.flows().into_iter().zip(before).enumerate() {
+        for (number, (flow, (before, ready_before))) in self.session.flows().into_iter().zip(before).enumerate() {
             let ready = settled::ready_endpoints(self.session.world(), &flow.spec.service);
             let (sent, lost) = (flow.tally.sent - before.sent, flow.tally.lost() - before.lost());
             let broken = |text: String| {
@@ -320,7 +322,9 @@ impl Run {
             }
             // The deletion of a policy may have failed.
             let is_open = self.session.world().object(Kind::NetworkPolicy, &flow.spec.service).is_none();
-            if ready > 0 && lost > 0 && is_open && !self.watcher.given_up().contains(&flow.spec.service) {
+            // An autoscaler may scale down only now; a pod that stops refuses requests until the rules follow.
+            let is_steady = ready > 0 && ready >= ready_before;
+            if is_steady && lost > 0 && is_open && !self.watcher.given_up().contains(&flow.spec.service) {
                 return broken(format!("{lost} of {sent} of {} were lost, {ready} pods are ready", flow.spec.name));
             }
             if flow.tally.served + flow.tally.lost() > flow.tally.sent {
