@@ -64,7 +64,7 @@ struct KindCache {
     /// The oldest version from which the window is complete.
     window_start: u64,
     watchers: SortedMap<WatcherId, Watcher>,
-    /// Of those that the server does not end. Apart from them, because each sample of a run reads all.
+    /// For the watchers that the server does not end. Kept outside `watchers`, because every sample reads them all.
     lifetimes: Lookup<WatcherId, Lifetime>,
     /// Watchers without a value of the indexed field.
     general: Vec<WatcherId>,

@@ -20,7 +20,7 @@ pub trait Value: Clone {
     /// Called when the value is stored at this revision. Values that contain their own version set it here, because
     /// readers would set it after every read.
     fn committed(&mut self, _revision: u64) {}
-    /// A number from which [`Value::earlier`] makes it of the next version of its key, so that it need not be kept.
+    /// A number with which [`Value::earlier`] rebuilds this value from the newer one, so that it need not be kept.
     fn difference(&self, _newer: &Self) -> Option<u64> {
         None
     }

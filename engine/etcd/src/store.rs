@@ -1,8 +1,8 @@
 //! The revisioned key-value store.
 //!
 //! Every change gets a revision (main, sub): main counts write transactions, sub the changes inside one. A tree of keys
-//! contains each key's versions; a log contains the changes since the compact revision in order, so that a watch from a
-//! revision reads a slice. Both share the key-values, and have only the last changes: `archive` has the others.
+//! contains each key's versions; a log contains the changes in order, so that a watch from a revision reads a slice.
+//! Both share the key-values and have only the last changes; `archive` has the others since the compact revision.
 //!
 //! Models: etcd v3.6 server/storage/mvcc/kvstore.go, kvstore_txn.go, index.go, kvstore_compaction.go. `database`
 //! models the records on disk.

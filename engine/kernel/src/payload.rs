@@ -11,7 +11,7 @@ pub trait Payload: Clone {
     /// The revision at which it was stored, as readers see it.
     fn revision(&self) -> u64;
     fn set_revision(&mut self, revision: u64);
-    /// A number from which [`Payload::earlier`] makes it of a newer version, except for its revision.
+    /// A number with which [`Payload::earlier`] rebuilds this version from the newer one, except for its revision.
     fn difference(&self, _newer: &Self) -> Option<u64> {
         None
     }

@@ -23,7 +23,7 @@ const LONG_WHEEL: usize = 4;
 const LONG_SPAN: u64 = 1 << (LONG_WHEEL as u32 * DIGIT);
 const FEW_CHUNKS: usize = 8;
 const FEW_PUSHES: u64 = 512;
-/// A new entry is put among the sorted ones if fewer are before it, as with most messages; a heap moves more memory.
+/// A new entry goes straight into the sorted ones if fewer than this many are due before it, as for most messages.
 const SOON: usize = 12;
 
 /// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.

@@ -1,7 +1,7 @@
 //! Lets objects share their equal parts, although they were written one by one.
 //!
-//! Pods of a template share its spec and labels anyway. Those of a manifest do not, and their specs take 13 KB each;
-//! neither do pods that got the labels of their zone.
+//! Pods of a template share its spec and labels anyway. Pods of a manifest would each have a spec of 13 KB, and
+//! pods that got the labels of their zone would each have a copy of their labels.
 
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@ type ByUid = BTreeMap<Uid, Arc<PodWorker>>;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Workers {
     by_uid: ByUid,
-    /// Kept up to date by the usual changes, and dropped by all others. Reading 100 workers takes 300 cache misses.
+    /// Sums over all workers, cached so that they need not be read. The usual changes update it; all others clear it.
     totals: OnceLock<Totals>,
 }
 

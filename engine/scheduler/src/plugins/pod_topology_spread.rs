@@ -300,7 +300,7 @@ impl<'a> SpreadScore<'a> {
         scores[0]
     }
 
-    /// Appends the scores of nodes. A loop for each constraint takes a third of the time of one for each node.
+    /// Appends the scores of nodes. The inner loop is over the nodes, which are many; constraints are few.
     pub(super) fn score_all(&self, nodes: &[u32], scores: &mut Vec<i64>) {
         let mut sums = vec![0.0; nodes.len()];
         for part in &self.parts {

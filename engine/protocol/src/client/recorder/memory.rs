@@ -1,7 +1,6 @@
 //! What a recorder of the older generation remembers of the events of each object. Kubernetes: EventCorrelator.
 //!
-//! A kubelet remembers every pod that it has run, so an object takes little room: events with the same words share
-//! them.
+//! A kubelet remembers every pod that it has run, so each entry must be small: equal texts of events are shared.
 
 use std::sync::Arc;
 
@@ -53,7 +52,7 @@ struct Words {
 #[derive(Clone, Debug)]
 struct Seen {
     words: Arc<Words>,
-    /// Then it stands for all messages.
+    /// Whether this entry counts similar events together, whatever their message.
     is_aggregated: bool,
     count: i32,
     first: Instant,
