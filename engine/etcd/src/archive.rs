@@ -95,6 +95,29 @@ impl<V: Value> Archive<V> {
         then
     }
 
+    /// What one key had at a revision, if it has changed since; the search ends at that change.
+    pub(super) fn before_change<'a>(
+        &'a self,
+        key: &str,
+        revision: u64,
+        keys: &Keys<V>,
+    ) -> Option<Option<&'a Arc<KeyValue<V>>>> {
+        if keys.get(key).and_then(|index| index.at(self.last)).is_some_and(|kv| kv.mod_revision <= revision) {
+            return None;
+        }
+        let from = revision.max(self.compacted) + 1;
+        let first = self.parts.partition_point(|part| part.lines.last().is_some_and(|line| line.revision < from));
+        let (number, place) = (first..self.parts.len()).find_map(|number| {
+            let is_change = |line: &Line<V>| line.revision >= from && &*line.key == key;
+            Some((number, self.parts[number].lines.iter().position(is_change)?))
+        })?;
+        let part = &self.parts[number];
+        if part.events.get().is_none() {
+            self.unpack(number, keys);
+        }
+        Some(part.events.get()?[place].prev_kv.as_ref().filter(|kv| kv.mod_revision <= revision))
+    }
+
     /// Its versions, each with its key.
     pub(super) fn versions<'a>(&'a self, keys: &Keys<V>) -> impl Iterator<Item = (&'a Key, Version<V>)> + use<'a, V> {
         let lines = self.parts.iter().flat_map(|part| &*part.lines);

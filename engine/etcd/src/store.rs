@@ -146,9 +146,9 @@ impl<V: Value> Store<V> {
     /// The key-value at main revision `at`, compacted or not.
     pub fn get_at(&self, key: &str, at: u64) -> Option<&Arc<KeyValue<V>>> {
         if at < self.archive.last()
-            && let Some((_, then)) = self.archive.changed_since(at, &self.keys, |other| other == key).first()
+            && let Some(then) = self.archive.before_change(key, at, &self.keys)
         {
-            return *then;
+            return then;
         }
         self.keys.get(key)?.at(at)
     }
