@@ -32,6 +32,7 @@ mod processes;
 mod renewals;
 mod saved;
 mod shortcuts;
+mod start_problems;
 mod stored;
 mod traffic;
 mod watches;
@@ -42,6 +43,7 @@ mod work;
 pub use self::api_clients::{ApiClientsFigures, TooManyClients};
 pub use self::certificates::CERTIFICATE_LIFETIME;
 pub use self::operators::{EtcdMail, InvalidPlace};
+pub use self::start_problems::{StartEffect, StartProblem};
 pub use self::stored::HistoryEntry;
 pub use self::way::{Clients, Lookups};
 
@@ -94,6 +96,7 @@ pub struct World {
     extensions: extensions::Extensions,
     api_clients: Vec<api_clients::Group>,
     certificates: certificates::Certificates,
+    start_problems: start_problems::StartProblems,
     mailbox: VecDeque<Mail>,
     /// Messages of script functions.
     messages: Vec<ScriptMessage>,
@@ -157,6 +160,7 @@ impl World {
             extensions: extensions::Extensions::default(),
             api_clients: Vec::new(),
             certificates: certificates::Certificates::new(&setup),
+            start_problems: start_problems::StartProblems::new(),
             mailbox: VecDeque::new(),
             messages: Vec::new(),
             operators: VecDeque::new(),

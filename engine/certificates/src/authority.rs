@@ -48,8 +48,13 @@ pub struct Order<'a> {
 impl Authority {
     /// The files `ca.crt` and `ca.key` of a cluster that was created at this time. [s since 1970]
     pub fn of_cluster(created: i64) -> Self {
+        Authority::named("kubernetes", created)
+    }
+
+    /// The same for any authority of the cluster, such as `etcd-ca`. All have the same key.
+    pub fn named(name: &str, created: i64) -> Self {
         let key = PrivateKey::of_primes(PRIMES).expect("two primes");
-        let subject = Subject::parse("/CN=kubernetes").expect("a name");
+        let subject = Subject::parse(&format!("/CN={name}")).expect("a name");
         let public = key.public();
         let mut extensions = Extensions::default();
         let keys = Issuer { subject_key: &public, issuer_key: None };
@@ -57,7 +62,7 @@ impl Authority {
             ("keyUsage", "critical,digitalSignature,keyEncipherment,keyCertSign"),
             ("basicConstraints", "critical,CA:TRUE"),
             ("subjectKeyIdentifier", "hash"),
-            ("subjectAltName", "DNS:kubernetes"),
+            ("subjectAltName", &format!("DNS:{name}")),
         ] {
             extensions.set(name, value, keys).expect("known names");
         }

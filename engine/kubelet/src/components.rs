@@ -9,6 +9,7 @@
 use super::Kubelet;
 use super::state::{Component, PodWorker, Reported, Run};
 use super::static_pods::is_static;
+use super::status::START_ERROR;
 use kernel::{Duration, Instant};
 use objects::{Name, Pod, Uid};
 use protocol::distribution::{ContainerStep, KUBE_PROXY};
@@ -38,11 +39,21 @@ impl PodWorker {
         if let Component::Of(reported) = self.component { Some(reported) } else { None }
     }
 
+    /// The command of the n-th container, if that is to run a component of the control plane and names another program.
+    /// The images of the components have no others.
+    pub(super) fn misspelt_component(&self, n: usize, node: u32, setup: &Setup) -> Option<&str> {
+        let pod = Some(self.pod()).filter(|pod| setup.like.is_some() && is_static(pod))?;
+        let name = component_of(pod).filter(|name| setup.process_of(node, name).is_some())?;
+        let command = self.spec_of(n).filter(|_| n == self.init_containers.len())?.command.as_ref()?.first()?;
+        (command.strip_prefix("/usr/local/bin/").unwrap_or(command) != name).then_some(command)
+    }
+
     /// Reports changes of the container since the last report, if it runs a component.
     pub(super) fn report_component(&mut self, node: u32, setup: &Setup, out: &mut Effects) {
         let Some(before) = self.component(node, setup) else { return };
         let Some(container) = self.containers.first() else { return };
         let runs = matches!(container.run, Run::Running { .. }) && !container.program.over && !self.reported.is_gone();
+        let runs = runs && !container.program.message.starts_with(START_ERROR);
         let run = runs.then_some(container.program.number);
         let signalled = runs && container.program.signalled.is_some();
         let mut report = |step| out.after(Duration::ZERO, Event::Component(before.process, step));

@@ -79,7 +79,8 @@ impl PodWorker {
         let spec = spec.filter(|spec| !program::is_described(self.meta_of(n), &spec.name));
         // A program that ran in the saved cluster exists.
         let spec = spec.filter(|spec| program::images::observed(spec, &ctx.setup.kubelet.images).is_none());
-        let Some(missing) = spec.and_then(|spec| program::missing(spec, &ctx.setup.kubelet.images)) else {
+        let missing = spec.and_then(|spec| program::missing(spec, &ctx.setup.kubelet.images));
+        let Some(missing) = missing.or_else(|| self.misspelt_component(n, ctx.index, ctx.setup)) else {
             return false;
         };
         let why = format!(

@@ -10,7 +10,8 @@
 //! has those that run a part of the cluster itself, and `guesses` reports what is not known about them. Pods are
 //! terminated by the node in `eviction` with `ranking`, `local_storage`, `system_oom` and `image_gc`, `preemption`,
 //! `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
-//! `pod_network` has the network plugin and addresses, `name_server` the containers that answer lookups.
+//! `pod_network` has the network plugin and addresses, `name_server` the containers that answer lookups,
+//! `runtime` the container runtime as an operator sees it.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
 //! config/config.go, images/image_manager.go. Left out: PLEG's polling (container states are known immediately, as with
@@ -59,6 +60,7 @@ mod report;
 mod resize;
 mod resources;
 mod restart;
+mod runtime;
 mod serving;
 pub mod shutdown;
 mod state;
@@ -129,6 +131,8 @@ pub struct Kubelet {
     evictions: Evictions,
     shutting_down: Option<ShuttingDown>,
     static_pods: StaticPods,
+    /// While the container runtime is stopped: when the node reports that.
+    runtime_down: Option<Instant>,
     /// Critical pods that wait for preempted pods to end.
     preempting: BTreeMap<Uid, Vec<Uid>>,
     /// Whether the resize of a pod may be unfinished.
@@ -215,6 +219,7 @@ impl Kubelet {
             evictions: Evictions::default(),
             shutting_down: None,
             static_pods: StaticPods::default(),
+            runtime_down: None,
             preempting: BTreeMap::new(),
             resizes: false,
             requests: Open::default(),
@@ -271,7 +276,9 @@ impl Kubelet {
                     return;
                 }
             }
-            KubeletEvent::Pod(uid, _, event) if !self.running => return self.miss(uid.into(), event, setup, out),
+            KubeletEvent::Pod(uid, _, event) if !self.running || self.runtime_down.is_some() => {
+                return self.miss(uid.into(), event, setup, out);
+            }
             KubeletEvent::Pod(uid, _, event) => self.pod_event(uid.into(), event, setup, out),
             KubeletEvent::Override(change) => {
                 let runs = self.running;
@@ -298,6 +305,7 @@ impl Kubelet {
             KubeletEvent::ShutdownGoesOn => self.continue_shutdown(setup, out),
             KubeletEvent::Directory => self.read_directory(setup, out),
             KubeletEvent::NodeWritten => self.read_node_again(out),
+            KubeletEvent::RuntimeBack => self.runtime_back(setup, out),
             KubeletEvent::Mirror => self.sync_mirrors(setup, out),
         }
         self.upkeep(setup, out);

@@ -80,8 +80,8 @@ impl NodeState {
 }
 
 /// What a node's status follows from, besides constants and its pressures: the number of changes of its images, and
-/// since when the node is ready and shutting down.
-type Basis = (u64, Option<Instant>, Option<Instant>);
+/// since when the node is ready and shutting down, and whether its runtime counts as down.
+type Basis = (u64, Option<Instant>, Option<Instant>, bool);
 
 /// Time without a renewal after which the node may have been marked Unknown; Kubernetes: the lease's duration.
 const SILENCE: Duration = Duration::from_secs(40);
@@ -242,7 +242,8 @@ impl Kubelet {
             return;
         }
         self.note_pressures(out);
-        self.node.compared = Some(self.basis());
+        self.note_runtime(out);
+        self.node.compared = Some(self.basis(out.now()));
         let due = self.report_is_due(setup, out.now());
         let status = self.node_status(setup, out.wall());
         if due || self.node.reported.as_ref().is_none_or(|reported| differs(reported, &status)) {
@@ -261,7 +262,7 @@ impl Kubelet {
         let mut pressures = Pressure::ALL.into_iter().zip(&self.node.pressures);
         self.node.reported.is_some()
             && !self.report_is_due(setup, now)
-            && self.node.compared == Some(self.basis())
+            && self.node.compared == Some(self.basis(now))
             && pressures.all(|(pressure, (reported, _))| *reported == self.evictions.under(pressure))
     }
 
@@ -269,13 +270,23 @@ impl Kubelet {
         now.since(self.node.reported_at) >= setup.profile.kubelet.status_report
     }
 
-    fn basis(&self) -> Basis {
-        (self.images.changes(), self.node.ready, self.shutting_down.as_ref().map(|down| down.since))
+    fn basis(&self, now: Instant) -> Basis {
+        let shutdown = self.shutting_down.as_ref().map(|down| down.since);
+        (self.images.changes(), self.node.ready, shutdown, self.runtime_down.is_some_and(|at| at <= now))
     }
 
     /// Whether [`KubeletEvent::StatusCheck`] would do nothing but set its timer again.
     pub fn has_nothing_to_report(&self, setup: &Setup, now: Instant) -> bool {
         self.status_is_reported(setup, now) && self.has_no_upkeep(now) && !self.network.lacks_range
+    }
+
+    /// Records an event if the runtime has gone down or come back since the last report.
+    fn note_runtime(&mut self, out: &mut Effects) {
+        let (.., is_down) = self.basis(out.now());
+        if self.node.compared.is_some_and(|(.., was_down)| was_down != is_down) {
+            self.node.ready = self.node.ready.map(|_| second(out.wall()));
+            self.node_event(if is_down { "NodeNotReady" } else { "NodeReady" }, out);
+        }
     }
 
     /// Records events for pressure conditions that changed since the last report.
@@ -467,6 +478,9 @@ impl Kubelet {
         conditions.push(match self.node.ready {
             _ if let Some(down) = &self.shutting_down => {
                 condition("Ready", false, "KubeletNotReady", "node is shutting down", down.since)
+            }
+            _ if let (Some((.., true)), Some(since)) = (self.node.compared, self.runtime_down) => {
+                condition("Ready", false, "KubeletNotReady", super::runtime::DOWN, second(since))
             }
             Some(since) => condition("Ready", true, "KubeletReady", "kubelet is posting ready status", since),
             None if !self.network.is_configured => {

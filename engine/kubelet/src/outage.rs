@@ -63,6 +63,7 @@ impl Kubelet {
     pub fn lose_power(&mut self) {
         self.boots += 1;
         self.agent_loses_power();
+        self.runtime_down = None;
         self.missed_events.clear();
         for (uid, worker) in std::mem::take(&mut *self.pods) {
             let PodWorker { init_containers, containers, ephemeral, .. } = Arc::unwrap_or_clone(worker);

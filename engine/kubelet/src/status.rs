@@ -160,7 +160,7 @@ fn gates(worker: &PodWorker, stored: &Pod) -> String {
     wrong.collect::<Vec<_>>().join(", ")
 }
 
-fn statuses<'a>(
+pub(super) fn statuses<'a>(
     containers: impl Iterator<Item = &'a Container>,
     worker: &PodWorker,
     init: bool,

@@ -73,6 +73,10 @@ pub enum Shortcut {
     ApplyVersions,
     /// A load stays far below its rate, for a limit on its writes in flight that is not given.
     LoadRate,
+    /// A flag or a field in the files of a node was changed, and has no effect.
+    NodeSetting,
+    /// A component is given a flag that wavetank does not know.
+    UnknownFlag,
 }
 
 /// A shortcut that a run has taken.

@@ -96,6 +96,18 @@ impl World {
         }
     }
 
+    /// Prints lines; those of the form `E run.go:72] text` get klog's header.
+    pub(super) fn log_lines(&mut self, process: Process, lines: &[String]) {
+        let headed = |line: &String| {
+            let (source, text) = line.strip_prefix(['E', 'I'])?.strip_prefix(' ')?.split_once("] ")?;
+            Some(klog(self.now, (line.chars().next()?, source, text)))
+        };
+        let lines: Vec<String> = lines.iter().map(|line| headed(line).unwrap_or_else(|| line.clone())).collect();
+        if !lines.is_empty() {
+            self.print(process, &lines);
+        }
+    }
+
     /// The container of a component has started.
     pub(super) fn log_start(&mut self, process: Process) {
         let (now, setup) = (self.now, self.setup.clone());

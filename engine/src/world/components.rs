@@ -49,6 +49,7 @@ impl World {
     pub(super) fn component_event(&mut self, process: Process, step: ContainerStep, cause: RecordId) {
         match step {
             ContainerStep::Started if self.faults.keep_down(process) => self.exit_container(process, KILLED),
+            ContainerStep::Started if !self.meet_start_problem(process) => {}
             ContainerStep::Started => {
                 self.log_start(process);
                 self.start_because(process, cause);

@@ -115,6 +115,22 @@ impl World {
         self.resume_hanging_on(node);
     }
 
+    /// Stops the container runtime of a node, or starts it. Its containers go on meanwhile.
+    pub fn set_runtime(&mut self, node: u32, runs: bool) {
+        let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return };
+        kubelet.set_runtime(runs, self.now);
+        if runs {
+            self.now_at(Event::Kubelet(node, KubeletEvent::RuntimeBack), RecordId(0));
+        }
+    }
+
+    /// Sets `maxPods` of a kubelet that is about to start; `None`: that of the node's description.
+    pub fn set_max_pods(&mut self, node: u32, maximum: Option<u32>) {
+        if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
+            kubelet.set_max_pods(maximum, &self.setup);
+        }
+    }
+
     /// Writes a manifest to a node's static pod directory, or moves it away. False if there is no such node, or no such
     /// file to move.
     pub fn set_static_pod(&mut self, node: u32, file: &Name, pod: Option<&Pod>) -> bool {

@@ -237,6 +237,13 @@ pub(crate) const COMMANDS: &[Command] = &[
 /// Rows of the table that only say that they are not simulated.
 const REFUSED: &[&[&str]] = &[&["apply", "edit-last-applied"], &["apply", "set-last-applied"]];
 
+/// The long flags of the command that begins with these words, and those of all commands.
+pub fn flag_names(words: &[&str]) -> Vec<&'static str> {
+    let fitting = COMMANDS.iter().filter(|command| words.starts_with(command.words));
+    let own = fitting.max_by_key(|command| command.words.len()).map_or(&[][..], |command| command.flags);
+    own.iter().copied().flatten().chain(super::flags::GLOBAL).map(|flag| flag.0).collect()
+}
+
 /// The implemented verbs, each with its subcommands such as `secret tls`; both sorted.
 pub fn verbs() -> BTreeMap<&'static str, Vec<String>> {
     let mut verbs: BTreeMap<&str, Vec<String>> = BTreeMap::new();

@@ -95,7 +95,7 @@ use std::sync::Arc;
 pub use api::schema::descriptions;
 pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_document, yaml_documents, yaml_text};
 
-pub use command_table::verbs;
+pub use command_table::{flag_names, verbs};
 pub use cp::paths::clean as clean_path;
 pub use drain::Drain;
 pub use files::{Files, MISSING, SavedFile};

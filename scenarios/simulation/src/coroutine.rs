@@ -3,12 +3,15 @@
 //! kubectl and etcdctl are straight-line programs. Their state is the list of answers so far, so a process is a plain
 //! value, and any copy of it can be replayed from its start with that list. Replaying for each answer would make the
 //! n-th one cost n steps. A process therefore also keeps its stack, as a cache: a copy starts without it and replays
-//! once.
+//! once. WebAssembly has no second stack, so there every answer is replayed.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use generator::{Generator, Gn};
+use self::stack::Stack;
+
+/// Whether programs can be suspended on this platform.
+pub const IS_AVAILABLE: bool = !cfg!(target_family = "wasm");
 
 /// Size of a program's stack. Only touched pages use memory. [machine words]
 const STACK: usize = 0x4_0000;
@@ -29,13 +32,9 @@ impl<Q, A> Port<Q, A> {
 
     /// Suspends until the answer arrives; `None` means that the program is cancelled and has to return. Only the
     /// program may call this, from any depth.
-    #[expect(
-        deprecated,
-        reason = "the newer way wants a reference that a script's functions cannot hold; what is yielded has one type"
-    )]
     pub fn ask(&self, asked: Q) -> Option<A> {
         self.exchange(|exchange| exchange.asked = Some(asked));
-        generator::yield_with(());
+        Stack::suspend();
         self.exchange(|exchange| exchange.answer.take())
     }
 }
@@ -47,10 +46,10 @@ impl<Q, A> Clone for Port<Q, A> {
 }
 
 /// A suspended program, if any.
-pub struct Coroutine<Q, A>(Option<(Generator<'static, (), ()>, Port<Q, A>)>);
+pub struct Coroutine<Q, A>(Option<(Stack, Port<Q, A>)>);
 
 impl<Q: Send + 'static, A: Send + 'static> Coroutine<Q, A> {
-    /// Runs a program up to its first question or its end.
+    /// Runs a program up to its first question or its end; `None` without [`IS_AVAILABLE`].
     pub fn start(&mut self, program: impl FnOnce(&Port<Q, A>) -> Q + Send + 'static) -> Option<Q> {
         self.start_on(STACK, program)
     }
@@ -60,11 +59,11 @@ impl<Q: Send + 'static, A: Send + 'static> Coroutine<Q, A> {
         self.give_up();
         let port = Port(Arc::new(Mutex::new(Exchange { asked: None, answer: None })));
         let inside = port.clone();
-        let generator = Gn::<()>::new_opt(stack, move || {
+        let stack = Stack::new(stack, move || {
             let end = program(&inside);
             inside.exchange(|exchange| exchange.asked = Some(end));
-        });
-        self.0 = Some((generator, port));
+        })?;
+        self.0 = Some((stack, port));
         self.go_on()
     }
 
@@ -77,10 +76,10 @@ impl<Q: Send + 'static, A: Send + 'static> Coroutine<Q, A> {
     }
 
     fn go_on(&mut self) -> Option<Q> {
-        let (generator, port) = self.0.as_mut()?;
-        generator.resume();
+        let (stack, port) = self.0.as_mut()?;
+        stack.resume();
         let asked = port.exchange(|exchange| exchange.asked.take());
-        if generator.is_done() {
+        if stack.is_done() {
             self.0 = None;
         }
         asked
@@ -90,8 +89,8 @@ impl<Q: Send + 'static, A: Send + 'static> Coroutine<Q, A> {
 impl<Q, A> Coroutine<Q, A> {
     /// Cancels the program and frees its stack.
     pub fn give_up(&mut self) {
-        if let Some((mut generator, _)) = self.0.take() {
-            generator.resume();
+        if let Some((mut stack, _)) = self.0.take() {
+            stack.resume();
         }
     }
 }
@@ -117,6 +116,54 @@ impl<Q, A> Drop for Coroutine<Q, A> {
 impl<Q, A> fmt::Debug for Coroutine<Q, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.0.is_some() { "Coroutine(waiting)" } else { "Coroutine(none)" })
+    }
+}
+
+#[cfg(not(target_family = "wasm"))]
+mod stack {
+    use generator::{Generator, Gn};
+
+    pub struct Stack(Generator<'static, (), ()>);
+
+    impl Stack {
+        pub fn new(size: usize, program: impl FnOnce() + Send + 'static) -> Option<Stack> {
+            Some(Stack(Gn::<()>::new_opt(size, program)))
+        }
+
+        #[expect(
+            deprecated,
+            reason = "the newer way wants a reference that a script's functions cannot hold; what is yielded has one type"
+        )]
+        pub fn suspend() {
+            generator::yield_with(());
+        }
+
+        pub fn resume(&mut self) {
+            self.0.resume();
+        }
+
+        pub fn is_done(&self) -> bool {
+            self.0.is_done()
+        }
+    }
+}
+
+#[cfg(target_family = "wasm")]
+mod stack {
+    pub enum Stack {}
+
+    impl Stack {
+        pub fn new(_size: usize, _program: impl FnOnce() + Send + 'static) -> Option<Stack> {
+            None
+        }
+
+        pub fn suspend() {}
+
+        pub fn resume(&mut self) {}
+
+        pub fn is_done(&self) -> bool {
+            match *self {}
+        }
     }
 }
 

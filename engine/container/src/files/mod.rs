@@ -6,6 +6,7 @@
 
 mod change;
 mod disk;
+mod machines;
 mod missed;
 mod proc;
 #[cfg(test)]
@@ -36,6 +37,7 @@ pub const SHM: &str = "shm";
 pub struct Files {
     volumes: BTreeMap<Arc<str>, Arc<Tree>>,
     mounts: BTreeMap<String, Mounted>,
+    machines: machines::Machines,
     /// The process that runs.
     pub(crate) actor: Actor,
     /// What `/proc` and `ps` show.
@@ -69,6 +71,8 @@ pub(crate) struct Actor {
     pub user: Arc<User>,
     pub umask: u32,
     pub cwd: Arc<str>,
+    /// The other machine on which it runs, if any.
+    pub machine: Option<Arc<str>>,
     /// [s since 1970]
     pub clock: i64,
     /// Whether it has been stopped in this turn, so that it finds no more files.
@@ -143,12 +147,14 @@ impl Files {
             user: Arc::new(User::default()),
             umask: 0o022,
             cwd: "/".into(),
+            machine: None,
             clock: 0,
             stopped: false,
         };
         let mut files = Files {
             volumes: BTreeMap::from([(ROOT.into(), Arc::new(Tree::over(image)))]),
             mounts: BTreeMap::new(),
+            machines: machines::Machines::default(),
             actor,
             processes: Processes::default(),
             foreign: BTreeMap::new(),
@@ -191,6 +197,7 @@ impl Files {
     pub fn seen_from(&self, cwd: &str) -> Files {
         let mut files = self.clone();
         (files.actor.cwd, files.actor.user) = (cwd.into(), Arc::new(User::default()));
+        files.actor.machine = None;
         files
     }
 

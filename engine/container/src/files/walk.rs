@@ -122,7 +122,9 @@ impl Files {
     }
 
     fn mounted(&self, path: &str) -> Option<Place> {
-        let Some(it) = self.mounts.get(path) else { return self.foreign_root(path) };
+        let Some(it) = self.mounts.get(path) else {
+            return self.folder_of_machine(path).or_else(|| self.foreign_root(path));
+        };
         Some(Place { volume: it.volume.clone(), id: it.root, read_only: it.mount.read_only })
     }
 

@@ -136,6 +136,7 @@ impl Container {
         };
         (actor.pid, actor.user, actor.cwd) = (pid, info.user.clone(), info.cwd.clone());
         (actor.umask, actor.clock) = (process.umask, clock);
+        actor.machine.clone_from(&info.hostname);
     }
 
     /// [ns since 1970]

@@ -31,6 +31,7 @@ impl Program for HostProgram {
                     let mut variables = system.vars().clone();
                     env.iter().for_each(|(name, value)| variables.set(name, value));
                     system.info_mut().hostname = variables.get("HOSTNAME").map(Into::into);
+                    system.container.files.actor.machine = system.info().hostname.clone();
                     return match system.exec(&argv, variables) {
                         Ok(()) => system.leave(0),
                         Err(error) => Step::Exit(system.fail(error)),

@@ -57,6 +57,8 @@ pub enum KubeletEvent {
     Mirror,
     /// A user has written the status of the node. It stands for the kubelet's watch on its Node.
     NodeWritten,
+    /// The container runtime answers again.
+    RuntimeBack,
 }
 
 impl KubeletEvent {

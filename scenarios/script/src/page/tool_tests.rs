@@ -102,7 +102,7 @@ fn static_pods_follow_the_files_of_a_node() {
     let manifest = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\nspec: {containers: [{name: web, image: nginx}]}";
     let run = page(&format!(
         "```sh\nssh node-7\n```\n\n```sh\ncat > /etc/kubernetes/manifests/web.yaml <<EOF\n{manifest}\nEOF\nsleep 5\ncrictl ps --name web\n\
-         exit\n```\n\n# Later\n\n```sh\nkubectl get pods -o name\nmv /etc/kubernetes/manifests/web.yaml /tmp\nsleep 20\n\
+         exit\n```\n\n# Later\n\n```sh\nkubectl get pods -o name\nssh node-7 mv /etc/kubernetes/manifests/web.yaml /tmp\nsleep 20\n\
          kubectl get pods -o name\n```\n"
     ));
     all_succeed(&run);

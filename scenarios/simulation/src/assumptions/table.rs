@@ -18,7 +18,7 @@ pub(super) fn row(shortcut: Shortcut) -> &'static Row {
 }
 
 /// In the order of [`Shortcut`].
-pub(super) const ROWS: [Row; Shortcut::LoadRate as usize + 1] = [
+pub(super) const ROWS: [Row; Shortcut::UnknownFlag as usize + 1] = [
     Row {
         shortcut: Shortcut::UnknownImage,
         id: "unknown-image",
@@ -356,6 +356,28 @@ pub(super) const ROWS: [Row; Shortcut::LoadRate as usize + 1] = [
         what: "{object} sends only {detail}",
         assumed: "it is assumed to wait for their answers",
         setting: Some("`at_once` of `load`, with at least as many `objects`"),
+    },
+    Row {
+        shortcut: Shortcut::NodeSetting,
+        id: "node-setting",
+        manual: (
+            "a flag, field or file on a node is changed that is not among [those that count](../guides/nodes.md)",
+            "the component starts, and works as before",
+        ),
+        what: "the change of {subject} for {object} is not simulated",
+        assumed: "it is assumed to have no effect",
+        setting: None,
+    },
+    Row {
+        shortcut: Shortcut::UnknownFlag,
+        id: "unknown-flag",
+        manual: (
+            "a component on a node gets a flag that is neither known nor like a known one",
+            "there is no such flag, so the component does not start",
+        ),
+        what: "the flag {subject} of {object} is not known",
+        assumed: "it is assumed not to exist",
+        setting: None,
     },
 ];
 

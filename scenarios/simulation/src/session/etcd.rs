@@ -118,13 +118,17 @@ impl Session {
         if let Some(running) = self.processes.get_mut(&process)
             && let Program::Etcdctl(etcdctl) = &mut running.program
         {
-            etcdctl.received.drain(..).for_each(|received| self.machine.receive(received));
+            for received in std::mem::take(&mut etcdctl.received) {
+                self.machine.receive(received.clone());
+                self.save_snapshot(process, &received);
+            }
         }
     }
 
     /// Runs an etcdutl operation on a file. Its result is delivered after the time the operation takes.
     pub(super) fn work_on_file(&mut self, process: ProcessId, call: &FileCall) {
-        let (result, took) = self.machine.work(call, &mut self.world);
+        let on_node = self.work_on_node_file(process, call);
+        let (result, took) = on_node.unwrap_or_else(|| self.machine.work(call, &mut self.world));
         let at = self.world.now() + took;
         if let Some(running) = self.processes.get_mut(&process)
             && let Program::Etcdctl(etcdctl) = &mut running.program

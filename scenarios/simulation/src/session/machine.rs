@@ -41,8 +41,15 @@ pub(super) struct Received {
     pub(super) image: Arc<Image<EtcdValue>>,
 }
 
+impl Received {
+    /// That of its file. [bytes]
+    pub(super) fn size(&self) -> u64 {
+        self.image.status().size + HASH
+    }
+}
+
 /// Path of the database within a data directory.
-const DATABASE: &str = "/member/snap/db";
+pub(super) const DATABASE: &str = "/member/snap/db";
 /// Length of the hash that `snapshot save` appends; with it, a length is no multiple of a sector. [bytes]
 const HASH: u64 = 32;
 /// [bytes]
@@ -217,6 +224,40 @@ impl Machine {
         Ok(number)
     }
 
+    /// `wanted`, or a name like it that no file or directory has.
+    pub(super) fn unused_name(&self, wanted: &str) -> String {
+        match self.files.contains_key(wanted) || self.directories.contains_key(wanted) {
+            true => format!("{wanted}#{}", self.files.len() + self.directories.len()),
+            false => wanted.to_owned(),
+        }
+    }
+
+    /// The directory on which a member runs.
+    pub(super) fn directory_of(&self, member: u8) -> Option<String> {
+        let mut all = self.directories.iter();
+        all.find(|(_, it)| matches!(it, Directory::Of(number) if *number == member)).map(|(name, _)| name.clone())
+    }
+
+    /// The number of the member whose data a directory has.
+    pub(super) fn member_in(&self, dir: &str) -> Option<u8> {
+        self.directories.get(dir).map(|directory| match directory {
+            Directory::Of(number) => *number,
+            Directory::Apart(member) => member.number(),
+        })
+    }
+
+    /// Adds the directory that a member makes of an empty folder; `None` in a cluster of several members.
+    pub(super) fn add_empty_directory(&mut self, world: &World) -> Option<String> {
+        let setup = Some(world.setup()).filter(|_| world.etcd().len() == 1)?;
+        let (formation, settings) = (&setup.formation, &setup.profile.etcd);
+        let nothing = Member::<EtcdValue>::new(0, formation, setup.seed, settings).image();
+        let options = RestoreOptions { bump_revision: 0, mark_compacted: false };
+        let member = Member::restored(0, formation, &nothing, options, setup.seed, settings);
+        let name = self.unused_name("empty");
+        self.directories.insert(name.clone(), Directory::Apart(Box::new(member)));
+        Some(name)
+    }
+
     /// Records that a member's data is in `NAME.etcd`.
     pub(super) fn joined(&mut self, name: &str, number: u8) {
         self.directories.insert(format!("{name}.etcd"), Directory::Of(number));
@@ -239,8 +280,10 @@ pub(super) fn listener(endpoint: &str, world: &World) -> Option<u8> {
     // first node.
     let (secure, place) = address(endpoint);
     let here = place == "127.0.0.1:2379" && (world.setup().like.is_some() || secure && !world.setup().only_etcd);
+    let on_node = |member: &Member<EtcdValue>| format!("{}:2379", world.setup().node_ip(member.number().into()));
     let at = |member: &&Member<EtcdValue>| match here {
         true => member.number() == 0,
+        false if world.setup().like.is_some() && secure && place == on_node(member) => true,
         false => listens(member.client_urls(), endpoint),
     };
     let at: Vec<&Member<EtcdValue>> = members.filter(at).collect();

@@ -123,6 +123,7 @@ impl Session {
         while let Some(mail) = self.world.receive() {
             self.deliver(mail);
         }
+        self.swap_etcd_data();
         self.deliver_from_etcd();
         self.serve_containers();
         self.take_network_replies();

@@ -39,7 +39,8 @@ pub(in crate::session) struct Client {
     caller: Caller,
     /// The command in a container that gets its input.
     command: Option<CommandId>,
-    /// The directory in which it was called.
+    /// The node and the directory in which it was called.
+    node: u32,
     cwd: String,
     /// What another program still does after it.
     rest: Option<Rest>,
@@ -111,7 +112,7 @@ impl Session {
         let stdin = stdin.map(|bytes| decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
         let files = match caller {
             Caller::Container(place, _) => self.world.files_at(&place).map(|files| files.seen_from(cwd)),
-            _ => self.workstation.as_ref().map(|station| station.machine.files().seen_from(cwd)),
+            _ => self.files_of(self.current_node(), cwd),
         };
         let name = name.rsplit('/').next().unwrap_or(name);
         let for_plugin = files.as_ref().filter(|_| matches!(name, "kubectl" | "k"));
@@ -144,7 +145,8 @@ impl Session {
             "etcdutl" => self.start_etcdctl(Tool::Etcdutl, args.to_vec(), stdin, env),
             _ => return false,
         };
-        self.clients.insert(process, Client { caller, command: None, cwd: cwd.to_owned(), rest: None, typed: None });
+        let (node, cwd) = (self.current_node(), cwd.to_owned());
+        self.clients.insert(process, Client { caller, command: None, node, cwd, rest: None, typed: None });
         true
     }
 
@@ -162,7 +164,9 @@ impl Session {
                 Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code }
             }
             Done::Wrote { stdout, stderr, files } => {
-                files.into_iter().for_each(|(path, text)| self.save_in(cwd, &path, text.into_bytes()));
+                files
+                    .into_iter()
+                    .for_each(|(path, text)| self.save_in((self.current_node(), cwd), &path, text.into_bytes()));
                 Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code: 0 }
             }
             Done::Kubectl(words) => {
@@ -180,12 +184,18 @@ impl Session {
                 self.continue_starts();
                 return true;
             }
-            Done::Shell(command) => {
+            Done::Follows(stdout, units) => {
+                if let Caller::Program(request) = caller {
+                    self.follow_journal(self.current_node(), (request, units));
+                }
+                Reply::Printed { stdout: stdout.into_bytes(), stderr: Vec::new() }
+            }
+            Done::Shell(node, command) => {
                 let argv = match command {
                     Some(command) => vec!["bash".to_owned(), "-c".to_owned(), command],
                     None => NODE_SHELL.map(str::to_owned).to_vec(),
                 };
-                Reply::Becomes { argv, env: vec![("HOSTNAME".to_owned(), self.current_node_name())] }
+                Reply::Becomes { argv, env: vec![("HOSTNAME".to_owned(), self.node_name(node))] }
             }
             Done::Missing(name) => {
                 self.note_missing(caller, &name);
@@ -204,8 +214,10 @@ impl Session {
             return self.reply_to(caller, reply);
         };
         let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
-        self.clients
-            .insert(process, Client { caller, command: None, cwd: String::new(), rest: Some(rest), typed: None });
+        self.clients.insert(
+            process,
+            Client { caller, command: None, node: 0, cwd: String::new(), rest: Some(rest), typed: None },
+        );
     }
 
     /// Continues the programs that have switched the cluster on, once its API server answers.
@@ -229,12 +241,18 @@ impl Session {
             })
     }
 
+    /// The node and the directory of a client that was called on the learner's machine.
+    pub(super) fn place_of_client(&self, process: ProcessId) -> Option<(u32, String)> {
+        let client = self.clients.get(&process).filter(|client| matches!(client.caller, Caller::Program(_)))?;
+        Some((client.node, client.cwd.clone()))
+    }
+
     /// Writes the files of a client where it was called.
     pub(in crate::session) fn save_for_client(&mut self, process: ProcessId, files: &[SavedFile]) {
-        let Some(Client { caller: Caller::Program(_), cwd, .. }) = self.clients.get(&process).cloned() else { return };
+        let Some((node, cwd)) = self.place_of_client(process) else { return };
         for file in files {
             if let Some(content) = &file.content {
-                self.save_in(&cwd, &file.path, content.to_vec());
+                self.save_in((node, &cwd), &file.path, content.to_vec());
             }
         }
     }

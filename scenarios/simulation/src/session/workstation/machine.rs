@@ -82,7 +82,9 @@ pub fn is_program(name: &str) -> bool {
 /// The machine, the folder in which its terminals start, and the web pages that it finds.
 pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) {
     let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
-    let programs = programs.map(|name| (format!("/usr/local/bin/{name}"), name.to_owned()));
+    // systemd's unit names the kubelet by its path.
+    let folder = |name: &str| if name == "kubelet" { "/usr/bin" } else { "/usr/local/bin" };
+    let programs = programs.map(|name| (format!("{}/{name}", folder(name)), name.to_owned()));
     let image = Image { base: Base::Debian, programs: programs.collect(), ..Image::default() };
     let mut files = Files::new(image.tree());
     let tree = files.root_mut();
@@ -110,7 +112,6 @@ pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) 
         put(&mut machine, "/etc/kubernetes/admin.conf", text.clone().into_bytes());
         put(&mut machine, &path, text.into_bytes());
     }
-    super::certificates::write(&mut machine, session.world.setup());
     (machine, folder, Web::new(session.files().clone(), desk.web))
 }
 
@@ -128,16 +129,35 @@ impl Session {
     /// Writes a file, seen from the directory of a terminal's shell.
     pub fn save_file(&mut self, at: TerminalId, path: &str, content: Vec<u8>) {
         if let Some(cwd) = self.cwd(at) {
-            self.save_in(&cwd, path, content);
+            self.save_in((self.machine_at(at), &cwd), path, content);
         }
     }
 
-    pub(super) fn save_in(&mut self, cwd: &str, path: &str, content: Vec<u8>) {
+    /// Writes a file, seen from a directory of a node.
+    pub(super) fn save_in(&mut self, (node, cwd): (u32, &str), path: &str, content: Vec<u8>) {
+        self.put_on_node(node, &absolute(cwd, path), Node::file(content, 0o644));
+    }
+
+    /// Removes a file or folder of the learner's machine; the path is absolute.
+    pub fn remove_file(&mut self, path: &str) {
         if let Some(station) = &mut self.workstation {
-            let mut node = Node::file(content, 0o644);
-            node.modified = clock(self.world.setup().wall(self.world.now()));
-            station.machine.files_mut().root_mut().put(&absolute(cwd, path), node);
+            station.machine.files_mut().root_mut().remove(path);
         }
+    }
+
+    /// The names in a folder, seen from the directory of a terminal's shell; those of folders end with a slash.
+    pub fn list_folder(&self, at: TerminalId, path: &str) -> Vec<String> {
+        let (Some(files), path) = (self.seen_from(at), at_home(path)) else { return Vec::new() };
+        let slash = |name: &str| if files.is_directory(&format!("{path}/{name}")) { "/" } else { "" };
+        files.list(&path).unwrap_or_default().iter().map(|name| format!("{name}{}", slash(name))).collect()
+    }
+
+    /// The machine and the directory of a terminal's shell, as a prompt shows them.
+    pub fn place_of_shell(&self, at: TerminalId) -> Option<String> {
+        let shell = self.shell_at(at)?;
+        let below = shell.cwd.strip_prefix(HOME).filter(|rest| rest.is_empty() || rest.starts_with('/'));
+        let folder = below.map_or_else(|| shell.cwd.to_string(), |rest| format!("~{rest}"));
+        Some(format!("{}:{folder}", shell.hostname.as_deref().unwrap_or(HOSTNAME)))
     }
 
     /// Copies a file of the project, named by its path below the folder in which terminals start.
@@ -165,13 +185,16 @@ impl Session {
     }
 
     fn cwd(&self, at: TerminalId) -> Option<String> {
-        let station = self.workstation.as_ref()?;
-        let shell = station.terminals.get(at.0)?.shell;
-        station.machine.processes().find(|info| info.pid == shell).map(|info| info.cwd.to_string())
+        self.shell_at(at).map(|info| info.cwd.to_string())
+    }
+
+    /// The node whose files the shell at a terminal has.
+    fn machine_at(&self, at: TerminalId) -> u32 {
+        self.node_at(at).or(self.workstation.as_ref().map(|station| station.default_node)).unwrap_or_default()
     }
 
     fn seen_from(&self, at: TerminalId) -> Option<Files> {
-        Some(self.workstation.as_ref()?.machine.files().seen_from(&self.cwd(at)?))
+        self.files_of(self.machine_at(at), &self.cwd(at)?)
     }
 }
 
@@ -186,7 +209,7 @@ pub(super) fn absolute(cwd: &str, path: &str) -> String {
 }
 
 /// [s since 1970]
-fn clock(at: Instant) -> i64 {
+pub(super) fn clock(at: Instant) -> i64 {
     json::unix(at).div_euclid(1_000_000_000)
 }
 

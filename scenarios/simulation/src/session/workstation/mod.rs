@@ -8,13 +8,13 @@
 //! * `network` – HTTP to local ports, to the cluster, and to saved web pages (`web`); `downloads` – programs
 //!   that guides download.
 //! * `screen` – the rounds of `watch`.
-//! * `node_files` – files that nodes have from this machine: static pods and folders of volumes.
+//! * `node` – nodes as machines, with their own files and services; `node_files` – the folders of volumes.
 
-mod certificates;
 mod clients;
 mod downloads;
 mod machine;
 mod network;
+mod node;
 mod node_files;
 mod node_ports;
 mod plugins;
@@ -26,14 +26,14 @@ mod web;
 use std::collections::BTreeMap;
 
 use kubectl::SavedFile;
-use wavetank_engine::container::{Container, Output as Written, Pid, Prompt, Reader};
+use wavetank_engine::container::{Container, Output as Written, Pid, ProcessInfo, Prompt, Reader};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::shortcut::Shortcut;
 
 pub(super) use self::clients::{Caller, Client};
 pub use self::machine::{Desk, is_program};
-use self::node_files::Manifests;
+use self::node::Nodes;
 use self::screen::Screen;
 use self::tools::Rest;
 use self::web::Web;
@@ -63,15 +63,17 @@ pub(super) struct Workstation {
     look: Option<Instant>,
     /// Programs that were called and are not there, with the terminal's command.
     missing: Vec<(Option<ProcessId>, String)>,
-    /// The node that was visited last, whose files and containers commands are about.
+    /// The node of the program whose request is being carried out.
     node: u32,
+    /// That of programs which `ssh` has not started.
+    default_node: u32,
     /// Whether a program has reported the installation of the cluster.
     initialised: bool,
     /// The name that `kind create cluster` was given.
     cluster: String,
     /// Programs that wait until the API server answers.
     starting: Vec<(Caller, Rest)>,
-    manifests: Manifests,
+    nodes: Nodes,
     /// The latest client that has reached etcd without TLS.
     without_tls: Option<&'static str>,
     /// The texts that were written last for kubeconfigs with relative paths.
@@ -133,8 +135,7 @@ impl Session {
         if self.workstation.is_some() {
             return;
         }
-        let (mut machine, folder, web) = machine::set_up(desk(), self);
-        let manifests = Manifests::of_control_plane(&mut machine, self);
+        let (machine, folder, web) = machine::set_up(desk(), self);
         self.workstation = Some(Box::new(Workstation {
             machine,
             folder,
@@ -145,13 +146,15 @@ impl Session {
             look: None,
             missing: Vec::new(),
             node: 0,
+            default_node: 0,
             initialised: false,
             cluster: "kind".to_owned(),
             starting: Vec::new(),
-            manifests,
+            nodes: Nodes::default(),
             without_tls: None,
             relative_kubeconfigs: BTreeMap::new(),
         }));
+        self.open_node(0);
         self.open_terminal(None);
     }
 
@@ -210,6 +213,40 @@ impl Session {
     /// Whether the shell at a terminal was opened on a node.
     pub fn is_on_node(&self, at: TerminalId) -> bool {
         self.running_at(at).iter().any(|words| *words == NODE_SHELL)
+    }
+
+    /// The node on which the shell at a terminal was opened.
+    pub fn node_at(&self, at: TerminalId) -> Option<u32> {
+        self.node_called(self.shell_at(at)?.hostname.as_ref()?)
+    }
+
+    /// The shell that reads at a terminal, or would without a program in a container: the last one on a node.
+    fn shell_at(&self, at: TerminalId) -> Option<&ProcessInfo> {
+        let station = self.workstation.as_ref()?;
+        let first = station.terminals.get(at.0)?.shell;
+        let is_shell = |info: &&ProcessInfo| info.pid == first || info.session == first && *info.args == NODE_SHELL;
+        station.machine.processes().filter(is_shell).last()
+    }
+
+    /// Notes the node of the program that has made a request.
+    fn note_caller(&mut self, request: u64) {
+        let host = self.workstation.as_ref().and_then(|station| station.machine.caller(request)?.hostname.clone());
+        let node = host.and_then(|host| self.node_called(&host));
+        if let Some(station) = &mut self.workstation {
+            station.node = node.unwrap_or(station.default_node);
+        }
+    }
+
+    /// Takes the last line of a terminal although it has no end, such as a question before an answer.
+    pub fn take_unfinished_line(&mut self, at: TerminalId) -> String {
+        let terminal = self.workstation.as_mut().and_then(|station| station.terminals.get_mut(at.0));
+        String::from_utf8_lossy(&terminal.map(|it| std::mem::take(&mut it.rest)).unwrap_or_default()).into_owned()
+    }
+
+    /// Whether `exit` has ended the shell of a terminal.
+    pub fn is_closed(&self, at: TerminalId) -> bool {
+        let Some(station) = &self.workstation else { return false };
+        station.terminals.get(at.0).is_some_and(|terminal| station.machine.exited(terminal.shell).is_some())
     }
 
     /// What waits for input at a terminal that is no command.
@@ -307,7 +344,7 @@ impl Session {
     pub(super) fn workstation_at(&self) -> Option<Instant> {
         let station = self.workstation.as_ref()?;
         let now = self.world.now();
-        let next = station.machine.wake_at().into_iter().chain(station.look).min();
+        let next = station.machine.wake_at().into_iter().chain(station.look).chain(station.nodes.next_at()).min();
         if station.ready { Some(now) } else { next.map(|at| at.max(now)) }
     }
 
@@ -323,7 +360,9 @@ impl Session {
                 self.world.report_shortcut(Shortcut::Budget.taken(TERMINAL.to_owned()).subject(overrun.to_string()));
             }
             let none = requests.is_empty();
+            self.follow_node_files();
             for (id, request) in requests {
+                self.note_caller(id);
                 self.carry_out_request(Caller::Program(id), request);
             }
             if none && !self.workstation.as_ref().is_some_and(|station| station.ready) {
@@ -378,7 +417,7 @@ impl Session {
         if let Some(running) = self.processes.get_mut(&command) {
             running.finish(prompt.status);
         }
-        self.pass_files_to_nodes();
+        self.pass_folders();
     }
 
     /// Takes a program in a container that reads what is typed for one that asks for its next command, as database

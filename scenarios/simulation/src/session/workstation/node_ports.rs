@@ -8,6 +8,7 @@ use wavetank_engine::container::{HttpReply, HttpRequest};
 use wavetank_engine::objects::Kind;
 
 use super::super::Session;
+use super::node::{State, Unit};
 
 const KUBELET: u16 = 10_248;
 const PROXY: u16 = 10_249;
@@ -18,6 +19,7 @@ impl Session {
     pub(super) fn ask_node(&self, http: &HttpRequest) -> Option<HttpReply> {
         let path = http.path.split('?').next().unwrap_or_default();
         match (http.port, path) {
+            (KUBELET, _) if self.service_state(self.current_node(), Unit::Kubelet) != State::Running => None,
             (KUBELET, "/healthz") | (PROXY, "/healthz") => Some(text(200, "ok")),
             (PROXY, "/proxyMode") => Some(text(200, "iptables")),
             (PROXY_HEALTH, "/healthz" | "/livez") => Some(text(200, "{\"status\":\"healthy\"}\n")),

@@ -1,4 +1,4 @@
-//! `crictl` on a node: the containers, pods and images that its kubelet has reported.
+//! `crictl` on a node: the containers, pods and images that its runtime has, also while the API server is down.
 //!
 //! Models: kubernetes-sigs/cri-tools cmd/crictl/{container,sandbox,image,display}.go, docker/go-units duration.go
 //! (HumanDuration). Left out: output as JSON or YAML, statistics, creating pods and containers by hand.
@@ -10,6 +10,7 @@ use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kubelet::program_override::{Override, ProgramOverride};
 use wavetank_engine::objects::{Kind, Uid, json};
 
+use super::super::node::{State, Unit};
 use super::table::aligned;
 use super::{Done, Line, text};
 use crate::session::Session;
@@ -87,6 +88,8 @@ struct Container {
     state: &'static str,
     name: String,
     attempt: u64,
+    /// Whether the kubelet has gone on to a later one.
+    is_previous: bool,
     pod: Pod,
 }
 
@@ -126,6 +129,11 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
     let usual = if verb == "inspect" { "json" } else { "table" };
     if let Some(format) = line.value(&["o", "output"]).filter(|format| *format != usual) {
         return Done::Missing(format!("crictl {verb} -o {format}"));
+    }
+    if session.service_state(session.current_node(), Unit::Containerd) != State::Running {
+        let why = "validate service connection: validate CRI v1 runtime API for endpoint \
+                   \"unix:///run/containerd/containerd.sock\": rpc error: code = Unavailable desc = connection error";
+        return Done::failed(format!("FATA[0000] {why} \n"), 1);
     }
     let (name, version) = session.runtime();
     match verb.as_str() {
@@ -185,8 +193,9 @@ fn one_container(session: &mut Session, verb: &str, line: &Line) -> Done {
         [verb.to_owned()].into_iter().chain(more).chain(place.clone()).collect::<Vec<_>>()
     };
     match verb {
+        "logs" if !line.has(&["f", "follow"]) => Done::printed(log(session, &found, line.value(&["tail"]))),
         "logs" => {
-            let mut words = call("logs", if line.has(&["f", "follow"]) { &["-f"] } else { &[] });
+            let mut words = call("logs", &["-f"]);
             words.extend(line.value(&["tail"]).map(|count| format!("--tail={count}")));
             words.extend((found.state == "Exited").then(|| "--previous".to_owned()));
             Done::Kubectl(words)
@@ -206,22 +215,27 @@ fn one_container(session: &mut Session, verb: &str, line: &Line) -> Done {
     }
 }
 
+/// What a container has printed.
+fn log(session: &Session, container: &Container, tail: Option<&str>) -> String {
+    let kubelet = session.world.kubelets().get(session.current_node() as usize);
+    let (Some(kubelet), Some(uid)) = (kubelet, Uid::parse(&container.pod.uid)) else { return String::new() };
+    let tail = tail.and_then(|count| count.parse().ok()).unwrap_or(usize::MAX);
+    let lines = kubelet.end_of_logs(uid, &container.name, container.is_previous, session.world.now(), tail);
+    lines.unwrap_or_default().into_iter().map(|(_, line)| line + "\n").collect()
+}
+
 /// Ends a container; its kubelet starts it again.
 fn stop(session: &mut Session, container: &Container) {
     let node = session.current_node();
-    let is =
-        |object: &&std::sync::Arc<wavetank_engine::objects::Object>| object.meta().uid.to_string() == container.pod.uid;
-    let objects = session.world.objects(Kind::Pod);
-    let Some(object) = objects.iter().find(is) else { return };
-    let uid = session.world.kubelets().get(node as usize).map_or(object.meta().uid, |kubelet| kubelet.uid_of(object));
+    let Some(uid) = Uid::parse(&container.pod.uid).filter(|_| !container.is_previous) else { return };
     let name = Some(container.name.as_str().into());
     session.world.override_program(node, ProgramOverride { pod: uid, container: name, what: Override::Exits(KILLED) });
 }
 
 /// The pods on the current node.
 fn pods(session: &Session) -> Vec<(Pod, Value)> {
-    let node = session.node_name(session.current_node());
-    let here = session.listed(Kind::Pod).into_iter().filter(|pod| pod["spec"]["nodeName"] == *node);
+    let kubelet = session.world.kubelets().get(session.current_node() as usize);
+    let here = kubelet.into_iter().flat_map(|kubelet| kubelet.pods_in_runtime()).map(|pod| json::to_json(&pod));
     let of = |object: Value| {
         let pod = Pod {
             uid: text(&object, "/metadata/uid").to_owned(),
@@ -255,6 +269,7 @@ fn containers(session: &Session) -> Vec<Container> {
                         state: if running { "Running" } else { "Exited" },
                         name: text(status, "/name").to_owned(),
                         attempt,
+                        is_previous: *state == status["lastState"]["terminated"],
                         pod: pod.clone(),
                     });
                 }
@@ -266,7 +281,12 @@ fn containers(session: &Session) -> Vec<Container> {
                 add(&now["terminated"], restarts, false, text(&now["terminated"], "/containerID"));
             }
             if last.is_object() {
-                add(last, restarts.saturating_sub(1), false, text(last, "/containerID"));
+                add(
+                    last,
+                    restarts.saturating_sub((!now["waiting"].is_object()).into()),
+                    false,
+                    text(last, "/containerID"),
+                );
             }
         }
     }

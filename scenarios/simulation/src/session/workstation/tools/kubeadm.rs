@@ -21,7 +21,7 @@ use super::{Done, Line, Rest, text};
 use crate::session::Session;
 
 /// The only version there is.
-const VERSION: &str = "v1.36.2";
+pub(super) const VERSION: &str = "v1.36.2";
 const COMMIT: &str = "98b35193b2ac7a23a673325f5e9b830ecd5ba406";
 /// Where kubeadm reads its configuration.
 const READING: &str = "Reading configuration from the \"kubeadm-config\" ConfigMap in namespace \"kube-system\"...";
@@ -47,7 +47,7 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
              Platform:\"linux/amd64\"}}\n"
         )),
         ("init", "") => init(session, line.value(&["token-ttl"])),
-        ("join", _) if line.operands.len() > 1 => join(session),
+        ("join", _) if line.operands.len() > 1 => join(),
         ("token", "create") => create_token(session, &line),
         ("token", "generate") => Done::printed(new_token(session) + "\n"),
         ("token", "list") => Done::printed(tokens(session)),
@@ -92,11 +92,7 @@ fn init(session: &mut Session, lifetime: Option<&str>) -> Done {
     })
 }
 
-fn join(session: &mut Session) -> Done {
-    let nodes = session.world.setup().nodes.len() as u32;
-    if let Some(station) = &mut session.workstation {
-        station.node = if station.node + 1 < nodes { station.node + 1 } else { station.node };
-    }
+fn join() -> Done {
     Done::printed(format!(
         "[preflight] Running pre-flight checks\n[preflight] {READING}\n[preflight] {UPLOADING}\n\
          [kubelet-start] Writing kubelet configuration to file \"/var/lib/kubelet/config.yaml\"\n\

@@ -1,17 +1,19 @@
-//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `k3d`, `kind`, `kubeadm`,
-//! `kustomize`, `minikube`, `ssh`.
+//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `journalctl`, `k3d`,
+//! `kind`, `kubeadm`, `kustomize`, `minikube`, `scp`, `ssh`, `systemctl`.
 //!
 //! They answer from the state of the simulated cluster. It is there from the start, so a program that creates a cluster
 //! reports this one.
 
 mod crictl;
 mod flags;
+mod journalctl;
 mod k3d;
 mod kind;
 mod kubeadm;
 mod kustomize;
 mod minikube;
 mod remote;
+mod systemctl;
 mod table;
 
 use std::collections::VecDeque;
@@ -20,6 +22,7 @@ use serde_json::Value;
 use wavetank_engine::objects::{Kind, json};
 
 use super::super::Session;
+use super::node::Unit;
 
 /// What becomes of a call.
 pub(super) enum Done {
@@ -34,7 +37,9 @@ pub(super) enum Done {
     /// As `After`, once the API server answers.
     Started(Rest),
     /// It goes on as a shell on a node, which carries out a command or reads the terminal.
-    Shell(Option<String>),
+    Shell(u32, Option<String>),
+    /// It has printed this, and goes on with the journal of these units.
+    Follows(String, Vec<Unit>),
     /// This part of the program is not simulated: its name, such as `kubeadm reset`.
     Missing(String),
 }
@@ -117,12 +122,17 @@ pub(super) fn call(session: &mut Session, name: &str, args: &[String], cwd: &str
     Some(match name {
         "crictl" => crictl::run(session, args),
         "docker" => remote::docker(session, args)?,
+        "journalctl" => journalctl::run(session, args),
+        "kubelet" if args == ["--version"] => Done::printed(format!("Kubernetes {}\n", kubeadm::VERSION)),
         "k3d" => k3d::run(session, args),
         "kustomize" => kustomize::run(&session.workstation.as_ref()?.machine.files().seen_from(cwd), args),
         "kind" => kind::run(session, args),
         "kubeadm" => kubeadm::run(session, args),
         "minikube" => minikube::run(session, args),
+        "scp" => remote::scp(session, args, cwd),
+        "service" => systemctl::run(session, &args.iter().rev().cloned().collect::<Vec<_>>()),
         "ssh" => remote::ssh(session, args),
+        "systemctl" => systemctl::run(session, args),
         _ => return None,
     })
 }
@@ -134,7 +144,7 @@ fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
 
 impl Session {
     /// The node on which commands about nodes are typed.
-    fn current_node(&self) -> u32 {
+    pub(super) fn current_node(&self) -> u32 {
         self.workstation.as_ref().map_or(0, |station| station.node)
     }
 
@@ -142,12 +152,12 @@ impl Session {
         self.node_name(self.current_node())
     }
 
-    fn node_name(&self, number: u32) -> String {
+    pub(super) fn node_name(&self, number: u32) -> String {
         self.world.setup().nodes.get(number as usize).map(|node| node.name.to_string()).unwrap_or_default()
     }
 
     /// The node with a name, an address, or the name of its machine.
-    fn node_called(&self, name: &str) -> Option<u32> {
+    pub(super) fn node_called(&self, name: &str) -> Option<u32> {
         let setup = self.world.setup();
         let is = |number: u32, node: &str| node == name || setup.node_ip(number).to_string() == name;
         (0..).zip(&setup.nodes).find(|(number, node)| is(*number, &node.name)).map(|(number, _)| number)

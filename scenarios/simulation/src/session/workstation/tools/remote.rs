@@ -1,6 +1,6 @@
-//! Ways to a node: `ssh NODE`, and `docker exec` for clusters whose nodes are containers.
+//! Ways to a node: `ssh NODE`, `scp`, and `docker exec` for clusters whose nodes are containers.
 //!
-//! All nodes have the files of the learner's machine. Hosts that are no nodes are not simulated.
+//! Hosts that are no nodes are not simulated.
 
 use super::{Done, Line};
 use crate::session::Session;
@@ -79,8 +79,40 @@ pub(super) fn docker(session: &mut Session, args: &[String]) -> Option<Done> {
 
 /// Goes to a node and carries out a command there, or opens a shell if there is none.
 pub(super) fn enter(session: &mut Session, node: u32, command: &[String]) -> Done {
-    if let Some(station) = &mut session.workstation {
-        station.node = node;
+    if let Some(refusal) = reach(session, node) {
+        return refusal;
     }
-    Done::Shell((!command.is_empty()).then(|| command.join(" ")))
+    Done::Shell(node, (!command.is_empty()).then(|| command.join(" ")))
+}
+
+/// Gives a node its files, or says that it has no power.
+fn reach(session: &mut Session, node: u32) -> Option<Done> {
+    session.open_node(node);
+    let refusal = format!("ssh: connect to host {} port 22: No route to host\n", session.node_name(node));
+    session.world.powerless().any(|other| other == node).then(|| Done::failed(refusal, 255))
+}
+
+/// `scp [NODE:]FILE [NODE:]PATH`
+pub(super) fn scp(session: &mut Session, args: &[String], cwd: &str) -> Done {
+    let line = Line::of(args, &VALUED, usize::MAX);
+    let place = |word: &String| match word.split_once(':') {
+        Some((host, path)) => Some((session.node_called(host.rsplit('@').next()?)?, "/root", path.to_owned())),
+        None => Some((session.current_node(), cwd, word.clone())),
+    };
+    let places: Option<Vec<_>> = line.operands.iter().map(place).collect();
+    let Some([(from, here, source), (to, there, target)]) = places.as_deref().filter(|_| !line.has(&["r"])) else {
+        return Done::Missing("scp".to_owned());
+    };
+    if let Some(refusal) = reach(session, *from).or_else(|| reach(session, *to)) {
+        return refusal;
+    }
+    let Some(content) = session.files_of(*from, here).and_then(|files| files.read(source).ok()) else {
+        return Done::failed(format!("scp: {source}: No such file or directory\n"), 1);
+    };
+    let is_folder = target.is_empty() || session.files_of(*to, there).is_some_and(|files| files.is_directory(target));
+    let folder = if target.is_empty() { *there } else { target.as_str() };
+    let target =
+        if is_folder { format!("{folder}/{}", source.rsplit('/').next().unwrap_or(source)) } else { target.clone() };
+    session.save_in((*to, there), &target, content);
+    Done::printed("")
 }

@@ -1,0 +1,64 @@
+//! The container runtime as an operator on the node sees it: it can be stopped, and it knows the containers without
+//! the API server.
+//!
+//! Containers go on without their runtime, but none starts or is removed. Models: kubernetes v1.36.2
+//! pkg/kubelet/runtime.go (runtimeErrors), kubelet.go (syncLoop). Left out: the error about PLEG that follows after
+//! three minutes; probes pause as well.
+
+use std::sync::Arc;
+
+use super::admission::Offer;
+use super::state::Stage;
+use super::{Kubelet, pod_of, status};
+use kernel::{Duration, Instant};
+use objects::{Object, PodStatus};
+use protocol::event::Effects;
+use protocol::setup::Setup;
+
+/// Time without an answer after which the runtime counts as down; Kubernetes: maxWaitForContainerRuntime.
+const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const DOWN: &str = "container runtime is down";
+
+impl Kubelet {
+    /// Stops the runtime, or starts it. After a start the kubelet needs [`KubeletEvent::RuntimeBack`].
+    ///
+    /// [`KubeletEvent::RuntimeBack`]: super::KubeletEvent::RuntimeBack
+    pub fn set_runtime(&mut self, runs: bool, now: Instant) {
+        self.runtime_down = if runs { None } else { self.runtime_down.or(Some(now + PATIENCE)) };
+    }
+
+    pub fn runtime_runs(&self) -> bool {
+        self.runtime_down.is_none()
+    }
+
+    pub(super) fn runtime_back(&mut self, setup: &Setup, out: &mut Effects) {
+        for (uid, event) in std::mem::take(&mut self.missed_events) {
+            self.pod_event(uid, event, setup, out);
+        }
+    }
+
+    /// The pods that the runtime has, each with the present state of its containers.
+    pub fn pods_in_runtime(&self) -> Vec<Object> {
+        let there = self.pods.values().filter(|worker| worker.sandbox || worker.stage >= Stage::Terminating);
+        let pods = there.map(|worker| {
+            let mut pod = pod_of(&worker.object).clone();
+            pod.status = PodStatus {
+                phase: super::phase::of(worker),
+                start_time: worker.admitted,
+                init_containers: status::statuses(worker.init_containers.iter(), worker, true),
+                containers: status::statuses(worker.containers.iter(), worker, false),
+                ..PodStatus::default()
+            };
+            Object::Pod(pod)
+        });
+        pods.collect()
+    }
+
+    /// Sets `maxPods` for the next process; `None`: that of the node's description.
+    pub fn set_max_pods(&mut self, maximum: Option<u32>, setup: &Setup) {
+        if let Some(mut spec) = setup.nodes.get(self.index as usize).cloned() {
+            spec.pods = maximum.unwrap_or(spec.pods);
+            self.offer = Arc::new(Offer::of(&spec, &setup.kubelet));
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! What keeps a component in a pod from working when its container starts: a wrong flag, a missing file, a wrong port.
+//!
+//! The files of nodes are outside the world. Whoever has them finds the problem, and it counts from the next start on.
+
+use std::collections::BTreeMap;
+
+use super::World;
+use kernel::Duration;
+use kubelet::program_override::Override;
+use protocol::kubelet::Outcome;
+use protocol::kubelet::schedule::Schedule;
+use protocol::process::Process;
+
+pub(super) type StartProblems = BTreeMap<Process, StartProblem>;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StartProblem {
+    pub effect: StartEffect,
+    /// The lines of its log. A line that begins with a severity and a source, `E run.go:72] `, gets klog's header.
+    pub log: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartEffect {
+    /// The program ends at once, with this exit code.
+    Exits(i32),
+    /// It runs, and has no connection to the rest of the cluster.
+    Unconnected,
+    /// The same, and it refuses the kubelet's probes.
+    Unreachable,
+    /// It works, and refuses the probes.
+    ProbesFail,
+}
+
+impl World {
+    /// Sets what is wrong with a process from its next start on.
+    pub fn set_start_problem(&mut self, process: Process, problem: Option<StartProblem>) {
+        match problem {
+            Some(problem) => self.start_problems.insert(process, problem),
+            None => self.start_problems.remove(&process),
+        };
+    }
+
+    /// Lets a container that has just started meet its problem. Returns whether its process starts.
+    pub(super) fn meet_start_problem(&mut self, process: Process) -> bool {
+        let Some(StartProblem { effect, log }) = self.start_problems.get(&process).cloned() else { return true };
+        self.log_lines(process, &log);
+        match effect {
+            StartEffect::Exits(code) => self.override_component(process, Override::Exits(code)),
+            StartEffect::Unconnected => {}
+            StartEffect::Unreachable | StartEffect::ProbesFail => {
+                let schedule = Schedule::of(vec![(Duration::ZERO, Outcome::Refused)]);
+                self.override_component(process, Override::Health { which: None, schedule, until_restart: true });
+            }
+        }
+        effect == StartEffect::ProbesFail
+    }
+}

@@ -1,0 +1,86 @@
+//! The certificates that kubeadm writes to `/etc/kubernetes/pki`.
+//!
+//! Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/certs/certlist.go. All have the same key.
+
+use certificates::Authority;
+use wavetank_engine::objects::json;
+use wavetank_engine::setup::Setup;
+
+const CREATED: i64 = json::EPOCH_NS / 1_000_000_000;
+
+/// A certificate: its file, subject and use.
+struct Leaf {
+    file: &'static str,
+    /// Empty for the node's name.
+    subject: &'static str,
+    usage: &'static str,
+    /// Whether it has the names of the node.
+    serves: bool,
+}
+
+const fn leaf(file: &'static str, subject: &'static str, usage: &'static str, serves: bool) -> Leaf {
+    Leaf { file, subject, usage, serves }
+}
+
+const LEAVES: [Leaf; 7] = [
+    leaf("apiserver", "/CN=kube-apiserver", "serverAuth", true),
+    leaf("apiserver-kubelet-client", "/O=kubeadm:cluster-admins/CN=kube-apiserver-kubelet-client", "clientAuth", false),
+    leaf("apiserver-etcd-client", "/CN=kube-apiserver-etcd-client", "clientAuth", false),
+    leaf("front-proxy-client", "/CN=front-proxy-client", "clientAuth", false),
+    leaf("etcd/server", "", "serverAuth,clientAuth", true),
+    leaf("etcd/peer", "", "serverAuth,clientAuth", true),
+    leaf("etcd/healthcheck-client", "/CN=kube-etcd-healthcheck-client", "clientAuth", false),
+];
+/// The authorities: file, name, and the beginnings of the files that each has signed. The first that fits counts.
+const AUTHORITIES: [(&str, &str, &[&str]); 3] = [
+    ("etcd/ca", "etcd-ca", &["etcd/", "apiserver-etcd-"]),
+    ("front-proxy-ca", "front-proxy-ca", &["front-proxy-"]),
+    ("ca", "kubernetes", &[""]),
+];
+
+/// The files of a control plane node, by their paths below the folder of certificates.
+pub(super) fn of_control_plane(setup: &Setup, node: u32) -> Vec<(String, String)> {
+    let authorities = AUTHORITIES.map(|(_, name, _)| Authority::named(name, CREATED));
+    let key = authorities[0].key.to_pem(true);
+    let mut files =
+        vec![("sa.key".to_owned(), key.clone()), ("sa.pub".to_owned(), authorities[0].key.public().to_pem())];
+    let mut save = |file: &str, certificate: String| {
+        files.extend([(format!("{file}.crt"), certificate), (format!("{file}.key"), key.clone())]);
+    };
+    for ((file, ..), authority) in AUTHORITIES.iter().zip(&authorities) {
+        save(file, authority.certificate.to_pem());
+    }
+    let name = setup.nodes.get(node as usize).map(|node| node.name.to_string()).unwrap_or_default();
+    let address = if node == 0 { setup.api_server_address().0 } else { setup.node_ip(node) };
+    let names = format!(
+        "DNS:{name},DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local,\
+         IP:10.96.0.1,IP:{address}"
+    );
+    let of_etcd = format!("DNS:localhost,DNS:{name},IP:{address},IP:127.0.0.1,IP:::1");
+    for (number, leaf) in (1_u8..).zip(&LEAVES) {
+        let (subject, names) = match leaf.subject {
+            "" => (format!("/CN={name}"), of_etcd.as_str()),
+            subject => (subject.to_owned(), if leaf.serves { names.as_str() } else { "" }),
+        };
+        let signs = |(.., files): &(&str, &str, &[&str])| files.iter().any(|start| leaf.file.starts_with(start));
+        let authority = &authorities[AUTHORITIES.iter().position(signs).unwrap_or_default()];
+        save(leaf.file, authority.issue(&subject, leaf.usage, names, number, CREATED).to_pem());
+    }
+    files
+}
+
+/// The certificate of the cluster's authority, and the files of a kubelet by their names in its folder `pki`.
+///
+/// Models: kubernetes v1.36.2 cmd/kubelet/app/server.go (InitializeTLS), pkg/kubelet/certificate/kubelet.go.
+pub(super) fn of_kubelet(node: &str) -> (String, [(&'static str, String); 3]) {
+    let (cluster, own) = (Authority::of_cluster(CREATED), Authority::named(&format!("{node}-ca@{CREATED}"), CREATED));
+    let key = cluster.key.to_pem(true);
+    let client = cluster.issue(&format!("/O=system:nodes/CN=system:node:{node}"), "clientAuth", "", 8, CREATED);
+    let server = own.issue(&format!("/CN={node}@{CREATED}"), "serverAuth", &format!("DNS:{node}"), 2, CREATED);
+    let files = [
+        ("kubelet-client-current.pem", client.to_pem() + key.as_str()),
+        ("kubelet.crt", server.to_pem() + own.certificate.to_pem().as_str()),
+        ("kubelet.key", key),
+    ];
+    (cluster.certificate.to_pem(), files)
+}

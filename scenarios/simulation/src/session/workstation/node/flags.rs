@@ -1,0 +1,62 @@
+//! The command lines of components.
+
+use std::collections::BTreeMap;
+
+/// Names without dashes, and values.
+pub(super) type Flags = BTreeMap<String, String>;
+
+/// What is wrong with a command line.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Wrong {
+    Unknown {
+        flag: String,
+        /// Whether it is so like a known flag that it is surely misspelt.
+        is_misspelt: bool,
+    },
+    /// A word that belongs to no flag.
+    Operand(String),
+}
+
+fn known(component: &str) -> impl Iterator<Item = &'static str> {
+    let section = include_str!("flags.txt").split_once(&format!("[{component}]")).map_or("", |(_, rest)| rest);
+    section.split_whitespace().take_while(|word| !word.starts_with('['))
+}
+
+/// Reads the words behind the program's name.
+pub(super) fn read(component: &str, words: &[String]) -> Result<Flags, Wrong> {
+    let (mut flags, mut words) = (Flags::new(), words.iter().peekable());
+    while let Some(word) = words.next() {
+        let flag = word.strip_prefix('-').ok_or_else(|| Wrong::Operand(word.clone()))?.trim_start_matches('-');
+        let (name, value) = match flag.split_once('=') {
+            Some(both) => both,
+            None => (flag, words.next_if(|next| !next.starts_with('-')).map_or("true", String::as_str)),
+        };
+        if !known(component).any(|known| known == name) {
+            let is_misspelt = known(component).any(|known| strsim::damerau_levenshtein(known, name) <= 2);
+            return Err(Wrong::Unknown { flag: name.to_owned(), is_misspelt });
+        }
+        flags.insert(name.to_owned(), value.to_owned());
+    }
+    Ok(flags)
+}
+
+/// The names of the flags that were added, removed or changed.
+pub(super) fn changed<'a>(before: &'a Flags, now: &'a Flags) -> impl Iterator<Item = &'a str> {
+    let removed = before.keys().filter(|name| !now.contains_key(*name));
+    now.keys().filter(|name| before.get(*name) != now.get(*name)).chain(removed).map(String::as_str)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flag_is_known_misspelt_or_unknown() {
+        let read = |line: &str| read("kube-scheduler", &line.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        let flags = read("--kubeconfig /a --leader-elect --v=2").unwrap();
+        assert_eq!(flags.values().collect::<Vec<_>>(), ["/a", "true", "2"]);
+        assert_eq!(read("--kubeconfg=/a"), Err(Wrong::Unknown { flag: "kubeconfg".into(), is_misspelt: true }));
+        assert_eq!(read("--etcd-servers=x"), Err(Wrong::Unknown { flag: "etcd-servers".into(), is_misspelt: false }));
+        assert_eq!(read("--v=2 now"), Err(Wrong::Operand("now".into())));
+    }
+}

@@ -1,0 +1,84 @@
+//! The files that an installer leaves on a node.
+//!
+//! Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/{kubelet,kubeconfig}, and the systemd units of the packages for
+//! Debian, on all distributions.
+
+use std::collections::BTreeMap;
+
+use wavetank_engine::distribution::Distribution;
+use wavetank_engine::objects::Kind;
+
+use super::{certificates, kubeconfig};
+use crate::session::Session;
+
+pub(super) const MANIFESTS: &str = "/etc/kubernetes/manifests";
+pub(super) const KUBELET_CONFIG: &str = "/var/lib/kubelet/config.yaml";
+const PKI: &str = "/etc/kubernetes/pki";
+
+/// Files that are the same on all nodes.
+const FIXED: [(&str, &str); 5] = [
+    (
+        "/usr/lib/systemd/system/kubelet.service",
+        "[Unit]\nDescription=kubelet: The Kubernetes Node Agent\nDocumentation=https://kubernetes.io/docs/\n\
+         Wants=network-online.target\nAfter=network-online.target\n\n[Service]\nExecStart=/usr/bin/kubelet\n\
+         Restart=always\nStartLimitInterval=0\nRestartSec=10\n\n[Install]\nWantedBy=multi-user.target\n",
+    ),
+    (
+        "/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf",
+        "[Service]\nEnvironment=\"KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \
+         --kubeconfig=/etc/kubernetes/kubelet.conf\"\n\
+         Environment=\"KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml\"\n\
+         EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env\nEnvironmentFile=-/etc/default/kubelet\nExecStart=\n\
+         ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS \
+         $KUBELET_EXTRA_ARGS\n",
+    ),
+    (
+        "/usr/lib/systemd/system/containerd.service",
+        "[Unit]\nDescription=containerd container runtime\nDocumentation=https://containerd.io\n\n[Service]\n\
+         ExecStart=/usr/bin/containerd\nKillMode=process\nRestart=always\n\n[Install]\nWantedBy=multi-user.target\n",
+    ),
+    (
+        "/var/lib/kubelet/kubeadm-flags.env",
+        "KUBELET_KUBEADM_ARGS=\"--container-runtime-endpoint=unix:///var/run/containerd/containerd.sock\"\n",
+    ),
+    ("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\n"),
+];
+
+/// For clusters in which no installer has stored one.
+const PLAIN_CONFIG: &str =
+    "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nstaticPodPath: /etc/kubernetes/manifests\n";
+
+pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Vec<u8>> {
+    let (setup, name) = (session.world.setup(), session.node_name(node));
+    let mut files: Vec<(String, String)> = FIXED.iter().map(|(path, text)| ((*path).into(), (*text).into())).collect();
+    let (authority, own) = certificates::of_kubelet(&name);
+    files.extend(own.map(|(file, text)| (format!("/var/lib/kubelet/pki/{file}"), text)));
+    files.push((KUBELET_CONFIG.to_owned(), stored_config(session).unwrap_or_else(|| PLAIN_CONFIG.to_owned())));
+    let mut users = vec![("kubelet", format!("system:node:{name}"))];
+    if node == 0 || node < setup.control_planes() {
+        users.extend(["controller-manager", "scheduler"].map(|file| (file, format!("system:kube-{file}"))));
+        for (file, text) in certificates::of_control_plane(setup, node) {
+            if setup.like == Some(Distribution::Minikube) {
+                files.push((format!("/var/lib/minikube/certs/{file}"), text.clone()));
+            }
+            files.push((format!("{PKI}/{file}"), text));
+        }
+    }
+    for (file, user) in users {
+        files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::text(setup, &user, &authority)));
+    }
+    files.push((format!("{PKI}/ca.crt"), authority));
+    for manifest in session.world.control_plane_manifests(node) {
+        let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
+        files.push((format!("{MANIFESTS}/{name}.yaml"), kubectl::yaml_text(&manifest)));
+    }
+    files.into_iter().map(|(path, text)| (path, text.into_bytes())).collect()
+}
+
+/// The configuration that kubeadm keeps for nodes that join.
+fn stored_config(session: &Session) -> Option<String> {
+    let maps = session.world.objects(Kind::ConfigMap);
+    let map =
+        maps.iter().find(|map| (&*map.meta().namespace, &*map.meta().name) == ("kube-system", "kubelet-config"))?;
+    Some(wavetank_engine::objects::json::to_json(map)["data"]["kubelet"].as_str()?.to_owned())
+}

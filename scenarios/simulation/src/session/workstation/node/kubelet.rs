@@ -1,0 +1,188 @@
+//! What the kubelet reads when systemd starts it: its command line, its configuration and its kubeconfig.
+//!
+//! The messages about flags and the configuration file are those of Kubernetes v1.34.3; the others follow
+//! cmd/kubelet/app/server.go loosely.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use wavetank_engine::container::files::Files;
+use wavetank_engine::setup::Setup;
+use wavetank_engine::shortcut::Shortcut;
+
+use super::flags::{self, Flags, Wrong};
+use super::installed::KUBELET_CONFIG;
+use super::kubeconfig;
+
+const PROGRAM: &str = "/usr/bin/kubelet";
+const SOCKETS: [&str; 2] = ["/run/containerd/containerd.sock", "/var/run/containerd/containerd.sock"];
+/// Fields of the configuration that count, with the flags that override them.
+const FIELDS: [(&str, &str); 4] = [
+    ("/authentication/x509/clientCAFile", "client-ca-file"),
+    ("/containerRuntimeEndpoint", "container-runtime-endpoint"),
+    ("/maxPods", "max-pods"),
+    ("/staticPodPath", "pod-manifest-path"),
+];
+/// Other flags that count.
+const FILES: [&str; 3] = ["bootstrap-kubeconfig", "config", "kubeconfig"];
+
+/// A kubelet that has started.
+#[derive(Debug, Default)]
+pub(super) struct Started {
+    /// The folder of static pods; empty if it has none.
+    pub manifests: String,
+    pub max_pods: Option<u32>,
+    /// Why its requests fail, if they do.
+    pub unconnected: Option<String>,
+}
+
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Failure {
+    #[error("Failed at step EXEC spawning {0}: No such file or directory")]
+    NoProgram(String),
+    #[error("failed to parse kubelet flag: unknown flag: --{0}")]
+    Flag(String),
+    #[error("unknown command {0}")]
+    Operand(String),
+    #[error("failed to load kubelet config file, path: {0}, error: failed to load Kubelet config file {0}, error {1}")]
+    Config(String, String),
+    #[error(
+        "failed to construct kubelet dependencies: unable to load client CA file {0}: open {0}: no such file or directory"
+    )]
+    Authority(String),
+    #[error("failed to run Kubelet: {0}")]
+    Kubeconfig(String),
+    #[error(
+        "failed to run Kubelet: validate service connection: validate CRI v1 runtime API for endpoint \"{0}\": rpc error: \
+         code = Unavailable desc = connection error: desc = \"transport: Error while dialing: dial unix {1}: connect: no \
+         such file or directory\""
+    )]
+    Runtime(String, String),
+}
+
+pub(super) struct Starting<'a> {
+    pub setup: &'a Setup,
+    pub node: u32,
+    pub files: &'a Files,
+    pub installed: &'a BTreeMap<String, Vec<u8>>,
+    pub runtime_runs: bool,
+    pub doubts: Vec<(Shortcut, String)>,
+}
+
+/// The command line of a unit with its drop-ins. Models: systemd.service(5), systemd.exec(5).
+pub(super) fn command_line(unit: &str, files: &Files) -> Vec<String> {
+    let (mut command, mut variables) = (String::new(), BTreeMap::new());
+    let mut assign = |text: &str| {
+        if let Some((name, value)) = text.trim().trim_matches('"').split_once('=') {
+            variables.insert(name.to_owned(), value.trim_matches(['"', '\'']).to_owned());
+        }
+    };
+    let unit = unit.replace("\\\n", " ");
+    let settings = || unit.lines().filter_map(|line| line.trim().split_once('='));
+    for (name, value) in settings() {
+        match name {
+            "ExecStart" => value.clone_into(&mut command),
+            "Environment" => value.split("\" \"").for_each(&mut assign),
+            _ => {}
+        }
+    }
+    // Files win over the unit's own variables.
+    for (_, path) in settings().filter(|(name, _)| *name == "EnvironmentFile") {
+        let text = files.read(path.trim_start_matches('-')).unwrap_or_default();
+        String::from_utf8_lossy(&text).lines().for_each(&mut assign);
+    }
+    let expanded = command.split_whitespace().map(|word| match word.strip_prefix('$') {
+        Some(name) => variables.get(name.trim_matches(['{', '}'])).map_or("", String::as_str),
+        None => word,
+    });
+    expanded.flat_map(str::split_whitespace).map(str::to_owned).collect()
+}
+
+impl Starting<'_> {
+    pub fn start(&mut self, words: &[String]) -> Result<Started, Failure> {
+        let (program, words) = words.split_first().ok_or_else(|| Failure::NoProgram(String::new()))?;
+        if !self.files.exists(if program.contains('/') { program } else { PROGRAM }) {
+            return Err(Failure::NoProgram(program.clone()));
+        }
+        let flags = self.flags(words)?;
+        let config = flags.get("config").map(|path| self.config(path)).transpose()?.unwrap_or_default();
+        let [authority, endpoint, max_pods, manifests] = FIELDS.map(|(field, flag)| {
+            let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            flags.get(flag).cloned().or_else(|| config.pointer(field).filter(|it| !it.is_null()).map(text))
+        });
+        let max_pods = max_pods.map(|text| text.parse()).transpose().map_err(|_| {
+            let why = "json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32";
+            Failure::Config(flags.get("config").cloned().unwrap_or_default(), format!("failed to decode: {why}"))
+        })?;
+        if let Some(path) = authority.filter(|path| !path.is_empty() && !self.files.exists(path)) {
+            return Err(Failure::Authority(path));
+        }
+        let unconnected = self.connection(&flags)?;
+        let endpoint = endpoint.unwrap_or_else(|| format!("unix://{}", SOCKETS[0]));
+        let socket = endpoint.trim_start_matches("unix://").to_owned();
+        if !self.runtime_runs || !SOCKETS.contains(&socket.as_str()) {
+            return Err(Failure::Runtime(endpoint, socket));
+        }
+        let manifests = manifests.unwrap_or_default().trim_end_matches('/').to_owned();
+        Ok(Started { manifests, max_pods, unconnected })
+    }
+
+    fn flags(&mut self, words: &[String]) -> Result<Flags, Failure> {
+        let flags = flags::read("kubelet", words).map_err(|wrong| match wrong {
+            Wrong::Unknown { flag, is_misspelt } => {
+                self.doubts.extend((!is_misspelt).then(|| (Shortcut::UnknownFlag, format!("--{flag}"))));
+                Failure::Flag(flag)
+            }
+            Wrong::Operand(word) => Failure::Operand(word),
+        })?;
+        let counts = |name: &str| FILES.contains(&name) || FIELDS.iter().any(|(_, flag)| *flag == name);
+        let others = flags.keys().filter(|name| !counts(name));
+        self.doubts.extend(others.map(|name| (Shortcut::NodeSetting, format!("--{name}"))));
+        Ok(flags)
+    }
+
+    fn config(&mut self, path: &str) -> Result<Value, Failure> {
+        let failed = |why: String| Failure::Config(path.to_owned(), why);
+        let read = |content: &[u8]| kubectl::yaml_document(&String::from_utf8_lossy(content));
+        let content = self.files.read(path).map_err(|_| {
+            failed(format!(
+                "failed to read kubelet config file {path:?}, error: open {path}: no such file or directory"
+            ))
+        })?;
+        let config = read(&content).map_err(|why| failed(format!("failed to decode: {why}")))?;
+        let before = self.installed.get(KUBELET_CONFIG).and_then(|content| read(content).ok()).unwrap_or_default();
+        if (&config["kind"], &config["apiVersion"]) != (&before["kind"], &before["apiVersion"]) {
+            let (kind, version) = (&config["kind"], &config["apiVersion"]);
+            return Err(failed(format!("failed to decode: no kind {kind} is registered for version {version}")));
+        }
+        let [now, before] = [config.clone(), before].map(|mut others| {
+            FIELDS.iter().for_each(|(field, _)| drop(others.pointer_mut(field).map(Value::take)));
+            others
+        });
+        let names: BTreeSet<&String> =
+            [&now, &before].into_iter().filter_map(Value::as_object).flat_map(|it| it.keys()).collect();
+        let changed = names.into_iter().filter(|name| now[name] != before[name]);
+        self.doubts.extend(changed.map(|name| (Shortcut::NodeSetting, name.clone())));
+        Ok(config)
+    }
+
+    /// Why its requests fail, if they do.
+    fn connection(&mut self, flags: &Flags) -> Result<Option<String>, Failure> {
+        let Some(path) = flags.get("kubeconfig") else {
+            return Ok(Some("Kubelet is running in standalone mode, will skip API server sync".to_owned()));
+        };
+        let content = self.files.read(path).map_err(|_| {
+            Failure::Kubeconfig(match flags.get("bootstrap-kubeconfig") {
+                Some(path) => format!("unable to load bootstrap kubeconfig: stat {path}: no such file or directory"),
+                None => format!("invalid kubeconfig: stat {path}: no such file or directory"),
+            })
+        })?;
+        let installed = self.installed.get("/etc/kubernetes/kubelet.conf").map_or(&[][..], Vec::as_slice);
+        match kubeconfig::check(self.setup, self.node, path, &content, installed) {
+            Ok(is_same) => self.doubts.extend((!is_same).then(|| (Shortcut::NodeSetting, path.clone()))),
+            Err(wrong @ kubeconfig::Wrong::Server(_)) => return Ok(Some(wrong.to_string())),
+            Err(wrong) => return Err(Failure::Kubeconfig(wrong.to_string())),
+        }
+        Ok(None)
+    }
+}

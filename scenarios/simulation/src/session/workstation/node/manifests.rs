@@ -1,0 +1,91 @@
+//! The folder of static pods: what commands write there, the node's kubelet runs.
+//!
+//! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir). Left out: files without one of the usual
+//! endings, which a real kubelet reads too.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::Value;
+use wavetank_engine::kubelet::read_static_pod;
+
+use super::installed::MANIFESTS;
+use crate::session::Session;
+
+#[derive(Clone, Default)]
+pub(super) struct Manifests {
+    /// The kubelet's `staticPodPath`; empty if it has none.
+    pub folder: String,
+    /// By file name: the content, and the pod if it is valid.
+    files: BTreeMap<String, Arc<(Vec<u8>, Option<Value>)>>,
+}
+
+impl Manifests {
+    pub fn installed(files: &BTreeMap<String, Vec<u8>>) -> Self {
+        let own =
+            files.iter().filter_map(|(path, text)| Some((path.strip_prefix(MANIFESTS)?.strip_prefix('/')?, text)));
+        let files = own.map(|(name, text)| (name.to_owned(), Arc::new((text.clone(), pod_of(text).ok()))));
+        Manifests { folder: MANIFESTS.to_owned(), files: files.collect() }
+    }
+
+    /// The pod that runs a component of the control plane.
+    pub fn of_component(&self, name: &str) -> Option<&Value> {
+        let mut pods = self.files.values().filter_map(|file| file.1.as_ref());
+        pods.find(|pod| pod["metadata"]["labels"]["component"] == name)
+    }
+}
+
+/// The pod in a file, or why the kubelet refuses it.
+pub(super) fn pod_of(text: &[u8]) -> Result<Value, String> {
+    let unreadable = |why: String| format!("couldn't parse as pod({why}), please check config file");
+    let documents = kubectl::yaml_documents(&String::from_utf8_lossy(text)).map_err(unreadable)?;
+    let pod = documents.into_iter().next().ok_or_else(|| unreadable("Object 'Kind' is missing".to_owned()))?;
+    read_static_pod(&pod).map_err(unreadable)?;
+    let has = |name: &Value| items(&pod["spec"]["volumes"]).any(|volume| volume["name"] == *name);
+    for (number, container) in items(&pod["spec"]["containers"]).enumerate() {
+        if let Some((place, mount)) = items(&container["volumeMounts"]).enumerate().find(|(_, it)| !has(&it["name"])) {
+            let field = format!("spec.containers[{number}].volumeMounts[{place}].name");
+            return Err(format!("invalid pod: [{field}: Not found: {}]", mount["name"]));
+        }
+    }
+    Ok(pod)
+}
+
+pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+impl Session {
+    /// Passes the manifests that have changed to the node's kubelet.
+    pub(super) fn read_manifests(&mut self, node: u32) {
+        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine(node)) else { return };
+        let Manifests { folder, files: known } = machine.manifests.clone();
+        let is_manifest =
+            |name: &str| !name.starts_with('.') && [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end));
+        let mut now = BTreeMap::new();
+        for name in files.list(&folder).unwrap_or_default().iter().filter(|name| is_manifest(name)) {
+            let path = format!("{folder}/{name}");
+            let Ok(text) = files.read(&path) else { continue };
+            let file = known.get(&**name).filter(|file| file.0 == text).cloned().unwrap_or_else(|| {
+                let pod = pod_of(&text).inspect_err(|why| {
+                    let error = format!("err={:?} path={path:?}", format!("{path}: {why}"));
+                    self.log_kubelet(node, 'E', "file.go:187", &format!("\"Could not process manifest file\" {error}"));
+                });
+                Arc::new((text, pod.ok()))
+            });
+            now.insert(name.to_string(), file);
+        }
+        if let Some(machine) = self.node_machine_mut(node) {
+            machine.manifests.files.clone_from(&now);
+        }
+        // Before the kubelet starts any of them.
+        self.check_components(node, &files);
+        for name in known.keys().filter(|name| !now.contains_key(*name)) {
+            self.world.set_static_pod(node, &name.as_str().into(), None);
+        }
+        for (name, file) in now.iter().filter(|(name, file)| known.get(*name).is_none_or(|it| !Arc::ptr_eq(it, file))) {
+            let pod = file.1.as_ref().and_then(|pod| read_static_pod(pod).ok());
+            self.world.set_static_pod(node, &name.as_str().into(), pod.as_ref());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! Nodes as machines: their own files, their services, and what these files mean to the kubelet and the control plane.
+//!
+//! The terminal's machine has the files of the first node. Another node gets its own when it is first visited.
+//!
+//! * `installed` – what an installer leaves on a node; `certificates` – its certificates.
+//! * `services` – systemd's view of kubelet and runtime; `journal` – their log; `kubelet` – what it reads at its start.
+//! * `manifests` – the folder of static pods; `components` – what those of the control plane mean; `flags` – command
+//!   lines; `kubeconfig` – the server that such a file names.
+//! * `etcd_data` – snapshots and data directories as files.
+
+mod certificates;
+mod components;
+mod etcd_data;
+mod flags;
+mod installed;
+mod journal;
+mod kubeconfig;
+mod kubelet;
+mod manifests;
+mod services;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use wavetank_engine::container::files::{Files, Node, Tree};
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::shortcut::Shortcut;
+
+use self::journal::Journal;
+pub(super) use self::services::{State, Unit};
+use crate::session::Session;
+
+/// The folders that each node has for itself.
+const OWN: &[&str] = &[
+    "/etc/containerd",
+    "/etc/default",
+    "/etc/kubernetes",
+    "/etc/systemd",
+    "/usr/lib/systemd",
+    "/var/lib/etcd",
+    "/var/lib/kubelet",
+    "/var/lib/minikube",
+];
+
+#[derive(Clone, Default)]
+pub(super) struct Nodes {
+    /// Those that have files, by number.
+    opened: BTreeMap<u32, NodeMachine>,
+    /// [`Files::changes`] when the nodes last looked at their files.
+    seen: u64,
+}
+
+#[derive(Clone, Default)]
+struct NodeMachine {
+    /// The files as the installer has written them.
+    installed: Arc<BTreeMap<String, Vec<u8>>>,
+    manifests: manifests::Manifests,
+    services: services::Services,
+    journal: Journal,
+    etcd: etcd_data::EtcdData,
+}
+
+impl Nodes {
+    /// When systemd next starts a service again.
+    pub fn next_at(&self) -> Option<Instant> {
+        self.opened.values().filter_map(|node| node.services.retry).min()
+    }
+}
+
+impl Session {
+    /// Gives a node its files, unless it has them.
+    pub(super) fn open_node(&mut self, node: u32) {
+        let is_new = self.workstation.as_ref().is_some_and(|station| !station.nodes.opened.contains_key(&node));
+        if !is_new || node as usize >= self.world.setup().nodes.len() {
+            return;
+        }
+        let (name, files) = (self.node_name(node), installed::files(self, node));
+        let Some(station) = &mut self.workstation else { return };
+        let mut own = Tree::default();
+        let tree = if node == 0 { station.machine.files_mut().root_mut() } else { &mut own };
+        for folder in OWN.iter().chain([&installed::MANIFESTS]) {
+            if tree.find(folder).is_none() {
+                tree.put(folder, Node::directory());
+            }
+        }
+        for (path, content) in &files {
+            let mode = if path.starts_with("/etc/kubernetes") && !path.ends_with(".crt") { 0o600 } else { 0o644 };
+            tree.put(path, Node::file(content.clone(), mode));
+        }
+        if node > 0 {
+            station.machine.files_mut().add_machine(&name, OWN, own);
+        }
+        let manifests = manifests::Manifests::installed(&files);
+        station.nodes.opened.insert(node, NodeMachine { installed: Arc::new(files), manifests, ..Default::default() });
+        self.install_services(node);
+        self.install_etcd_data(node);
+    }
+
+    /// Lets the nodes notice what commands have changed in their files, and systemd start what is due.
+    pub(super) fn follow_node_files(&mut self) {
+        let Some(station) = &mut self.workstation else { return };
+        let changes = station.machine.files().changes();
+        let has_changed = std::mem::replace(&mut station.nodes.seen, changes) != changes;
+        if !has_changed && station.nodes.next_at().is_none_or(|at| at > self.world.now()) {
+            return;
+        }
+        for node in station.nodes.opened.keys().copied().collect::<Vec<u32>>() {
+            self.read_manifests(node);
+            self.retry_kubelet(node);
+        }
+    }
+
+    /// Lets commands that are typed without `ssh` be those of a node; at first that is node 0.
+    pub fn work_on_node(&mut self, node: u32) {
+        self.open_node(node);
+        let name = self.node_name(node);
+        if let Some(station) = &mut self.workstation {
+            station.default_node = node;
+            station.machine.files_mut().set_default_machine(&name);
+        }
+    }
+
+    /// The files as a node sees them.
+    pub(super) fn files_of(&self, node: u32, cwd: &str) -> Option<Files> {
+        Some(self.workstation.as_ref()?.machine.files().seen_from(cwd).on_machine(&self.node_name(node)))
+    }
+
+    /// Writes a file of a node; the path is absolute.
+    pub(super) fn put_on_node(&mut self, node: u32, path: &str, mut file: Node) {
+        file.modified = super::machine::clock(self.world.setup().wall(self.world.now()));
+        let name = self.node_name(node);
+        if let Some(station) = &mut self.workstation {
+            station.machine.files_mut().tree_of_machine(&name, path).put(path, file);
+        }
+    }
+
+    fn node_machine(&self, node: u32) -> Option<&NodeMachine> {
+        self.workstation.as_ref()?.nodes.opened.get(&node)
+    }
+
+    fn node_machine_mut(&mut self, node: u32) -> Option<&mut NodeMachine> {
+        self.workstation.as_mut()?.nodes.opened.get_mut(&node)
+    }
+
+    /// Reports the settings of a component that were not understood.
+    fn report_settings(&mut self, component: &str, node: u32, doubts: Vec<(Shortcut, String)>) {
+        for (shortcut, subject) in doubts {
+            let object = format!("{component} on {}", self.node_name(node));
+            self.world.report_shortcut(shortcut.taken(object).subject(subject));
+        }
+    }
+}

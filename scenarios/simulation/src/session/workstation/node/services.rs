@@ -1,0 +1,275 @@
+//! The kubelet and the container runtime as services of systemd.
+//!
+//! Whether they run is a fact of the world, so faults of scripts show here too. Left out: what `disable` and a wrong
+//! configuration do to a boot; the runtime's own configuration.
+
+use std::collections::BTreeMap;
+
+use wavetank_engine::FaultId;
+use wavetank_engine::container::files::Files;
+use wavetank_engine::faults::Fault;
+use wavetank_engine::kernel::{Duration, Endpoint, Instant};
+use wavetank_engine::process::Process;
+
+use super::NodeMachine;
+use super::kubelet::{self, Failure, Started, Starting};
+use crate::session::Session;
+use crate::session::faults::DOWN;
+
+/// Where units are; the first one wins.
+const FOLDERS: [&str; 2] = ["/etc/systemd/system", "/usr/lib/systemd/system"];
+/// `RestartSec` of the kubelet's unit.
+const AGAIN: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::session::workstation) enum Unit {
+    Containerd,
+    Kubelet,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::session::workstation) enum State {
+    Running,
+    Stopped,
+    /// It has ended with this status, and waits for its next start.
+    Restarting(&'static str),
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Services {
+    /// The kubelet's unit with its drop-ins, as of the last `daemon-reload`.
+    loaded: String,
+    /// The kubelet's command line at its last start.
+    command: Vec<String>,
+    /// By [`Unit`].
+    disabled: [bool; 2],
+    changed: [Option<Instant>; 2],
+    /// When the kubelet is started again after a failure, how it failed, and how often.
+    pub retry: Option<Instant>,
+    status: &'static str,
+    failures: u32,
+    /// The fault that stands for a wrong address of the API server.
+    cut: Option<FaultId>,
+}
+
+/// What `systemctl` shows of a service.
+pub(in crate::session::workstation) struct Status {
+    pub state: State,
+    pub is_enabled: bool,
+    pub since: Instant,
+    pub command: String,
+    /// Its files with their texts, the unit first.
+    pub files: Vec<(String, String)>,
+    /// Whether they have changed since the last `daemon-reload`.
+    pub is_outdated: bool,
+}
+
+impl Unit {
+    pub const ALL: [Unit; 2] = [Unit::Containerd, Unit::Kubelet];
+
+    pub fn named(name: &str) -> Option<Unit> {
+        Unit::ALL.into_iter().find(|unit| unit.name() == name.strip_suffix(".service").unwrap_or(name))
+    }
+
+    pub fn name(self) -> &'static str {
+        ["containerd", "kubelet"][self as usize]
+    }
+
+    pub fn description(self) -> &'static str {
+        ["containerd container runtime", "kubelet: The Kubernetes Node Agent"][self as usize]
+    }
+
+    pub fn pid(self) -> u32 {
+        [612, 1_187][self as usize]
+    }
+
+    fn files(self, files: &Files) -> Vec<(String, String)> {
+        let read = |path: String| Some((path.clone(), String::from_utf8_lossy(&files.read(&path).ok()?).into_owned()));
+        let unit = FOLDERS.iter().find_map(|folder| read(format!("{folder}/{}.service", self.name())));
+        let mut drop_ins = BTreeMap::new();
+        for folder in FOLDERS.map(|folder| format!("{folder}/{}.service.d", self.name())) {
+            for name in files.list(&folder).unwrap_or_default().into_iter().filter(|name| name.ends_with(".conf")) {
+                drop_ins.entry(name.clone()).or_insert_with(|| format!("{folder}/{name}"));
+            }
+        }
+        unit.into_iter().chain(drop_ins.into_values().filter_map(read)).collect()
+    }
+}
+
+fn joined(files: &[(String, String)]) -> String {
+    files.iter().flat_map(|(_, text)| [text, "\n"]).collect()
+}
+
+impl Session {
+    /// The services of a node that has just got its files have run since its boot.
+    pub(super) fn install_services(&mut self, node: u32) {
+        self.reload_units(node);
+        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) else { return };
+        machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
+        for unit in Unit::ALL {
+            self.log_at(node, unit, Instant::START, format!("systemd[1]: Started {}.", title(unit)));
+        }
+    }
+
+    /// `systemctl daemon-reload`
+    pub(in crate::session::workstation) fn reload_units(&mut self, node: u32) {
+        if let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) {
+            machine.services.loaded = joined(&Unit::Kubelet.files(&files));
+        }
+    }
+
+    pub(in crate::session::workstation) fn service_state(&self, node: u32, unit: Unit) -> State {
+        let runs = match unit {
+            Unit::Kubelet => self.world.is_running(Process::Kubelet(node)),
+            Unit::Containerd => self.world.kubelets().get(node as usize).is_some_and(|it| it.runtime_runs()),
+        };
+        match self.node_machine(node).map(|machine| &machine.services) {
+            _ if runs => State::Running,
+            Some(Services { retry: Some(_), status, .. }) if unit == Unit::Kubelet => State::Restarting(status),
+            _ => State::Stopped,
+        }
+    }
+
+    pub(in crate::session::workstation) fn service_status(&self, node: u32, unit: Unit) -> Option<Status> {
+        let (services, files) = (&self.node_machine(node)?.services, unit.files(&self.files_of(node, "/")?));
+        Some(Status {
+            state: self.service_state(node, unit),
+            is_enabled: !services.disabled[unit as usize],
+            since: services.changed[unit as usize].unwrap_or(Instant::START),
+            command: if unit == Unit::Kubelet { services.command.join(" ") } else { "/usr/bin/containerd".to_owned() },
+            is_outdated: unit == Unit::Kubelet && joined(&files) != services.loaded,
+            files,
+        })
+    }
+
+    /// Returns whether that was a change.
+    pub(in crate::session::workstation) fn enable_service(&mut self, node: u32, unit: Unit, on: bool) -> bool {
+        let services = self.node_machine_mut(node).map(|machine| &mut machine.services);
+        services.is_some_and(|services| std::mem::replace(&mut services.disabled[unit as usize], !on) == on)
+    }
+
+    pub(in crate::session::workstation) fn stop_service(&mut self, node: u32, unit: Unit) {
+        let state = self.service_state(node, unit);
+        if state == State::Stopped {
+            return;
+        }
+        self.note_change(node, unit, "Stopped");
+        if unit == Unit::Containerd {
+            self.world.set_runtime(node, false);
+            self.world.fault_began(&self.runtime_fault(node));
+            let error = "rpc error: code = Unavailable desc = connection error: dial unix \
+                         /run/containerd/containerd.sock: connect: no such file or directory";
+            return self.log_kubelet(
+                node,
+                'E',
+                "kubelet.go:3112",
+                &format!("\"Container runtime sanity check failed\" err={error:?}"),
+            );
+        }
+        let Some(machine) = self.node_machine_mut(node) else { return };
+        (machine.services.retry, machine.services.failures) = (None, 0);
+        let cut = machine.services.cut.take();
+        if state == State::Running {
+            let process = Process::Kubelet(node);
+            let name = format!("{}{DOWN}", process.name(self.world.setup()));
+            self.world.begin_fault(&name, vec![Fault::Down { process, gently: true }]);
+        }
+        self.world.end_faults(cut.as_slice());
+    }
+
+    pub(in crate::session::workstation) fn start_service(&mut self, node: u32, unit: Unit) {
+        if self.service_state(node, unit) == State::Running {
+            return;
+        }
+        self.note_change(node, unit, "Started");
+        if unit == Unit::Containerd {
+            self.world.fault_ended(&self.runtime_fault(node));
+            return self.world.set_runtime(node, true);
+        }
+        let runtime_runs = self.service_state(node, Unit::Containerd) == State::Running;
+        let setup = self.world.setup().clone();
+        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) else { return };
+        machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
+        let installed = &machine.installed;
+        let mut starting = Starting { setup: &setup, node, files: &files, installed, runtime_runs, doubts: Vec::new() };
+        let (result, doubts) = (starting.start(&machine.services.command), starting.doubts);
+        self.report_settings("the kubelet", node, doubts);
+        match result {
+            Ok(started) => self.run_kubelet(node, started),
+            Err(failure) => self.kubelet_failed(node, &failure),
+        }
+    }
+
+    /// Starts the kubelet again if it has failed long enough ago.
+    pub(super) fn retry_kubelet(&mut self, node: u32) {
+        let (now, is_off) = (self.world.now(), self.world.powerless().any(|other| other == node));
+        let Some(machine) = self.node_machine_mut(node) else { return };
+        if machine.services.retry.take_if(|at| *at <= now).is_some() && !is_off {
+            let line = format!("Scheduled restart job, restart counter is at {}.", machine.services.failures);
+            self.log_at(node, Unit::Kubelet, now, format!("systemd[1]: kubelet.service: {line}"));
+            self.start_service(node, Unit::Kubelet);
+        }
+    }
+
+    fn run_kubelet(&mut self, node: u32, Started { manifests, max_pods, unconnected }: Started) {
+        let (process, setup) = (Process::Kubelet(node), self.world.setup().clone());
+        let cut = unconnected.as_ref().map(|_| {
+            let (kubelet, servers) = (process.endpoint(), (0..setup.api_servers).map(Endpoint::ApiServer));
+            let cuts = servers.map(|to| Fault::Cut { from: kubelet, to }).collect();
+            self.world.begin_fault(&format!("{} has a wrong kubeconfig", process.name(&setup)), cuts)
+        });
+        if let Some(machine) = self.node_machine_mut(node) {
+            (machine.services.retry, machine.services.cut) = (None, cut);
+            machine.manifests.folder.clone_from(&manifests);
+        }
+        self.read_manifests(node);
+        self.world.set_max_pods(node, max_pods);
+        self.world.start(process);
+        self.world.supervise(process, setup.supervised);
+        self.world.mended(|part| matches!(part, Fault::Down { process: down, .. } if *down == process));
+        if !manifests.is_empty() {
+            self.log_kubelet(node, 'I', "kubelet.go:387", &format!("\"Adding static pod path\" path={manifests:?}"));
+        }
+        self.log_kubelet(node, 'I', "server.go:1262", "\"Started kubelet\"");
+        if let Some(why) = unconnected {
+            let text = format!("\"Unable to register node with API server\" err={why:?}");
+            self.log_kubelet(node, 'E', "kubelet_node_status.go:107", &text);
+        }
+    }
+
+    fn kubelet_failed(&mut self, node: u32, failure: &Failure) {
+        let now = self.world.now();
+        let status = if matches!(failure, Failure::NoProgram(_)) { "203/EXEC" } else { "1/FAILURE" };
+        match failure {
+            Failure::NoProgram(_) => self.log_at(
+                node,
+                Unit::Kubelet,
+                now,
+                format!("(kubelet)[{}]: kubelet.service: {failure}", Unit::Kubelet.pid()),
+            ),
+            _ => self.log_kubelet(node, 'E', "run.go:72", &format!("\"command failed\" err={:?}", failure.to_string())),
+        }
+        for line in [&format!("Main process exited, code=exited, status={status}"), "Failed with result 'exit-code'."] {
+            self.log_at(node, Unit::Kubelet, now, format!("systemd[1]: kubelet.service: {line}"));
+        }
+        if let Some(NodeMachine { services, .. }) = self.node_machine_mut(node) {
+            (services.retry, services.status, services.failures) = (Some(now + AGAIN), status, services.failures + 1);
+        }
+    }
+
+    fn note_change(&mut self, node: u32, unit: Unit, verb: &str) {
+        let now = self.world.now();
+        self.log_at(node, unit, now, format!("systemd[1]: {verb} {}.", title(unit)));
+        if let Some(machine) = self.node_machine_mut(node) {
+            machine.services.changed[unit as usize] = Some(now);
+        }
+    }
+
+    fn runtime_fault(&self, node: u32) -> String {
+        format!("containerd of {}{DOWN}", self.node_name(node))
+    }
+}
+
+fn title(unit: Unit) -> String {
+    format!("{}.service - {}", unit.name(), unit.description())
+}
