@@ -64,6 +64,13 @@ pub const PAGES: &[Script] = embedded!["":
     "lab/7-clean-up.md",
 ];
 
+/// Pages of exercises, in the order of their names.
+pub const EXERCISES: &[Script] = embedded!["":
+    "exercises/five-faults.md",
+    "exercises/nodes.md",
+    "exercises/workloads.md",
+];
+
 /// The gallery: pages that replay public outages, in the order of their names.
 pub const OUTAGES: &[Script] = embedded!["":
     "outages/blue-matador-node-oom.md",
@@ -117,7 +124,7 @@ mod tests {
     fn every_file_of_the_folders_is_embedded() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut found = Vec::new();
-        for folder in ["lab", "controllers", "outages", "what-if"] {
+        for folder in ["lab", "controllers", "exercises", "outages", "what-if"] {
             let entries = std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().file_name());
             let mut names: Vec<String> = entries.map(|name| name.into_string().unwrap()).collect();
             names.retain(|name| !name.ends_with(".snapshot"));
@@ -126,7 +133,7 @@ mod tests {
         }
         let (pages, scripts): (Vec<String>, Vec<String>) = found.into_iter().partition(|name| name.ends_with(".md"));
         let listed_scripts: Vec<String> = ALL.iter().map(|script| format!("{}.rhai", script.name)).collect();
-        let listed_pages: Vec<&str> = PAGES.iter().chain(OUTAGES).map(|page| page.name).collect();
+        let listed_pages: Vec<&str> = PAGES.iter().chain(EXERCISES).chain(OUTAGES).map(|page| page.name).collect();
         let rule = "the tables in scripts/src/lib.rs list the scripts and pages, and nothing else is in their folders";
         assert_eq!(listed_scripts, scripts, "{rule}");
         assert_eq!(listed_pages, pages, "{rule}");
@@ -141,7 +148,7 @@ mod tests {
 
     #[test]
     fn every_page_asks_a_question() {
-        for page in PAGES.iter().chain(OUTAGES) {
+        for page in PAGES.iter().chain(EXERCISES).chain(OUTAGES) {
             assert!(page.text.starts_with("<!-- wavetank:") && page.summary().ends_with('?'), "{}", page.name);
         }
     }

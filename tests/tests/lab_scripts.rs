@@ -87,6 +87,20 @@ fn every_outage_and_its_remedy_replay() {
     }
 }
 
+/// Each exercise has two expectations: its check fails before the solution, and holds after it.
+#[test]
+fn the_twelve_exercises_are_unsolved_until_their_solutions() {
+    let mut passed = 0;
+    for path in files_in("exercises", "md") {
+        let run = run(&path, &Options::default());
+        let reports: Vec<String> = run.reports.iter().map(|report| report.render(false)).collect();
+        assert_eq!(run.exit_code(), 0, "{}: {reports:?}\n{}", path.display(), run.transcript.text());
+        assert_eq!(run.notices.assumptions.lines(), [""; 0], "{}", path.display());
+        passed += run.checks.passed;
+    }
+    assert_eq!(passed, 24);
+}
+
 fn snapshots() -> insta::Settings {
     let mut settings = insta::Settings::clone_current();
     settings.set_prepend_module_to_snapshot(false);

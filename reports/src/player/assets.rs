@@ -49,6 +49,15 @@ const RUNNING: [&str; 8] = [
     include_str!("../../assets/player/live/main.js"),
 ];
 
+/// The last ones for a cluster in the page around the frame.
+const FRAMED: [&str; 5] = [
+    include_str!("../../assets/player/live/frame.js"),
+    RUNNING[0],
+    RUNNING[1],
+    RUNNING[2],
+    "show(firstHistory(), [startConnection]);\n",
+];
+
 const STYLES: [&str; 4] = [
     include_str!("../../assets/player/colors.css"),
     include_str!("../../assets/player/page.css"),
@@ -61,15 +70,25 @@ const STYLES: [&str; 4] = [
 pub(super) enum Of {
     Finished,
     Running,
+    /// One that runs in the browser.
+    Framed,
 }
 
 pub(super) fn script(of: Of) -> String {
-    let last = if of == Of::Running { RUNNING.concat() } else { FINISHED.concat() };
+    let last = match of {
+        Of::Finished => FINISHED.concat(),
+        Of::Running => RUNNING.concat(),
+        Of::Framed => FRAMED.concat(),
+    };
     format!("(() => {{\n\"use strict\";\n{}{last}}})();\n", SCRIPTS.concat())
 }
 
 pub(super) fn style(of: Of) -> String {
-    let last = if of == Of::Running { include_str!("../../assets/player/live/live.css") } else { "" };
+    let last = match of {
+        Of::Finished => "",
+        Of::Running => include_str!("../../assets/player/live/live.css"),
+        Of::Framed => include_str!("../../assets/player/live/frame.css"),
+    };
     STYLES.concat() + &crate::architecture::page::colors() + last
 }
 
@@ -127,7 +146,7 @@ mod tests {
 
     #[test]
     fn scripts_cannot_end_their_element() {
-        for script in [Of::Finished, Of::Running].map(script) {
+        for script in [Of::Finished, Of::Running, Of::Framed].map(script) {
             assert!(!script.contains("</") && !script.contains("<!--"));
         }
     }

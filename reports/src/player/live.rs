@@ -11,16 +11,27 @@ use crate::markup::escaped;
 
 /// The page as HTML, with the transcript of the script that has made the cluster.
 pub fn html(title: &str, subtitle: &str, entries: &[Entry]) -> String {
-    let (style, script) = (assets::style(Of::Running), assets::script(Of::Running));
+    page(Of::Running, title, subtitle, entries)
+}
+
+/// The page for a frame within a site whose cluster runs in the browser. It asks the page around it, by messages.
+pub fn framed() -> String {
+    page(Of::Framed, "The cluster", "", &[])
+}
+
+fn page(of: Of, title: &str, subtitle: &str, entries: &[Entry]) -> String {
+    let (style, script) = (assets::style(of), assets::script(of));
     let mut values = vec![
-        ("policy", assets::policy(Of::Running, &style, &script)),
+        ("policy", assets::policy(of, &style, &script)),
         ("title", escaped(title)),
         ("subtitle", escaped(subtitle)),
         ("style", style),
         ("story", story::markup(entries)),
         ("script", script),
     ];
-    values.extend(assets::LIVE.map(|(name, markup)| (name, format!("\n{}", markup.trim_end()))));
+    if of == Of::Running {
+        values.extend(assets::LIVE.map(|(name, markup)| (name, format!("\n{}", markup.trim_end()))));
+    }
     assets::fill(assets::PAGE, &values)
 }
 

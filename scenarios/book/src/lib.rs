@@ -2,6 +2,7 @@
 //!
 //! * [`site`] – the files of a site, which works offline and without JavaScript; `html` – the text of a lesson, with
 //!   answers hidden behind questions; `terminal` – its commands.
+//! * [`live`] – what a site needs besides to run its cluster in the browser.
 //! * [`deck`] – slides; [`markdown`] – a page for site generators.
 //! * [`review`] – what the author should look at.
 //! * `sections` – the sections of a lesson and their times; [`figures`] – a chart for each; [`pictures`] – the author's
@@ -13,6 +14,7 @@ pub mod figures;
 mod highlight;
 mod html;
 mod links;
+pub mod live;
 pub mod markdown;
 pub mod pictures;
 mod prose;

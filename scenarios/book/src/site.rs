@@ -13,7 +13,7 @@ use crate::links::{self, Known, address};
 use crate::pictures::Picture;
 use crate::prose::{Opening, opening};
 use crate::sections::sections;
-use crate::{review, terminal};
+use crate::{live, review, terminal};
 
 /// Levels of headings in the contents of a chapter.
 const LEVELS: u8 = 2;
@@ -28,6 +28,8 @@ pub struct Chapter {
     /// The content of `run.html`.
     pub viewer: Option<String>,
     pub overviews: Vec<Overview>,
+    /// For a live site: what the browser runs, as JSON.
+    pub bundle: Option<String>,
 }
 
 /// A chart of the whole run, to which its chapter links.
@@ -63,6 +65,9 @@ impl Site {
             ("style.css".to_owned(), include_bytes!("style.css").to_vec()),
             ("book.js".to_owned(), include_bytes!("book.js").to_vec()),
         ];
+        if self.chapters.iter().any(|chapter| chapter.bundle.is_some()) {
+            files.extend(live::files());
+        }
         let mut shared = BTreeMap::new();
         let mut pages = Vec::new();
         for (chapter, name) in named() {
@@ -120,7 +125,11 @@ impl Site {
             ),
         };
         let main = format!("<main>\n{heading}{}{}</main>\n", html.body, chapter.ending(name));
-        let body = format!("{beside}<div class=\"page\">\n{way}{above}{main}{way}</div>\n");
+        let mut body = format!("{beside}<div class=\"page\">\n{way}{above}{main}{way}</div>\n");
+        if chapter.bundle.is_some() {
+            body +=
+                &live::markup(&address(&bundle_file(name)), chapter.source.extension().is_some_and(|it| it == "rhai"));
+        }
         let title =
             if self.is_one_page { opening.title.clone() } else { format!("{} – {}", opening.title, self.title) };
         frame(&title, &body)
@@ -255,6 +264,7 @@ impl Chapter {
     fn files(&self, name: &str) -> Vec<File> {
         let mut files =
             Vec::from_iter(self.viewer.iter().map(|it| (format!("{name}/run.html"), it.clone().into_bytes())));
+        files.extend(self.bundle.iter().map(|bundle| (bundle_file(name), bundle.clone().into_bytes())));
         for figure in &self.figures {
             let file = |ending: &str| figure_file(figure, name, ending);
             files
@@ -268,6 +278,10 @@ impl Chapter {
         }
         files
     }
+}
+
+fn bundle_file(chapter: &str) -> String {
+    format!("{chapter}/source.json")
 }
 
 fn figure_file(figure: &Figure, chapter: &str, ending: &str) -> String {
@@ -326,6 +340,7 @@ mod tests {
             pictures: Vec::new(),
             viewer: None,
             overviews: Vec::new(),
+            bundle: None,
         }
     }
 

@@ -47,7 +47,8 @@ pub(crate) fn unmet(command: &Command) -> impl Iterator<Item = &Expected> {
 
 /// The commands alone, below a question.
 pub(crate) fn without_results(terminal: &Terminal) -> String {
-    let typed: String = commands(terminal).map(|it| format!("<div class=\"step\">{}</div>\n", typed(it))).collect();
+    let step = |it: &Command| format!("<div class=\"step\" data-line=\"{}\">{}</div>\n", it.line, typed(it));
+    let typed: String = commands(terminal).map(step).collect();
     format!("<div class=\"terminal\">\n{typed}</div>\n")
 }
 

@@ -1,14 +1,16 @@
 //! The interface through which a simulation and its script reach files.
 //!
-//! The program supplies a [`Disk`]: the command line gives [`RealDisk`], a program without a file system gives files
-//! that it holds in memory. Which paths a script may name is decided above this interface.
+//! The program supplies a [`Disk`]: the command line gives [`RealDisk`], a program without a file system gives a
+//! [`MemoryDisk`]. Which paths a script may name is decided above this interface.
 
+mod memory;
 mod real;
 
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
+pub use memory::MemoryDisk;
 pub use real::RealDisk;
 
 /// Files to read, and room for a trace that is too long for memory.

@@ -43,6 +43,38 @@ pub enum Directive {
     Source(String),
     /// Such a script must succeed.
     Verify(String),
+    /// An exercise begins, perhaps with a title of its own.
+    Exercise(String),
+    /// Stands behind its last line; no comment says this.
+    EndOfExercise,
+    /// The next block is a set-up that readers do not see.
+    SetupBlock(HiddenBlock),
+    /// The next block is a check of the exercise.
+    CheckBlock(HiddenBlock),
+    Hint(String),
+    /// The rest of the exercise is its solution.
+    Solution,
+    /// The seed chooses one of the rows, which has a value for each name.
+    Vary {
+        names: Vec<String>,
+        rows: Vec<Vec<String>>,
+    },
+}
+
+/// A script that stands in a block.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct HiddenBlock {
+    pub text: String,
+    /// First and last line, fences included.
+    pub open: usize,
+    pub close: usize,
+}
+
+impl Directive {
+    /// The block below it, if that is not for readers.
+    pub fn hidden_block(&self) -> Option<&HiddenBlock> {
+        if let Directive::SetupBlock(block) | Directive::CheckBlock(block) = self { Some(block) } else { None }
+    }
 }
 
 /// A directive that can't be understood.
@@ -56,10 +88,13 @@ pub struct Mistake {
     pub hint: String,
 }
 
+#[rustfmt::skip]
 const KEYS: &[&str] = &[
-    "asset", "capture", "cluster", "expect", "fails", "file", "folder", "nodes", "program", "script", "seed", "setup",
-    "skip", "source", "terminal", "verify",
+    "asset", "capture", "check", "cluster", "exercise", "expect", "fails", "file", "folder", "hint", "nodes", "program",
+    "script", "seed", "setup", "skip", "solution", "source", "terminal", "vary", "verify",
 ];
+/// Keys that may stand alone in a line.
+const ALONE: [&str; 4] = ["check", "exercise", "setup", "solution"];
 
 /// The directives in an HTML comment; none if it is an ordinary one.
 pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive), Mistake>> {
@@ -126,6 +161,11 @@ impl Entry {
             "skip" if name.is_empty() => Directive::Skip(value),
             "skip" => Directive::Skip(if value.is_empty() { name.into() } else { format!("{name}: {value}") }),
             "fails" => Directive::Fails,
+            "exercise" if name.is_empty() => Directive::Exercise(value),
+            "solution" if name.is_empty() && value.is_empty() => Directive::Solution,
+            "solution" => return mistake("`solution` takes no value".into(), "write the solution below the comment"),
+            "setup" if name.is_empty() && value.is_empty() => Directive::SetupBlock(HiddenBlock::default()),
+            "check" if name.is_empty() && value.is_empty() => Directive::CheckBlock(HiddenBlock::default()),
             _ if !KEYS.contains(&key) => return mistake(format!("unknown key `{key}`"), &nearest(key)),
             _ if value.is_empty() => return mistake(format!("`{key}` has no value"), &format!("write `{key}: …`")),
             "capture" if !is_name(name) => {
@@ -137,6 +177,16 @@ impl Entry {
                     return mistake(format!("the pattern `{value}` must have one group"), "put the wanted part in ( )");
                 }
                 Err(error) => return mistake(format!("`{value}` is no regular expression"), &reason(&error)),
+            },
+            "vary" => match vary(name, &value) {
+                Some(directive) => directive,
+                None => {
+                    let text = "`vary` needs names, and a value for each of them between any two bars";
+                    return mistake(
+                        text.into(),
+                        "write `vary APP: shop | blog`, or `vary APP PORT: shop 80 | blog 81`",
+                    );
+                }
             },
             _ if !name.is_empty() => {
                 return mistake(format!("unknown key `{}`", self.key), &format!("write `{key}: …`"));
@@ -170,7 +220,8 @@ impl Entry {
             "folder" => Directive::Folder(value),
             "setup" => Directive::Setup(value),
             "source" => Directive::Source(value),
-            "verify" => Directive::Verify(value),
+            "verify" | "check" => Directive::Verify(value),
+            "hint" => Directive::Hint(value.split_whitespace().collect::<Vec<_>>().join(" ")),
             "expect" => Directive::Expect(value),
             "file" => Directive::File(value),
             _ => return Ok((self.from, Directive::Script(self.value))),
@@ -179,7 +230,19 @@ impl Entry {
     }
 }
 
-/// Splits `KEY: VALUE`. `skip` and `fails` need no colon.
+/// The last name gets the rest of a row.
+fn vary(names: &str, rows: &str) -> Option<Directive> {
+    let names: Vec<String> = names.split_whitespace().map(str::to_owned).collect();
+    let last = names.len().checked_sub(1).filter(|_| names.iter().all(|name| is_name(name)))?;
+    let row = |row: &str| {
+        let words: Vec<&str> = row.split_whitespace().collect();
+        let (first, rest) = words.split_at_checked(last).filter(|(_, rest)| !rest.is_empty())?;
+        Some(first.iter().map(|word| (*word).to_owned()).chain([rest.join(" ")]).collect())
+    };
+    Some(Directive::Vary { rows: rows.split('|').map(row).collect::<Option<_>>()?, names })
+}
+
+/// Splits `KEY: VALUE`. Some keys need no colon.
 fn key_of(line: &str) -> Option<(&str, &str)> {
     let line = line.trim();
     if let Some((key, value)) = line.split_once(':').filter(|(_, value)| !value.starts_with(':')) {
@@ -191,7 +254,7 @@ fn key_of(line: &str) -> Option<(&str, &str)> {
         }
     }
     let word = line.split_whitespace().next()?;
-    matches!(word, "fails" | "skip").then_some((line, ""))
+    (matches!(word, "fails" | "skip") || ALONE.contains(&line)).then_some((line, ""))
 }
 
 /// Brackets and quotes that are open at the end of a value.

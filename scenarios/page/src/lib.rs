@@ -23,6 +23,7 @@ mod compare;
 #[cfg(test)]
 mod compare_tests;
 mod directive;
+mod exercise;
 pub mod expectation;
 mod extent;
 mod fence;
@@ -61,11 +62,13 @@ mod update;
 #[cfg(test)]
 mod update_tests;
 mod variables;
+mod variation;
 mod vocabulary;
 
 pub use code_blocks::{CodeBlock, code_blocks};
 pub use compare::{Comparison, Reason, compare, distance, is_alike, renamed};
-pub use directive::{Directive, Mistake};
+pub use directive::{Directive, HiddenBlock, Mistake};
+pub use exercise::{Check, Exercise};
 pub use forms::{ANCESTORS, Part, Scenario, Site, TooLarge, from_asciidoc, from_hugo, from_scenario, needs_site};
 pub use markup::plain_markdown;
 pub use objects::Object;

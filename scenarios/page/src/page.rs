@@ -1,12 +1,15 @@
 //! The steps of a page.
 
-use crate::directive::Mistake;
-use crate::markup::Cleaned;
+use std::ops::Range;
+
+use crate::directive::{Directive, Mistake};
+use crate::exercise::{self, Exercise};
+use crate::markup::{Cleaned, plain_markdown};
 use crate::origins::Origins;
 use crate::reading::Reading;
 use crate::step::{Command, Step};
 use crate::untyped::{self, Untyped};
-use crate::{place, steps};
+use crate::{place, steps, variation};
 
 /// A page of a course.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,6 +22,9 @@ pub struct Page {
     pub untyped: Vec<Untyped>,
     /// The files that its lines come from.
     pub origins: Origins,
+    pub exercises: Vec<Exercise>,
+    /// The text with the values that a seed has chosen for its exercises, if they vary. It has the same lines.
+    pub varied: Option<String>,
 }
 
 impl Page {
@@ -28,7 +34,57 @@ impl Page {
         let reading = Reading::new(&cleaned);
         let mut steps = steps::of(&reading)?;
         place::set(&mut steps, &reading);
-        Ok(Page { text: text.to_owned(), steps, untyped: untyped::of(&reading), origins: Origins::of(text) })
+        let exercises = exercise::find(&mut steps, text.lines().count())?;
+        let (untyped, origins) = (untyped::of(&reading), Origins::of(text));
+        Ok(Page { text: text.to_owned(), steps, untyped, origins, exercises, varied: None })
+    }
+
+    /// The page as the student with this seed has it.
+    pub fn for_seed(self, seed: u64) -> Result<Page, Vec<Mistake>> {
+        let Some(varied) = variation::text(&self.text, &self.exercises, seed) else { return Ok(self) };
+        Ok(Page { text: self.text, varied: Some(varied.clone()), ..Page::parse(&varied)? })
+    }
+
+    /// Seeds that together with `first` give each variable of the exercises each of its values.
+    pub fn seeds_for_all_values(&self, first: u64) -> Vec<u64> {
+        variation::further_seeds(&self.exercises, first)
+    }
+
+    /// The seed that a directive gives it.
+    pub fn seed(&self) -> Option<u64> {
+        self.directives().find_map(|(_, it)| if let Directive::Seed(seed) = it { Some(*seed) } else { None })
+    }
+
+    /// The text that readers see.
+    pub fn shown_text(&self) -> &str {
+        self.varied.as_ref().unwrap_or(&self.text)
+    }
+
+    /// The directives with their lines.
+    pub fn directives(&self) -> impl Iterator<Item = (usize, &Directive)> {
+        self.steps.iter().filter_map(|step| match step {
+            Step::Directive { line, directive } => Some((*line, directive)),
+            _ => None,
+        })
+    }
+
+    /// What some lines say to readers: Markdown without comments and hidden blocks.
+    pub fn prose(&self, lines: Range<usize>) -> String {
+        let hidden: Vec<_> = self.directives().filter_map(|(_, directive)| directive.hidden_block()).collect();
+        let is_hidden = |line: usize| hidden.iter().any(|block| (block.open..=block.close).contains(&line));
+        let plain = plain_markdown(self.shown_text());
+        let kept = (1..).zip(plain.lines()).filter(|(line, _)| lines.contains(line) && !is_hidden(*line));
+        let text: String = kept.flat_map(|(_, line)| [line, "\n"]).collect();
+        // The lines may begin or end within a comment.
+        let parts: Vec<&str> = text.split("-->").collect();
+        let outside = parts.iter().enumerate().map(|(place, part)| match part.split_once("<!--") {
+            Some((before, _)) => before,
+            None if place + 1 == parts.len() => part,
+            None => "",
+        });
+        let text: String = outside.collect();
+        let paragraphs = text.split("\n\n").map(|it| it.trim_matches('\n')).filter(|it| !it.trim().is_empty());
+        paragraphs.collect::<Vec<_>>().join("\n\n")
     }
 
     /// The commands in the order of the page.

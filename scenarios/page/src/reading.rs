@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::block::Block;
-use crate::directive::{self, Directive, Mistake};
+use crate::directive::{self, Directive, HiddenBlock, Mistake};
 use crate::extent::Extents;
 use crate::markup::Cleaned;
 use crate::outline::Outline;
@@ -35,6 +35,7 @@ impl<'a> Reading<'a> {
         for read in outline.hidden.comments.iter().flat_map(directive::of_comment) {
             read.map_or_else(|mistake| mistakes.push(mistake), |directive| directives.push(directive));
         }
+        let hidden = hide_blocks(&mut directives, &outline.blocks, &mut mistakes);
         let files = directives.iter().filter_map(|(line, directive)| match directive {
             Directive::File(name) => Some((*line, name.as_str())),
             _ => None,
@@ -48,6 +49,7 @@ impl<'a> Reading<'a> {
                 *session = Session::default();
             }
         }
+        hidden.into_iter().for_each(|block| sessions[block] = Session::default());
         let mut reading = Reading { cleaned, outline, vocabulary, sessions, below: Vec::new(), directives, mistakes };
         reading.below = (0..reading.sessions.len()).map(|block| reading.output_below(block, block + 1)).collect();
         for block in 0..reading.sessions.len() {
@@ -103,7 +105,7 @@ impl<'a> Reading<'a> {
             items.get(first).is_some_and(|item| line(item) < lines.end)
         }
         let (outline, directives) = (&self.outline, &self.directives);
-        let file = |(_, directive): &&(usize, Directive)| matches!(directive, Directive::File(_));
+        let file = |(_, it): &&(usize, Directive)| matches!(it, Directive::File(_)) || it.hidden_block().is_some();
         let from = directives.partition_point(|(line, _)| *line < lines.start);
         any(&outline.headings, |heading| heading.line, lines)
             || any(&outline.hidden.samples, |(line, _)| *line, lines)
@@ -117,6 +119,26 @@ impl<'a> Reading<'a> {
             between.filter(|number| !removed.contains(number)).map(|number| self.outline.lines.get(number)).collect()
         })
     }
+}
+
+/// Gives the directives of set-ups and checks the blocks below them, and returns the numbers of these.
+fn hide_blocks(directives: &mut [(usize, Directive)], blocks: &[Block<'_>], mistakes: &mut Vec<Mistake>) -> Vec<usize> {
+    let mut numbers = Vec::new();
+    for (line, directive) in directives {
+        let (Directive::SetupBlock(hidden) | Directive::CheckBlock(hidden)) = directive else { continue };
+        let next = blocks.partition_point(|block| block.open <= *line);
+        match blocks.get(next).filter(|block| !block.inline && numbers.last() != Some(&next)) {
+            Some(block) => {
+                *hidden = HiddenBlock { text: block.content.join("\n") + "\n", open: block.open, close: block.close };
+                numbers.push(next);
+            }
+            None => {
+                let hint = "write a block of commands below it, or name a file: `setup: start.sh`".into();
+                mistakes.push(Mistake { line: *line, text: "the directive has no block of its own".into(), hint });
+            }
+        }
+    }
+    numbers
 }
 
 /// Reads the blocks twice if commands define names that other lines call.

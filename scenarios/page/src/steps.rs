@@ -82,6 +82,7 @@ impl Next {
             Directive::Terminal(name) => self.terminal = Some(name.clone()),
             Directive::File(name) => self.file = Some(name.clone()),
             Directive::Fails => self.fails = true,
+            Directive::SetupBlock(_) | Directive::CheckBlock(_) => self.skip = Some(String::new()),
             _ => {}
         }
     }

@@ -77,7 +77,8 @@ pub(crate) fn of(reading: &Reading<'_>) -> Vec<Untyped> {
     let mut described = vec![false; reading.sessions.len() + 1];
     for (line, directive) in &reading.directives {
         let next = reading.outline.blocks.partition_point(|block| block.open <= *line);
-        described[next] |= matches!(directive, Directive::File(_) | Directive::Skip(_));
+        described[next] |=
+            matches!(directive, Directive::File(_) | Directive::Skip(_)) || directive.hidden_block().is_some();
     }
     for (number, block) in reading.outline.blocks.iter().enumerate().filter(|(number, _)| !described[*number]) {
         if !reading.sessions[number].commands.is_empty() {

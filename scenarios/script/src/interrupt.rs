@@ -20,6 +20,11 @@ impl Interrupt {
         self.0.clone()
     }
 
+    /// The signal, after which the run may go on.
+    pub fn take(&self) -> Option<usize> {
+        Some(self.0.swap(0, Ordering::Relaxed)).filter(|signal| *signal != 0)
+    }
+
     /// An error if the run is to end.
     pub(super) fn check(&self) -> Result<(), Problem> {
         self.signal().map_or(Ok(()), |_| Err(Problem::new("the run was interrupted")))

@@ -6,6 +6,7 @@
 //!
 //! The map, from the top. No modules use each other in a circle:
 //!
+//! * [`console`] – a run that goes on at an interactive terminal.
 //! * `running` – a run from the text to its results; [`reference`] – the script reference as Markdown.
 //! * [`functions`] – what a script may call, a file per subject; the reference is written from the same tables.
 //! * `drive` – advances virtual time while a script waits; `standing` – tests expectations meanwhile.
@@ -26,6 +27,7 @@
 mod call;
 mod chaos;
 mod closures;
+pub mod console;
 pub mod convert;
 mod diagnosis;
 mod drive;

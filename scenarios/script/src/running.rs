@@ -122,42 +122,53 @@ fn crashed(host: &Shared, script: &Script, sources: &Sources, crash: Crash) -> R
 
 fn run_on(host: Shared, files: &UserFiles, script: &Script, options: Options, texts: imports::Texts) -> Run {
     let mut engine = engine(&host, script, &options, texts.clone());
-    let mut reports = Vec::new();
-    let names: Arc<Names>;
-    let compiled = match script.is_page().then(|| page::compile(script, &imports::lock(&texts))).transpose() {
-        Ok(compiled) => compiled,
-        Err(reports) => return finish(&host, &Names::new(&VOCABULARY), reports),
+    let (names, reports) = match prepare(&mut engine, &host, files, script, &options, &texts) {
+        Ok(Parsed { ast, names, .. }) => {
+            let report = execute(&engine, &ast, script, &names, &texts, &host);
+            (names, Vec::from_iter(report))
+        }
+        Err(failed) => failed,
     };
-    let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
-    borrow(&host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone(), &script.name));
-    let parse = || Parsed::with(&engine, script, source, &imports::lock(&texts), &VOCABULARY);
-    match options.parsed.clone().map_or_else(parse, Ok) {
-        Err(error) => {
-            // For the hint: the names can be read if the only error is an unknown variable.
-            engine.set_strict_variables(false);
-            names = Names::of(&engine.compile(source).unwrap_or_default(), &VOCABULARY).into();
-            reports.push(explain(&error.into(), &script.name, &imports::lock(&texts), &names));
-        }
-        Ok(parsed) => {
-            names = parsed.names;
-            reports.extend(parsed.misspelt.iter().cloned());
-            reports.extend(unknown_settings(script, &options, &names, &imports::lock(&texts)));
-            if reports.is_empty() {
-                borrow(&host).program = Some(Program {
-                    ast: parsed.ast.clone(),
-                    names: names.clone(),
-                    texts: texts.clone(),
-                    main: script.name.as_str().into(),
-                    folder: files.folder(&script.folder),
-                    limits: options.limits,
-                    interrupt: options.interrupt.clone(),
-                });
-                reports.extend(execute(&engine, &parsed.ast, script, &names, &texts, &host));
-            }
-        }
-    }
     drop(engine);
     finish(&host, &names, reports)
+}
+
+/// Parses a script or page, and tells the host of it. The error has the names that could be read.
+pub(crate) fn prepare(
+    engine: &mut Engine,
+    host: &Shared,
+    files: &UserFiles,
+    script: &Script,
+    options: &Options,
+    texts: &imports::Texts,
+) -> Result<Parsed, (Arc<Names>, Vec<Report>)> {
+    let compiled = script.is_page().then(|| page::compile(script, options.overrides.seed, &imports::lock(texts)));
+    let compiled = compiled.transpose().map_err(|reports| (Names::new(&VOCABULARY).into(), reports))?;
+    let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
+    borrow(host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone(), &script.name));
+    let parse = || Parsed::with(engine, script, source, &imports::lock(texts), &VOCABULARY);
+    let parsed = options.parsed.clone().map_or_else(parse, Ok).map_err(|error| {
+        // For the hint: the names can be read if the only error is an unknown variable.
+        engine.set_strict_variables(false);
+        let names: Arc<Names> = Names::of(&engine.compile(source).unwrap_or_default(), &VOCABULARY).into();
+        let report = explain(&error.into(), &script.name, &imports::lock(texts), &names);
+        (names, vec![report])
+    })?;
+    let mut reports = parsed.misspelt.to_vec();
+    reports.extend(unknown_settings(script, options, &parsed.names, &imports::lock(texts)));
+    if !reports.is_empty() {
+        return Err((parsed.names, reports));
+    }
+    borrow(host).program = Some(Program {
+        ast: parsed.ast.clone(),
+        names: parsed.names.clone(),
+        texts: texts.clone(),
+        main: script.name.as_str().into(),
+        folder: files.folder(&script.folder),
+        limits: options.limits,
+        interrupt: options.interrupt.clone(),
+    });
+    Ok(parsed)
 }
 
 impl Parsed {
@@ -239,7 +250,7 @@ fn point_at_cluster_key(report: &mut Report, names: &Names, sources: &Sources) {
 }
 
 /// An engine with everything a script may use, and nothing else.
-fn engine(host: &Shared, script: &Script, options: &Options, texts: imports::Texts) -> Engine {
+pub(crate) fn engine(host: &Shared, script: &Script, options: &Options, texts: imports::Texts) -> Engine {
     let mut engine = Engine::new_raw();
     engine.register_global_module(StandardPackage::new().as_shared_module());
     engine.set_optimization_level(OptimizationLevel::None);

@@ -33,6 +33,7 @@ mod reference;
 mod run;
 mod seeds;
 mod serve;
+mod shell;
 mod signals;
 mod strict;
 mod summary;
@@ -69,6 +70,7 @@ Examples:
   wavetank new my-lab --template lab/04-scheduler   start from a script that comes with wavetank
   wavetank run my-lab.rhai                          run it; files go to out/my-lab/
   wavetank run lab.md                               run the commands of a Markdown page
+  wavetank shell                                    type along: a terminal on a simulated cluster
   wavetank run my-lab.rhai --seed 7                 run it with other random numbers
   wavetank explain pod/web-0                        why is this pod on its node, in the latest run?
   wavetank why deployment/web --run my-lab          when and why were its pods ready?
@@ -95,6 +97,8 @@ Exit codes:
 enum Command {
     /// Run a script or a Markdown page: print its transcript, write its trace and charts
     Run(run::RunArgs),
+    /// Type commands into a simulated cluster, or do the exercises of a page
+    Shell(shell::ShellArgs),
     /// Explain why a pod is on its node, or why no node suits it
     Explain(explain::ExplainArgs),
     /// Show when and why an object reached a state, step by step
@@ -188,6 +192,7 @@ fn contained(command: impl FnOnce() -> u8) -> u8 {
 fn run_command(command: Command) -> u8 {
     match command {
         Command::Run(args) => run::run(&args),
+        Command::Shell(args) => shell::shell(&args),
         Command::Explain(args) => explain::explain(&args),
         Command::Why(args) => why::why(&args),
         Command::Diff(args) => diff::diff(&args),

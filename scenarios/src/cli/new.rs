@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use simulation::hints::closest;
-use wavetank_scripts::{ALL, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
+use wavetank_scripts::{ALL, EXERCISES, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
 
 use super::{ERROR, FINE, print, write_stderr};
 
@@ -51,7 +51,7 @@ impl TypedValueParser for Bundled {
 
 /// The pages and scripts that come with the program.
 fn all() -> impl Iterator<Item = &'static Script> {
-    PAGES.iter().chain(ALL).chain(OUTAGES).chain([&SAMPLE_CLUSTER])
+    PAGES.iter().chain(EXERCISES).chain(ALL).chain(OUTAGES).chain([&SAMPLE_CLUSTER])
 }
 
 /// The script of that name; the error suggests what may have been meant.
@@ -116,6 +116,8 @@ fn next_steps(from: Option<&Script>, file: &str) -> String {
             "see what it contains: wavetank import {file}\n\
              ask a question:       wavetank what-if --cluster {file} drain worker-2\n"
         )
+    } else if from.is_some_and(|from| from.name.starts_with("exercises/")) {
+        format!("do them with: wavetank shell {file}\n")
     } else {
         format!("run it with: wavetank run {file}\n")
     }

@@ -6,7 +6,7 @@ use clap::Command;
 
 /// The headings with their commands. Commands that are not named follow under [`OTHER`], so none can be missing.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Run", &["new", "run", "test", "serve", "ctl"]),
+    ("Run", &["new", "run", "shell", "test", "serve", "ctl"]),
     ("Understand", &["why", "explain", "diff", "import"]),
     ("Vary", &["sweep", "merge", "compare", "what-if", "check", "explore", "swarm"]),
     ("Publish", &["chart", "export", "book"]),

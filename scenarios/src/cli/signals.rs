@@ -27,6 +27,13 @@ pub(super) fn catch() -> Result<Interrupt, String> {
     Ok(interrupt)
 }
 
+/// For an interactive terminal: Ctrl-C stops what runs, however often it is pressed, and never the program.
+pub(super) fn catch_each_interrupt() -> std::io::Result<Interrupt> {
+    let interrupt = Interrupt::default();
+    flag::register_usize(SIGINT, interrupt.cell(), SIGINT as usize)?;
+    Ok(interrupt)
+}
+
 /// Lets a terminal that is closed end the run, too. Without a terminal, as under `nohup`, nothing changes.
 pub(super) fn catch_hang_up(interrupt: &Interrupt) -> Result<(), String> {
     #[cfg(unix)]

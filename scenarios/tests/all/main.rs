@@ -22,6 +22,7 @@ mod reading;
 mod saved_clusters;
 mod saved_sources;
 mod serve;
+mod shell;
 mod spellings;
 mod streams;
 mod sweep;

@@ -3,8 +3,10 @@
 //!
 //! The run of a page stores it as `lesson.json`. That of a script is read from its transcript.
 //!
-//! * `of_page`, `of_transcript` – the two sources; `expected` – what a page expects of a command, beside what happened.
+//! * `of_page`, `of_transcript` – the two sources; `expected` – what a page expects of a command, beside what happened;
+//!   `exercises` – their markup.
 
+mod exercises;
 mod expected;
 mod of_page;
 mod of_transcript;

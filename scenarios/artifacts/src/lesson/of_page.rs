@@ -37,7 +37,7 @@ struct Building<'a> {
 type Numbered<'a> = (usize, &'a page::Command);
 
 pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
-    let text = for_readers(&page.page.text);
+    let text = for_readers(page.page.shown_text());
     let mut building = Building {
         run: page,
         file,
@@ -82,6 +82,13 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
         // It stands before a terminal that follows at once.
         let parts = &mut building.before.entry(chart.line + comment.unwrap_or(0) + 1).or_default().parts;
         parts.insert(parts.iter().take_while(|part| matches!(part, Part::Chart { .. })).count(), part);
+    }
+    for block in page.page.directives().filter_map(|(_, directive)| directive.hidden_block()) {
+        building.before.entry(block.open).or_default().replace = Some(block.close);
+    }
+    // Before a heading or a terminal in the same line.
+    for (line, markup) in super::exercises::markup(&page.page, &building.lines).into_iter().rev() {
+        building.before.entry(line).or_default().parts.insert(0, Part::Text(markup));
     }
     for step in &page.page.steps {
         if let Step::Section { line, title, level } = step {

@@ -277,7 +277,7 @@ impl Scripts for Closures {
             }
         }
         let (key, memory, started) = (inside::key_text(&run), run.memory.clone(), Run::of(&run));
-        if run.log.len() <= SHORT {
+        if run.log.len() <= SHORT || !simulation::coroutine::IS_AVAILABLE {
             return self.reconciled(controller, key, &memory, started);
         }
         let (closures, name) = (self.clone(), controller.to_owned());

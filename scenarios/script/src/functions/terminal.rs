@@ -35,7 +35,7 @@ pub(super) const STEPS: &[(&str, &Function)] = &[
     ("__end", &step_function("end", 0..=0, page_steps::end_page)),
 ];
 
-const fn step_function(
+pub(crate) const fn step_function(
     name: &'static str,
     arity: std::ops::RangeInclusive<usize>,
     run: fn(&Call<'_>) -> Fallible<Dynamic>,

@@ -12,9 +12,11 @@
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 //! * `manifests` – those that the page shows and leaves to the reader to apply.
+//! * `check` – the check of an exercise, in a copy of the cluster.
 //! * `moment` – how long a reader waits for the state that the page shows.
 
 mod blanks;
+mod check;
 mod cluster;
 mod compared;
 #[cfg(test)]
@@ -29,6 +31,8 @@ mod lookup;
 mod manifests;
 mod moment;
 mod names;
+#[cfg(test)]
+mod node_tests;
 mod nodes;
 mod readable;
 #[cfg(test)]
@@ -50,6 +54,7 @@ use simulation::assumptions::Guess;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
+pub(crate) use self::check::{Tries, Verdict, check, in_copy};
 pub(crate) use self::cluster::is_about_policies;
 pub(crate) use self::desk::{Refused, desk};
 pub use self::desk::{is_marked, start_folder};
@@ -85,6 +90,9 @@ pub struct Outcome {
     pub skipped: Option<String>,
 }
 
+/// How the warning ends that a `verify` script succeeds too early.
+pub const HOLDS_BEFORE: &str = "holds before its commands";
+
 /// How the reason of a command begins that has failed for lack of a file that may not be read.
 pub(crate) const LACKS_FILE: &str = "cannot read ";
 
@@ -119,6 +127,8 @@ pub(super) struct Following {
     /// The terminal for commands that name none.
     pub terminal: TerminalId,
     pub named: BTreeMap<String, TerminalId>,
+    /// The node whose shell was left to type kubectl, although the page has not said `exit`.
+    pub left_node: Option<u32>,
     /// Commands that keep running in terminals of their own.
     pub open: Vec<Open>,
     /// Level of the latest heading.
@@ -159,8 +169,12 @@ pub(super) struct Compiled {
 }
 
 /// Reads a page; its errors are reported like those of scripts.
-pub(super) fn compile(script: &Script, sources: &Sources) -> Result<Compiled, Vec<Report>> {
-    let page = Page::parse(&script.text).map_err(|mistakes| {
+pub(super) fn compile(script: &Script, seed: Option<u64>, sources: &Sources) -> Result<Compiled, Vec<Report>> {
+    let for_seed = |page: Page| {
+        let seed = seed.or(page.seed()).unwrap_or(1);
+        page.for_seed(seed)
+    };
+    let page = Page::parse(&script.text).and_then(for_seed).map_err(|mistakes| {
         let report = |mistake: page::Mistake| {
             let hint = Some(mistake.hint).filter(|hint| !hint.is_empty());
             let place = Place { file: script.name.clone(), line: mistake.line, column: 0 };
@@ -184,6 +198,7 @@ impl Following {
             run: PageRun { page, outcomes: BTreeMap::new() },
             terminal: TerminalId(0),
             named: BTreeMap::new(),
+            left_node: None,
             open: Vec::new(),
             level: 0,
             printed: Vec::new(),

@@ -34,6 +34,9 @@ pub(super) fn of(page: &Page) -> String {
                 | Directive::Asset { .. }
                 | Directive::Setup(_)
                 | Directive::Source(_)
+                | Directive::SetupBlock(_)
+                | Directive::Solution
+                | Directive::EndOfExercise
                 | Directive::Verify(_) => lines.add(*line, &call),
                 _ => {}
             },
@@ -54,18 +57,12 @@ pub(super) fn describes_cluster(page: &Page) -> bool {
 
 /// Starts the cluster: the one that the page describes, or one like the learner's.
 fn start(page: &Page, lines: &mut Lines<'_>) {
-    let directives = || {
-        page.steps.iter().filter_map(|step| match step {
-            Step::Directive { line, directive } => Some((*line, directive)),
-            _ => None,
-        })
-    };
+    let directives = || page.directives();
     let own = directives().any(|(_, it)| matches!(it, Directive::Script(text) if text.contains("cluster(")));
     if own {
         return;
     }
-    let seed = directives().find_map(|(_, it)| if let Directive::Seed(seed) = it { Some(*seed) } else { None });
-    let seed = seed.map_or_else(String::new, |seed| format!(", seed: {seed}"));
+    let seed = page.seed().map_or_else(String::new, |seed| format!(", seed: {seed}"));
     let described = directives().find_map(|(line, it)| match it {
         Directive::Cluster(keys) => Some((line, keys.trim().trim_end_matches(','))),
         _ => None,

@@ -14,8 +14,14 @@ use super::chains::{Spot, spot};
 use super::effects;
 use super::text::Text;
 
+/// The tag of a Rhai value, which has half the size of a pointer.
+#[cfg(target_pointer_width = "64")]
+pub(crate) type Tag = i32;
+#[cfg(not(target_pointer_width = "64"))]
+pub(crate) type Tag = i16;
+
 /// First tag of values that come from lists; scripts may set small ones themselves.
-const FIRST_TAG: i32 = 0x5a00_0000;
+const FIRST_TAG: Tag = Tag::MAX / 2;
 /// Maximum number of lists with a name.
 const MAX_NAMES: usize = 10_000;
 /// Maximum number of nested calls that are analysed.
@@ -32,7 +38,7 @@ pub(crate) struct ListName {
 #[derive(Default)]
 pub(crate) struct Vacuous {
     names: Vec<ListName>,
-    tags: BTreeMap<ListName, i32>,
+    tags: BTreeMap<ListName, Tag>,
     /// Calls of `all` and `some` that were last made on an empty list.
     answers: BTreeMap<(String, Spot), ListName>,
     /// Whether such calls return the opposite.
@@ -62,26 +68,26 @@ impl ListName {
 
 impl Vacuous {
     /// The tag of values that come from a list.
-    pub fn tag(&mut self, name: &ListName) -> i32 {
+    pub fn tag(&mut self, name: &ListName) -> Tag {
         if let Some(tag) = self.tags.get(name) {
             return *tag;
         }
         if self.names.len() >= MAX_NAMES {
             return 0;
         }
-        let tag = FIRST_TAG + self.names.len() as i32;
+        let tag = FIRST_TAG + self.names.len() as Tag;
         self.names.push(name.clone());
         self.tags.insert(name.clone(), tag);
         tag
     }
 
     /// The list of a tag.
-    pub fn name(&self, tag: i32) -> Option<ListName> {
+    pub fn name(&self, tag: Tag) -> Option<ListName> {
         self.names.get(usize::try_from(tag.checked_sub(FIRST_TAG)?).ok()?).cloned()
     }
 
     /// The tag of what is left of a list after `filter`.
-    pub fn filtered(&mut self, tag: i32) -> i32 {
+    pub fn filtered(&mut self, tag: Tag) -> Tag {
         self.name(tag).map_or(tag, |name| self.tag(&name.filtered()))
     }
 

@@ -1,5 +1,6 @@
 //! `wavetank book PATH… --out DIR`: a static site of pages and scripts, which works offline and without JavaScript.
 
+mod live;
 pub(super) mod sources;
 
 use std::path::{Path, PathBuf};
@@ -32,6 +33,7 @@ Commands that fail, and what the text expects in vain, are printed with their li
 
 Examples:
   wavetank book lab.md                         then open site/index.html
+  wavetank book lab.md --live                  then serve the folder: python3 -m http.server -d site
   wavetank book my-course --out public --title \"Kubernetes under the hood\"")]
 pub(super) struct BookArgs {
     /// Pages (*.md) and scripts (*.rhai), or folders with them
@@ -43,6 +45,12 @@ pub(super) struct BookArgs {
     /// Title of the site [default: the name of the folder]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
+    /// Let readers edit and run the blocks and exercises, on a cluster in their browser
+    #[arg(long)]
+    live: bool,
+    /// With --live: the folder with the simulator for browsers [default: the one that came with the program]
+    #[arg(long, value_name = "DIR", requires = "live")]
+    browser_files: Option<PathBuf>,
     /// Latency profile, instead of the scripts': laptop, production or slow-disk
     #[arg(long, value_name = "NAME", value_parser = profile)]
     profile: Option<String>,
@@ -68,6 +76,8 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     let place = Place::folder(args.out.clone());
     place.check()?;
     args.common.allowed.apply()?;
+    let built = args.live.then(|| live::built_files(args.browser_files.as_deref())).transpose();
+    let built = built.map_err(|error| error.to_string())?.unwrap_or_default();
     let sources = sources::find(&args.paths).map_err(|error| error.to_string())?;
     let is_one_page = matches!(&args.paths[..], [path] if path.is_file() || is_scenario(&UserFiles::real(), path))
         && args.title.is_none();
@@ -101,7 +111,7 @@ fn written(args: &BookArgs) -> Result<u8, String> {
         site.chapters.push(chapter);
     }
     let mut output = Output::open(&place, BOOK)?;
-    for (name, content) in site.files() {
+    for (name, content) in site.files().into_iter().chain(built) {
         output.add(&name, |out| out.write_all(&content));
     }
     let written = output.finish();
@@ -137,7 +147,7 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
     let (pictures, warnings) = pictures::find(&lesson, &script.folder, run.as_ref());
     warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let (source, overviews) = (source.path.clone(), Vec::new());
-    let mut chapter = Chapter { lesson, source, figures: Vec::new(), pictures, viewer: None, overviews };
+    let mut chapter = Chapter { lesson, source, figures: Vec::new(), pictures, viewer: None, overviews, bundle: None };
     let Some(run) = run else { return Ok((chapter, FINE, String::new())) };
     run.reports.iter().for_each(|report| write_stderr(&report.render(false)));
     if let Some(session) = run.session.as_ref().filter(|session| run.crash().is_none() && session.now() > 0) {
@@ -145,6 +155,9 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
         chapter.figures = figures(&chapter.lesson, &charts).map_err(|error| error.to_string())?;
         chapter.viewer = run_page::html(&run, name)?;
         chapter.overviews = whole_run(&run, name)?;
+    }
+    if args.live && run.reports.is_empty() {
+        chapter.bundle = live::bundle(&script, &options, &run).map_err(|error| error.to_string())?;
     }
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));

@@ -3,11 +3,12 @@
 use std::path::Path;
 
 use page::Comparison;
-use script::page::Outcome;
+use script::page::{HOLDS_BEFORE, Outcome};
 use script::{Options, PageRun, Script, Unwatched};
 use simulation::assumptions::Assumptions;
 
 use super::super::page::write_outputs;
+use super::super::write_stderr;
 use super::{Failure, Verdict, healthy};
 
 /// Runs a page and compares the outputs, or writes them into it.
@@ -24,7 +25,10 @@ pub(super) fn check(
     let run = script::run(script, &options, Box::new(Unwatched));
     assumptions.clone_from(&run.notices.assumptions);
     healthy(&run, &options, coloured)?;
+    let solved = run.warnings.iter().filter(|warning| warning.ends_with(HOLDS_BEFORE));
+    solved.for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let Some(run) = run.page else { return Ok(Verdict::Passed) };
+    check_other_values(script, &run, &options, coloured)?;
     if update {
         let updated = write_outputs(&run, path).map_err(|problem| Failure::Error(problem + "\n"))?;
         return Ok(if updated { Verdict::Updated } else { Verdict::Passed });
@@ -35,6 +39,21 @@ pub(super) fn check(
             text + "if the outputs are right, write them into the page with --update; `...` stands for lines left out\n",
         )),
     }
+}
+
+/// Runs the page until each variable of its exercises has had each of its values. Outputs are not compared.
+fn check_other_values(script: &Script, run: &PageRun, options: &Options, coloured: bool) -> Result<(), Failure> {
+    for seed in run.page.seeds_for_all_values(options.overrides.seed.or(run.page.seed()).unwrap_or(1)) {
+        let mut options = options.clone();
+        options.overrides.seed = Some(seed);
+        healthy(&script::run(script, &options, Box::new(Unwatched)), &options, coloured).map_err(|failure| {
+            match failure {
+                Failure::Expectation(text) => Failure::Expectation(format!("{text}with --seed {seed}\n")),
+                other => other,
+            }
+        })?;
+    }
+    Ok(())
 }
 
 /// The commands whose output differs from what the page shows, and those that fail without the page saying so.

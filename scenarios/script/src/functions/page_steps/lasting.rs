@@ -35,12 +35,12 @@ const PROGRAMS: [(&[&str], When); 14] = [
 ];
 
 /// Whether a command line has a loop without an end, or a program that keeps running.
-pub(super) fn line_lasts(text: &str) -> bool {
+pub(crate) fn line_lasts(text: &str) -> bool {
     script_lasts(&["bash", "-c", text], 0)
 }
 
 /// Whether a program keeps running, or one that it starts in a container.
-pub(super) fn program_lasts(words: &[String]) -> bool {
+pub(crate) fn program_lasts(words: &[String]) -> bool {
     lasts(words, 0)
 }
 

@@ -1,5 +1,6 @@
 //! The steps of a page: types a command where it belongs, and lets time pass.
 
+mod exercises;
 mod lasting;
 mod prepared;
 mod settle;
@@ -13,10 +14,14 @@ use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use self::lasting::{follows_container, line_lasts, program_lasts};
+pub(crate) use self::exercises::verdict;
+use self::lasting::follows_container;
+pub(crate) use self::lasting::{line_lasts, program_lasts};
 use self::prepared::{prepare, type_unseen};
-use self::settle::{final_state, is_followed_at_once, is_left_alone, settle};
-use self::terminals::{end_section, terminal_for};
+pub(crate) use self::settle::settle;
+use self::settle::{final_state, is_followed_at_once, is_left_alone};
+pub(crate) use self::terminals::end_section;
+use self::terminals::{choose_node, terminal_for};
 use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
 use crate::call::Call;
@@ -26,7 +31,7 @@ use crate::host::borrow;
 use crate::page::{Following, Open, Outcome, is_about_policies, readable, wait_before};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
-const PATIENCE: Nanos = 900_000_000_000;
+pub(crate) const PATIENCE: Nanos = 900_000_000_000;
 /// How long a command that keeps running has the reader's attention. [ns]
 const LOOK: Nanos = 10_000_000_000;
 /// Time for what a command prints in the background. [ns]
@@ -52,16 +57,26 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
         }
         Some(Step::Command(command)) => {
             let place = page.steps[..number].iter().filter(|step| matches!(step, Step::Command(_))).count();
-            open(call)?;
-            of_line(call, command.line, || carry_out(call, command, place))?;
+            exercises::warn_if_solved(call, command.line)?;
+            type_command(call, command, place)?;
         }
         Some(Step::Directive { directive: Directive::Capture { name, pattern }, line }) => {
             capture(call, name, pattern, *line)?;
         }
+        Some(Step::Directive { directive: Directive::Solution, line }) => exercises::prove(call, *line, false)?,
+        Some(Step::Directive { directive: Directive::EndOfExercise, line }) => exercises::prove(call, *line, true)?,
+        Some(Step::Directive { directive: Directive::Verify(_), line })
+            if exercises::at_line(call, *line)?.is_some_and(|exercise| exercise.solution.is_some()) => {}
         Some(Step::Directive { directive, line }) => prepare(call, directive, *line)?,
         _ => {}
     }
     Ok(Dynamic::UNIT)
+}
+
+/// Types a command as the one with this number on the page.
+pub(crate) fn type_command(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> {
+    open(call)?;
+    of_line(call, command.line, || carry_out(call, command, number))
 }
 
 /// Carries out a step so that the transcript knows its line, with all that the step has assumed.
@@ -96,6 +111,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let Some(at) = at else {
         return left_out(call, outcome, number, "no shell in a container is open".to_owned());
     };
+    choose_node(call, &text)?;
     enforce_policies(call)?;
     apply_shown(call, at, command)?;
     let text = without_waiting(call, text, number)?;

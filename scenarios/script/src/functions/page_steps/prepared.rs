@@ -15,12 +15,10 @@ use crate::drive::{pass_to, poll};
 use crate::errors::{Fallible, Problem};
 use crate::functions::terminal::{open, type_in, wait_for_prompt};
 use crate::host::borrow;
-use crate::page::of_program;
+use crate::page::{Tries, of_program};
 
 /// Where the scripts are on the learner's machine.
 const SCRIPTS: &str = "/opt/lesson";
-/// How long a reader waits before each further try of a check. [ns]
-const AGAIN: [Nanos; 2] = [10_000_000_000, 50_000_000_000];
 
 /// Carries out a directive that is about a file of the page's folder.
 pub(super) fn prepare(call: &Call<'_>, directive: &Directive, line: usize) -> Fallible<()> {
@@ -42,9 +40,32 @@ pub(super) fn prepare(call: &Call<'_>, directive: &Directive, line: usize) -> Fa
             }
             settle(call, before)
         }
+        Directive::SetupBlock(block) => set_up(call, &block.text),
         Directive::Verify(file) => verify(call, file, line),
         _ => Ok(()),
     }
+}
+
+/// Runs a set-up that stands in the page. Each of its commands has to succeed.
+fn set_up(call: &Call<'_>, text: &str) -> Fallible<()> {
+    let (at, path) = (own_terminal(call)?, format!("{SCRIPTS}/setup.sh"));
+    let (before, deadline) = {
+        let mut host = borrow(call.host);
+        let session = host.session()?;
+        session.work_on_node(0);
+        session.save_file(at, &path, text.as_bytes().to_vec());
+        (session.world().revision(), session.now().saturating_add(PATIENCE))
+    };
+    let process = type_in(call, at, &format!("bash -e {path}"))?;
+    wait_for_prompt(call, at, process, deadline)?;
+    let exit = poll(call, process)?;
+    borrow(call.host).flush(process)?;
+    // A student could read the cause there.
+    borrow(call.host).session()?.remove_file(&path);
+    if exit.as_ref().is_none_or(|exit| exit.code != 0) {
+        borrow(call.host).checked(false, "the set-up succeeds", &remark(exit), call.place(), None)?;
+    }
+    settle(call, before)
 }
 
 /// Types a command that the transcript does not show.
@@ -113,7 +134,7 @@ fn run(call: &Call<'_>, at: TerminalId, how: &str, file: &str) -> Fallible<Optio
 /// Expects a script to succeed. A reader tries again while the cluster is still at work.
 fn verify(call: &Call<'_>, file: &str, line: usize) -> Fallible<()> {
     let at = own_terminal(call)?;
-    let mut pauses = AGAIN.into_iter();
+    let mut pauses = Tries::Three.pauses().iter().copied().skip(1);
     let exit = loop {
         let (missed, _) = borrow(call.host).session()?.world().missing_programs();
         let Some((process, exit)) = run(call, at, "bash", file)? else { return Ok(()) };
@@ -136,13 +157,17 @@ fn verify(call: &Call<'_>, file: &str, line: usize) -> Fallible<()> {
         with(call, |following| following.forget_guesses())?;
     }
     report_guesses(call, &Command { line, ..Command::default() })?;
-    let remark = match exit {
+    borrow(call.host).checked(holds, &format!("{file} succeeds"), &remark(exit), call.place(), None)
+}
+
+/// How a script has failed.
+fn remark(exit: Option<Exit>) -> String {
+    match exit {
         Some(Exit { code: 0, .. }) => String::new(),
         Some(Exit { code, stdout, stderr }) => {
             let said = stdout.lines().chain(stderr.lines()).rfind(|line| !line.trim().is_empty());
             format!(": exit code {code}{}", said.map(|line| format!(": {}", line.trim())).unwrap_or_default())
         }
         None => ": it does not end".to_owned(),
-    };
-    borrow(call.host).checked(holds, &format!("{file} succeeds"), &remark, call.place(), None)
+    }
 }

@@ -49,7 +49,7 @@ pub(super) fn is_followed_at_once(page: &Page, number: usize) -> bool {
 }
 
 /// Lets time pass until the cluster has carried out what was asked of it; `since` is the revision before the command.
-pub(super) fn settle(call: &Call<'_>, since: u64) -> Fallible<()> {
+pub(crate) fn settle(call: &Call<'_>, since: u64) -> Fallible<()> {
     let began = borrow(call.host).now();
     let mut revision = since;
     let mut changed = None;

@@ -41,10 +41,25 @@ pub(super) fn terminal_for(call: &Call<'_>, command: &Command) -> Fallible<Optio
         return Ok(opened.then_some(at));
     }
     if inside || command.place == Place::Machine && borrow(call.host).session()?.is_on_node(at) {
+        let node = borrow(call.host).session()?.node_at(at);
+        with(call, |following| following.left_node = node.or(following.left_node))?;
         leave_shell(call, at)?;
     }
     let is_free = borrow(call.host).session()?.prompt(at).is_some();
     Ok(Some(if is_free { at } else { another(call, command, at)? }))
+}
+
+/// A page that has never left a node's shell goes on there with commands about nodes, also after some of kubectl.
+pub(super) fn choose_node(call: &Call<'_>, text: &str) -> Fallible<()> {
+    const OF_NODES: [&str; 5] = ["crictl", "journalctl", "systemctl", "/etc/kubernetes/manifests", "/var/lib/kubelet"];
+    const OF_CONTROL_PLANE: [&str; 4] = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    let node = with(call, |following| {
+        following.left_node.take_if(|_| has(&["ssh ", "docker exec"]) || matches!(text.trim(), "exit" | "logout"));
+        following.left_node.filter(|_| has(&OF_NODES) && !has(&OF_CONTROL_PLANE))
+    })?;
+    borrow(call.host).session()?.work_on_node(node.unwrap_or(0));
+    Ok(())
 }
 
 /// Opens a terminal whose shell knows what that of `like` knows, for this command and those after it.
@@ -121,7 +136,7 @@ fn leave_shell(call: &Call<'_>, at: TerminalId) -> Fallible<()> {
 }
 
 /// Ends what goes on in terminals that were opened in an earlier section.
-pub(super) fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
+pub(crate) fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
     let ended = with(call, |following| {
         let (ended, open): (Vec<Open>, Vec<Open>) =
             std::mem::take(&mut following.open).into_iter().partition(|open| open.level >= level);

@@ -1,0 +1,42 @@
+// What the page and the worker say to each other; `worker.rs` of the package `browser` is the other side.
+
+export type Start = "top" | "end" | { exercise: number };
+
+export type Input =
+  | { line: string }
+  | { block: { line: number; text: string | null } }
+  | { wait: number }
+  | "interrupt"
+  | "end_of_input";
+
+export interface Edit {
+  name: string;
+  text: string;
+}
+
+export type Style = "command" | "output" | "note" | "mark" | "fault" | "remark" | "passed" | "failed";
+
+export interface State {
+  lines: [Style, string][];
+  action: { clear?: true; exit?: true; edit?: Edit; save?: { file: string; text: string } } | null;
+  /** `null` while a command runs. */
+  prompt: string | null;
+  /** 0 while time stands still. */
+  speed: number;
+  /** [ms] */
+  now: number;
+  restarts: number;
+  exercise: number | null;
+  /** As HTML, if an exercise has just begun. */
+  task: string | null;
+}
+
+/** Each request with its answer. */
+export interface Requests {
+  open: [{ bundle: unknown; record: { seed: string | null; start: Start }; link: string | null }, State];
+  input: [Input, State];
+  edited: [{ edit: Edit; text: string }, State];
+  complete: [string, { word: string; words: string[] }];
+  update: [string, object];
+  link: [null, { link: string }];
+}

@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# Builds what `wavetank book --live` puts into a site, and prints the folder: the simulator as WebAssembly, the
+# JavaScript that calls it, and xterm.js.
+#
+# Missing tools are installed: with micromamba from conda-forge into the build folder, or else Rust's target with rustup.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+target=wasm32-unknown-unknown
+work=$(mkdir -p "${CARGO_TARGET_DIR:-target}/browser" && cd "${CARGO_TARGET_DIR:-target}/browser" && pwd)
+# What a reader loads before the first command. [bytes]
+maximum=6000000
+
+fail() {
+  echo "error: $1" >&2
+  exit 1
+}
+
+# Puts packages of conda-forge into the folder $1, unless they are there, and that on the PATH.
+install() {
+  local folder=$work/$1
+  shift
+  if [ ! -e "$folder/complete" ]; then
+    rm -rf "$folder"
+    micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$@" >&2
+    touch "$folder/complete"
+  fi
+  PATH=$folder/bin:$PATH
+}
+
+if [ ! -d "$(rustc --print sysroot)/lib/rustlib/$target" ]; then
+  if command -v micromamba >/dev/null; then
+    install rust rust=1.96 "rust-std-$target=1.96"
+  else
+    rustup target add "$target" || fail "Rust lacks the target $target; install rustup or micromamba"
+  fi
+fi
+if ! command -v npm >/dev/null; then
+  command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js or micromamba"
+  install node nodejs
+fi
+
+# The default stack of 1 MiB is too small for scripts that nest deeply.
+cargo rustc --locked --package wavetank-browser --lib --crate-type cdylib --profile browser --target "$target" \
+  --target-dir "$work" -- -C link-arg=-zstack-size=16777216
+rm -rf "$work/new"
+cargo run --locked --quiet --package wavetank-bindings --features program --target-dir "$work" -- \
+  "$work/$target/browser/wavetank_browser.wasm" "$work/new"
+gzip --no-name --best < "$work/new/wavetank_bg.wasm" > "$work/new/wavetank.wasm.gz"
+rm "$work/new/wavetank_bg.wasm"
+
+mkdir -p "$work/npm"
+cp scenarios/browser/{package.json,package-lock.json} "$work/npm"
+(cd "$work/npm" && npm ci --silent --ignore-scripts --no-audit --no-fund)
+xterm=$work/npm/node_modules/@xterm
+# The source maps are not published, and a browser's tools would ask for them.
+for file in xterm/lib/xterm.mjs addon-fit/lib/addon-fit.mjs xterm/css/xterm.css; do
+  grep -v '^//# sourceMappingURL=' "$xterm/$file" > "$work/new/${file##*/}"
+done
+cp "$xterm/xterm/LICENSE" "$work/new/LICENSE-xterm"
+
+size=$(($(wc -c < "$work/new/wavetank.wasm.gz") + $(cat "$work"/new/*.{js,mjs,css} | gzip | wc -c)))
+echo "$size bytes, compressed" >&2
+[ "$size" -le "$maximum" ] || fail "that is more than the maximum of $maximum bytes"
+rm -rf "$work/files"
+mv "$work/new" "$work/files"
+echo "$work/files"

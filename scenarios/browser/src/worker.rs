@@ -1,0 +1,134 @@
+//! The requests of a site's script, and their answers. `messages.d.ts` of the package `book` has the same types.
+
+use script::console::{Action, Console, Edit, Input, LinkError, OpenError, Pace, Record, Reply, Start};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use simulation::session::Session;
+use simulation::transcript::Kind;
+use wavetank_engine::objects::json::unix;
+use wavetank_reports::player::live::rest;
+
+use crate::Bundle;
+
+#[derive(Default)]
+pub struct Worker(Option<Console>);
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Request {
+    /// Begins anew, with the record of a link if there is one.
+    Open {
+        bundle: Box<Bundle>,
+        record: Record,
+        link: Option<String>,
+    },
+    Input(Input),
+    /// The editor has this text now.
+    Edited {
+        edit: Edit,
+        text: String,
+    },
+    /// The line before the cursor.
+    Complete(String),
+    /// What the picture does not know yet.
+    Update(String),
+    Link,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Error {
+    #[error("the site and the simulator are of different versions of wavetank: {0}")]
+    Request(#[from] serde_json::Error),
+    #[error("no cluster has been started")]
+    NotOpen,
+    #[error("this cluster keeps no trace")]
+    NoHistory,
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Open(#[from] OpenError),
+}
+
+impl Worker {
+    /// The answer has a field `error` if there is no other.
+    pub fn answer(&mut self, request: &str) -> String {
+        self.carry_out(request).unwrap_or_else(|error| json!({"error": error.to_string()})).to_string()
+    }
+
+    fn carry_out(&mut self, request: &str) -> Result<Value, Error> {
+        let request = serde_json::from_str(request)?;
+        if let Request::Open { bundle, record, link } = request {
+            return self.open(&bundle, link.map_or(Ok(record), |link| Record::of_link(&link))?);
+        }
+        let console = self.0.as_mut().ok_or(Error::NotOpen)?;
+        let input = match request {
+            Request::Input(input) => Some(input),
+            Request::Edited { edit, text } => edit.saved(&text),
+            Request::Complete(before) => {
+                let (start, words) = console.complete(&before);
+                return Ok(json!({"word": before[start..], "words": words}));
+            }
+            Request::Update(known) => {
+                return console.with_session(|it| update(it, &known)).flatten().ok_or(Error::NoHistory);
+            }
+            Request::Link | Request::Open { .. } => return Ok(json!({"link": console.record().link()})),
+        };
+        let reply = input.map(|input| console.input(input)).unwrap_or_default();
+        Ok(state(console, reply))
+    }
+
+    fn open(&mut self, bundle: &Bundle, mut record: Record) -> Result<Value, Error> {
+        let mut source = bundle.source();
+        source.options.overrides.for_page = true;
+        record.seed = record.seed.or(source.options.overrides.seed);
+        let (console, reply) = Console::open(source, record)?;
+        Ok(state(self.0.insert(console), reply))
+    }
+}
+
+fn state(console: &Console, reply: Reply) -> Value {
+    let lines: Vec<Value> = reply.lines.iter().map(|(kind, text)| json!([style(*kind), text])).collect();
+    let action = reply.action.map(|action| match action {
+        Action::Clear => json!({"clear": true}),
+        Action::Exit => json!({"exit": true}),
+        Action::Edit(edit) => json!({"edit": edit}),
+        Action::Save { file, text } => json!({"save": {"file": file, "text": text}}),
+    });
+    let exercise = if let Start::Exercise(number) = console.record().start { Some(number) } else { None };
+    // Only a reply that may begin an exercise needs its task.
+    let task = console.record().inputs.is_empty() || reply.lines.first().is_some_and(|(kind, _)| *kind == Kind::Mark);
+    let task = task.then(|| console.task_text()).flatten().map(|text| {
+        let mut html = String::new();
+        pulldown_cmark::html::push_html(
+            &mut html,
+            pulldown_cmark::Parser::new_ext(&text, pulldown_cmark::Options::ENABLE_TABLES),
+        );
+        html
+    });
+    json!({
+        "lines": lines, "action": action, "prompt": console.prompt(), "restarts": console.restarts(),
+        "speed": if let Pace::Running(speed) = console.pace() { speed } else { 0.0 },
+        "now": console.with_session(|session| session.now() / 1_000_000), "exercise": exercise, "task": task,
+    })
+}
+
+fn style(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Command => "command",
+        Kind::Output => "output",
+        Kind::Note => "note",
+        Kind::Mark => "mark",
+        Kind::Fault => "fault",
+        Kind::Wait | Kind::Simulator => "remark",
+        Kind::Passed => "passed",
+        Kind::Failed => "failed",
+    }
+}
+
+/// As the page of a running cluster reads it.
+fn update(session: &mut Session, known: &str) -> Option<Value> {
+    let zero = unix(session.world().setup().wall(session.zero())).div_euclid(1_000_000_000);
+    let now = session.now() / 1_000;
+    let rest = rest(session.history_so_far()?, known.parse().ok(), zero, now);
+    Some(json!({"history": rest.history, "whole": rest.whole, "known": rest.known.to_string(), "begins": 0}))
+}

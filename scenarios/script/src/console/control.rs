@@ -1,0 +1,114 @@
+//! What the console's own commands do. None of them is recorded.
+
+use simulation::duration;
+use simulation::transcript::Kind;
+
+use super::commands::{self, Meaning, Own};
+use super::record::{Input, Record, Start};
+use super::{Action, Console, Pace, Reply, trouble};
+
+/// Maximum speed. [virtual seconds in a real one]
+const FASTEST: f64 = 1_000.0;
+
+impl Console {
+    /// Carries out a line that is no input for the cluster; `None` for any other.
+    pub(super) fn control(&mut self, line: &str) -> Option<Reply> {
+        let takes_commands = self.stage.takes_commands();
+        let (own, words) = match commands::meaning(line, takes_commands) {
+            Meaning::Own(own, words) => (own, words),
+            Meaning::Shell if takes_commands && line.trim().is_empty() => return Some(Reply::default()),
+            Meaning::Shell if takes_commands => return self.edit(line),
+            _ => return None,
+        };
+        let say = |text: &str| Reply::of(Kind::Output, text);
+        Some(match (own, &words.iter().map(String::as_str).collect::<Vec<_>>()[..]) {
+            (Own::Exit, _) if self.stage.is_away().1 => return None,
+            (Own::Exit, _) => Action::Exit.into(),
+            (Own::Clear, []) => Action::Clear.into(),
+            (Own::Help, []) => say(&commands::help()),
+            (Own::Faults, []) => say(&commands::faults()),
+            (Own::Status, []) => say(&self.status()),
+            (Own::Pause, []) => self.set_pace(Pace::Paused),
+            (Own::Play, []) => self.set_pace(Pace::Running(1.0)),
+            (Own::Play, [speed]) if let Ok(speed @ 0.01..=FASTEST) = speed.trim_end_matches('x').parse() => {
+                self.set_pace(Pace::Running(speed))
+            }
+            (Own::Why, _) => self.why(words),
+            (Own::Undo, []) => self.undo(),
+            (Own::Reset, []) => {
+                self.restart(Record { inputs: Vec::new(), ..self.record }, "The cluster is as at the start.")
+            }
+            (Own::Save, [file]) => {
+                let file = if file.ends_with(".md") { (*file).to_owned() } else { format!("{file}.md") };
+                Action::Save { file, text: self.stage.written.page() }.into()
+            }
+            (Own::Next, []) => match (self.record.start, self.stage.next_block()) {
+                (Start::Exercise(number), _) => self.begin_exercise(number + 1),
+                (_, Some(line)) => self.input(Input::Block { line, text: None }),
+                (_, None) => say("There is no further block."),
+            },
+            (Own::Exercise, []) => say(&self.exercises()),
+            (Own::Exercise, [number]) if let Ok(number) = number.parse() => self.begin_exercise(number),
+            (Own::Task | Own::Hint | Own::Check | Own::Solution, []) => self.about_exercise(own),
+            _ => Reply::of(Kind::Failed, &commands::usage(own)),
+        })
+    }
+
+    fn set_pace(&mut self, pace: Pace) -> Reply {
+        self.pace = pace;
+        Reply::of(Kind::Simulator, &format!("Time {}.", pace_text(pace)))
+    }
+
+    fn status(&self) -> String {
+        let text = self.with_session(|session| {
+            let (world, now) = (session.world(), duration::text(session.now() / 1_000_000 * 1_000_000));
+            let faults = world.faults().collect::<Vec<_>>().join(", ");
+            let faults = if faults.is_empty() { "none" } else { &faults };
+            let (seed, fingerprint) = (world.setup().seed.0, session.statistics().fingerprint);
+            let pace = pace_text(self.pace);
+            format!("time         {now}; it {pace}\nseed         {seed}\nfaults       {faults}\nfingerprint  {fingerprint:016x}")
+        });
+        text.unwrap_or_default()
+    }
+
+    fn why(&mut self, mut words: Vec<String>) -> Reply {
+        if words.is_empty() {
+            let (lines, calls) = self.with_session(|session| trouble::of(session)).unwrap_or_default();
+            lines.iter().for_each(|line| self.stage.say(Kind::Output, line));
+            for call in &calls {
+                self.stage.evaluate(call);
+            }
+            return Reply::default();
+        }
+        // As kubectl names objects: `why pod web`.
+        if words.len() > 1 && !words[0].contains('/') && !words[1].starts_with('-') {
+            words[0] = format!("{}/{}", words[0].clone(), words.remove(1));
+        }
+        self.stage.evaluate(&commands::call_of("why", words));
+        Reply::default()
+    }
+
+    /// Goes back to before the last command, with all of its lines.
+    fn undo(&mut self) -> Reply {
+        loop {
+            let mut record = self.record.clone();
+            let last = record.inputs.iter().rposition(|input| matches!(input, Input::Line(_) | Input::Block { .. }));
+            let Some(last) = last else { return Reply::of(Kind::Simulator, "There is nothing to undo.") };
+            let message = match record.inputs.drain(last..).next() {
+                Some(Input::Line(line)) => format!("Undone: {}", line.lines().next().unwrap_or_default()),
+                _ => "Undone: the last block".to_owned(),
+            };
+            let (before, reply) = (self.restarts, self.restart(record, &message));
+            if self.stage.takes_commands() || self.restarts == before {
+                return reply;
+            }
+        }
+    }
+}
+
+fn pace_text(pace: Pace) -> String {
+    match pace {
+        Pace::Paused => "stands still between commands".to_owned(),
+        Pace::Running(speed) => format!("runs at {speed}x"),
+    }
+}

@@ -1,0 +1,91 @@
+//! An exercise for its student: the task, hints one by one, the check, the solution.
+
+use page::Exercise;
+use simulation::transcript::Kind;
+
+use super::commands::Own;
+use super::record::{Record, Start};
+use super::stage::{Lines, lines};
+use super::{Console, Reply};
+use crate::functions::page_steps;
+use crate::page::{Tries, Verdict};
+
+impl Console {
+    /// The exercise that was begun, or else the one in which the page has last run a block.
+    fn exercise(&self) -> Option<Exercise> {
+        let page = self.stage.page()?;
+        match self.record.start {
+            Start::Exercise(number) => page.exercises.get(number - 1),
+            _ => page.exercises.iter().rfind(|exercise| exercise.start <= self.stage.next_line),
+        }
+        .cloned()
+    }
+
+    /// The task of the exercise that was begun, as Markdown.
+    pub fn task_text(&self) -> Option<String> {
+        let exercise = self.exercise().filter(|_| matches!(self.record.start, Start::Exercise(_)))?;
+        Some(self.stage.page()?.prose(exercise.lines.start..exercise.solution.unwrap_or(exercise.lines.end)))
+    }
+
+    pub(super) fn task(&self) -> Lines {
+        let (Some(exercise), Some(text)) = (self.exercise(), self.task_text()) else { return Vec::new() };
+        let commands = "`check` says whether it is solved. There are also `hint`, `why`, `reset` and `solution`.";
+        [lines(Kind::Mark, &exercise.title), lines(Kind::Note, &text), lines(Kind::Simulator, commands)].concat()
+    }
+
+    pub(super) fn exercises(&self) -> String {
+        let page = self.stage.page();
+        let all = (1..).zip(page.iter().flat_map(|page| &page.exercises));
+        let list: String = all.map(|(number, exercise)| format!("{number:>3}  {}\n", exercise.title)).collect();
+        if list.is_empty() { "There are no exercises here.".to_owned() } else { list }
+    }
+
+    pub(super) fn begin_exercise(&mut self, number: usize) -> Reply {
+        let before = self.restarts;
+        let reply = self.restart(Record { start: Start::Exercise(number), inputs: Vec::new(), ..self.record }, "");
+        if self.restarts == before {
+            return reply;
+        }
+        self.hints = 0;
+        Reply { lines: self.task(), action: None }
+    }
+
+    pub(super) fn about_exercise(&mut self, command: Own) -> Reply {
+        let (Some(exercise), Some(page)) = (self.exercise(), self.stage.page()) else {
+            return Reply::of(Kind::Simulator, "No exercise has begun; `exercise` lists them.");
+        };
+        match command {
+            Own::Check => self.check(exercise),
+            Own::Hint if let Some(hint) = exercise.hints.get(self.hints) => {
+                self.hints += 1;
+                Reply::of(Kind::Note, &format!("Hint {} of {}: {hint}", self.hints, exercise.hints.len()))
+            }
+            Own::Hint => Reply::of(Kind::Simulator, "There is no further hint; `solution` shows all."),
+            Own::Solution if let Some(line) = exercise.solution => {
+                Reply::of(Kind::Note, &page.prose(line..exercise.lines.end))
+            }
+            Own::Solution => {
+                let commands = page.commands().filter(|command| exercise.lines.contains(&command.line));
+                let text: String = commands.flat_map(|command| [&command.text, "\n"]).collect();
+                Reply::of(Kind::Note, if text.is_empty() { "The page has no solution." } else { &text })
+            }
+            _ => Reply::of(
+                Kind::Note,
+                &page.prose(exercise.lines.start..exercise.solution.unwrap_or(exercise.lines.end)),
+            ),
+        }
+    }
+
+    fn check(&mut self, exercise: Exercise) -> Reply {
+        let has_next = self.stage.page().is_some_and(|page| page.exercises.last() != Some(&exercise));
+        match self.stage.with_call(move |call| page_steps::verdict(call, &exercise, Tries::Three)) {
+            Some(Verdict::Holds) => {
+                Reply::of(Kind::Passed, if has_next { "✓ Solved. `next` goes on." } else { "✓ Solved." })
+            }
+            Some(Verdict::Fails(said)) if said.is_empty() => Reply::of(Kind::Failed, "✗ Not solved yet."),
+            Some(Verdict::Fails(said)) => Reply::of(Kind::Failed, &format!("✗ Not solved yet: {said}")),
+            Some(Verdict::Unknown(why)) => Reply::of(Kind::Simulator, &format!("This cannot be checked: {why}")),
+            None => Reply::default(),
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! `--live`: the simulator for browsers, and what each chapter gives it to run.
+
+use std::path::{Path, PathBuf};
+
+use ::book::live::{BUILT, FOLDER};
+use browser::{Bundle, BundleError};
+use script::console::Source;
+use script::{Options, Run, Script, Unwatched};
+
+use super::super::{print, write_stderr};
+
+/// Where the files are, seen from the program's folder: in the archive, and in a checkout.
+const PLACES: [&str; 2] = ["../share/wavetank/browser", "../browser/files"];
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LiveError {
+    #[error(
+        "--live needs the simulator for browsers, and there is no {}\n\
+         help: the archive of a release has it. In a checkout, scenarios/browser/build.sh builds it; \
+         then give the folder that it prints to --browser-files",
+        .0.display()
+    )]
+    Missing(PathBuf),
+    #[error("cannot read {}: {}", .0.display(), .1)]
+    Unreadable(PathBuf, std::io::Error),
+    #[error(transparent)]
+    Bundle(#[from] BundleError),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+}
+
+/// Their names in the site, and their contents.
+pub(super) fn built_files(named: Option<&Path>) -> Result<Vec<(String, Vec<u8>)>, LiveError> {
+    let program = std::env::current_exe().and_then(|path| path.canonicalize()).unwrap_or_default();
+    let usual = PLACES.map(|place| program.with_file_name(place));
+    let folder = named.or(usual.iter().map(PathBuf::as_path).find(|folder| folder.is_dir())).unwrap_or(&usual[0]);
+    let read = |name: &&str| match std::fs::read(folder.join(name)) {
+        Ok(content) => Ok((format!("{FOLDER}/{name}"), content)),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(LiveError::Missing(folder.join(name))),
+        Err(error) => Err(LiveError::Unreadable(folder.join(name), error)),
+    };
+    BUILT.iter().map(read).collect()
+}
+
+/// What the browser runs, as JSON; `None` without a cluster. Says which files that publishes, and whether they suffice.
+pub(super) fn bundle(script: &Script, options: &Options, run: &Run) -> Result<Option<String>, LiveError> {
+    let Some(session) = &run.session else { return Ok(None) };
+    let bundle = Bundle::of(session.files(), script, options)?;
+    bundle.paths().for_each(|path| print(&format!("published     {path}, which {} names\n", script.name)));
+    let Source { files, script, options } = bundle.source();
+    let again = script::run_with(&files, &script, &options, Box::new(Unwatched));
+    if again.session.is_none_or(|again| again.statistics() != session.statistics()) {
+        write_stderr(&format!(
+            "warning: {} runs differently in the browser, which has only the files that it names, and no other option \
+             than --seed and --profile",
+            script.name
+        ));
+    }
+    Ok(Some(serde_json::to_string(&bundle)?))
+}

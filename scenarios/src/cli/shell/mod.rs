@@ -1,0 +1,150 @@
+//! `wavetank shell [PAGE or SCRIPT]`: the terminal of pages, interactive.
+//!
+//! * `keyboard` – a user at a terminal, with a clock; `editor` – their editor.
+
+mod editor;
+mod keyboard;
+
+use std::io::{BufRead, IsTerminal};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use script::Script;
+use script::console::{Action, Console, Input, LinkError, OpenError, Pace, Record, Reply, Source, Start};
+use simulation::files::UserFiles;
+use simulation::transcript::{Kind, Line};
+use wavetank_engine::kernel::hash_bytes;
+use wavetank_reports::output::write_whole;
+
+use super::run::CommonArgs;
+use super::terminal::coloured;
+use super::{CRASHED, ERROR, FINE, print, signals, write_stderr};
+
+/// Type commands into a simulated cluster, or do the exercises of a page
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The terminal is a bash with kubectl, etcdctl and ssh. `help` lists its further commands: pause, jump, why, faults, undo, \
+save, and check and hint for exercises. Piped lines are typed as those of a page, without a clock.
+
+Examples:
+  wavetank shell                                    a cluster like kind's
+  wavetank shell my-lab.rhai                        the cluster as the script leaves it
+  wavetank shell lab.md --step                      `next` runs the page block by block
+  wavetank new ex --template exercises/five-faults.md && wavetank shell ex.md --student kim")]
+pub(super) struct ShellArgs {
+    /// A page or script that runs first: to its end, or to its first exercise
+    #[arg(value_name = "SCRIPT")]
+    script: Option<PathBuf>,
+    /// Begin this exercise of the page, counted from 1
+    #[arg(long, value_name = "N", requires = "script", group = "start")]
+    exercise: Option<usize>,
+    /// Begin at the top of the page
+    #[arg(long, requires = "script", group = "start")]
+    step: bool,
+    /// First repeat what a link of a live site has recorded
+    #[arg(long, value_name = "LINK", group = "start", conflicts_with_all = ["seed", "student"])]
+    replay: Option<String>,
+    /// Take the seed from a name, so that each student has other names and causes
+    #[arg(long, value_name = "NAME", conflicts_with = "seed")]
+    student: Option<String>,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Error {
+    #[error("error: {0}")]
+    Arguments(String),
+    #[error("error: {0}")]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Open(#[from] OpenError),
+    #[error("error: cannot read standard input: {0}")]
+    Input(#[from] std::io::Error),
+    #[error("error: cannot use the terminal: {0}")]
+    Terminal(#[from] rustyline::error::ReadlineError),
+}
+
+/// Seeds of students are short enough to be read out.
+const STUDENT_SEEDS: u64 = 1_000_000;
+
+/// Runs the command; returns the exit code.
+pub(super) fn shell(args: &ShellArgs) -> u8 {
+    match run(args) {
+        Ok(has_assumptions) => args.common.strict.exit_code(FINE, has_assumptions),
+        Err(error) => {
+            write_stderr(&error.to_string());
+            if matches!(error, Error::Open(OpenError::Crash(_))) { CRASHED } else { ERROR }
+        }
+    }
+}
+
+/// Returns whether the session has assumed anything.
+fn run(args: &ShellArgs) -> Result<bool, Error> {
+    let mut options = args.common.options(true).map_err(Error::Arguments)?;
+    let is_interactive = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+    if is_interactive {
+        options.interrupt = signals::catch_each_interrupt()?;
+    }
+    let interrupt = options.interrupt.clone();
+    let source = match args.script.as_deref().map(Script::read).transpose().map_err(Error::Arguments)? {
+        Some(script) => Source { files: UserFiles::real(), script, options },
+        None => Source::empty(UserFiles::real(), options),
+    };
+    let of_student =
+        args.student.as_ref().map(|name| hash_bytes(name.trim().to_lowercase().as_bytes()) % STUDENT_SEEDS);
+    let start = args.exercise.map(Start::Exercise).or(args.step.then_some(Start::Top));
+    let record = match &args.replay {
+        Some(link) => Record::of_link(link)?,
+        None => Record {
+            seed: args.common.seed().or(of_student),
+            start: start.unwrap_or_else(|| source.usual_start()),
+            inputs: Vec::new(),
+        },
+    };
+    let (mut console, reply) = Console::open(source, record)?;
+    print(&text(&reply));
+    if is_interactive {
+        keyboard::converse(&mut console, &interrupt)?
+    } else {
+        read_lines(&mut console)?
+    }
+    Ok(console.has_assumptions())
+}
+
+/// Types the lines of standard input. Time passes as in a page, so the same lines give the same output.
+fn read_lines(console: &mut Console) -> Result<(), Error> {
+    for line in std::io::stdin().lock().split(b'\n') {
+        let line = String::from_utf8_lossy(&line?).trim_start_matches('\u{feff}').trim_end_matches('\r').to_owned();
+        print(&text(&Reply::of(Kind::Command, &format!("{}{line}", console.prompt().unwrap_or_else(|| "$ ".into())))));
+        let (recorded, reply) = (console.record().inputs.len(), console.input(Input::Line(line)));
+        print(&text(&reply));
+        match reply.action {
+            Some(Action::Exit) => break,
+            Some(Action::Save { file, text }) => save(&file, &text),
+            Some(Action::Edit(_)) => write_stderr("error: an editor needs a terminal; use sed, or a here-document"),
+            Some(Action::Clear) | None => {}
+        }
+        if console.record().inputs.len() > recorded && console.pace() != Pace::Paused {
+            print(&text(&console.input(Input::Settle)));
+        }
+    }
+    Ok(())
+}
+
+fn text(reply: &Reply) -> String {
+    let has_colours = coloured(&std::io::stdout());
+    let lines = reply.lines.iter().map(|(kind, text)| Line { kind: *kind, stamp: String::new(), text: text.clone() });
+    lines.map(|line| if has_colours { line.coloured() } else { line.text } + "\n").collect()
+}
+
+/// Writes a page, but not over another file.
+fn save(file: &str, text: &str) {
+    if Path::new(file).symlink_metadata().is_ok() {
+        return write_stderr(&format!("error: {file} exists; choose another name"));
+    }
+    match write_whole(file, text) {
+        Ok(()) => print(&format!("wrote {file}; `wavetank run {file} --update` adds the outputs\n")),
+        Err(error) => write_stderr(&format!("error: {error}")),
+    }
+}
