@@ -480,7 +480,7 @@ impl Kubelet {
                 condition("Ready", false, "KubeletNotReady", "node is shutting down", down.since)
             }
             _ if let (Some((.., true)), Some(since)) = (self.node.compared, self.runtime_down) => {
-                condition("Ready", false, "KubeletNotReady", super::runtime::DOWN, second(since))
+                condition("Ready", false, "KubeletNotReady", "container runtime is down", second(since))
             }
             Some(since) => condition("Ready", true, "KubeletReady", "kubelet is posting ready status", since),
             None if !self.network.is_configured => {

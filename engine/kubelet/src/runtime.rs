@@ -17,7 +17,6 @@ use protocol::setup::Setup;
 
 /// Time without an answer after which the runtime counts as down; Kubernetes: maxWaitForContainerRuntime.
 const PATIENCE: Duration = Duration::from_secs(30);
-pub(super) const DOWN: &str = "container runtime is down";
 
 impl Kubelet {
     /// Stops the runtime, or starts it. After a start the kubelet needs [`KubeletEvent::RuntimeBack`].

@@ -77,6 +77,8 @@ pub enum Shortcut {
     NodeSetting,
     /// A component is given a flag that wavetank does not know.
     UnknownFlag,
+    /// etcd on a node has got older data, and all components were restarted.
+    RestoreRestarts,
 }
 
 /// A shortcut that a run has taken.

@@ -1,6 +1,6 @@
 //! What keeps a component in a pod from working when its container starts: a wrong flag, a missing file, a wrong port.
 //!
-//! The files of nodes are outside the world. Whoever has them finds the problem, and it counts from the next start on.
+//! The files of nodes are outside the world. The session finds the problem, and it counts from the next start on.
 
 use std::collections::BTreeMap;
 

@@ -106,8 +106,10 @@ fn names_in(text: &str) -> BTreeSet<String> {
     const BEFORE_FOLDERS: [&str; 8] = ["-", "-f", "-k", "--filename", "--from-file", "build", "cd", "import"];
     let words: Vec<&str> =
         text.split(|c: char| c.is_whitespace() || "\"'`=,:;()<>|&".contains(c)).filter(|it| !it.is_empty()).collect();
-    let is_path =
-        |place: &usize| words[*place].contains(['.', '/']) || *place > 0 && BEFORE_FOLDERS.contains(&words[place - 1]);
+    let is_path = |place: &usize| {
+        words[*place].trim_end_matches('.').contains(['.', '/'])
+            || *place > 0 && BEFORE_FOLDERS.contains(&words[place - 1])
+    };
     let paths = (0..words.len()).filter(is_path).map(|place| words[place].trim_end_matches(['/', '.', '*']));
     paths.filter_map(|path| path.rsplit('/').next()).map(str::to_owned).collect()
 }

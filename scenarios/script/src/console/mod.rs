@@ -1,7 +1,7 @@
 //! The terminal of pages, interactive: for `wavetank shell` and for the browser.
 //!
 //! A console has no clock and no keyboard. Its state follows from a page or script and a [`Record`], so `undo` and a
-//! link both run the record again. Whoever has a clock sends [`Input::Wait`] at the console's [`Pace`].
+//! link both run the record again. The shell or the page sends [`Input::Wait`] at the console's [`Pace`].
 //!
 //! * `record` – what was typed, and its link; `commands` – the console's own commands; `control` – what they do.
 //! * `stage` – the running script; `blocks` – the steps of a page; `typing` – lines for the shell.

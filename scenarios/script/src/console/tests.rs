@@ -75,7 +75,7 @@ fn undo_and_a_link_lead_to_the_same_cluster() {
 #[test]
 fn what_was_typed_runs_as_a_page() {
     let (mut console, _) = open("a.rhai", "// Two nodes\ncluster(#{ nodes: 2 });\nlet x = 1;\n", Start::End);
-    console.typed("kubectl get pod none\ncat <<EOF\n```\nEOF\ncrash node/worker-1");
+    console.typed("kubectl get pod none\ncat <<'EOF'\n```\nEOF\ncrash node/worker-1");
     console.input(Input::Wait(90_000));
     assert!(console.typed("kubectl get nodes").contains("NotReady"));
     let run = console.saved();

@@ -101,6 +101,7 @@ fn a_restored_snapshot_counts_when_it_is_mounted_and_the_old_data_stay() {
         (list, "[configmap/new]"),
         (&mount("/var/lib/etcd", "/var/lib/b"), ""),
         (list, "[configmap/old]"),
+        ("kubectl create deployment web --image=nginx; kubectl rollout status deployment web", "successfully"),
         (&mount("/var/lib/b", "/var/lib/etcd"), ""),
         (list, "[configmap/new]"),
     ]);

@@ -18,7 +18,7 @@ pub(super) fn row(shortcut: Shortcut) -> &'static Row {
 }
 
 /// In the order of [`Shortcut`].
-pub(super) const ROWS: [Row; Shortcut::UnknownFlag as usize + 1] = [
+pub(super) const ROWS: [Row; Shortcut::RestoreRestarts as usize + 1] = [
     Row {
         shortcut: Shortcut::UnknownImage,
         id: "unknown-image",
@@ -378,6 +378,17 @@ pub(super) const ROWS: [Row; Shortcut::UnknownFlag as usize + 1] = [
         what: "the flag {subject} of {object} is not known",
         assumed: "it is assumed not to exist",
         setting: None,
+    },
+    Row {
+        shortcut: Shortcut::RestoreRestarts,
+        id: "restore-restarts",
+        manual: (
+            "etcd on a node is [restored](../guides/nodes.md#restore-etcd) to a lower revision",
+            "all components are restarted",
+        ),
+        what: "{object} has gone back to a lower revision, which the caches of running components do not notice",
+        assumed: "all components are assumed to be restarted",
+        setting: Some("`--bump-revision 1000000000 --mark-compacted` of `etcdutl snapshot restore`"),
     },
 ];
 

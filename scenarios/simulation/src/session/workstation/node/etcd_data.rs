@@ -91,13 +91,31 @@ impl Session {
                 }),
             };
             let name = name.filter(|name| self.machine.member_in(name) == Some(node as u8));
+            let before = self.revision_on(node);
             match name.filter(|name| self.machine.install(name, &mut self.world).is_ok()) {
                 Some(name) => self.node_machine_mut(node).into_iter().for_each(|it| it.etcd.current.clone_from(&name)),
                 None => {
                     self.report_settings("etcd", node, vec![(Shortcut::NodeSetting, "the data directory".to_owned())])
                 }
             }
+            if self.revision_on(node) < before {
+                self.restart_clients_of_etcd(node);
+            }
         }
+    }
+
+    fn revision_on(&self, node: u32) -> u64 {
+        self.world.etcd().get(node as usize).map_or(0, |member| member.store().revision())
+    }
+
+    /// Caches wait for revisions above theirs, so they would keep the objects from before the restore.
+    fn restart_clients_of_etcd(&mut self, node: u32) {
+        for process in self.world.process_list().filter(|it| !matches!(it, Process::Etcd(_))).collect::<Vec<_>>() {
+            if self.world.kill(process) {
+                self.world.start(process);
+            }
+        }
+        self.world.report_shortcut(Shortcut::RestoreRestarts.taken(format!("etcd on {}", self.node_name(node))));
     }
 
     /// Writes a snapshot where its client runs, if that is the learner's machine.

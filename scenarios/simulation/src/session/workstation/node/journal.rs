@@ -73,7 +73,7 @@ impl Session {
         }
     }
 
-    /// A real kubelet repeats these every few seconds; here they are written when somebody reads the journal.
+    /// A real kubelet repeats these every few seconds; here they are written when the journal is read.
     fn log_container_errors(&mut self, node: u32) {
         let pods = self.world.kubelets().get(node as usize).map(|kubelet| kubelet.pods_in_runtime());
         let mut errors = BTreeSet::new();
