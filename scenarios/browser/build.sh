@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds what `wavetank book --live` puts into a site, and prints the folder: the simulator as WebAssembly, the
-# JavaScript that calls it, and xterm.js.
+# JavaScript that unpacks and calls it, and xterm.js.
 #
 # Missing tools are installed: with micromamba from conda-forge into the build folder, or else Rust's target with rustup.
 set -euo pipefail
@@ -39,15 +39,27 @@ if ! command -v npm >/dev/null; then
   command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js or micromamba"
   install node nodejs
 fi
+if ! command -v wasm-opt >/dev/null || ! command -v zstd >/dev/null; then
+  command -v micromamba >/dev/null || fail "wasm-opt or zstd is missing; install binaryen and zstd, or micromamba"
+  install packers binaryen zstd
+fi
 
+# Messages of panics name source files, and a site should not tell where they were.
+cargo fetch --locked --quiet --target "$target"
+flags=()
+for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do flags+=("--remap-path-prefix=$folder="); done
 # The default stack of 1 MiB is too small for scripts that nest deeply.
-cargo rustc --locked --package wavetank-browser --lib --crate-type cdylib --profile browser --target "$target" \
-  --target-dir "$work" -- -C link-arg=-zstack-size=16777216
+CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") cargo rustc --locked --package wavetank-browser --lib \
+  --crate-type cdylib --profile browser --target "$target" --target-dir "$work" -- -C link-arg=-zstack-size=16777216
 rm -rf "$work/new"
 cargo run --locked --quiet --package wavetank-bindings --features program --target-dir "$work" -- \
   "$work/$target/browser/wavetank_browser.wasm" "$work/new"
-gzip --no-name --best < "$work/new/wavetank_bg.wasm" > "$work/new/wavetank.wasm.gz"
-rm "$work/new/wavetank_bg.wasm"
+# Copies of generic functions compress best side by side. Other passes take minutes, and gain nothing after compression.
+wasm-opt --shrink-level 2 --duplicate-function-elimination --reorder-functions-by-name --strip-debug \
+  "$work/new/wavetank_bg.wasm" -o "$work/new/wavetank.wasm"
+# With gzip, which browsers unpack themselves, the file is 40 % larger.
+zstd --quiet -19 --long=25 "$work/new/wavetank.wasm"
+rm "$work"/new/*.wasm
 
 mkdir -p "$work/npm"
 cp scenarios/browser/{package.json,package-lock.json} "$work/npm"
@@ -58,8 +70,10 @@ for file in xterm/lib/xterm.mjs addon-fit/lib/addon-fit.mjs xterm/css/xterm.css;
   grep -v '^//# sourceMappingURL=' "$xterm/$file" > "$work/new/${file##*/}"
 done
 cp "$xterm/xterm/LICENSE" "$work/new/LICENSE-xterm"
+cp "$work/npm/node_modules/zstddec/dist/zstddec.mjs" "$work/new"
+cp "$work/npm/node_modules/zstddec/LICENSE" "$work/new/LICENSE-zstddec"
 
-size=$(($(wc -c < "$work/new/wavetank.wasm.gz") + $(cat "$work"/new/*.{js,mjs,css} | gzip | wc -c)))
+size=$(($(wc -c < "$work/new/wavetank.wasm.zst") + $(cat "$work"/new/*.{js,mjs,css} | gzip | wc -c)))
 echo "$size bytes, compressed" >&2
 [ "$size" -le "$maximum" ] || fail "that is more than the maximum of $maximum bytes"
 rm -rf "$work/files"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds wavetank-VERSION-TARGET.tar.gz in target/package: the program with its manual page, shell completions, documents and licences.
+# Builds wavetank-VERSION-TARGET.tar.gz in target/package: the program with its manual page, shell completions, documents and licences,
+# and the simulator for browsers.
 #
 # The folders are those of /usr/local and ~/.local, so that the archive can be unpacked there. The same sources, compiler and paths give
 # the same bytes; SOURCE_DATE_EPOCH overrides the date of the files, which is that of the last commit. Needs GNU tar.
@@ -14,12 +15,14 @@ output=${CARGO_TARGET_DIR:-target}
 
 cargo build --release --locked --package wavetank --target-dir "$output"
 program=$output/release/wavetank
+browser=$(scenarios/browser/build.sh)
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 share=$folder/$name/share
 install -D -m 755 "$program" "$folder/$name/bin/wavetank"
-mkdir -p "$share"/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d,doc/wavetank}
+mkdir -p "$share"/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d,doc/wavetank,wavetank}
+cp -r "$browser" "$share/wavetank/browser"
 "$program" manual > "$share/man/man1/wavetank.1"
 "$program" completions bash > "$share/bash-completion/completions/wavetank"
 "$program" completions zsh > "$share/zsh/site-functions/_wavetank"

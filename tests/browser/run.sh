@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Uses the pages of a run and of a running cluster in a headless Chromium. With --install, Debian's chromium is installed if
-# there is none.
+# Uses the pages of a run, of a running cluster, of a book and of a live site in a headless Chromium. With --install,
+# Debian's chromium is installed if there is none. BROWSER_FILES may name a folder that scenarios/browser/build.sh has made.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -11,10 +11,11 @@ fi
 
 # With the features of the whole workspace, as for its other tests: nothing is compiled twice.
 cargo build -q --workspace --features wavetank-tests/browser --bin wavetank --example run_page --example live_page \
-  --example book_page
-for page in run_page live_page book_page; do
+  --example book_page --example live_site
+for page in run_page live_page book_page live_site; do
   code=0
-  "${CARGO_TARGET_DIR:-target}/debug/examples/$page" || code=$?
+  files=$([ "$page" != live_site ] || { [ -n "${BROWSER_FILES:-}" ] && echo "$BROWSER_FILES"; } || scenarios/browser/build.sh)
+  "${CARGO_TARGET_DIR:-target}/debug/examples/$page" ${files:+"$files"} || code=$?
   if [ "$code" = 77 ]; then
     echo "NOT RUN: tests/browser/run.sh needs Chromium; --install installs Debian's" >&2
     [ "${1:-}" != --install ]

@@ -9,6 +9,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<_> = std::env::args_os().skip(1).collect();
     let [module, folder] = &arguments[..] else { return Err("usage: wavetank-bindings MODULE.wasm FOLDER".into()) };
     let mut bindgen = Bindgen::new();
-    bindgen.input_path(module).out_name("wavetank").web(true)?.typescript(false).remove_name_section(true);
+    bindgen.input_path(module).out_name("wavetank").web(true)?.typescript(false);
     Ok(bindgen.generate(folder)?)
 }

@@ -40,11 +40,13 @@ function row(...buttons) {
 }
 
 async function load() {
+  // The worker loads while this thread loads the terminal.
+  const cluster = new (await import("./cluster.js")).Cluster();
   const style = Object.assign(document.createElement("link"), { rel: "stylesheet", href: new URL("xterm.css", import.meta.url) });
   const styled = new Promise((done) => (style.onload = style.onerror = done));
   document.head.append(style);
   const [{ Panel }] = await Promise.all([import("./panel.js"), styled]);
-  return new Panel(showExercise, () => origin?.focus());
+  return new Panel(cluster, showExercise, () => origin?.focus());
 }
 
 /** @param {boolean} isShown */

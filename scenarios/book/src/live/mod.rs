@@ -8,8 +8,16 @@ use wavetank_reports::player;
 /// The folder of these files in a site.
 pub const FOLDER: &str = "live-cluster";
 /// The files that `scenarios/browser/build.sh` makes.
-pub const BUILT: [&str; 6] =
-    ["wavetank.wasm.gz", "wavetank.js", "xterm.mjs", "xterm.css", "addon-fit.mjs", "LICENSE-xterm"];
+pub const BUILT: [&str; 8] = [
+    "wavetank.wasm.zst",
+    "wavetank.js",
+    "xterm.mjs",
+    "xterm.css",
+    "addon-fit.mjs",
+    "zstddec.mjs",
+    "LICENSE-xterm",
+    "LICENSE-zstddec",
+];
 
 const OWN: [(&str, &str); 9] = [
     ("cluster.js", include_str!("cluster.js")),

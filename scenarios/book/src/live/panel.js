@@ -26,7 +26,7 @@ function studentSeed() {
 }
 
 export class Panel {
-  #cluster = new Cluster();
+  #cluster;
   #bundle = fetch(part("panel").dataset.source ?? "").then((response) => response.json());
   #screen = new Screen(part("screen"));
   #picture = new Picture(part("picture"), (known) => this.#cluster.ask("update", known));
@@ -39,10 +39,12 @@ export class Panel {
   #onState;
 
   /**
+   * @param {Cluster} cluster
    * @param {(state: State) => void} onState
    * @param {() => void} leave gives the focus back to the text
    */
-  constructor(onState, leave) {
+  constructor(cluster, onState, leave) {
+    this.#cluster = cluster;
     this.#onState = onState;
     new CommandField(/** @type {HTMLTextAreaElement} */ (part("input")), {
       enter: (line) => this.type(line),

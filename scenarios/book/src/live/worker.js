@@ -1,15 +1,16 @@
 // The simulator, away from the page's thread. A request and its answer are each one text of JSON.
 
 import start, { answer } from "./wavetank.js";
+import { ZSTDDecoder } from "./zstddec.mjs";
 
 /** Static hosts seldom compress WebAssembly, so the file is compressed already. Some unpack it for the browser. */
 async function load() {
-  const response = await fetch("wavetank.wasm.gz");
-  if (!response.ok) throw new Error(`wavetank.wasm.gz cannot be loaded: status ${response.status}`);
-  const file = await response.blob();
-  const [first] = new Uint8Array(await file.slice(0, 1).arrayBuffer());
-  const code = first === 0x1f ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
-  await start({ module_or_path: new Response(code, { headers: { "Content-Type": "application/wasm" } }) });
+  const decoder = new ZSTDDecoder();
+  const [response] = await Promise.all([fetch("wavetank.wasm.zst"), decoder.init()]);
+  if (!response.ok) throw new Error(`wavetank.wasm.zst cannot be loaded: status ${response.status}`);
+  const file = new Uint8Array(await response.arrayBuffer());
+  const isUnpacked = file[0] === 0;
+  await start({ module_or_path: isUnpacked ? file : decoder.decode(file) });
 }
 
 const loaded = load();

@@ -62,6 +62,7 @@ pub(super) fn converse(console: &mut Console, interrupt: &Interrupt) -> Result<(
     print("`help` lists what you can type besides the commands of bash. Ctrl-D leaves.\n");
     loop {
         let Some(prompt) = console.prompt() else {
+            #[expect(clippy::disallowed_methods, reason = "the console records the time that passes")]
             std::thread::sleep(TICK);
             let input = if interrupt.take().is_some() {
                 Input::Interrupt

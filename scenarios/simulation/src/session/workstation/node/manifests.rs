@@ -16,9 +16,12 @@ use crate::session::Session;
 pub(super) struct Manifests {
     /// The kubelet's `staticPodPath`; empty if it has none.
     pub folder: String,
-    /// By file name: the content, and the pod if it is valid.
-    files: BTreeMap<String, Arc<(Vec<u8>, Option<Value>)>>,
+    /// By file name.
+    files: BTreeMap<String, Arc<Manifest>>,
 }
+
+/// The content of a file, and its pod if that is valid.
+type Manifest = (Vec<u8>, Option<Value>);
 
 impl Manifests {
     pub fn installed(files: &BTreeMap<String, Vec<u8>>) -> Self {

@@ -1,0 +1,216 @@
+//! Does the lab's pages and all exercises of a live site in a headless browser, by keyboard, as a laptop and as a
+//! phone. `tests/browser/run.sh` runs it. Arguments: the folder that `scenarios/browser/build.sh` prints, and
+//! optionally one for screenshots.
+
+mod reader;
+mod server;
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Instant;
+
+use base64::Engine as _;
+use reader::Reader;
+use serde_json::json;
+use server::Server;
+use wavetank_tests::browser::Browser;
+
+/// Exit code when there is no browser.
+const NOT_RUN: i32 = 77;
+/// Name, width and height, and the reader's seed.
+const SCREENS: [(&str, u32, u32, u32); 2] = [("laptop", 1_366, 768, 1), ("phone", 375, 667, 2)];
+
+struct Visit {
+    reader: Reader,
+    server: Server,
+    screen: &'static str,
+    screenshots: Option<PathBuf>,
+}
+
+fn main() {
+    let mut arguments = std::env::args().skip(1);
+    let (files, screenshots) = (arguments.next().expect("the folder of the browser's files"), arguments.next());
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let Some(browser) = Browser::start(&folder.path().join("profile")) else {
+        eprintln!("the browser test was not run: there is no Chromium");
+        std::process::exit(NOT_RUN);
+    };
+    let (lab, exercises, site) = (pages("lab"), pages("exercises"), folder.path().join("site"));
+    let mut book = program();
+    book.arg("book").args(&lab).args(&exercises).args(["--live", "--browser-files", &files, "--out"]).arg(&site);
+    let made = book.output().expect("wavetank");
+    assert!(made.status.success() && made.stderr.is_empty(), "{}", String::from_utf8_lossy(&made.stderr));
+    let (reader, server) = (Reader::new(browser), Server::start(site));
+    let mut visit = Visit { reader, server, screen: "", screenshots: screenshots.map(PathBuf::from) };
+    for (screen, width, height, seed) in SCREENS {
+        let metrics = json!({"width": width, "height": height, "screenWidth": width, "screenHeight": height, "deviceScaleFactor": 1, "mobile": screen == "phone"});
+        visit.reader.browser.send("Emulation.setDeviceMetricsOverride", metrics);
+        visit.screen = screen;
+        visit.first_steps(&lab[1]);
+        visit.reader.browser.eval(&format!("localStorage['wavetank-seed'] = {seed}"));
+        lab.iter().for_each(|page| visit.run_blocks(page));
+        assert_eq!(exercises.iter().map(|page| visit.solve(page)).sum::<usize>(), 12);
+    }
+    let requests = visit.reader.browser.events("Network.requestWillBeSent");
+    for address in requests.iter().filter_map(|request| request["request"]["url"].as_str()) {
+        assert!(address.starts_with(&visit.server.address) || address.starts_with("data:"), "{address}");
+    }
+    let is_plain = |request: &String| request.starts_with("GET /") && !request.contains(['?', '#']);
+    assert!(visit.server.take_requests().iter().all(is_plain));
+    println!("ok  nothing has left the browser");
+}
+
+impl Visit {
+    /// What a reader tries at first: an edited block, completion, the editor, undo, the picture, a link.
+    fn first_steps(&mut self, page: &Path) {
+        self.server.take_requests();
+        self.open(page);
+        let loaded = self.server.take_requests();
+        assert!(loaded.iter().all(|path| !path.contains("wasm") && !path.contains("xterm")), "{loaded:?}");
+        self.screenshot("before");
+        let reader = &mut self.reader;
+        reader.go_to(".run + button", 0);
+        reader.key("Enter", 0);
+        reader.select_all();
+        reader.write("kubectl create deployment mine --image=nginx:1.29");
+        let began = Instant::now();
+        assert!(text(&reader.submit()).contains("deployment.apps/mine created"));
+        println!("    the first command has answered after {} ms", began.elapsed().as_millis());
+        reader.go_to("#live-input", 0);
+        reader.write("kubectl get deployment mi");
+        reader.key("Tab", 0);
+        reader.browser.wait_for("document.activeElement.value === 'kubectl get deployment mine '");
+        reader.key("Enter", 0);
+        reader.sees("UP-TO-DATE");
+        reader.enter("vi a.txt");
+        reader.write("<b>text</b>\n");
+        self.screenshot("editor");
+        let reader = &mut self.reader;
+        reader.submit();
+        assert_eq!(text(&reader.enter("cat a.txt")), "<b>text</b>\n");
+        reader.enter("kubectl delete deployment mine");
+        reader.enter("undo");
+        assert!(text(&reader.enter("kubectl get deployments -o name")).contains("deployment.apps/mine"));
+        reader.browser.check_names(10);
+        if self.screen == "phone" {
+            reader.activate("#live-view", 0);
+        }
+        let picture = "document.querySelector('#live-picture iframe')?.contentDocument";
+        reader
+            .browser
+            .wait_for(&format!("{picture}?.getElementById('scrubber') && {picture}.body.innerHTML.includes('mine-')"));
+        self.screenshot("picture");
+        if self.screen == "phone" {
+            self.reader.activate("#live-view", 0);
+        }
+        let (fingerprint, link) = self.fingerprint_and_link();
+        self.reader.open(&link);
+        self.reader.answer();
+        self.reader.sees("deployment.apps/mine");
+        self.finish(page, "an edited block, Tab, vi, undo, the picture");
+        assert_eq!(native_fingerprint(page, &link), fingerprint);
+    }
+
+    fn run_blocks(&mut self, page: &Path) {
+        self.open(page);
+        let blocks = self.reader.count(".run");
+        assert!(blocks > 0);
+        for block in 0..blocks {
+            let lines = self.reader.activate(".run", block);
+            assert!(lines.iter().any(|(style, _)| style == "command"), "{block}: {}", text(&lines));
+            assert!(lines.iter().all(|(style, _)| style != "failed"), "{block}: {}", text(&lines));
+        }
+        self.screenshot(&name(page));
+        self.finish(page, &format!("{blocks} blocks"));
+    }
+
+    /// Returns the number of exercises.
+    fn solve(&mut self, page: &Path) -> usize {
+        self.open(page);
+        let count = self.reader.count(".start");
+        for exercise in 0..count {
+            let reader = &mut self.reader;
+            assert!(text(&reader.activate(".start", exercise)).contains("`check` says"));
+            assert!(text(&reader.enter("check")).contains("Not solved yet"), "{exercise}");
+            assert!(text(&reader.enter("hint")).starts_with("Hint 1 of"));
+            let solution = text(&reader.enter("solution"));
+            for command in solution.split("```").nth(1).expect("a block").lines().skip(1) {
+                reader.enter(command);
+            }
+            let verdict = text(&reader.enter("check"));
+            assert!(verdict.contains("✓ Solved."), "{solution}{verdict}");
+            reader.sees("Solved.");
+            reader.key("Escape", 0);
+            self.screenshot(&format!("{}-{}", name(page), exercise + 1));
+        }
+        self.finish(page, &format!("{count} exercises"));
+        count
+    }
+
+    fn open(&mut self, page: &Path) {
+        self.reader.open(&format!("{}/{}.html", self.server.address, name(page)));
+    }
+
+    /// What holds at the end of each page.
+    fn finish(&mut self, page: &Path, what: &str) {
+        let (fingerprint, link) = self.fingerprint_and_link();
+        // The native program takes long when it is built for tests, and knows nothing of screens.
+        if self.screen == "laptop" {
+            assert_eq!(native_fingerprint(page, &link), fingerprint, "{link}");
+        }
+        assert_eq!(self.reader.browser.eval("document.documentElement.scrollWidth <= screen.width"), true);
+        assert_eq!(self.reader.browser.console(), Vec::<String>::new(), "the console is empty");
+        println!("ok  {}, {}: {what}", self.screen, name(page));
+    }
+
+    fn fingerprint_and_link(&mut self) -> (String, String) {
+        self.reader.enter("pause");
+        let fingerprint = fingerprint(&text(&self.reader.enter("status")));
+        self.reader.activate("#live-link", 0);
+        (fingerprint, self.reader.browser.text("location.href"))
+    }
+
+    fn screenshot(&mut self, name: &str) {
+        let Some(folder) = &self.screenshots else { return };
+        self.reader.browser.eval("new Promise((done) => setTimeout(done, 700))");
+        let picture = self.reader.browser.send("Page.captureScreenshot", json!({}));
+        let bytes = base64::engine::general_purpose::STANDARD.decode(picture["data"].as_str().expect("a picture"));
+        std::fs::write(folder.join(format!("{}-{name}.png", self.screen)), bytes.expect("base64")).expect("a folder");
+    }
+}
+
+/// The program that was built together with this one.
+fn program() -> Command {
+    let here = std::env::current_exe().expect("a path");
+    Command::new(here.ancestors().nth(2).expect("the folder of the build").join("wavetank"))
+}
+
+fn native_fingerprint(page: &Path, link: &str) -> String {
+    let mut shell = program();
+    shell.arg("shell").arg(page).args(["--replay", link]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut shell = shell.spawn().expect("wavetank");
+    shell.stdin.take().expect("a pipe").write_all(b"status\n").expect("it reads");
+    fingerprint(&String::from_utf8_lossy(&shell.wait_with_output().expect("it ends").stdout))
+}
+
+fn fingerprint(status: &str) -> String {
+    status.lines().rfind(|line| line.starts_with("fingerprint")).unwrap_or_else(|| panic!("{status}")).to_owned()
+}
+
+/// The bundled pages of a folder.
+fn pages(folder: &str) -> Vec<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts").join(folder);
+    let all = std::fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path());
+    let mut pages: Vec<PathBuf> = all.filter(|path| path.extension().is_some_and(|it| it == "md")).collect();
+    pages.sort();
+    pages
+}
+
+fn name(page: &Path) -> String {
+    page.file_stem().expect("a file").to_string_lossy().into_owned()
+}
+
+fn text(lines: &[(String, String)]) -> String {
+    lines.iter().flat_map(|(_, line)| [line, "\n"]).collect()
+}
