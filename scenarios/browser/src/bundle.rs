@@ -56,8 +56,14 @@ impl Bundle {
         let mut others = folder.below(Path::new(""), &is_skipped);
         others.retain(|(path, _)| !path.rsplit('/').next().is_some_and(is_skipped) && !script::is_page(path));
         let (mut named, mut taken, mut bytes) = (names_in(&script.text), Vec::new(), 0);
-        while let Some(place) = others.iter().position(|(path, _)| is_named(Path::new(path), &own, &named)) {
-            let (path, Ok(Entry::File { bytes: size, executable })) = others.remove(place) else { continue };
+        let mut due = Vec::new();
+        loop {
+            // The files of one round may name those of the next.
+            if due.is_empty() {
+                due.extend(others.extract_if(.., |(path, _)| is_named(Path::new(path), &own, &named)));
+            }
+            let Some(next) = due.pop() else { break };
+            let (path, Ok(Entry::File { bytes: size, executable })) = next else { continue };
             bytes += size;
             if bytes > MAX_BYTES {
                 return Err(BundleError::TooLarge(script.name.clone()));
@@ -68,6 +74,7 @@ impl Bundle {
             }
             taken.push(File { path, content: STANDARD.encode(content), executable });
         }
+        taken.sort_by(|a, b| a.path.cmp(&b.path));
         Ok(Bundle {
             name: script.name.clone(),
             text: script.text.clone(),

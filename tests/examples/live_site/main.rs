@@ -8,7 +8,6 @@ mod server;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Instant;
 
 use base64::Engine as _;
 use reader::Reader;
@@ -74,9 +73,10 @@ impl Visit {
         reader.key("Enter", 0);
         reader.select_all();
         reader.write("kubectl create deployment mine --image=nginx:1.29");
-        let began = Instant::now();
+        let began = reader.browser.eval("performance.now()");
         assert!(text(&reader.submit()).contains("deployment.apps/mine created"));
-        println!("    the first command has answered after {} ms", began.elapsed().as_millis());
+        let took = reader.browser.eval(&format!("Math.round(performance.now() - {began})"));
+        println!("    the first command has answered after {took} ms");
         reader.go_to("#live-input", 0);
         reader.write("kubectl get deployment mi");
         reader.key("Tab", 0);

@@ -90,19 +90,16 @@ impl Console {
 
     /// Goes back to before the last command, with all of its lines.
     fn undo(&mut self) -> Reply {
-        loop {
-            let mut record = self.record.clone();
-            let last = record.inputs.iter().rposition(|input| matches!(input, Input::Line(_) | Input::Block { .. }));
-            let Some(last) = last else { return Reply::of(Kind::Simulator, "There is nothing to undo.") };
-            let message = match record.inputs.drain(last..).next() {
-                Some(Input::Line(line)) => format!("Undone: {}", line.lines().next().unwrap_or_default()),
-                _ => "Undone: the last block".to_owned(),
-            };
-            let (before, reply) = (self.restarts, self.restart(record, &message));
-            if self.stage.takes_commands() || self.restarts == before {
-                return reply;
-            }
-        }
+        let mut record = self.record.clone();
+        let typed = |place: &usize| matches!(record.inputs[*place], Input::Line(_) | Input::Block { .. });
+        let Some(first) = (0..record.inputs.len()).rev().filter(typed).nth(self.stage.further_lines) else {
+            return Reply::of(Kind::Simulator, "There is nothing to undo.");
+        };
+        let message = match record.inputs.drain(first..).next() {
+            Some(Input::Line(line)) => format!("Undone: {}", line.lines().next().unwrap_or_default()),
+            _ => "Undone: the last block".to_owned(),
+        };
+        self.restart(record, &message)
     }
 }
 

@@ -34,6 +34,8 @@ pub(super) struct Stage {
     pub written: Written,
     /// The first line of the page that has not run.
     pub next_line: usize,
+    /// How many lines have been typed for the last command after its first.
+    pub further_lines: usize,
     pub parsed: Parsed,
     name: String,
     engine: Engine,
@@ -108,6 +110,7 @@ impl Stage {
             terminal: Terminal::default(),
             written: Written::default(),
             next_line: 0,
+            further_lines: 0,
             functions: parsed.ast.clone_functions_only(),
             parsed,
             name: script.name.clone(),
@@ -138,6 +141,11 @@ impl Stage {
 
     /// Carries out an input that changes the cluster; false after an error, which is among the lines.
     pub fn apply(&mut self, input: &Input) -> bool {
+        self.further_lines = match input {
+            Input::Line(_) if !self.takes_commands() => self.further_lines + 1,
+            Input::Line(_) | Input::Block { .. } => 0,
+            _ => self.further_lines,
+        };
         match input {
             Input::Line(line) => match commands::meaning(line, self.takes_commands()) {
                 Meaning::Script(code) => {

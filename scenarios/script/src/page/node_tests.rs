@@ -57,6 +57,29 @@ fn a_setting_that_does_not_count_is_an_assumption() {
 }
 
 #[test]
+fn the_files_of_the_runtime_and_a_boot_with_a_disabled_service_are_assumptions() {
+    let run = page(
+        "<!-- wavetank: nodes: controlplane node01 -->\n```sh\n\
+         ssh node01 'touch /etc/containerd/config.toml; systemctl restart containerd; systemctl disable --now kubelet'\n\
+         ssh node01 systemctl is-active kubelet containerd\n```\n\
+         <!-- wavetank: script: crash(\"node/node01\"); restart(\"node/node01\") -->\n```sh\nkubectl get nodes\n```\n",
+    );
+    let text = run.transcript.text();
+    assert!(text.contains("config.toml for containerd") && text.contains("disable kubelet` for a boot"), "{text}");
+    assert_eq!((outcomes(&run)[1].stdout.as_str(), outcomes(&run)[1].exit), ("inactive\nactive\n", Some(0)));
+}
+
+#[test]
+fn a_file_that_a_manifest_names_counts_without_a_change_of_the_manifest() {
+    let restart = "crictl stop $(crictl ps --name kube-scheduler -q); sleep 5";
+    expect(&[
+        ("touch /tmp/a", ""),
+        (&format!("echo '[' > /etc/kubernetes/scheduler.conf; {restart}"), ""),
+        ("kubectl logs -n kube-system kube-scheduler-controlplane", "error loading config file"),
+    ]);
+}
+
+#[test]
 fn command_flags_and_paths_of_a_manifest_count() {
     let change = |edit: &str| format!("sed '{edit}' /tmp/a > {MANIFESTS}/kube-scheduler.yaml; sleep 30");
     let log = "kubectl logs -n kube-system kube-scheduler-controlplane";

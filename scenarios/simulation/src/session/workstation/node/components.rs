@@ -18,6 +18,7 @@ use super::installed::MANIFESTS;
 use super::kubeconfig;
 use super::manifests::{items, pod_of};
 use crate::session::Session;
+use crate::session::machine::DATABASE;
 
 const ETCD: &str = STATIC_PODS[0];
 const API_SERVER: &str = STATIC_PODS[1];
@@ -46,12 +47,16 @@ struct Checking<'a> {
     /// Whether the API server looks for etcd at a port at which that listens.
     ports_agree: bool,
     doubts: Vec<(Shortcut, String)>,
+    /// The files of the node that were looked at.
+    paths: Vec<String>,
 }
 
 impl Session {
-    /// Tells the world what each component of a node will meet at its next start.
-    pub(super) fn check_components(&mut self, node: u32, files: &Files) {
-        let Some(machine) = self.node_machine(node) else { return };
+    /// Tells the world what each component of a node will meet at its next start. Returns the paths of the files that
+    /// this follows from, besides the manifests.
+    pub(super) fn check_components(&mut self, node: u32, files: &Files) -> Vec<String> {
+        let mut paths = Vec::new();
+        let Some(machine) = self.node_machine(node) else { return paths };
         let (manifests, installed) = (machine.manifests.clone(), machine.installed.clone());
         let setup = self.world.setup().clone();
         let flag = |name: &str, flag: &str| flags_of(name, manifests.of_component(name)?).ok()?.remove(flag);
@@ -63,14 +68,18 @@ impl Session {
                 continue;
             };
             let mut checking =
-                Checking { setup: &setup, node, files, installed: &installed, ports_agree, doubts: Vec::new() };
+                Checking { setup: &setup, node, files, installed: &installed, ports_agree, doubts: Vec::new(), paths };
             let problem = checking.check(name, pod).err();
+            paths = checking.paths;
             self.report_settings(name, node, checking.doubts);
             self.world.set_start_problem(process, problem);
             if let Some(folder) = flag(name, "data-dir") {
-                self.mount_etcd_data(node, on_host(pod, &folder).map(|(path, _)| path).as_deref(), files);
+                let folder = on_host(pod, &folder).map(|(path, _)| path);
+                paths.extend(folder.iter().map(|folder| format!("{folder}{DATABASE}")));
+                self.mount_etcd_data(node, folder.as_deref(), files);
             }
         }
+        paths
     }
 }
 
@@ -160,6 +169,7 @@ impl Checking<'_> {
     fn check_file(&mut self, component: &Component<'_>, flag: &str, path: &str) -> Result<(), StartProblem> {
         let is_kubeconfig = flag.ends_with("kubeconfig");
         let content = on_host(component.pod, path)
+            .inspect(|(path, _)| self.paths.push(path.clone()))
             .and_then(|(path, is_created)| self.files.read(&path).ok().or(is_created.then(Vec::new)));
         let Some(content) = content else {
             let call = if is_kubeconfig { "stat" } else { "open" };

@@ -3,14 +3,16 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir). Left out: files without one of the usual
 //! endings, which a real kubelet reads too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
+use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::kubelet::read_static_pod;
 
 use super::installed::MANIFESTS;
 use crate::session::Session;
+use crate::session::faults::DOWN;
 
 #[derive(Clone, Default)]
 pub(super) struct Manifests {
@@ -18,7 +20,12 @@ pub(super) struct Manifests {
     pub folder: String,
     /// By file name.
     files: BTreeMap<String, Arc<Manifest>>,
+    /// The other files that the last check of the control plane has read; a check is too slow for every write.
+    checked: Option<Arc<Contents>>,
 }
+
+/// By path; `None` for a missing file.
+type Contents = BTreeMap<String, Option<Vec<u8>>>;
 
 /// The content of a file, and its pod if that is valid.
 type Manifest = (Vec<u8>, Option<Value>);
@@ -28,7 +35,7 @@ impl Manifests {
         let own =
             files.iter().filter_map(|(path, text)| Some((path.strip_prefix(MANIFESTS)?.strip_prefix('/')?, text)));
         let files = own.map(|(name, text)| (name.to_owned(), Arc::new((text.clone(), pod_of(text).ok()))));
-        Manifests { folder: MANIFESTS.to_owned(), files: files.collect() }
+        Manifests { folder: MANIFESTS.to_owned(), files: files.collect(), checked: None }
     }
 
     /// The pod that runs a component of the control plane.
@@ -59,10 +66,18 @@ pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 impl Session {
+    /// The names of the control plane's processes that have a manifest on a node.
+    fn described_components(&self, node: u32) -> BTreeSet<String> {
+        let (setup, machine) = (self.world.setup(), self.node_machine(node));
+        let there =
+            STATIC_PODS.iter().filter(|name| machine.is_some_and(|it| it.manifests.of_component(name).is_some()));
+        there.filter_map(|name| Some(setup.process_of(node, name)?.name(setup).to_string())).collect()
+    }
+
     /// Passes the manifests that have changed to the node's kubelet.
     pub(super) fn read_manifests(&mut self, node: u32) {
         let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine(node)) else { return };
-        let Manifests { folder, files: known } = machine.manifests.clone();
+        let Manifests { folder, files: known, checked } = machine.manifests.clone();
         let is_manifest =
             |name: &str| !name.starts_with('.') && [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end));
         let mut now = BTreeMap::new();
@@ -78,11 +93,23 @@ impl Session {
             });
             now.insert(name.to_string(), file);
         }
+        let is_same = |checked: Arc<Contents>| checked.iter().all(|(path, text)| files.read(path).ok() == *text);
+        if now == known && checked.is_some_and(is_same) {
+            return;
+        }
+        let had = self.described_components(node);
         if let Some(machine) = self.node_machine_mut(node) {
             machine.manifests.files.clone_from(&now);
         }
+        // Charts find an outage by its fault.
+        let has = self.described_components(node);
+        had.difference(&has).for_each(|name| self.world.fault_began(&format!("{name}{DOWN}")));
+        has.difference(&had).for_each(|name| self.world.fault_ended(&format!("{name}{DOWN}")));
         // Before the kubelet starts any of them.
-        self.check_components(node, &files);
+        let read = self.check_components(node, &files).into_iter().map(|path| (path.clone(), files.read(&path).ok()));
+        if let Some(machine) = self.node_machine_mut(node) {
+            machine.manifests.checked = Some(Arc::new(read.collect()));
+        }
         for name in known.keys().filter(|name| !now.contains_key(*name)) {
             self.world.set_static_pod(node, &name.as_str().into(), None);
         }

@@ -98,13 +98,15 @@ impl Session {
 
     /// Lets the nodes notice what commands have changed in their files, and systemd start what is due.
     pub(super) fn follow_node_files(&mut self) {
+        let opened: Vec<u32> = self.workstation.iter().flat_map(|it| it.nodes.opened.keys().copied()).collect();
+        opened.iter().for_each(|node| self.notice_boot(*node));
         let Some(station) = &mut self.workstation else { return };
         let changes = station.machine.files().changes();
         let has_changed = std::mem::replace(&mut station.nodes.seen, changes) != changes;
         if !has_changed && station.nodes.next_at().is_none_or(|at| at > self.world.now()) {
             return;
         }
-        for node in station.nodes.opened.keys().copied().collect::<Vec<u32>>() {
+        for node in opened {
             self.read_manifests(node);
             self.retry_kubelet(node);
         }

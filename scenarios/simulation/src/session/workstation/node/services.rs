@@ -1,7 +1,7 @@
 //! The kubelet and the container runtime as services of systemd.
 //!
-//! Whether they run is a fact of the world, so faults of scripts show here too. Left out: what `disable` and a wrong
-//! configuration do to a boot; the runtime's own configuration.
+//! Whether they run is a fact of the world, so faults of scripts show here too. Reported as assumptions: what
+//! `disable` and a wrong configuration do to a boot; the runtime's own configuration.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +10,7 @@ use wavetank_engine::container::files::Files;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::process::Process;
+use wavetank_engine::shortcut::Shortcut;
 
 use super::NodeMachine;
 use super::kubelet::{self, Failure, Started, Starting};
@@ -18,6 +19,8 @@ use crate::session::faults::DOWN;
 
 /// Where units are; the first one wins.
 const FOLDERS: [&str; 2] = ["/etc/systemd/system", "/usr/lib/systemd/system"];
+/// No installer writes it.
+const RUNTIME_CONFIG: &str = "/etc/containerd/config.toml";
 /// `RestartSec` of the kubelet's unit.
 const AGAIN: Duration = Duration::from_secs(10);
 
@@ -50,6 +53,8 @@ pub(super) struct Services {
     failures: u32,
     /// The fault that stands for a wrong address of the API server.
     cut: Option<FaultId>,
+    /// [`World::boots`](wavetank_engine::World::boots) at the last look.
+    boots: Option<u32>,
 }
 
 /// What `systemctl` shows of a service.
@@ -104,11 +109,27 @@ impl Session {
     /// The services of a node that has just got its files have run since its boot.
     pub(super) fn install_services(&mut self, node: u32) {
         self.reload_units(node);
+        self.notice_boot(node);
         let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) else { return };
         machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
         for unit in Unit::ALL {
             self.log_at(node, unit, Instant::START, format!("systemd[1]: Started {}.", title(unit)));
         }
+    }
+
+    /// A boot starts both services. Reports that if a real one would not have.
+    pub(super) fn notice_boot(&mut self, node: u32) {
+        let boots = self.world.boots(node);
+        let Some(NodeMachine { services, .. }) = self.node_machine_mut(node) else { return };
+        if std::mem::replace(&mut services.boots, boots).is_none_or(|before| Some(before) == boots) {
+            return;
+        }
+        let (disabled, has_failed) = (services.disabled, !services.status.is_empty());
+        self.world.fault_ended(&self.runtime_fault(node));
+        let names = Unit::ALL.into_iter().filter(|unit| disabled[*unit as usize]).map(Unit::name);
+        let subjects = names.map(|name| format!("`systemctl disable {name}`"));
+        let subjects = subjects.chain(has_failed.then(|| "the kubelet's files".to_owned()));
+        self.report_settings("a boot", node, subjects.map(|subject| (Shortcut::NodeSetting, subject)).collect());
     }
 
     /// `systemctl daemon-reload`
@@ -183,6 +204,9 @@ impl Session {
         }
         self.note_change(node, unit, "Started");
         if unit == Unit::Containerd {
+            if self.files_of(node, "/").is_some_and(|files| files.exists(RUNTIME_CONFIG)) {
+                self.report_settings("containerd", node, vec![(Shortcut::NodeSetting, RUNTIME_CONFIG.to_owned())]);
+            }
             self.world.fault_ended(&self.runtime_fault(node));
             return self.world.set_runtime(node, true);
         }
@@ -219,7 +243,7 @@ impl Session {
             self.world.begin_fault(&format!("{} has a wrong kubeconfig", process.name(&setup)), cuts)
         });
         if let Some(machine) = self.node_machine_mut(node) {
-            (machine.services.retry, machine.services.cut) = (None, cut);
+            (machine.services.retry, machine.services.status, machine.services.cut) = (None, "", cut);
             machine.manifests.folder.clone_from(&manifests);
         }
         self.read_manifests(node);

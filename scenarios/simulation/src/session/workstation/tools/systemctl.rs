@@ -34,6 +34,7 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
         }
         _ => {}
     }
+    let (mut any_active, mut any_enabled) = (false, false);
     for unit in units {
         let Some(status) = session.service_status(node, unit) else { return Done::Missing("systemctl".to_owned()) };
         if status.is_outdated && matches!(verb, "start" | "stop" | "restart" | "status") {
@@ -59,12 +60,17 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
         if matches!(verb, "start" | "restart") || verb == "enable" && is_now {
             session.start_service(node, unit);
         }
-        code = match verb {
-            "status" | "is-active" if status.state != State::Running => INACTIVE,
-            "is-enabled" if !status.is_enabled => 1,
-            _ => code,
-        };
+        any_active |= status.state == State::Running;
+        any_enabled |= status.is_enabled;
+        if verb == "status" && status.state != State::Running {
+            code = INACTIVE;
+        }
     }
+    let code = match verb {
+        "is-active" if !any_active => INACTIVE,
+        "is-enabled" if !any_enabled => 1,
+        _ => code,
+    };
     Done::Ended { stdout: if line.has(&["q", "quiet"]) { String::new() } else { stdout }, stderr, code }
 }
 
