@@ -75,18 +75,11 @@ struct Table {
 fn built_in() -> &'static Table {
     static TABLE: OnceLock<Table> = OnceLock::new();
     TABLE.get_or_init(|| {
-        let texts = [
-            include_str!("table/web.yaml"),
-            include_str!("table/data.yaml"),
-            include_str!("table/systems.yaml"),
-            include_str!("table/examples.yaml"),
-            include_str!("table/cluster.yaml"),
-            include_str!("table/e2e.yaml"),
-        ];
-        let read = |text| parse(text).expect("the table is checked by a test");
-        let mut entries: Vec<Image> = texts.into_iter().flat_map(read).collect();
+        let files: [Vec<Image>; _] =
+            [table!("web"), table!("data"), table!("systems"), table!("examples"), table!("cluster"), table!("e2e")];
+        let mut entries: Vec<Image> = files.into_iter().flatten().collect();
         let known = entries.len();
-        entries.extend(read(include_str!("table/others.yaml")));
+        entries.append(&mut table!("others"));
         let mut table = Table::of(entries, None).expect("the table is checked by a test");
         for (_, outline) in table.entries.iter_mut().skip(known) {
             outline.sketched = true;
@@ -95,10 +88,6 @@ fn built_in() -> &'static Table {
         }
         table
     })
-}
-
-pub(super) fn parse(text: &str) -> Result<Vec<Image>, String> {
-    serde_saphyr::from_str(text).map_err(|error| error.to_string())
 }
 
 impl Images {

@@ -3,6 +3,14 @@
 //! A table of YAML files says it, one entry an image. Users extend it with entries of the same form, see [`Image`]. An
 //! entry names its source, the Dockerfile of the image, in a comment.
 
+/// The content of a file of the folder `table`, which the build script has written as JSON.
+macro_rules! table {
+    ($name:literal) => {
+        serde_json::from_str(include_str!(concat!(env!("OUT_DIR"), "/", $name, ".json")))
+            .expect(concat!($name, ".yaml has the form of its table; a text that looks like a number needs quotes"))
+    };
+}
+
 mod base;
 mod catalog;
 mod creation;

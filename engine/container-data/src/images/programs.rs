@@ -56,10 +56,8 @@ struct Workers {
 impl Program {
     pub fn at(path: &str) -> Option<&'static Program> {
         static TABLE: OnceLock<Vec<Program>> = OnceLock::new();
-        let read =
-            || serde_saphyr::from_str(include_str!("table/programs.yaml")).expect("the table is checked by a test");
         let name = path.rsplit('/').next()?;
-        TABLE.get_or_init(read).iter().find(|program| program.names.iter().any(|known| known == name))
+        TABLE.get_or_init(|| table!("programs")).iter().find(|program| program.names.iter().any(|known| known == name))
     }
 
     pub fn hog(&self, args: &[&str]) -> Option<Hog> {

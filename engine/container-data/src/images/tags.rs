@@ -7,8 +7,7 @@ use super::Image;
 
 fn variants() -> &'static [String] {
     static WORDS: OnceLock<Vec<String>> = OnceLock::new();
-    let read = || serde_saphyr::from_str(include_str!("table/variants.yaml")).expect("the table is checked by a test");
-    WORDS.get_or_init(read)
+    WORDS.get_or_init(|| table!("variants"))
 }
 
 /// The parts of a version such as `1.25` or `v2`.
