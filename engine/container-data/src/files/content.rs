@@ -1,14 +1,24 @@
 //! The bytes of a file. Zeros at the end take no memory, so that files made with `dd` or `truncate` may be large.
 
-use std::sync::Arc;
+use std::panic::UnwindSafe;
+use std::sync::{Arc, LazyLock};
 
 use crate::Errno;
 
 /// Most bytes that a file may hold besides the zeros at its end.
 const MOST_BYTES: u64 = 256 << 20;
 
-#[derive(Clone, Eq, Debug, Default)]
-pub struct Content {
+#[derive(Clone, Debug)]
+pub struct Content(Form);
+
+#[derive(Clone, Debug)]
+enum Form {
+    Known(Bytes),
+    Later(Arc<LazyLock<Bytes, Box<dyn FnOnce() -> Bytes + Send + UnwindSafe>>>),
+}
+
+#[derive(Clone, Debug, Default)]
+struct Bytes {
     data: Arc<Vec<u8>>,
     /// Whole length; what `data` does not cover is zero.
     length: u64,
@@ -16,24 +26,58 @@ pub struct Content {
     holes: u64,
 }
 
+impl Default for Content {
+    fn default() -> Self {
+        Content(Form::Known(Bytes::default()))
+    }
+}
+
+impl Eq for Content {}
+
 impl PartialEq for Content {
     fn eq(&self, other: &Self) -> bool {
-        self.length == other.length && self.data == other.data
+        match (&self.0, &other.0) {
+            (Form::Later(one), Form::Later(other)) if Arc::ptr_eq(one, other) => true,
+            _ => self.len() == other.len() && self.known().data == other.known().data,
+        }
     }
 }
 
 impl Content {
+    /// Content that takes long to make, such as a certificate. `make` is called when the content or its length is first
+    /// asked for; copying it, and comparing it with a copy, do not ask.
+    pub fn later(make: impl FnOnce() -> Vec<u8> + Send + UnwindSafe + 'static) -> Self {
+        Content(Form::Later(Arc::new(LazyLock::new(Box::new(|| Bytes::of(make()))))))
+    }
+
+    fn known(&self) -> &Bytes {
+        match &self.0 {
+            Form::Known(bytes) => bytes,
+            Form::Later(bytes) => bytes,
+        }
+    }
+
+    fn known_mut(&mut self) -> &mut Bytes {
+        if let Form::Later(_) = self.0 {
+            self.0 = Form::Known(self.known().clone());
+        }
+        match &mut self.0 {
+            Form::Known(bytes) => bytes,
+            Form::Later(_) => unreachable!("it has just been made"),
+        }
+    }
+
     pub fn len(&self) -> u64 {
-        self.length
+        self.known().length
     }
 
     pub fn is_empty(&self) -> bool {
-        self.length == 0
+        self.len() == 0
     }
 
     /// The space that it takes on a disk. [bytes]
     pub fn space(&self) -> u64 {
-        self.length.saturating_sub(self.holes)
+        self.len().saturating_sub(self.known().holes)
     }
 
     /// All bytes.
@@ -41,17 +85,18 @@ impl Content {
     /// # Errors
     /// The file is too large for the memory of a program.
     pub fn bytes(&self) -> Result<Vec<u8>, Errno> {
-        if self.length > MOST_BYTES { Err(Errno::TooLarge) } else { Ok(self.read(0, self.length)) }
+        if self.len() > MOST_BYTES { Err(Errno::TooLarge) } else { Ok(self.read(0, self.len())) }
     }
 
     /// At most `most` bytes from `offset`.
     pub fn read(&self, offset: u64, most: u64) -> Vec<u8> {
-        let end = offset.saturating_add(most).min(self.length);
+        let end = offset.saturating_add(most).min(self.len());
         if offset >= end {
             return Vec::new();
         }
-        let known = self.data.len() as u64;
-        let mut bytes = self.data[offset.min(known) as usize..end.min(known) as usize].to_vec();
+        let data = &self.known().data;
+        let known = data.len() as u64;
+        let mut bytes = data[offset.min(known) as usize..end.min(known) as usize].to_vec();
         bytes.resize((end - offset) as usize, 0);
         bytes
     }
@@ -61,45 +106,72 @@ impl Content {
     /// # Errors
     /// The file would hold too much.
     pub fn write(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
+        let file = self.known_mut();
         let end = offset + bytes.len() as u64;
-        self.holes = self.holes.saturating_sub(end.min(self.length).saturating_sub(offset.max(self.data.len() as u64)));
-        if offset >= self.data.len() as u64 && bytes.len() >= 512 && bytes.iter().all(|byte| *byte == 0) {
-            self.length = self.length.max(end);
+        file.holes = file.holes.saturating_sub(end.min(file.length).saturating_sub(offset.max(file.data.len() as u64)));
+        if offset >= file.data.len() as u64 && bytes.len() >= 512 && bytes.iter().all(|byte| *byte == 0) {
+            file.length = file.length.max(end);
             return Ok(());
         }
         if end > MOST_BYTES {
             return Err(Errno::NoSpace);
         }
-        let data = Arc::make_mut(&mut self.data);
+        let data = Arc::make_mut(&mut file.data);
         if offset == data.len() as u64 {
             data.extend_from_slice(bytes);
         } else {
             data.resize(data.len().max(end as usize), 0);
             data[offset as usize..end as usize].copy_from_slice(bytes);
         }
-        self.length = self.length.max(end);
+        file.length = file.length.max(end);
         Ok(())
     }
 
     /// Cuts the file, or extends it with zeros.
     pub fn truncate(&mut self, length: u64) {
-        if length < self.data.len() as u64 {
-            Arc::make_mut(&mut self.data).truncate(length as usize);
+        let file = self.known_mut();
+        if length < file.data.len() as u64 {
+            Arc::make_mut(&mut file.data).truncate(length as usize);
         }
-        self.holes = self.holes.saturating_sub(self.length.saturating_sub(length));
-        self.length = length;
+        file.holes = file.holes.saturating_sub(file.length.saturating_sub(length));
+        file.length = length;
     }
 
     /// Cuts the file, or extends it with a hole.
     pub fn resize(&mut self, length: u64) {
-        self.holes += length.saturating_sub(self.length);
+        let file = self.known_mut();
+        file.holes += length.saturating_sub(file.length);
         self.truncate(length);
+    }
+}
+
+impl Bytes {
+    fn of(data: Vec<u8>) -> Self {
+        Bytes { length: data.len() as u64, data: Arc::new(data), holes: 0 }
     }
 }
 
 impl<T: Into<Vec<u8>>> From<T> for Content {
     fn from(bytes: T) -> Self {
-        let data: Vec<u8> = bytes.into();
-        Content { length: data.len() as u64, data: Arc::new(data), holes: 0 }
+        Content(Form::Known(Bytes::of(bytes.into())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn content_for_later_is_not_made_by_copies_and_their_comparison() {
+        let content = Content::later(|| panic!("nothing reads it"));
+        assert_eq!(content.clone(), content);
+    }
+
+    #[test]
+    fn content_for_later_is_read_and_written_like_any_other() {
+        let content = Content::later(|| b"first".to_vec());
+        let mut copy = content.clone();
+        copy.write(0, b"bu").expect("space");
+        assert_eq!((content, copy), (Content::from("first"), Content::from("burst")));
     }
 }

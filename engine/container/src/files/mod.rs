@@ -369,11 +369,19 @@ impl Files {
     /// # Errors
     /// It does not exist, is no file, or may not be read.
     pub fn read(&self, path: &str) -> Result<Vec<u8>, Errno> {
+        self.content(path)?.bytes()
+    }
+
+    /// The content of a file, without copying its bytes.
+    ///
+    /// # Errors
+    /// It does not exist, is no file, or may not be read.
+    pub fn content(&self, path: &str) -> Result<Content, Errno> {
         let node = self.readable(path)?;
         match &node.kind {
-            Kind::File(content) => content.bytes(),
+            Kind::File(content) => Ok(content.clone()),
             Kind::Directory(_) => Err(Errno::IsDirectory),
-            Kind::Device(Device::Null) => Ok(Vec::new()),
+            Kind::Device(Device::Null) => Ok(Content::default()),
             _ => Err(Errno::Invalid),
         }
     }

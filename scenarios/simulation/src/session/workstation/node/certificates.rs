@@ -1,8 +1,14 @@
 //! The certificates that kubeadm writes to `/etc/kubernetes/pki`.
 //!
 //! Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/certs/certlist.go. All have the same key.
+//!
+//! Signing takes long and few runs read a certificate, so each is made when it is first read.
+
+use std::panic::UnwindSafe;
+use std::sync::OnceLock;
 
 use certificates::Authority;
+use wavetank_engine::container::files::Content;
 use wavetank_engine::objects::json;
 use wavetank_engine::setup::Setup;
 
@@ -38,17 +44,39 @@ const AUTHORITIES: [(&str, &str, &[&str]); 3] = [
     ("ca", "kubernetes", &[""]),
 ];
 
+fn later(make: impl FnOnce() -> String + Send + UnwindSafe + 'static) -> Content {
+    Content::later(|| make().into_bytes())
+}
+
+fn authority(number: usize) -> &'static Authority {
+    static ALL: [OnceLock<Authority>; AUTHORITIES.len()] = [const { OnceLock::new() }; _];
+    ALL[number].get_or_init(|| Authority::named(AUTHORITIES[number].1, CREATED))
+}
+
+/// The authority of the cluster.
+pub(super) fn cluster() -> &'static Authority {
+    authority(AUTHORITIES.len() - 1)
+}
+
+/// The file `ca.crt`.
+pub(super) fn of_cluster() -> Content {
+    later(|| cluster().certificate.to_pem())
+}
+
+fn key() -> String {
+    cluster().key.to_pem(true)
+}
+
 /// The files of a control plane node, by their paths below the folder of certificates.
-pub(super) fn of_control_plane(setup: &Setup, node: u32) -> Vec<(String, String)> {
-    let authorities = AUTHORITIES.map(|(_, name, _)| Authority::named(name, CREATED));
-    let key = authorities[0].key.to_pem(true);
+pub(super) fn of_control_plane(setup: &Setup, node: u32) -> Vec<(String, Content)> {
+    let key = later(key);
     let mut files =
-        vec![("sa.key".to_owned(), key.clone()), ("sa.pub".to_owned(), authorities[0].key.public().to_pem())];
-    let mut save = |file: &str, certificate: String| {
+        vec![("sa.key".to_owned(), key.clone()), ("sa.pub".to_owned(), later(|| cluster().key.public().to_pem()))];
+    let mut save = |file: &str, certificate: Content| {
         files.extend([(format!("{file}.crt"), certificate), (format!("{file}.key"), key.clone())]);
     };
-    for ((file, ..), authority) in AUTHORITIES.iter().zip(&authorities) {
-        save(file, authority.certificate.to_pem());
+    for (number, (file, ..)) in AUTHORITIES.iter().enumerate() {
+        save(file, later(move || authority(number).certificate.to_pem()));
     }
     let name = setup.nodes.get(node as usize).map(|node| node.name.to_string()).unwrap_or_default();
     let address = if node == 0 { setup.api_server_address().0 } else { setup.node_ip(node) };
@@ -63,24 +91,22 @@ pub(super) fn of_control_plane(setup: &Setup, node: u32) -> Vec<(String, String)
             subject => (subject.to_owned(), if leaf.serves { names.as_str() } else { "" }),
         };
         let signs = |(.., files): &(&str, &str, &[&str])| files.iter().any(|start| leaf.file.starts_with(start));
-        let authority = &authorities[AUTHORITIES.iter().position(signs).unwrap_or_default()];
-        save(leaf.file, authority.issue(&subject, leaf.usage, names, number, CREATED).to_pem());
+        let (signer, names) = (AUTHORITIES.iter().position(signs).unwrap_or_default(), names.to_owned());
+        save(leaf.file, later(move || authority(signer).issue(&subject, leaf.usage, &names, number, CREATED).to_pem()));
     }
     files
 }
 
-/// The certificate of the cluster's authority, and the files of a kubelet by their names in its folder `pki`.
+/// The files of a kubelet by their names in its folder `pki`.
 ///
 /// Models: kubernetes v1.36.2 cmd/kubelet/app/server.go (InitializeTLS), pkg/kubelet/certificate/kubelet.go.
-pub(super) fn of_kubelet(node: &str) -> (String, [(&'static str, String); 3]) {
-    let (cluster, own) = (Authority::of_cluster(CREATED), Authority::named(&format!("{node}-ca@{CREATED}"), CREATED));
-    let key = cluster.key.to_pem(true);
-    let client = cluster.issue(&format!("/O=system:nodes/CN=system:node:{node}"), "clientAuth", "", 8, CREATED);
-    let server = own.issue(&format!("/CN={node}@{CREATED}"), "serverAuth", &format!("DNS:{node}"), 2, CREATED);
-    let files = [
-        ("kubelet-client-current.pem", client.to_pem() + key.as_str()),
-        ("kubelet.crt", server.to_pem() + own.certificate.to_pem().as_str()),
-        ("kubelet.key", key),
-    ];
-    (cluster.certificate.to_pem(), files)
+pub(super) fn of_kubelet(node: &str) -> [(&'static str, Content); 3] {
+    let (subject, node) = (format!("/O=system:nodes/CN=system:node:{node}"), node.to_owned());
+    let client = move || cluster().issue(&subject, "clientAuth", "", 8, CREATED).to_pem() + key().as_str();
+    let server = move || {
+        let own = Authority::named(&format!("{node}-ca@{CREATED}"), CREATED);
+        let server = own.issue(&format!("/CN={node}@{CREATED}"), "serverAuth", &format!("DNS:{node}"), 2, CREATED);
+        server.to_pem() + own.certificate.to_pem().as_str()
+    };
+    [("kubelet-client-current.pem", later(client)), ("kubelet.crt", later(server)), ("kubelet.key", later(key))]
 }

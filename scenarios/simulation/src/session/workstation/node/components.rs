@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use wavetank_engine::container::files::Files;
+use wavetank_engine::container::files::{Content, Files};
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::setup::Setup;
 use wavetank_engine::shortcut::Shortcut;
@@ -43,7 +43,7 @@ struct Checking<'a> {
     setup: &'a Setup,
     node: u32,
     files: &'a Files,
-    installed: &'a BTreeMap<String, Vec<u8>>,
+    installed: &'a BTreeMap<String, Content>,
     /// Whether the API server looks for etcd at a port at which that listens.
     ports_agree: bool,
     doubts: Vec<(Shortcut, String)>,
@@ -136,8 +136,8 @@ fn without_etcd(server: &str, error: &str) -> StartProblem {
 impl Checking<'_> {
     fn check(&mut self, name: &'static str, pod: &Value) -> Result<(), StartProblem> {
         let flags = flags_of(name, pod).map_err(|wrong| self.refusal(name, wrong))?;
-        let before = self.installed.get(&format!("{MANIFESTS}/{name}.yaml")).and_then(|text| pod_of(text).ok());
-        let before = before.unwrap_or_default();
+        let before = self.installed.get(&format!("{MANIFESTS}/{name}.yaml")).and_then(|content| content.bytes().ok());
+        let before = before.and_then(|text| pod_of(&text).ok()).unwrap_or_default();
         let of_before = flags_of(name, &before).unwrap_or_default();
         let component = Component { name, pod, flags, before: (before, of_before) };
         for flag in flags::changed(&component.before.1, &component.flags) {
@@ -170,16 +170,18 @@ impl Checking<'_> {
         let is_kubeconfig = flag.ends_with("kubeconfig");
         let content = on_host(component.pod, path)
             .inspect(|(path, _)| self.paths.push(path.clone()))
-            .and_then(|(path, is_created)| self.files.read(&path).ok().or(is_created.then(Vec::new)));
+            .and_then(|(path, is_created)| self.files.content(&path).ok().or(is_created.then(Content::default)));
         let Some(content) = content else {
             let call = if is_kubeconfig { "stat" } else { "open" };
             return Err(failure(component.name, &format!("{call} {path}: no such file or directory")));
         };
         let (pod, flags) = &component.before;
         let before = flags.get(flag).and_then(|path| self.installed.get(&on_host(pod, path)?.0));
+        let bytes = |content: &Content| content.bytes().unwrap_or_default();
+        let check = |before| kubeconfig::check(self.setup, self.node, path, &bytes(&content), &bytes(before));
         let is_as_before = match before {
             Some(before) if *before == content => true,
-            Some(before) if is_kubeconfig => match kubeconfig::check(self.setup, self.node, path, &content, before) {
+            Some(before) if is_kubeconfig => match check(before) {
                 Ok(is_same) => is_same,
                 Err(wrong @ kubeconfig::Wrong::Server(_)) => {
                     let line = format!("E reflector.go:205] \"Failed to watch\" err={:?}", wrong.to_string());

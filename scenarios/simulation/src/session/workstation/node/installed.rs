@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use wavetank_engine::container::files::Content;
 use wavetank_engine::distribution::Distribution;
 use wavetank_engine::objects::Kind;
 
@@ -48,12 +49,11 @@ const FIXED: [(&str, &str); 5] = [
 const PLAIN_CONFIG: &str =
     "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nstaticPodPath: /etc/kubernetes/manifests\n";
 
-pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Vec<u8>> {
+pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Content> {
     let (setup, name) = (session.world.setup(), session.node_name(node));
-    let mut files: Vec<(String, String)> = FIXED.iter().map(|(path, text)| ((*path).into(), (*text).into())).collect();
-    let (authority, own) = certificates::of_kubelet(&name);
-    files.extend(own.map(|(file, text)| (format!("/var/lib/kubelet/pki/{file}"), text)));
-    files.push((KUBELET_CONFIG.to_owned(), stored_config(session).unwrap_or_else(|| PLAIN_CONFIG.to_owned())));
+    let mut files: Vec<(String, Content)> = FIXED.iter().map(|(path, text)| ((*path).into(), (*text).into())).collect();
+    files.extend(certificates::of_kubelet(&name).map(|(file, text)| (format!("/var/lib/kubelet/pki/{file}"), text)));
+    files.push((KUBELET_CONFIG.to_owned(), stored_config(session).unwrap_or_else(|| PLAIN_CONFIG.to_owned()).into()));
     let mut users = vec![("kubelet", format!("system:node:{name}"))];
     if node == 0 || node < setup.control_planes() {
         users.extend(["controller-manager", "scheduler"].map(|file| (file, format!("system:kube-{file}"))));
@@ -65,14 +65,14 @@ pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Vec<u8>> {
         }
     }
     for (file, user) in users {
-        files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::text(setup, &user, &authority)));
+        files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::file(setup, user)));
     }
-    files.push((format!("{PKI}/ca.crt"), authority));
+    files.push((format!("{PKI}/ca.crt"), certificates::of_cluster()));
     for manifest in session.world.control_plane_manifests(node) {
         let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
-        files.push((format!("{MANIFESTS}/{name}.yaml"), kubectl::yaml_text(&manifest)));
+        files.push((format!("{MANIFESTS}/{name}.yaml"), kubectl::yaml_text(&manifest).into()));
     }
-    files.into_iter().map(|(path, text)| (path, text.into_bytes())).collect()
+    files.into_iter().collect()
 }
 
 /// The configuration that kubeadm keeps for nodes that join.

@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use wavetank_engine::container::files::Content;
 use wavetank_engine::setup::Setup;
 
 const CLIENT: &str = "/var/lib/kubelet/pki/kubelet-client-current.pem";
@@ -20,9 +21,14 @@ pub(super) enum Wrong {
     Server(String),
 }
 
-pub(super) fn text(setup: &Setup, user: &str, authority: &str) -> String {
+pub(super) fn file(setup: &Setup, user: String) -> Content {
     let (address, port) = setup.api_server_address();
     let server = format!("https://{address}:{port}");
+    Content::later(move || text(&server, &user).into_bytes())
+}
+
+fn text(server: &str, user: &str) -> String {
+    let authority = super::certificates::cluster().certificate.to_pem();
     let cluster = json!({"certificate-authority-data": STANDARD.encode(authority), "server": server});
     let context = format!("{user}@kubernetes");
     let credentials = match user.starts_with("system:node:") {

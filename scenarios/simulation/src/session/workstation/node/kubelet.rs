@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use wavetank_engine::container::files::Files;
+use wavetank_engine::container::files::{Content, Files};
 use wavetank_engine::setup::Setup;
 use wavetank_engine::shortcut::Shortcut;
 
@@ -64,7 +64,7 @@ pub(super) struct Starting<'a> {
     pub setup: &'a Setup,
     pub node: u32,
     pub files: &'a Files,
-    pub installed: &'a BTreeMap<String, Vec<u8>>,
+    pub installed: &'a BTreeMap<String, Content>,
     pub runtime_runs: bool,
     pub doubts: Vec<(Shortcut, String)>,
 }
@@ -99,6 +99,10 @@ pub(super) fn command_line(unit: &str, files: &Files) -> Vec<String> {
 }
 
 impl Starting<'_> {
+    fn as_installed(&self, path: &str) -> Vec<u8> {
+        self.installed.get(path).and_then(|content| content.bytes().ok()).unwrap_or_default()
+    }
+
     pub fn start(&mut self, words: &[String]) -> Result<Started, Failure> {
         let (program, words) = words.split_first().ok_or_else(|| Failure::NoProgram(String::new()))?;
         if !self.files.exists(if program.contains('/') { program } else { PROGRAM }) {
@@ -150,7 +154,7 @@ impl Starting<'_> {
             ))
         })?;
         let config = read(&content).map_err(|why| failed(format!("failed to decode: {why}")))?;
-        let before = self.installed.get(KUBELET_CONFIG).and_then(|content| read(content).ok()).unwrap_or_default();
+        let before = read(&self.as_installed(KUBELET_CONFIG)).unwrap_or_default();
         if (&config["kind"], &config["apiVersion"]) != (&before["kind"], &before["apiVersion"]) {
             let (kind, version) = (&config["kind"], &config["apiVersion"]);
             return Err(failed(format!("failed to decode: no kind {kind} is registered for version {version}")));
@@ -177,8 +181,8 @@ impl Starting<'_> {
                 None => format!("invalid kubeconfig: stat {path}: no such file or directory"),
             })
         })?;
-        let installed = self.installed.get("/etc/kubernetes/kubelet.conf").map_or(&[][..], Vec::as_slice);
-        match kubeconfig::check(self.setup, self.node, path, &content, installed) {
+        let installed = self.as_installed("/etc/kubernetes/kubelet.conf");
+        match kubeconfig::check(self.setup, self.node, path, &content, &installed) {
             Ok(is_same) => self.doubts.extend((!is_same).then(|| (Shortcut::NodeSetting, path.clone()))),
             Err(wrong @ kubeconfig::Wrong::Server(_)) => return Ok(Some(wrong.to_string())),
             Err(wrong) => return Err(Failure::Kubeconfig(wrong.to_string())),

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
+use wavetank_engine::container::files::Content;
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::kubelet::read_static_pod;
 
@@ -25,16 +26,20 @@ pub(super) struct Manifests {
 }
 
 /// By path; `None` for a missing file.
-type Contents = BTreeMap<String, Option<Vec<u8>>>;
+type Contents = BTreeMap<String, Option<Content>>;
 
 /// The content of a file, and its pod if that is valid.
 type Manifest = (Vec<u8>, Option<Value>);
 
 impl Manifests {
-    pub fn installed(files: &BTreeMap<String, Vec<u8>>) -> Self {
+    pub fn installed(files: &BTreeMap<String, Content>) -> Self {
         let own =
             files.iter().filter_map(|(path, text)| Some((path.strip_prefix(MANIFESTS)?.strip_prefix('/')?, text)));
-        let files = own.map(|(name, text)| (name.to_owned(), Arc::new((text.clone(), pod_of(text).ok()))));
+        let files = own.filter_map(|(name, content)| {
+            let text = content.bytes().ok()?;
+            let pod = pod_of(&text).ok();
+            Some((name.to_owned(), Arc::new((text, pod))))
+        });
         Manifests { folder: MANIFESTS.to_owned(), files: files.collect(), checked: None }
     }
 
@@ -93,7 +98,7 @@ impl Session {
             });
             now.insert(name.to_string(), file);
         }
-        let is_same = |checked: Arc<Contents>| checked.iter().all(|(path, text)| files.read(path).ok() == *text);
+        let is_same = |checked: Arc<Contents>| checked.iter().all(|(path, text)| files.content(path).ok() == *text);
         if now == known && checked.is_some_and(is_same) {
             return;
         }
@@ -106,7 +111,8 @@ impl Session {
         had.difference(&has).for_each(|name| self.world.fault_began(&format!("{name}{DOWN}")));
         has.difference(&had).for_each(|name| self.world.fault_ended(&format!("{name}{DOWN}")));
         // Before the kubelet starts any of them.
-        let read = self.check_components(node, &files).into_iter().map(|path| (path.clone(), files.read(&path).ok()));
+        let read =
+            self.check_components(node, &files).into_iter().map(|path| (path.clone(), files.content(&path).ok()));
         if let Some(machine) = self.node_machine_mut(node) {
             machine.manifests.checked = Some(Arc::new(read.collect()));
         }

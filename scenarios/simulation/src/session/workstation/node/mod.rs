@@ -22,7 +22,7 @@ mod services;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::container::files::{Files, Node, Tree};
+use wavetank_engine::container::files::{Content, Files, Node, Tree};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::shortcut::Shortcut;
 
@@ -53,7 +53,7 @@ pub(super) struct Nodes {
 #[derive(Clone, Default)]
 struct NodeMachine {
     /// The files as the installer has written them.
-    installed: Arc<BTreeMap<String, Vec<u8>>>,
+    installed: Arc<BTreeMap<String, Content>>,
     manifests: manifests::Manifests,
     services: services::Services,
     journal: Journal,
