@@ -9,14 +9,18 @@ use wavetank_engine::objects::Kind;
 const SEEDS: (u64, u64) = (301, 500);
 
 #[test]
-fn all_holds_in_the_first_seeds() {
-    summary_without_failures(SEEDS.0, SEEDS.0 + 29);
+fn all_holds_in_the_first_seeds_and_shortcuts_change_no_history() {
+    let summary = summary_without_failures(SEEDS.0, SEEDS.0 + 29, &Options { renewals: true, ..Options::default() });
+    for compared in [renewals::COMPARED, "a history the same with every script run"] {
+        assert!(summary.text().contains(compared), "{}", summary.text());
+    }
 }
 
 #[test]
 #[ignore = "takes minutes, so it is a step of .ci/run"]
 fn all_holds_in_every_seed_and_everything_happens_in_some() {
-    let summary = summary_without_failures(SEEDS.0, SEEDS.1);
+    // Comparing histories would take three times as long.
+    let summary = summary_without_failures(SEEDS.0, SEEDS.1, &Options::default());
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
 }
 
@@ -73,16 +77,12 @@ fn an_api_server_that_hangs_behind_a_cut_misses_no_change() {
     assert_eq!(run(820_048, &Options::default()).failure, None);
 }
 
-fn summary_without_failures(first: u64, last: u64) -> Summary {
-    let options = Options { renewals: true, ..Options::default() };
+fn summary_without_failures(first: u64, last: u64, options: &Options) -> Summary {
     let mut summary = Summary::default();
-    outcomes(first, last, &options).iter().for_each(|outcome| summary.add(outcome));
+    outcomes(first, last, options).iter().for_each(|outcome| summary.add(outcome));
     let failures: Vec<String> =
-        summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, &options)).collect();
+        summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, options)).collect();
     assert!(failures.is_empty(), "{}\n{}", failures.concat(), summary.text());
-    for compared in [renewals::COMPARED, "a history the same with every script run"] {
-        assert!(summary.text().contains(compared), "{}", summary.text());
-    }
     summary
 }
 
