@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Real clients on a simulated cluster: kubectl, helm, the Python client and etcdctl. `--install` fetches them from npm, PyPI
-# and Debian.
+# and Debian. WAVETANK may name the program, by an absolute path.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tools=${CARGO_TARGET_DIR:-target}/clients
@@ -22,10 +22,10 @@ if [ "${1:-}" = --install ] && ! command -v etcdctl > /dev/null; then
 fi
 
 # With the same features as `cargo test`, so that nothing is compiled again after it.
-cargo build --quiet --workspace --bin wavetank
+[ -n "${WAVETANK:-}" ] || cargo build --quiet --workspace --bin wavetank
 tools=$(cd "$tools" && pwd)
 export PATH="$tools/kubectl:$tools/helm:$tools/python/bin:$PATH"
-program=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)/debug/wavetank
+program=${WAVETANK:-$(cd "${CARGO_TARGET_DIR:-target}" && pwd)/debug/wavetank}
 PATH=$(dirname "$program"):$PATH
 "$program" serve --speed 10x -- bash "$here/kubectl.sh"
 "$program" serve --speed 10x -- bash "$here/streams.sh"
