@@ -79,3 +79,17 @@ fn an_excerpt_changes_its_file_and_an_unused_block_is_counted() {
     assert_eq!(guesses(&run), [(17, "retyped"), (17, "file-content"), (17, "file-edit")]);
     assert_eq!(run.page.unwrap().page.untyped.iter().map(|it| it.line).collect::<Vec<_>>(), [23]);
 }
+
+#[test]
+fn the_node_of_a_command_after_an_open_ssh_is_reported_as_a_guess() {
+    let run = page(
+        "<!-- wavetank: nodes: controlplane node01 -->\n\n```sh\nssh node01\nkubectl get nodes\n\
+         ls /etc/kubernetes/manifests\nls /etc/kubernetes/manifests/etcd.yaml\n\
+         ssh node01 ls /etc/kubernetes/manifests\n```\n",
+    );
+    assert_eq!(guesses(&run), [(6, "node-shell"), (7, "node-shell")]);
+    let assumed: Vec<&str> = run.notices.assumptions.all().iter().map(|it| it.assumed.as_str()).collect();
+    assert!(assumed[0].contains("node01") && assumed[1].contains("controlplane"), "{assumed:?}");
+    assert_eq!(outcomes(&run)[2].output, "");
+    assert!(outcomes(&run)[3].output.starts_with("/etc/kubernetes/manifests/etcd.yaml"));
+}

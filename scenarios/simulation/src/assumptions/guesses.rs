@@ -17,6 +17,7 @@ pub enum Guess {
     Applied,
     Meanwhile,
     Policies,
+    NodeShell,
 }
 
 /// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the guess.
@@ -30,7 +31,7 @@ pub(super) struct Row {
 }
 
 /// In the order of [`Guess`].
-pub(super) const ROWS: [Row; Guess::Policies as usize + 1] = [
+pub(super) const ROWS: [Row; Guess::NodeShell as usize + 1] = [
     Row {
         id: "node-name",
         manual: ("a lesson names a node and does not describe its cluster", "the cluster has it"),
@@ -110,6 +111,16 @@ pub(super) const ROWS: [Row; Guess::Policies as usize + 1] = [
         what: "the lesson does not say whether its network plugin enforces {subject}",
         assumed: "it is assumed to, as the lesson is about them",
         setting: Some("`network: #{ policies: false }` of `cluster`"),
+    },
+    Row {
+        id: "node-shell",
+        manual: (
+            "a lesson opens a node's shell, goes on with kubectl, and then has a command for a node",
+            "it is for that node, or for the control plane if it names one of its components",
+        ),
+        what: "the lesson has not left the shell of {subject} with `exit`",
+        assumed: "the command is assumed to be for {detail}",
+        setting: Some("`exit`, or `ssh NODE` before the command"),
     },
 ];
 

@@ -54,12 +54,16 @@ pub(super) fn choose_node(call: &Call<'_>, text: &str) -> Fallible<()> {
     const OF_NODES: [&str; 5] = ["crictl", "journalctl", "systemctl", "/etc/kubernetes/manifests", "/var/lib/kubelet"];
     const OF_CONTROL_PLANE: [&str; 4] = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
     let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    let node = with(call, |following| {
+    let left = with(call, |following| {
         following.left_node.take_if(|_| has(&["ssh ", "docker exec"]) || matches!(text.trim(), "exit" | "logout"));
-        following.left_node.filter(|_| has(&OF_NODES) && !has(&OF_CONTROL_PLANE))
+        following.left_node.filter(|node| *node != 0 && has(&OF_NODES))
     })?;
-    borrow(call.host).session()?.work_on_node(node.unwrap_or(0));
-    Ok(())
+    let node = left.filter(|_| !has(&OF_CONTROL_PLANE)).unwrap_or(0);
+    borrow(call.host).session()?.work_on_node(node);
+    let Some(left) = left else { return Ok(()) };
+    let setup = borrow(call.host).session()?.world().setup().clone();
+    let name = |node: u32| setup.nodes.get(node as usize).map_or("", |node| &*node.name);
+    with(call, |following| following.guess(Guess::NodeShell, name(left), name(node)))
 }
 
 /// Opens a terminal whose shell knows what that of `like` knows, for this command and those after it.
