@@ -68,7 +68,12 @@ pub struct Kubeconfigs(pub(crate) BTreeMap<String, Config>);
 impl Kubeconfigs {
     /// The files with their paths, as they are on disk.
     pub fn texts(&self) -> impl Iterator<Item = (String, String)> {
-        self.0.iter().map(|(path, config)| (path.clone(), api::yaml_text(&config.to_json())))
+        self.texts_for_later().map(|(path, text)| (path, text()))
+    }
+
+    /// The same with a function for each text, as the credentials in it take time to sign.
+    pub fn texts_for_later(&self) -> impl Iterator<Item = (String, impl FnOnce() -> String + use<>)> {
+        self.0.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
     }
 }
 

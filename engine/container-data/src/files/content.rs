@@ -50,6 +50,11 @@ impl Content {
         Content(Form::Later(Arc::new(LazyLock::new(Box::new(|| Bytes::of(make()))))))
     }
 
+    /// Whether it is content for [later](Content::later) that nothing has asked for yet.
+    pub fn is_pending(&self) -> bool {
+        matches!(&self.0, Form::Later(bytes) if LazyLock::get(bytes).is_none())
+    }
+
     fn known(&self) -> &Bytes {
         match &self.0 {
             Form::Known(bytes) => bytes,

@@ -1,6 +1,6 @@
 //! A tree of files: an image's, a volume's, or an overlay that keeps only what differs from the tree below it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Content;
@@ -99,6 +99,8 @@ pub struct Tree {
     next: u64,
     /// Bytes of the files above the base.
     used: u64,
+    /// Files that `used` leaves out, since their content would have to be made for it.
+    uncounted: BTreeSet<Inode>,
     /// Most bytes that may be used, if there is a limit.
     pub limit: Option<u64>,
     /// Grows with each change.
@@ -108,7 +110,7 @@ pub struct Tree {
 impl Default for Tree {
     fn default() -> Self {
         let nodes = BTreeMap::from([(Tree::ROOT, Node::directory())]);
-        Tree { base: None, nodes, next: 2, used: 0, limit: None, changes: 0 }
+        Tree { base: None, nodes, next: 2, used: 0, uncounted: BTreeSet::new(), limit: None, changes: 0 }
     }
 }
 
@@ -117,7 +119,8 @@ impl Tree {
 
     /// An overlay over `base`, which stays as it is.
     pub fn over(base: Arc<Tree>) -> Self {
-        Tree { next: base.next, base: Some(base), nodes: BTreeMap::new(), used: 0, limit: None, changes: 0 }
+        let (nodes, uncounted) = (BTreeMap::new(), BTreeSet::new());
+        Tree { next: base.next, base: Some(base), nodes, used: 0, uncounted, limit: None, changes: 0 }
     }
 
     /// Number of changes so far.
@@ -127,7 +130,11 @@ impl Tree {
 
     /// Bytes used above the base.
     pub fn used(&self) -> u64 {
-        self.used
+        let space = |id: &Inode| match self.get(*id) {
+            Some(Node { kind: Kind::File(content), .. }) => content.space(),
+            _ => 0,
+        };
+        self.used + self.uncounted.iter().map(space).sum::<u64>()
     }
 
     /// Puts a node at a path, replacing what is there, and creates missing directories. For images and volumes;
@@ -249,8 +256,10 @@ impl Tree {
     pub fn attach(&mut self, directory: Inode, name: &str, node: Node) -> Inode {
         let id = Inode(self.next);
         self.next += 1;
-        if let Kind::File(content) = &node.kind {
-            self.used += content.space();
+        match &node.kind {
+            Kind::File(content) if content.is_pending() => drop(self.uncounted.insert(id)),
+            Kind::File(content) => self.used += content.space(),
+            _ => {}
         }
         self.nodes.insert(id, node);
         self.name(directory, name, id);
@@ -279,6 +288,7 @@ impl Tree {
     fn release(&mut self, id: Inode) {
         if self.nodes.get(&id).is_some_and(|node| node.links == 0 && node.opened == 0)
             && let Some(Node { kind: Kind::File(content), .. }) = self.nodes.remove(&id)
+            && !self.uncounted.remove(&id)
         {
             self.used = self.used.saturating_sub(content.space());
         }
@@ -305,17 +315,46 @@ impl Tree {
         now: i64,
         edit: impl FnOnce(&mut Content) -> Result<(), Errno>,
     ) -> Result<(), Errno> {
-        let (used, limit) = (self.used, self.limit);
+        let room = self.limit.map(|limit| (self.used(), limit));
         let Some(node) = self.get_mut(id) else { return Err(Errno::NotFound) };
         let Kind::File(content) = &mut node.kind else { return Err(Errno::Invalid) };
         let before = content.space();
-        if limit.is_some_and(|limit| used + grows_to.saturating_sub(content.len()) > limit) {
+        if room.is_some_and(|(used, limit)| used + grows_to.saturating_sub(content.len()) > limit) {
             return Err(Errno::NoSpace);
         }
         edit(content)?;
         let after = content.space();
         node.modified = now;
-        self.used = (self.used + after).saturating_sub(before);
+        let counted = if self.uncounted.remove(&id) { 0 } else { before };
+        self.used = (self.used + after).saturating_sub(counted);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn content_for_later_is_not_made_when_it_is_put_or_replaced() {
+        let mut tree = Tree::default();
+        tree.put("/a", Node::file(Content::later(|| panic!("nothing reads it")), 0o644));
+        tree.put("/a", Node::file("abc", 0o644));
+        assert_eq!(tree.used(), 3);
+    }
+
+    #[test]
+    fn content_for_later_takes_space_like_any_other() {
+        let mut tree = Tree::default();
+        for path in ["/a", "/b"] {
+            tree.put(path, Node::file(Content::later(|| b"abc".to_vec()), 0o644));
+        }
+        assert_eq!(tree.used(), 6);
+        tree.remove("/a");
+        let file = tree.attach(Tree::ROOT, "d", Node::file(Content::later(|| b"abc".to_vec()), 0o644));
+        tree.edit(file, 5, 0, |content| content.write(3, b"de")).expect("no limit");
+        assert_eq!(tree.used(), 8);
+        tree.limit = Some(8);
+        assert_eq!(tree.edit(file, 6, 0, |content| content.write(5, b"f")), Err(Errno::NoSpace));
     }
 }

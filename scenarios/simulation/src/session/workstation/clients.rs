@@ -18,7 +18,7 @@ use super::super::saved::SavedFiles;
 use super::super::{ProcessId, Session, Stream};
 use super::tools::{self, Done, Rest};
 use super::web::Web;
-use super::{NODE_SHELL, TerminalId, Workstation, plugins};
+use super::{NODE_SHELL, TerminalId, plugins};
 use crate::files::decode;
 
 /// The token of a pod's account, and the pod's namespace.
@@ -403,31 +403,14 @@ impl Session {
 
     /// Writes the kubeconfig files to the machine. `cwd`: the directory of the client that may have changed them.
     fn show_kubeconfigs(&mut self, cwd: &str) {
-        let kubeconfigs = self.kubeconfigs.clone();
         let Some(station) = &mut self.workstation else { return };
-        station.write_kubeconfigs(&kubeconfigs, cwd);
+        station.kubeconfigs.update(&self.kubeconfigs, &mut station.machine, cwd);
     }
 
     /// Starts the clients that programs in containers have called.
     pub(in crate::session) fn serve_containers(&mut self) {
         for (place, id, request) in self.world.take_client_requests() {
             self.carry_out_request(Caller::Container(place, id), request);
-        }
-    }
-}
-
-impl Workstation {
-    fn write_kubeconfigs(&mut self, kubeconfigs: &kubectl::Kubeconfigs, cwd: &str) {
-        for (path, text) in kubeconfigs.texts() {
-            let is_absolute = path.starts_with('/');
-            let same = match is_absolute {
-                true => self.machine.files().read(&path).is_ok_and(|old| old == text.as_bytes()),
-                // Later clients are called in other directories.
-                false => self.relative_kubeconfigs.insert(path.clone(), text.clone()).is_some_and(|old| old == text),
-            };
-            if !same {
-                super::machine::put(&mut self.machine, &super::machine::absolute(cwd, &path), text.into_bytes());
-            }
         }
     }
 }

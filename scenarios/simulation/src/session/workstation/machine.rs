@@ -108,10 +108,6 @@ pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) 
     let mut machine = Container::new(setup, files);
     let init = ["/usr/bin/sleep", "infinity"].map(str::to_owned).into();
     machine.start(Start { argv: init, ..Start::default() }, session.world.now()).ok();
-    for (path, text) in session.kubeconfigs.texts() {
-        put(&mut machine, "/etc/kubernetes/admin.conf", text.clone().into_bytes());
-        put(&mut machine, &path, text.into_bytes());
-    }
     (machine, folder, Web::new(session.files().clone(), desk.web))
 }
 
@@ -211,10 +207,6 @@ pub(super) fn absolute(cwd: &str, path: &str) -> String {
 /// [s since 1970]
 pub(super) fn clock(at: Instant) -> i64 {
     json::unix(at).div_euclid(1_000_000_000)
-}
-
-pub(super) fn put(machine: &mut Container, path: &str, content: Vec<u8>) {
-    machine.files_mut().root_mut().put(path, Node::file(content, 0o600));
 }
 
 /// The files below the home directory that programs have written.

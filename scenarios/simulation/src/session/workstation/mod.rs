@@ -4,6 +4,7 @@
 //!
 //! * `machine` – the machine's programs and files; `project` – the files that it has from the folder of a page.
 //! * `clients` – kubectl and etcdctl as programs of the machine, and of containers; `plugins` – those of kubectl.
+//! * `kubeconfigs` – kubectl's configuration as files.
 //! * `tools` – programs for clusters and nodes, such as minikube and crictl.
 //! * `network` – HTTP to local ports, to the cluster, and to saved web pages (`web`); `downloads` – programs
 //!   that guides download.
@@ -12,6 +13,7 @@
 
 mod clients;
 mod downloads;
+mod kubeconfigs;
 mod machine;
 mod network;
 mod node;
@@ -32,6 +34,7 @@ use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::shortcut::Shortcut;
 
 pub(super) use self::clients::{Caller, Client};
+use self::kubeconfigs::KubeconfigFiles;
 pub use self::machine::{Desk, is_program};
 use self::node::Nodes;
 use self::screen::Screen;
@@ -76,8 +79,7 @@ pub(super) struct Workstation {
     nodes: Nodes,
     /// The latest client that has reached etcd without TLS.
     without_tls: Option<&'static str>,
-    /// The texts that were written last for kubeconfigs with relative paths.
-    relative_kubeconfigs: BTreeMap<String, String>,
+    kubeconfigs: KubeconfigFiles,
 }
 
 /// The shell that is opened on a node.
@@ -135,7 +137,8 @@ impl Session {
         if self.workstation.is_some() {
             return;
         }
-        let (machine, folder, web) = machine::set_up(desk(), self);
+        let (mut machine, folder, web) = machine::set_up(desk(), self);
+        let kubeconfigs = KubeconfigFiles::install(&self.kubeconfigs, &mut machine);
         self.workstation = Some(Box::new(Workstation {
             machine,
             folder,
@@ -152,7 +155,7 @@ impl Session {
             starting: Vec::new(),
             nodes: Nodes::default(),
             without_tls: None,
-            relative_kubeconfigs: BTreeMap::new(),
+            kubeconfigs,
         }));
         self.open_node(0);
         self.open_terminal(None);

@@ -14,9 +14,8 @@ use wavetank_engine::shortcut::Shortcut;
 use wavetank_engine::world::{StartEffect, StartProblem};
 
 use super::flags::{self, Flags, Wrong};
-use super::installed::MANIFESTS;
 use super::kubeconfig;
-use super::manifests::{items, pod_of};
+use super::manifests::items;
 use crate::session::Session;
 use crate::session::machine::DATABASE;
 
@@ -69,7 +68,7 @@ impl Session {
             };
             let mut checking =
                 Checking { setup: &setup, node, files, installed: &installed, ports_agree, doubts: Vec::new(), paths };
-            let problem = checking.check(name, pod).err();
+            let problem = checking.check(name, pod, manifests.as_installed(name)).err();
             paths = checking.paths;
             self.report_settings(name, node, checking.doubts);
             self.world.set_start_problem(process, problem);
@@ -134,10 +133,9 @@ fn without_etcd(server: &str, error: &str) -> StartProblem {
 }
 
 impl Checking<'_> {
-    fn check(&mut self, name: &'static str, pod: &Value) -> Result<(), StartProblem> {
+    fn check(&mut self, name: &'static str, pod: &Value, before: Option<&Value>) -> Result<(), StartProblem> {
         let flags = flags_of(name, pod).map_err(|wrong| self.refusal(name, wrong))?;
-        let before = self.installed.get(&format!("{MANIFESTS}/{name}.yaml")).and_then(|content| content.bytes().ok());
-        let before = before.and_then(|text| pod_of(&text).ok()).unwrap_or_default();
+        let before = before.cloned().unwrap_or_default();
         let of_before = flags_of(name, &before).unwrap_or_default();
         let component = Component { name, pod, flags, before: (before, of_before) };
         for flag in flags::changed(&component.before.1, &component.flags) {

@@ -21,6 +21,8 @@ pub(super) struct Manifests {
     pub folder: String,
     /// By file name.
     files: BTreeMap<String, Arc<Manifest>>,
+    /// The same as the installer has written them.
+    installed: Arc<BTreeMap<String, Arc<Manifest>>>,
     /// The other files that the last check of the control plane has read; a check is too slow for every write.
     checked: Option<Arc<Contents>>,
 }
@@ -40,7 +42,13 @@ impl Manifests {
             let pod = pod_of(&text).ok();
             Some((name.to_owned(), Arc::new((text, pod))))
         });
-        Manifests { folder: MANIFESTS.to_owned(), files: files.collect(), checked: None }
+        let files: BTreeMap<_, _> = files.collect();
+        Manifests { folder: MANIFESTS.to_owned(), installed: Arc::new(files.clone()), files, checked: None }
+    }
+
+    /// The installer's pod for a component of the control plane.
+    pub fn as_installed(&self, name: &str) -> Option<&Value> {
+        self.installed.get(&format!("{name}.yaml"))?.1.as_ref()
     }
 
     /// The pod that runs a component of the control plane.
@@ -51,7 +59,7 @@ impl Manifests {
 }
 
 /// The pod in a file, or why the kubelet refuses it.
-pub(super) fn pod_of(text: &[u8]) -> Result<Value, String> {
+fn pod_of(text: &[u8]) -> Result<Value, String> {
     let unreadable = |why: String| format!("couldn't parse as pod({why}), please check config file");
     let documents = kubectl::yaml_documents(&String::from_utf8_lossy(text)).map_err(unreadable)?;
     let pod = documents.into_iter().next().ok_or_else(|| unreadable("Object 'Kind' is missing".to_owned()))?;
@@ -82,7 +90,7 @@ impl Session {
     /// Passes the manifests that have changed to the node's kubelet.
     pub(super) fn read_manifests(&mut self, node: u32) {
         let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine(node)) else { return };
-        let Manifests { folder, files: known, checked } = machine.manifests.clone();
+        let Manifests { folder, files: known, checked, .. } = machine.manifests.clone();
         let is_manifest =
             |name: &str| !name.starts_with('.') && [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end));
         let mut now = BTreeMap::new();
