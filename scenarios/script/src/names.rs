@@ -148,11 +148,15 @@ impl Names {
         if self.imports {
             return Vec::new();
         }
-        // Too many short names are close to `end`, such as the `__end` of a page.
+        // Too many short names are close to `end`.
         let host: Vec<&str> = self.vocabulary.host().filter(|name| *name != "end").collect();
         let suspicious = self.calls.iter().filter(|(name, _)| {
             let known = self.is_function(name) || self.keys.contains(name) || self.variables.contains(name);
-            !known && (closest(name, host.iter().copied()).is_some() || KUBECTL_VERBS.contains(&name.as_str()))
+            // Each command of a page is a call of this form.
+            let is_internal = name.starts_with("__");
+            !known
+                && !is_internal
+                && (closest(name, host.iter().copied()).is_some() || KUBECTL_VERBS.contains(&name.as_str()))
         });
         suspicious
             .map(|(name, position)| Report::at(unknown_function(name, self), Place::new(file, *position), sources))

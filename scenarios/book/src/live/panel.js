@@ -146,7 +146,11 @@ export class Panel {
 
   /** @param {State} state */
   async #show(state) {
-    if (state.restarts !== this.#state?.restarts) this.#picture.restart();
+    if (state.restarts !== this.#state?.restarts) {
+      this.#picture.clear();
+      // Loading it would slow down the command that the reader waits for.
+      this.#last.then(() => this.#picture.start());
+    }
     this.#state = state;
     this.#screen.write(state.lines);
     const seconds = Math.floor(state.now / 1000);

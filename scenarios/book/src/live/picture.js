@@ -23,9 +23,12 @@ export class Picture {
   }
 
   /** The cluster has another past now. */
-  restart() {
-    this.#frame?.remove();
-    this.#frame = undefined;
+  clear() {
+    delete this.#place.dataset.isReady;
+    this.#show();
+  }
+
+  start() {
     this.#place.dataset.isReady = "true";
     this.#show();
   }

@@ -21,6 +21,9 @@ const LONGEST_LABEL: usize = 40;
 /// and nodes that the run's output doesn't name. Rows are paired by their names without generated parts and then by
 /// their state; if several fit, in their order.
 pub fn renamed(shown: &str, printed: &str) -> Vec<(String, String)> {
+    if shown.trim_end() == printed.trim_end() {
+        return Vec::new();
+    }
     let (shown, others) = (entries(shown), entries(printed));
     let mut names = Names { existing: words(printed).collect(), ..Names::default() };
     for (entry, other) in pairs(&shown, &others) {

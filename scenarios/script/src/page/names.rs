@@ -24,7 +24,8 @@ const OF_EXISTING: [&str; 11] =
 /// them.
 fn without_highlights(text: &str) -> String {
     static MARKED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"`([\w][\w.:/@-]*)`").ok());
-    let Some(marked) = &*MARKED else { return text.to_owned() };
+    // A pattern takes long to compile, and most commands need none.
+    let Some(marked) = text.contains('`').then(|| MARKED.as_ref()).flatten() else { return text.to_owned() };
     let word = |found: &regex::Captures<'_>| match is_program(&found[1]) {
         true => found[0].to_owned(),
         false => found[1].to_owned(),
@@ -171,7 +172,9 @@ impl Following {
 /// The text with a node's address instead of one that the cluster does not have, where the port is open on nodes.
 fn with_known_addresses(text: &str, session: &Session) -> String {
     static PLACE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\b(\d+\.\d+\.\d+\.\d+):(\d+)\b").ok());
-    let Some(place) = PLACE.as_ref().filter(|place| place.is_match(text)) else { return text.to_owned() };
+    let may_have = text.contains(':') && text.matches('.').count() >= 3;
+    let place = may_have.then(|| PLACE.as_ref()).flatten().filter(|place| place.is_match(text));
+    let Some(place) = place else { return text.to_owned() };
     let services: Vec<_> = session.world().objects(Kind::Service).iter().map(|it| json::to_json(it)).collect();
     let is_node_port = |port: u64| {
         services.iter().any(|it| it["spec"]["ports"].as_array().into_iter().flatten().any(|it| it["nodePort"] == port))
