@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use clap::builder::Resettable;
 use clap::{Args, Command, CommandFactory};
 use clap_complete::Shell;
 
@@ -27,9 +28,11 @@ static PROGRAM: LazyLock<Command> = LazyLock::new(Cli::command);
 
 /// A copy without the hidden arguments, which are older spellings: clap would offer them.
 fn shown(command: &'static Command) -> Command {
+    let arguments = command.get_arguments().filter(|argument| !argument.is_hide_set());
     Command::new(command.get_name())
         .about(about(command))
-        .args(command.get_arguments().filter(|argument| !argument.is_hide_set()).cloned())
+        // Such a rule may name a hidden argument.
+        .args(arguments.map(|argument| argument.clone().required_unless_present(Resettable::Reset)))
         .subcommands(command.get_subcommands().map(shown))
 }
 
