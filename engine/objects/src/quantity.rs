@@ -292,10 +292,9 @@ impl<'a> Parts<'a> {
         if let Some(after_point) = rest.strip_prefix('.') {
             (fraction, rest) = take_while(after_point, |c| c.is_ascii_digit());
         }
-        let (letters, mut tail) = take_while(rest, |c| "eEinumkKMGTP".contains(c));
+        let (_, mut tail) = take_while(rest, |c| "eEinumkKMGTP".contains(c));
         tail = tail.strip_prefix(['-', '+']).unwrap_or(tail);
         let (_, garbage) = take_while(tail, |c| c.is_ascii_digit());
-        debug_assert!(letters.len() <= rest.len());
         if !garbage.is_empty() {
             return Err(QuantityError::FormatWrong);
         }

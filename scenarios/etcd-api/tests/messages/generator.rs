@@ -1,28 +1,18 @@
-//! The generated messages of etcd's API are those of `messages.proto`.
+//! Generates the messages from their definition.
 
 use std::path::Path;
 
 use protox::prost_reflect::prost_types::{DescriptorProto, FieldDescriptorProto, field_descriptor_proto::Type};
 use tonic_prost_build::{Builder, configure};
 
-/// Writes the file again if it is not, and fails: the new one is to be committed.
-#[test]
-#[expect(clippy::disallowed_methods, reason = "the sources are what is tested")]
-fn messages_are_generated_from_their_definition() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let definition = protox::compile([folder.join("messages.proto")], [&folder]).unwrap();
+/// Writes `messages.rs` beside the `messages.proto` in the folder.
+pub fn generate(folder: &Path) {
+    let definition = protox::compile([folder.join("messages.proto")], [folder]).unwrap();
     let made = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let plain = configure().build_client(false).build_server(false).out_dir(made);
     let requests = definition.file[0].message_type.iter().filter(|message| is_of_a_request(message.name()));
     requests.fold(plain, shown_in_recordings).compile_fds(definition.clone()).unwrap();
-
-    let new = std::fs::read_to_string(made.join("etcdserverpb.rs")).unwrap();
-    let file = folder.join("messages.rs");
-    if std::fs::read_to_string(&file).is_ok_and(|old| old == new) {
-        return;
-    }
-    std::fs::write(&file, new).unwrap();
-    panic!("{} was not generated from messages.proto; it is now", file.display());
+    std::fs::copy(made.join("etcdserverpb.rs"), folder.join("messages.rs")).unwrap();
 }
 
 fn is_of_a_request(name: &str) -> bool {
