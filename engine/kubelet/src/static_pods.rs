@@ -179,8 +179,9 @@ impl Kubelet {
         let wanted: Vec<Arc<Object>> = self.static_pods.files.values().cloned().collect();
         let uids: Vec<Uid> = wanted.iter().map(|pod| pod.meta().uid).collect();
         let static_pods = self.pods.iter().filter(|(_, worker)| is_static(pod_of(&worker.object)));
-        let gone: Vec<(Uid, Stage)> =
-            static_pods.filter(|(uid, _)| !uids.contains(uid)).map(|(uid, worker)| (*uid, worker.stage)).collect();
+        // A pod whose manifest returns while it terminates ends first, and starts anew; Kubernetes: restartRequested.
+        let gone = static_pods.filter(|(uid, worker)| worker.manifest_removed || !uids.contains(uid));
+        let gone: Vec<(Uid, Stage)> = gone.map(|(uid, worker)| (*uid, worker.stage)).collect();
         for (uid, stage) in gone {
             if stage >= Stage::Terminated || stage == Stage::Seen {
                 self.with_worker(uid, setup, out, PodWorker::gone);
@@ -358,6 +359,7 @@ impl Kubelet {
 impl PodWorker {
     /// The manifest of a static pod was deleted.
     fn end_static(&mut self, ctx: &mut super::Context<'_, '_>) {
+        self.manifest_removed = true;
         if self.stage < Stage::Terminating {
             self.stop_all(self.grace_of_spec().max(0) as u64, ctx);
         }

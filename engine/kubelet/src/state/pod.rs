@@ -32,6 +32,8 @@ pub(crate) struct PodWorker {
     pub(crate) rejection: Option<Box<Rejection>>,
     /// Whether a new kubelet found it on the node, and waits for its object from the API server.
     pub(crate) found: bool,
+    /// Whether it is a static pod whose manifest has left the directory, even if that is back.
+    pub(crate) manifest_removed: bool,
     /// Its state as the traffic generator knows it.
     pub(crate) reported: ReportedServer,
     pub(crate) mounts_failed: u32,
@@ -94,6 +96,7 @@ impl PodWorker {
             reports: 0,
             rejection: None,
             found: false,
+            manifest_removed: false,
             reported: Default::default(),
             mounts_failed: 0,
             mounted: 0,

@@ -98,6 +98,18 @@ fn command_flags_and_paths_of_a_manifest_count() {
 }
 
 #[test]
+fn a_pod_starts_again_if_its_manifest_returns_while_it_terminates() {
+    let state = "sleep 40; kubectl get pod -n kube-system kube-scheduler-controlplane";
+    expect(&[
+        (&format!("cd {MANIFESTS}; mv kube-scheduler.yaml /tmp; sleep 0.01; mv /tmp/kube-scheduler.yaml ."), ""),
+        (state, "1/1     Running"),
+        ("mv kube-scheduler.yaml renamed.yaml", ""),
+        (state, "1/1     Running"),
+        ("kubectl run web --image=nginx:1.27; sleep 10; kubectl get pod web", "Running"),
+    ]);
+}
+
+#[test]
 fn the_api_server_needs_the_port_of_etcd_and_its_clients_need_its_own() {
     let change = |edit: &str| format!("sed '{edit}' /tmp/a > {MANIFESTS}/kube-apiserver.yaml; sleep 30");
     expect(&[
