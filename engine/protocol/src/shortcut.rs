@@ -79,6 +79,8 @@ pub enum Shortcut {
     UnknownFlag,
     /// etcd on a node has got older data, and all components were restarted.
     RestoreRestarts,
+    /// Two files on a node describe one static pod differently.
+    DuplicateManifest,
 }
 
 /// A shortcut that a run has taken.

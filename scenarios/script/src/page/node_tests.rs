@@ -110,6 +110,31 @@ fn a_pod_starts_again_if_its_manifest_returns_while_it_terminates() {
 }
 
 #[test]
+fn of_two_manifests_for_one_pod_the_last_by_name_counts() {
+    let schedule =
+        |pod: &str| format!("sleep 40; kubectl run {pod} --image=nginx:1.27; sleep 10; kubectl get pod {pod}");
+    expect(&[
+        (&format!("cd {MANIFESTS}; sed -i.bak s/--leader-elect/--leader-elec/ kube-scheduler.yaml"), ""),
+        (&schedule("backup-is-last"), "Running"),
+        ("mv kube-scheduler.yaml.bak kube-scheduler-old.yaml", ""),
+        (&schedule("backup-is-first"), "Pending"),
+        ("kubectl logs -n kube-system kube-scheduler-controlplane", "unknown flag: --leader-elec"),
+        ("mv kube-scheduler.yaml .hidden.yaml", ""),
+        (&schedule("backup-is-alone"), "Running"),
+        ("echo notes > README; journalctl -u kubelet", "README: couldn't parse as pod"),
+    ]);
+}
+
+#[test]
+fn a_backup_of_a_manifest_is_an_assumption_once_they_differ() {
+    let is_reported = |edit: &str| {
+        let run = page(&format!("```sh\nsed -i.bak '{edit}' {MANIFESTS}/kube-scheduler.yaml\nsleep 5\n```\n"));
+        run.transcript.text().contains("describes the same static pod as kube-scheduler.yaml.bak")
+    };
+    assert!(is_reported("s/--leader-elect/--leader-elec/") && !is_reported(""));
+}
+
+#[test]
 fn the_api_server_needs_the_port_of_etcd_and_its_clients_need_its_own() {
     let change = |edit: &str| format!("sed '{edit}' /tmp/a > {MANIFESTS}/kube-apiserver.yaml; sleep 30");
     expect(&[

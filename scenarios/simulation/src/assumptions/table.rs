@@ -18,7 +18,7 @@ pub(super) fn row(shortcut: Shortcut) -> &'static Row {
 }
 
 /// In the order of [`Shortcut`].
-pub(super) const ROWS: [Row; Shortcut::RestoreRestarts as usize + 1] = [
+pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
     Row {
         shortcut: Shortcut::UnknownImage,
         id: "unknown-image",
@@ -389,6 +389,17 @@ pub(super) const ROWS: [Row; Shortcut::RestoreRestarts as usize + 1] = [
         what: "{object} has gone back to a lower revision, which the caches of running components do not notice",
         assumed: "all components are assumed to be restarted",
         setting: Some("`--bump-revision 1000000000 --mark-compacted` of `etcdutl snapshot restore`"),
+    },
+    Row {
+        shortcut: Shortcut::DuplicateManifest,
+        id: "duplicate-manifest",
+        manual: (
+            "two [manifests](../guides/nodes.md#the-control-plane) describe one static pod differently",
+            "the last by name counts at once; a real kubelet follows an edit of the other for up to 20 s",
+        ),
+        what: "{object} describes the same static pod as {detail}",
+        assumed: "the last by name is assumed to count at once",
+        setting: None,
     },
 ];
 

@@ -1,7 +1,7 @@
 //! The folder of static pods: what commands write there, the node's kubelet runs.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir). Left out: files without one of the usual
-//! endings, which a real kubelet reads too.
+//! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir). Left out: of two files for one pod, the one
+//! that was just written counts until the next listing of the folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use serde_json::Value;
 use wavetank_engine::container::files::Content;
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::kubelet::read_static_pod;
+use wavetank_engine::shortcut::Shortcut;
 
 use super::installed::MANIFESTS;
 use crate::session::Session;
@@ -19,10 +20,11 @@ use crate::session::faults::DOWN;
 pub(super) struct Manifests {
     /// The kubelet's `staticPodPath`; empty if it has none.
     pub folder: String,
-    /// By file name.
-    files: BTreeMap<String, Arc<Manifest>>,
-    /// The same as the installer has written them.
-    installed: Arc<BTreeMap<String, Arc<Manifest>>>,
+    files: ByName,
+    /// Those whose pods run: of several files for one pod, the last.
+    in_effect: ByName,
+    /// The files as the installer has written them.
+    installed: Arc<ByName>,
     /// The other files that the last check of the control plane has read; a check is too slow for every write.
     checked: Option<Arc<Contents>>,
 }
@@ -33,6 +35,9 @@ type Contents = BTreeMap<String, Option<Content>>;
 /// The content of a file, and its pod if that is valid.
 type Manifest = (Vec<u8>, Option<Value>);
 
+/// By file name.
+type ByName = BTreeMap<String, Arc<Manifest>>;
+
 impl Manifests {
     pub fn installed(files: &BTreeMap<String, Content>) -> Self {
         let own =
@@ -42,8 +47,9 @@ impl Manifests {
             let pod = pod_of(&text).ok();
             Some((name.to_owned(), Arc::new((text, pod))))
         });
-        let files: BTreeMap<_, _> = files.collect();
-        Manifests { folder: MANIFESTS.to_owned(), installed: Arc::new(files.clone()), files, checked: None }
+        let files: ByName = files.collect();
+        let (in_effect, installed) = (files.clone(), Arc::new(files.clone()));
+        Manifests { folder: MANIFESTS.to_owned(), files, in_effect, installed, checked: None }
     }
 
     /// The installer's pod for a component of the control plane.
@@ -53,7 +59,7 @@ impl Manifests {
 
     /// The pod that runs a component of the control plane.
     pub fn of_component(&self, name: &str) -> Option<&Value> {
-        let mut pods = self.files.values().filter_map(|file| file.1.as_ref());
+        let mut pods = self.in_effect.values().filter_map(|file| file.1.as_ref());
         pods.find(|pod| pod["metadata"]["labels"]["component"] == name)
     }
 }
@@ -87,14 +93,27 @@ impl Session {
         there.filter_map(|name| Some(setup.process_of(node, name)?.name(setup).to_string())).collect()
     }
 
+    /// The file that counts for each pod. Reports those that a later file with other content overrides.
+    fn choose_manifests(&mut self, node: u32, files: &ByName) -> ByName {
+        let mut chosen = BTreeMap::new();
+        for (name, file) in files.iter().rev() {
+            let Some(pod) = &file.1 else { continue };
+            let key = (pod["metadata"]["namespace"].as_str().unwrap_or("default"), pod["metadata"]["name"].as_str());
+            let (last_name, last) = *chosen.entry(key).or_insert((name, file));
+            if last.1 != file.1 {
+                let overridden = Shortcut::DuplicateManifest.taken(format!("{name} on {}", self.node_name(node)));
+                self.world.report_shortcut(overridden.detail(last_name));
+            }
+        }
+        chosen.into_values().map(|(name, file)| (name.clone(), file.clone())).collect()
+    }
+
     /// Passes the manifests that have changed to the node's kubelet.
     pub(super) fn read_manifests(&mut self, node: u32) {
         let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine(node)) else { return };
-        let Manifests { folder, files: known, checked, .. } = machine.manifests.clone();
-        let is_manifest =
-            |name: &str| !name.starts_with('.') && [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end));
+        let Manifests { folder, files: known, in_effect: before, checked, .. } = machine.manifests.clone();
         let mut now = BTreeMap::new();
-        for name in files.list(&folder).unwrap_or_default().iter().filter(|name| is_manifest(name)) {
+        for name in files.list(&folder).unwrap_or_default().iter().filter(|name| !name.starts_with('.')) {
             let path = format!("{folder}/{name}");
             let Ok(text) = files.read(&path) else { continue };
             let file = known.get(&**name).filter(|file| file.0 == text).cloned().unwrap_or_else(|| {
@@ -110,9 +129,9 @@ impl Session {
         if now == known && checked.is_some_and(is_same) {
             return;
         }
-        let had = self.described_components(node);
+        let (had, chosen) = (self.described_components(node), self.choose_manifests(node, &now));
         if let Some(machine) = self.node_machine_mut(node) {
-            machine.manifests.files.clone_from(&now);
+            (machine.manifests.files, machine.manifests.in_effect) = (now, chosen.clone());
         }
         // Charts find an outage by its fault.
         let has = self.described_components(node);
@@ -124,10 +143,10 @@ impl Session {
         if let Some(machine) = self.node_machine_mut(node) {
             machine.manifests.checked = Some(Arc::new(read.collect()));
         }
-        for name in known.keys().filter(|name| !now.contains_key(*name)) {
+        for name in before.keys().filter(|name| !chosen.contains_key(*name)) {
             self.world.set_static_pod(node, &name.as_str().into(), None);
         }
-        for (name, file) in now.iter().filter(|(name, file)| known.get(*name).is_none_or(|it| !Arc::ptr_eq(it, file))) {
+        for (name, file) in chosen.iter().filter(|(name, file)| before.get(*name) != Some(*file)) {
             let pod = file.1.as_ref().and_then(|pod| read_static_pod(pod).ok());
             self.world.set_static_pod(node, &name.as_str().into(), pod.as_ref());
         }
