@@ -47,6 +47,17 @@ fn a_kubelet_reads_its_files_at_its_start_and_its_unit_after_a_reload() {
 }
 
 #[test]
+fn a_kubelet_names_a_missing_authority_and_a_flag_of_older_versions() {
+    let restart = "systemctl restart kubelet; journalctl -u kubelet";
+    expect(&[
+        ("sed -i s/ca.crt/other.crt/ /var/lib/kubelet/config.yaml", ""),
+        (restart, "failed to run Kubelet: open /etc/kubernetes/pki/other.crt: no such file"),
+        ("echo KUBELET_EXTRA_ARGS=--pod-infra-container-image=pause > /etc/default/kubelet", ""),
+        (restart, "unknown flag: --pod-infra-container-image"),
+    ]);
+}
+
+#[test]
 fn a_setting_that_does_not_count_is_an_assumption() {
     let run = page(&format!(
         "```sh\nsed -i s/leader-elect=true/leader-elect=false/ {MANIFESTS}/kube-scheduler.yaml\nsleep 5\n\

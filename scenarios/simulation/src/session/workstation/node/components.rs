@@ -126,7 +126,7 @@ fn without_etcd(server: &str, error: &str) -> StartProblem {
     let attempt = format!("grpc: addrConn.createTransport failed to connect to {{Addr: {server:?}}}");
     let lines = [
         format!("E logging.go:55] [core] {attempt}. Err: connection error: desc = \"transport: {error}\""),
-        "E instance.go:232] Error creating leases: error creating storage factory: context deadline exceeded"
+        "E instance.go:233] Error creating leases: error creating storage factory: context deadline exceeded"
             .to_owned(),
     ];
     problem(StartEffect::Exits(255), lines)
@@ -182,7 +182,7 @@ impl Checking<'_> {
             Some(before) if is_kubeconfig => match check(before) {
                 Ok(is_same) => is_same,
                 Err(wrong @ kubeconfig::Wrong::Server(_)) => {
-                    let line = format!("E reflector.go:205] \"Failed to watch\" err={:?}", wrong.to_string());
+                    let line = format!("E reflector.go:227] \"Failed to watch\" err={:?}", wrong.to_string());
                     return Err(problem(StartEffect::Unconnected, [line]));
                 }
                 Err(wrong) => return Err(failure(component.name, &wrong.to_string())),

@@ -1,7 +1,6 @@
 //! What the kubelet reads when systemd starts it: its command line, its configuration and its kubeconfig.
 //!
-//! The messages about flags and the configuration file are those of Kubernetes v1.34.3; the others follow
-//! cmd/kubelet/app/server.go loosely.
+//! Models: kubernetes v1.36.2 cmd/kubelet/app/{server,auth}.go.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,9 +45,7 @@ pub(super) enum Failure {
     Operand(String),
     #[error("failed to load kubelet config file, path: {0}, error: failed to load Kubelet config file {0}, error {1}")]
     Config(String, String),
-    #[error(
-        "failed to construct kubelet dependencies: unable to load client CA file {0}: open {0}: no such file or directory"
-    )]
+    #[error("failed to run Kubelet: open {0}: no such file or directory")]
     Authority(String),
     #[error("failed to run Kubelet: {0}")]
     Kubeconfig(String),
@@ -118,10 +115,10 @@ impl Starting<'_> {
             let why = "json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32";
             Failure::Config(flags.get("config").cloned().unwrap_or_default(), format!("failed to decode: {why}"))
         })?;
+        let unconnected = self.connection(&flags)?;
         if let Some(path) = authority.filter(|path| !path.is_empty() && !self.files.exists(path)) {
             return Err(Failure::Authority(path));
         }
-        let unconnected = self.connection(&flags)?;
         let endpoint = endpoint.unwrap_or_else(|| format!("unix://{}", SOCKETS[0]));
         let socket = endpoint.trim_start_matches("unix://").to_owned();
         if !self.runtime_runs || !SOCKETS.contains(&socket.as_str()) {

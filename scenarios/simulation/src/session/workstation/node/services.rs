@@ -183,7 +183,7 @@ impl Session {
             return self.log_kubelet(
                 node,
                 'E',
-                "kubelet.go:3112",
+                "kubelet.go:3262",
                 &format!("\"Container runtime sanity check failed\" err={error:?}"),
             );
         }
@@ -252,12 +252,12 @@ impl Session {
         self.world.supervise(process, setup.supervised);
         self.world.mended(|part| matches!(part, Fault::Down { process: down, .. } if *down == process));
         if !manifests.is_empty() {
-            self.log_kubelet(node, 'I', "kubelet.go:387", &format!("\"Adding static pod path\" path={manifests:?}"));
+            self.log_kubelet(node, 'I', "kubelet.go:397", &format!("\"Adding static pod path\" path={manifests:?}"));
         }
-        self.log_kubelet(node, 'I', "server.go:1262", "\"Started kubelet\"");
+        self.log_kubelet(node, 'I', "server.go:1291", "\"Started kubelet\"");
         if let Some(why) = unconnected {
             let text = format!("\"Unable to register node with API server\" err={why:?}");
-            self.log_kubelet(node, 'E', "kubelet_node_status.go:107", &text);
+            self.log_kubelet(node, 'E', "kubelet_node_status.go:111", &text);
         }
     }
 
