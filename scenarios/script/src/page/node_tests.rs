@@ -109,6 +109,16 @@ fn command_flags_and_paths_of_a_manifest_count() {
 }
 
 #[test]
+fn a_flag_that_sed_adds_keeps_its_indentation() {
+    let add = r"sed -i '/- kube-scheduler$/a\    - --tls-curve-preferences=23'";
+    expect(&[
+        (&format!("{add} {MANIFESTS}/kube-scheduler.yaml; sleep 30"), ""),
+        ("kubectl get pod -n kube-system kube-scheduler-controlplane", "1/1     Running"),
+        ("kubectl get pod -n kube-system kube-scheduler-controlplane -o yaml", "- --tls-curve-preferences=23"),
+    ]);
+}
+
+#[test]
 fn a_pod_starts_again_if_its_manifest_returns_while_it_terminates() {
     let state = "sleep 40; kubectl get pod -n kube-system kube-scheduler-controlplane";
     expect(&[

@@ -306,12 +306,11 @@ impl<'a> Reader<'a> {
         self.text[start..self.at].to_owned()
     }
 
-    /// `a\` with the text on the next line, or `a text`.
+    /// `a\` with the text on the next line, or `a text`. Blanks after the backslash belong to the text.
     fn text_argument(&mut self) -> Result<String, String> {
         self.blanks();
         if self.peek() == Some('\\') {
             self.next();
-            self.blanks();
             if self.peek() == Some('\n') {
                 self.next();
             }
