@@ -15,7 +15,7 @@ output=${CARGO_TARGET_DIR:-target}
 
 cargo build --release --locked --package wavetank --target-dir "$output"
 program=$output/release/wavetank
-browser=$(scenarios/browser/build.sh)
+browser=$(scenarios/web/browser/build.sh)
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

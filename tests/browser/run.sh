@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Uses the pages of a run, of a running cluster, of a book and of a live site in a headless Chromium. With --install,
-# Debian's chromium is installed if there is none. BROWSER_FILES may name a folder that scenarios/browser/build.sh has made.
+# Debian's chromium is installed if there is none. BROWSER_FILES may name a folder that scenarios/web/browser/build.sh has made.
 # With --build the programs are only built; WAVETANK may then name the program, and nothing is built again.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -19,7 +19,7 @@ fi
 built=$(dirname "${WAVETANK:-${CARGO_TARGET_DIR:-target}/debug/wavetank}")
 for page in run_page live_page book_page live_site; do
   code=0
-  files=$([ "$page" != live_site ] || { [ -n "${BROWSER_FILES:-}" ] && echo "$BROWSER_FILES"; } || scenarios/browser/build.sh)
+  files=$([ "$page" != live_site ] || { [ -n "${BROWSER_FILES:-}" ] && echo "$BROWSER_FILES"; } || scenarios/web/browser/build.sh)
   "$built/examples/$page" ${files:+"$files"} || code=$?
   if [ "$code" = 77 ]; then
     echo "NOT RUN: tests/browser/run.sh needs Chromium; --install installs Debian's" >&2

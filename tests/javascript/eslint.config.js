@@ -15,5 +15,5 @@ export default [
     languageOptions: { sourceType: "script", globals: globals.browser },
     rules: { eqeqeq: "error", "no-var": "error", "prefer-const": "error" },
   },
-  { files: ["scenarios/book/src/live/*.js"], languageOptions: { sourceType: "module" } },
+  { files: ["scenarios/web/book/src/live/*.js"], languageOptions: { sourceType: "module" } },
 ];

@@ -58,6 +58,6 @@ fn an_exercise_passes_only_if_its_solution_makes_the_difference_for_each_value()
 fn a_live_site_without_the_files_for_browsers_says_how_to_get_them() {
     let folder = Folder::with_lab("live");
     let refused = folder.run("book lab.rhai --live --browser-files none");
-    assert!(refused.code == Some(2) && refused.stderr.contains("scenarios/browser/build.sh"), "{}", refused.stderr);
+    assert!(refused.code == Some(2) && refused.stderr.contains("scenarios/web/browser/build.sh"), "{}", refused.stderr);
     assert_eq!(folder.files(), ["lab.rhai"]);
 }

@@ -1,5 +1,5 @@
 //! Does the lab's pages and all exercises of a live site in a headless browser, by keyboard, as a laptop and as a
-//! phone. `tests/browser/run.sh` runs it. Arguments: the folder that `scenarios/browser/build.sh` prints, and
+//! phone. `tests/browser/run.sh` runs it. Arguments: the folder that `scenarios/web/browser/build.sh` prints, and
 //! optionally one for screenshots.
 
 mod reader;

@@ -47,23 +47,26 @@ pub fn sed() -> Vec<String> {
 }
 
 pub fn jsonpath() -> Vec<String> {
-    literals(&["scenarios/api/src/jsonpath.rs", RECORDED], r#"(?:text\("|printed\("|jsonpath=)(\{(?:[^"\\]|\\.)*)""#)
+    literals(
+        &["scenarios/clients/api/src/jsonpath.rs", RECORDED],
+        r#"(?:text\("|printed\("|jsonpath=)(\{(?:[^"\\]|\\.)*)""#,
+    )
 }
 
 pub fn template() -> Vec<String> {
-    let places = ["scenarios/kubectl/src/go_template/mod.rs", RECORDED];
+    let places = ["scenarios/clients/kubectl/src/go_template/mod.rs", RECORDED];
     literals(&places, r#"(?:text\("|printed\("|template=|")(\{\{(?:[^"\\]|\\.)*)""#)
 }
 
 pub fn page() -> Vec<String> {
     let mut pages = found(&["scripts/lab", "docs/guides/pages.md"], r"((?:.*\n){2}```[a-z]+\n[^`]*```\n(?:.*\n){3})");
-    pages.extend(literals(&["scenarios/page/src"], r#""((?:[^"\\\n]|\\.)*```(?:[^"\\\n]|\\.)*)""#));
+    pages.extend(literals(&["scenarios/run/page/src"], r#""((?:[^"\\\n]|\\.)*```(?:[^"\\\n]|\\.)*)""#));
     pages
 }
 
 pub fn yaml() -> Vec<String> {
     let mut documents = found(&["docs/guides", "scripts/lab"], r"```yaml\n([^`]*)```");
-    documents.extend(literals(&["scenarios/api/src/yaml.rs"], r#""((?:[^"\\\n]|\\.)*: (?:[^"\\\n]|\\.)*)""#));
+    documents.extend(literals(&["scenarios/clients/api/src/yaml.rs"], r#""((?:[^"\\\n]|\\.)*: (?:[^"\\\n]|\\.)*)""#));
     documents
 }
 

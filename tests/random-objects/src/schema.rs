@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// All schemas by their full name.
 static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
-    let packed = &include_bytes!("../../../scenarios/api/data/openapi-v3.json.gz")[..];
+    let packed = &include_bytes!("../../../scenarios/clients/api/data/openapi-v3.json.gz")[..];
     let file: Value = serde_json::from_reader(flate2::read::GzDecoder::new(packed)).expect("JSON");
     let documents = file["documents"].as_object().into_iter().flatten();
     documents.filter_map(|(_, schemas)| schemas.as_object().cloned()).flatten().collect()

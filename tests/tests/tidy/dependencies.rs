@@ -22,12 +22,12 @@ const APART: &[(&str, &[&str])] = &[
     ("engine/protocol", &["container", "trace-file"]),
     ("engine/scheduler", &["container"]),
     ("reports", &["container", "wavetank-engine"]),
-    ("scenarios/import", &["kubectl"]),
-    ("scenarios/script", SOCKETS_AND_THREADS),
-    ("scenarios/server", &["kubectl"]),
-    ("scenarios/simulation", SOCKETS_AND_THREADS),
-    ("scenarios/simulation", &["rhai"]),
-    ("scenarios/swarm", &["rhai"]),
+    ("scenarios/run/import", &["kubectl"]),
+    ("scenarios/run/script", SOCKETS_AND_THREADS),
+    ("scenarios/serve/https", &["kubectl"]),
+    ("scenarios/run/simulation", SOCKETS_AND_THREADS),
+    ("scenarios/run/simulation", &["rhai"]),
+    ("scenarios/analysis/swarm", &["rhai"]),
 ];
 
 #[test]
@@ -53,7 +53,10 @@ fn every_dependency_is_used() {
 
 #[test]
 fn layers_stay_apart() {
-    assert!(all_below("scenarios/sweep").is_superset(&["rhai", "container"].into()), "the search finds nothing");
+    assert!(
+        all_below("scenarios/analysis/sweep").is_superset(&["rhai", "container"].into()),
+        "the search finds nothing"
+    );
     let mut found = Vec::new();
     for (package, banned) in APART {
         let below = all_below(package);

@@ -3,7 +3,7 @@
 use super::{assert_none, contains_word, sources};
 
 /// Files that a program writes.
-const GENERATED: &[&str] = &["scenarios/etcd-api/src/messages.rs"];
+const GENERATED: &[&str] = &["scenarios/clients/etcd-api/src/messages.rs"];
 
 /// Words that hide what a component does, with plainer ones. Quoted words and code in backticks are exempt.
 const BANNED: &[(&str, &str)] = &[

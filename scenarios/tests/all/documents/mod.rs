@@ -29,7 +29,7 @@ fn pages() -> Vec<PathBuf> {
             let name = entry.file_name().to_string_lossy().into_owned();
             let path = folder.join(&name);
             // Parts of the script reference link to each other; the page that they make is checked.
-            let is_part = path == Path::new("scenarios/script/src/reference");
+            let is_part = path == Path::new("scenarios/run/script/src/reference");
             if is_part || name.starts_with('.') || ["out", "target", "tests"].contains(&name.as_str()) {
                 continue;
             } else if entry.path().is_dir() {

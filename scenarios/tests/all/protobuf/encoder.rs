@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use wavetank_engine::objects::calendar;
 
 static MESSAGES: LazyLock<Value> = LazyLock::new(|| {
-    let packed = &include_bytes!("../../../api/data/protobuf.json.gz")[..];
+    let packed = &include_bytes!("../../../clients/api/data/protobuf.json.gz")[..];
     serde_json::from_reader(flate2::read::GzDecoder::new(packed)).unwrap()
 });
 

@@ -7,7 +7,7 @@ use wavetank_reports::player;
 
 /// The folder of these files in a site.
 pub const FOLDER: &str = "live-cluster";
-/// The files that `scenarios/browser/build.sh` makes.
+/// The files that `scenarios/web/browser/build.sh` makes.
 pub const BUILT: [&str; 8] = [
     "wavetank.wasm.zst",
     "wavetank.js",

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::testing::fake_server::TestFiles;
 use super::{Answer, ApiCall, ApiVerb, Call, Process, Progress, run};
 
-const CASES: &str = include_str!("../../../tests/conformance/kubectl/errors.jsonl");
+const CASES: &str = include_str!("../../../../tests/conformance/kubectl/errors.jsonl");
 
 #[test]
 fn mistakes_are_answered_as_the_real_kubectl_answers_them() {
@@ -159,7 +159,7 @@ fn escaped(text: &str) -> String {
         .collect()
 }
 
-const OUTPUTS: &str = include_str!("../../../tests/conformance/kubectl/output.jsonl");
+const OUTPUTS: &str = include_str!("../../../../tests/conformance/kubectl/output.jsonl");
 
 fn output(id: &str) -> String {
     let cases = OUTPUTS.lines().map(|line| serde_json::from_str::<Value>(line).expect("a case"));

@@ -409,7 +409,7 @@ fn sample(fields: &Fields, path: &str) -> Value {
 }
 
 fn engine() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../engine")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../engine")
 }
 
 /// A file without its comments and tests.

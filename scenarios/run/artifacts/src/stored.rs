@@ -269,7 +269,7 @@ mod tests {
     use super::*;
 
     fn trace_of_script(name: &str) -> Vec<u8> {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts").join(name);
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../scripts").join(name);
         let script = Script::read(&path).unwrap();
         let run = script::run(&script, &Options::default(), Box::new(Unwatched));
         let session = run.session.unwrap();
@@ -327,8 +327,9 @@ mod tests {
 
     #[test]
     fn a_trace_of_the_first_version_can_be_drawn() {
-        let text =
-            fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/snapshots/version-1/04-scheduler.trace"));
+        let text = fs::read(
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/snapshots/version-1/04-scheduler.trace"),
+        );
         let text = String::from_utf8(text.unwrap()).unwrap();
         let first = text.find("{\"wavetank_trace\"").unwrap();
         let folder = Folder::with("first", &text.as_bytes()[first..]);

@@ -131,7 +131,7 @@ mod tests {
     fn a_crash_has_its_message_source_and_moment() {
         assert_eq!(contain(|| 7), Ok(7));
         let (crash, line) = (contain(|| panic!("{} apples", 3)).unwrap_err(), line!());
-        let expected = format!("3 apples (scenarios/crash/src/lib.rs:{line}), with seed 4 at virtual time 1m30s");
+        let expected = format!("3 apples (scenarios/run/panics/src/lib.rs:{line}), with seed 4 at virtual time 1m30s");
         let text = crash.at(4, 90_000_000_000).to_string();
         assert_eq!(text, format!("internal error in wavetank: {expected}"));
         assert!(is_reported_in(&format!("cannot write a.svg: {text}")) && !is_reported_in("disk full"));

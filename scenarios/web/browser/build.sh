@@ -4,7 +4,7 @@
 #
 # Missing tools are installed: with micromamba from conda-forge into the build folder, or else Rust's target with rustup.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 
 target=wasm32-unknown-unknown
 work=$(mkdir -p "${CARGO_TARGET_DIR:-target}/browser" && cd "${CARGO_TARGET_DIR:-target}/browser" && pwd)
@@ -62,7 +62,7 @@ zstd --quiet -19 --long=25 "$work/new/wavetank.wasm"
 rm "$work"/new/*.wasm
 
 mkdir -p "$work/npm"
-cp scenarios/browser/{package.json,package-lock.json} "$work/npm"
+cp scenarios/web/browser/{package.json,package-lock.json} "$work/npm"
 (cd "$work/npm" && npm ci --silent --ignore-scripts --no-audit --no-fund)
 xterm=$work/npm/node_modules/@xterm
 # The source maps are not published, and a browser's tools would ask for them.

@@ -123,7 +123,7 @@ fields:
       CONTAINER.{args,command,image,stdin,terminationMessagePath,tty,workingDir}
   - {read_in: kubelet/src/state/container.rs, paths: CONTAINER.name ephemeralContainers.targetContainerName}
   - {read_in: kubelet/src/inside/turns.rs, paths: CONTAINER.terminationMessagePolicy}
-  - {read_in: ../scenarios/simulation/src/session/callers/commands.rs, paths: CONTAINER.stdinOnce}
+  - {read_in: ../scenarios/run/simulation/src/session/callers/commands.rs, paths: CONTAINER.stdinOnce}
   - {read_in: kubelet/src/inside/processes.rs, paths: hostPID shareProcessNamespace}
   - read_in: kubelet/src/inside/resolver.rs
     paths: dnsPolicy dnsConfig.{searches,options.{name,value}}
