@@ -19,7 +19,10 @@
 pub mod cli;
 mod library;
 
-pub use ::{artifacts, disk, etcdctl, explore, kubectl, serve, shell, swarm, sweep, what_if as question};
+pub use ::{
+    artifacts, command_line as shell, etcdctl, explore, host_files as disk, kubectl, real_time as serve, swarm, sweep,
+    what_if as question,
+};
 pub use ::artifacts::{files, run_page, snapshot, stored};
 pub use library::{charts, image_file, saved_cluster, scheduler_file, script, session, spec};
 pub use simulation::{assumptions, explaining, measures, outcome, resilience, series, transcript};

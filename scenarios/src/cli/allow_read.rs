@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use disk::RealDisk;
+use host_files::RealDisk;
 
 /// The folders that a script may read besides its own.
 #[derive(Debug, Args)]

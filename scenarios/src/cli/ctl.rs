@@ -155,7 +155,7 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
         }
         _ => None,
     };
-    let answer = kubeconfig.and_then(|kubeconfig| server::control::send(&kubeconfig, &line));
+    let answer = kubeconfig.and_then(|kubeconfig| https::control::send(&kubeconfig, &line));
     let answer = answer.and_then(|answer| match file {
         Some(file) => write(file, &answer),
         None => Ok(answer),
@@ -175,8 +175,7 @@ pub(super) fn ctl(args: &CtlArgs) -> u8 {
 /// The first kubeconfig of a served cluster: of those in KUBECONFIG, or the one in this folder.
 fn kubeconfig() -> PathBuf {
     let listed = std::env::var_os("KUBECONFIG").unwrap_or_default();
-    let is_served =
-        |path: &PathBuf| artifacts::files::read(path).is_ok_and(|text| server::control::takes_orders(&text));
+    let is_served = |path: &PathBuf| artifacts::files::read(path).is_ok_and(|text| https::control::takes_orders(&text));
     std::env::split_paths(&listed).find(is_served).unwrap_or_else(|| "wavetank.kubeconfig".into())
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use disk::Entry;
+use host_files::Entry;
 use simulation::files::{Folder, Refusal};
 
 type Found = (PathBuf, Result<Entry, Refusal>);

@@ -152,13 +152,13 @@ const FAILED: u8 = 1;
 /// The command or the script has an error, or some output could not be written.
 const ERROR: u8 = 2;
 /// The simulator has crashed.
-const CRASHED: u8 = crash::EXIT_CODE;
+const CRASHED: u8 = panics::EXIT_CODE;
 /// With `--strict`: a run relied on something that is not simulated.
 const ASSUMED: u8 = 5;
 
 /// The exit code for the message of an error.
 fn error_code(problem: &str) -> u8 {
-    if crash::is_reported_in(problem) { CRASHED } else { ERROR }
+    if panics::is_reported_in(problem) { CRASHED } else { ERROR }
 }
 
 /// Runs the program with the arguments of the process.
@@ -183,7 +183,7 @@ pub fn main() -> ExitCode {
 
 /// The last resort: commands contain the panics of their runs themselves, to save what they can.
 fn contained(command: impl FnOnce() -> u8) -> u8 {
-    crash::contain(command).unwrap_or_else(|crash| {
+    panics::contain(command).unwrap_or_else(|crash| {
         write_stderr(&crash.report());
         CRASHED
     })

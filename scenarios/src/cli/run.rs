@@ -190,7 +190,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
 }
 
 /// Takes over the options of a recorded session; those of the command line come first.
-fn adopt(recorded: serve::Setting, options: &mut Options, endless: bool) {
+fn adopt(recorded: real_time::Setting, options: &mut Options, endless: bool) {
     let overrides = &mut options.overrides;
     overrides.date = recorded.date;
     overrides.seed = overrides.seed.or(recorded.seed);

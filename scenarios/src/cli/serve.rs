@@ -11,10 +11,10 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
+use https::Server;
+use https::access::Access;
+use real_time::{Live, Recording, Setting, Speed};
 use script::{Options, PAGE_HORIZON, Run, Script};
-use serve::{Live, Recording, Setting, Speed};
-use server::Server;
-use server::access::Access;
 use wavetank_engine::objects::calendar;
 
 use self::credentials::Credentials;

@@ -195,7 +195,7 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<(Level, Assumptions
         artifacts::keep_inputs(output, asking::with_contents(inputs)).map_err(String::from)?;
     }
     // What the user names may be a link to anywhere. If it is missing, kubectl says so.
-    asked.question.files.iter().for_each(|path| drop(disk::RealDisk::allow(path)));
+    asked.question.files.iter().for_each(|path| drop(host_files::RealDisk::allow(path)));
     let before =
         args.patch.as_deref().map(|path| patch::read(path, &cluster.nodes, args.namespace.as_deref())).transpose()?;
     if args.print {

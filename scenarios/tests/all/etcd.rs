@@ -5,13 +5,13 @@
 
 use std::sync::mpsc::{Sender, channel};
 
-use serde_json::{Value, json};
-use server::etcd::messages::{
+use https::etcd::messages::{
     CompactionResponse, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseTimeToLiveResponse, MemberListResponse,
     PutResponse, RangeResponse, StatusResponse, TxnResponse, WatchResponse, event, response_op,
 };
-use server::etcd::{Answer, Code, PATHS, Protobuf, Status};
-use server::{Asked, Message};
+use https::etcd::{Answer, Code, PATHS, Protobuf, Status};
+use https::{Asked, Message};
+use serde_json::{Value, json};
 use tokio::sync::mpsc::{self, Receiver};
 use wavetank::script::{Options, Script, Unwatched};
 use wavetank::serve::{Live, Recording, Setting};

@@ -57,7 +57,7 @@ fn choice<T: Copy>(text: &str, among: &[T]) -> T {
 pub fn shell(text: &str) {
     let (name, flavor) = choice(text, &[("sh", Flavor::Busybox), ("bash", Flavor::Gnu), ("dash", Flavor::Gnu)]);
     run(&[name, "-c", text], flavor);
-    let _ = (shell::parse::split(text), shell::parse::stages(text));
+    let _ = (command_line::parse::split(text), command_line::parse::stages(text));
 }
 
 /// A program with loops is only parsed: a changed one seldom ends, and takes seconds to use up its budget.

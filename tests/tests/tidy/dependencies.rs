@@ -11,7 +11,7 @@ const FEATURES: &str = "tests/features";
 const FUZZ: &str = "tests/fuzz";
 
 /// Crates with sockets or threads.
-const SOCKETS_AND_THREADS: &[&str] = &["hyper", "rayon", "server", "signal-hook", "tonic"];
+const SOCKETS_AND_THREADS: &[&str] = &["https", "hyper", "rayon", "signal-hook", "tonic"];
 
 /// Packages, and what they must not depend on, not even through other packages of ours.
 const APART: &[(&str, &[&str])] = &[

@@ -54,7 +54,7 @@ pub fn run(seed: u64, options: &Options) -> Outcome {
 
 /// The same, and also returns the session at the end; `None` if it panicked.
 pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
-    let caught = crash::contain(|| {
+    let caught = panics::contain(|| {
         let plan = Plan::draw(seed, options.length, &options.choice);
         let (mut outcome, session) = carry_out(seed, &plan);
         for how in [renewals::COMPARISON, forecasts::COMPARISON].iter().filter(|_| options.renewals) {

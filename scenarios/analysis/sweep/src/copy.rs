@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use disk::Entry;
+use host_files::Entry;
 use import::{Dump, DumpError, SecretValues, may_have_objects};
 use script::Script;
 use simulation::files::{Folder, Refusal, UserFiles};

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use disk::Entry;
+use host_files::Entry;
 use simulation::files::{Folder, Refusal, UserFiles};
 
 /// What stands before the name of a file or a folder. Other words may be names of folders by chance.

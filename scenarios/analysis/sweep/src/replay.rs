@@ -1,6 +1,6 @@
 //! The command that repeats a single run of a sweep.
 
-pub use shell::quoted;
+pub use command_line::quoted;
 
 use super::grid::{PROFILE, SCHEDULER, Settings};
 use super::header::Header;

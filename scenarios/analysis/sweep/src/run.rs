@@ -19,7 +19,7 @@ pub struct Task {
 
 /// Panics are reported with their run, not when they happen. [`run`] sees to that by itself.
 pub fn collect_panics() {
-    crash::install_hook();
+    panics::install_hook();
 }
 
 /// Runs a task. `None` if the run was interrupted. Errors of the script come with their reports.
@@ -29,7 +29,7 @@ pub fn run(
     interrupt: &Interrupt,
     task: Task,
 ) -> Option<(Record, Vec<Report>)> {
-    let caught = crash::contain(|| {
+    let caught = panics::contain(|| {
         let run = script::run(script, &options(), Box::new(Unwatched));
         let record = record(&run, task);
         let errors = if run.crash().is_some() { Vec::new() } else { run.reports };
@@ -47,7 +47,7 @@ fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {
 
 fn record(run: &Run, task: Task) -> Record {
     if let Some(report) = run.crash() {
-        return empty(task, Ending::Crashed(report.message.trim_start_matches(crash::HEADING).to_owned()));
+        return empty(task, Ending::Crashed(report.message.trim_start_matches(panics::HEADING).to_owned()));
     }
     if let Some(report) = run.reports.first() {
         return empty(task, Ending::Stopped(format!("{}   {}", report.message, report.place)));

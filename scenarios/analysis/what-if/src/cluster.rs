@@ -267,7 +267,7 @@ fn start(spec: &Value, mut session: Session) -> Arc<Start> {
 }
 
 fn contained<T>(seed: u64, work: impl FnOnce() -> Result<T, AnswerError>) -> Result<T, AnswerError> {
-    crash::contain(work).unwrap_or_else(|crash| Err(AnswerError::Crash { crash: crash.to_string(), seed }))
+    panics::contain(work).unwrap_or_else(|crash| Err(AnswerError::Crash { crash: crash.to_string(), seed }))
 }
 
 /// The cluster at one moment, with one seed. Each run is in a copy of it.

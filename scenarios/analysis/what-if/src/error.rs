@@ -49,6 +49,6 @@ pub enum AnswerError {
     /// A command that makes the change was refused.
     #[error("{line} fails: {output}")]
     Command { line: String, output: String },
-    #[error("{crash}, with seed {seed}\nhelp: {}", crash::HELP)]
+    #[error("{crash}, with seed {seed}\nhelp: {}", panics::HELP)]
     Crash { crash: String, seed: u64 },
 }

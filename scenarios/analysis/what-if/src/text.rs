@@ -84,7 +84,7 @@ pub(crate) fn array(names: &[impl AsRef<str>]) -> String {
 
 /// Words as one line for a shell, or for `kubectl(…)` of a script.
 pub(crate) fn command_line(words: &[impl AsRef<str>]) -> String {
-    words.iter().map(|word| shell::quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
+    words.iter().map(|word| command_line::quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
 /// The statement that runs kubectl with these words.

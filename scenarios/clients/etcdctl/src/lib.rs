@@ -1,7 +1,7 @@
 //! etcdctl and etcdutl, the command-line tools of etcd.
 //!
 //! As with kubectl, a process is a straight-line program: [`run`] executes it from the start with the answers recorded
-//! so far, and stops at the first call that has none; [`program::converse`] continues with each answer as it arrives. A
+//! so far, and stops at the first call that has none; [`::replay::converse`] continues with each answer as it arrives. A
 //! process is therefore plain data and can be forked together with the simulated cluster. It waits for [`Call`]s:
 //! requests to etcd members in etcd's own terms (keys and values are bytes), sleeps, and operations on files
 //! (snapshots, data directories), which the host stores. This crate does not depend on the engine.
@@ -75,7 +75,7 @@ pub struct Etcdctl {
     pub env: Vec<(String, String)>,
 }
 
-impl program::Program for Etcdctl {
+impl ::replay::Program for Etcdctl {
     type Call = Call;
     type Answer = Answer;
     type Loop = Loop;
@@ -86,9 +86,9 @@ impl program::Program for Etcdctl {
     }
 }
 
-pub type Process = program::Process<Etcdctl>;
-pub type Progress = program::Progress<Call>;
-pub type Run = program::Run<Etcdctl>;
+pub type Process = ::replay::Process<Etcdctl>;
+pub type Progress = ::replay::Progress<Call>;
+pub type Run = ::replay::Run<Etcdctl>;
 
 /// A process of `tool` that starts at `started`. [ns since the Unix epoch]
 pub fn process(tool: Tool, argv: Vec<String>, stdin: Option<String>, started: i64) -> Process {
@@ -111,12 +111,12 @@ pub enum Loop {
 /// Runs the process with the recorded answers, up to its first unanswered call or its end. `watch` and `lease
 /// keep-alive` end only when the host stops running them.
 pub fn run(process: &Process) -> Run {
-    program::run(process, execute)
+    ::replay::run(process, execute)
 }
 
-/// The tool itself, for [`program::run`] and [`program::converse`]. Exit codes: 0 success, 1 general error, 2
+/// The tool itself, for [`::replay::run`] and [`::replay::converse`]. Exit codes: 0 success, 1 general error, 2
 /// connection or panic, 3 input, 4 unsupported value, 5 interrupted, 128 arguments.
-pub fn execute(replay: program::Replay<'_, Etcdctl>) -> Run {
+pub fn execute(replay: ::replay::Replay<'_, Etcdctl>) -> Run {
     let mut session = Session::new(replay, commands::execute);
     let progress = match commands::dispatch(&mut session) {
         Ok(()) => Progress::Done { exit_code: 0 },

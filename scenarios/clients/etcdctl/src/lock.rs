@@ -13,8 +13,8 @@ use super::{
     Compare, CompareTarget, DeleteCall, EtcdCall, KeyValue, Keys, Loop, OpCall, OpReply, PutCall, RangeCall,
     RangeReply, Relation, Reply, Response, SortOrder, SortTarget, TxnCall, WatchCall,
 };
+use command_line::{Invocation, Machine, Output, Shell};
 use go::strconv::quote;
-use shell::{Invocation, Machine, Output, Shell};
 
 const SECOND: i64 = 1_000_000_000;
 /// TTL of the lease of `elect` – constant; etcd: defaultSessionTTL, 60. [s]

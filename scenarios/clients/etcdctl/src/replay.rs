@@ -22,20 +22,20 @@ const CONNECT_PAUSE_MAX: u64 = 120_000_000_000;
 /// The outcome of a step of the program.
 pub(crate) type Step<T> = Result<T, Stop>;
 
-pub(crate) type Stop = program::Stop<Call, Failure>;
+pub(crate) type Stop = replay::Stop<Call, Failure>;
 
 /// Runs a command line of the process's tool.
 pub(crate) type Execute = fn(&mut Session, &[String]) -> Step<()>;
 
 /// One run over the answers.
 pub(crate) struct Session<'a> {
-    replay: program::Replay<'a, Etcdctl>,
+    replay: replay::Replay<'a, Etcdctl>,
     execute: Execute,
     pub settings: Settings,
 }
 
 impl<'a> Session<'a> {
-    pub fn new(replay: program::Replay<'a, Etcdctl>, execute: Execute) -> Self {
+    pub fn new(replay: replay::Replay<'a, Etcdctl>, execute: Execute) -> Self {
         Session { replay, execute, settings: Settings::default() }
     }
 
@@ -62,7 +62,7 @@ impl<'a> Session<'a> {
         self.replay.resumed()
     }
 
-    /// See [`program::Replay::checkpoint`].
+    /// See [`replay::Replay::checkpoint`].
     pub fn checkpoint(&mut self, inside: impl FnOnce() -> Loop) {
         self.replay.checkpoint(0, inside);
     }

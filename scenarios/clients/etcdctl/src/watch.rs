@@ -11,8 +11,8 @@ use super::print;
 use super::replay::{Session, Step};
 use super::settings::Format;
 use super::{EtcdCall, Keys, WatchCall, WatchResponse};
+use command_line::{NoMachine, Shell};
 use go::strconv::quote;
-use shell::{NoMachine, Shell};
 
 /// Pause before a lost watch is opened again, [ns] – constant; etcd: client/v3/watch.go, maxBackoff, 100 ms.
 const RESUME_PAUSE: u64 = 100_000_000;

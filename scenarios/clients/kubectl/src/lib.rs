@@ -2,7 +2,7 @@
 //!
 //! A kubectl process is a straight-line program: [`run`] executes it from the start with the answers recorded so far,
 //! and stops at the first call that has none. A process is therefore plain data (arguments, standard input, answers)
-//! and can be forked together with the simulated cluster. [`program::converse`] executes it once and continues with
+//! and can be forked together with the simulated cluster. [`::replay::converse`] executes it once and continues with
 //! each answer as it arrives. Calls go to the API server over the simulated network. From the engine's objects kubectl
 //! uses only the table of merge keys, which the real one gets from the server, and random names.
 //!
@@ -131,7 +131,7 @@ pub struct InPod {
     pub namespace: Option<String>,
 }
 
-impl program::Program for Kubectl {
+impl ::replay::Program for Kubectl {
     type Call = Call;
     type Answer = Answer;
     type Loop = Loop;
@@ -142,9 +142,9 @@ impl program::Program for Kubectl {
     }
 }
 
-pub type Process = program::Process<Kubectl>;
-pub type Progress = program::Progress<Call>;
-pub type Run = program::Run<Kubectl>;
+pub type Process = ::replay::Process<Kubectl>;
+pub type Progress = ::replay::Progress<Call>;
+pub type Run = ::replay::Run<Kubectl>;
 
 /// The loops that can run for a long time.
 #[derive(Clone, Debug)]
@@ -214,11 +214,11 @@ pub struct LogStream {
 
 /// Runs the process with the recorded answers, up to its first unanswered call or its end.
 pub fn run(process: &Process, files: &dyn Files) -> Run {
-    program::run(process, |replay| execute(replay, files))
+    ::replay::run(process, |replay| execute(replay, files))
 }
 
-/// kubectl itself, for [`program::run`] and [`program::converse`].
-pub fn execute(replay: program::Replay<'_, Kubectl>, files: &dyn Files) -> Run {
+/// kubectl itself, for [`::replay::run`] and [`::replay::converse`].
+pub fn execute(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files) -> Run {
     let mut session = Session::new(replay, files);
     let progress = match commands::dispatch(&mut session) {
         Ok(()) => Progress::Done { exit_code: 0 },

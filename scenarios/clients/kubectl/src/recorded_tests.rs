@@ -57,7 +57,7 @@ fn check(case: &Value) -> Result<(), String> {
             }
             Progress::Waiting(other) => return Err(format!("waits for {other:?}")),
             Progress::Done { exit_code } => {
-                let join = |chunks: &[program::Chunk]| chunks.iter().map(|c| c.text.as_str()).collect::<String>();
+                let join = |chunks: &[::replay::Chunk]| chunks.iter().map(|c| c.text.as_str()).collect::<String>();
                 let (stdout, stderr) = (join(&done.stdout), join(&done.stderr));
                 let expected = (number(case, "/exit_code"), text(case, "/stdout"), text(case, "/stderr"));
                 if (i64::from(exit_code), stdout.as_str(), lines(&stderr))

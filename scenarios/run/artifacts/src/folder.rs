@@ -86,7 +86,7 @@ impl Output {
         let write = || -> io::Result<Entry> {
             make_folders(&self.staging.0, name)?;
             let mut out = BufWriter::new(Digesting::new(File::create(&path)?));
-            crash::contain(|| fill(&mut out)).map_err(io::Error::other)??;
+            panics::contain(|| fill(&mut out)).map_err(io::Error::other)??;
             Ok(out.into_inner().map_err(io::IntoInnerError::into_error)?.entry(name))
         };
         match write() {

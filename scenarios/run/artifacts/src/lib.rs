@@ -106,7 +106,7 @@ pub fn write(
             }
             if *name == LESSON {
                 let file = place.script_name().unwrap_or_else(|| title.to_owned());
-                if let Ok(Some(lesson)) = crash::contain(|| lesson::Lesson::of_page(run, title, &file))
+                if let Ok(Some(lesson)) = panics::contain(|| lesson::Lesson::of_page(run, title, &file))
                     .inspect_err(|crash| output.lacks(name, crash))
                 {
                     output.add(name, |out| out.write_all(&lesson.json()?));
@@ -114,7 +114,7 @@ pub fn write(
                 continue;
             }
             // A panic, in drawing or because the run has crashed, must not prevent the other files.
-            let made = crash::contain(|| content(format, name, run, title, charts));
+            let made = panics::contain(|| content(format, name, run, title, charts));
             match made.unwrap_or_else(|crash| Err(crash.to_string())) {
                 Ok(Some(bytes)) => output.add(name, |out| out.write_all(&bytes)),
                 Ok(None) => {}
@@ -122,7 +122,7 @@ pub fn write(
             }
         }
     }
-    let saved = crash::contain(|| run.session.as_ref().map(|session| session.saved()).unwrap_or_default());
+    let saved = panics::contain(|| run.session.as_ref().map(|session| session.saved()).unwrap_or_default());
     let saved = saved.inspect_err(|crash| output.lacks(SAVED, crash)).unwrap_or_default();
     // `/a` and `a` have the same place there. The relative one is written.
     let files: BTreeMap<&str, &[u8]> = saved.files().collect();

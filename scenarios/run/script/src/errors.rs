@@ -139,7 +139,7 @@ impl Report {
 
     /// Whether it is about a crash of the simulator, and not about an error in the script.
     pub fn is_crash(&self) -> bool {
-        self.hint.as_deref() == Some(crash::HELP)
+        self.hint.as_deref() == Some(panics::HELP)
     }
 
     /// The report as text, ended by a line break; with colours for a terminal.

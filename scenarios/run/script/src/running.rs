@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use crash::Crash;
+use panics::Crash;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
 use simulation::files::UserFiles;
@@ -66,7 +66,7 @@ impl Run {
     /// has crashed.
     pub fn exit_code(&self) -> u8 {
         match (self.reports.is_empty(), self.checks.failed.is_empty()) {
-            (false, _) if self.crash().is_some() => crash::EXIT_CODE,
+            (false, _) if self.crash().is_some() => panics::EXIT_CODE,
             (false, _) => 2,
             (true, false) => 1,
             (true, true) => 0,
@@ -94,7 +94,7 @@ pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: 
     let texts = imports::Texts::default();
     imports::lock(&texts).insert(script.name.clone(), script.text.clone());
     let mut run =
-        crash::contain(|| run_on(host.clone(), files, script, options, texts.clone())).unwrap_or_else(|crash| {
+        panics::contain(|| run_on(host.clone(), files, script, options, texts.clone())).unwrap_or_else(|crash| {
             let report = crashed(&host, script, &imports::lock(&texts), crash);
             finish(&host, &Names::new(&VOCABULARY), vec![report])
         });
@@ -109,14 +109,14 @@ fn crashed(host: &Shared, script: &Script, sources: &Sources, crash: Crash) -> R
     let mut host = borrow(host);
     let place = host.crashed_at.take().unwrap_or(Place { file: script.name.clone(), line: 0, column: 0 });
     // Without seed and time, so that the runs of a sweep with the same cause are listed together.
-    let mut report = Report::at(Problem::new(crash.to_string()).hint(crash::HELP), place, sources);
+    let mut report = Report::at(Problem::new(crash.to_string()).hint(panics::HELP), place, sources);
     let crash = match &host.session {
         Some(session) => crash.at(session.world().setup().seed.0, session.now()),
         None => crash,
     };
     report.trail.extend(crash.moment.map(|moment| moment.to_string()));
     // The transcript may be full, or the watcher may be what panics.
-    let _ = crash::contain(|| host.say(Kind::Failed, &format!("✗ the run stopped: {crash}   {}", report.place)));
+    let _ = panics::contain(|| host.say(Kind::Failed, &format!("✗ the run stopped: {crash}   {}", report.place)));
     report
 }
 

@@ -3,8 +3,8 @@
 //! Left out on purpose: everything that would start another program or depend on the machine (pipes, redirection,
 //! substitution, variables, globbing). Those are refused with a hint, not passed on as words.
 
-use shell::parse::SplitError;
-pub use shell::parse::stages;
+use command_line::parse::SplitError;
+pub use command_line::parse::stages;
 
 /// A program that a command line names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +80,7 @@ pub fn has_shell_syntax(text: &str) -> bool {
         let letters = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
         !name.is_empty() && name.chars().all(letters) && !EDITORS.iter().any(|editor| word.starts_with(editor))
     });
-    assigns || matches!(shell::parse::split(&line), Err(SplitError::Operator(operator)) if operator != "&")
+    assigns || matches!(command_line::parse::split(&line), Err(SplitError::Operator(operator)) if operator != "&")
 }
 
 /// Whether a command line begins with the name of a program, or with an assignment.
@@ -91,7 +91,7 @@ pub fn starts_with_program(line: &str) -> bool {
 
 /// Splits into words; the error is a sentence for the user.
 pub fn split(text: &str) -> Result<Vec<String>, String> {
-    shell::parse::split(text).map_err(|error| match error {
+    command_line::parse::split(text).map_err(|error| match error {
         SplitError::Operator(operator) => not_a_shell(operator),
         SplitError::Syntax(why) => why,
     })

@@ -5,14 +5,14 @@ use std::pin::pin;
 use std::sync::mpsc::Sender;
 use std::task::Poll;
 
-use crash::Crash;
+use panics::Crash;
 
 use super::Message;
 
 /// Does the work, or returns its panic, which the simulation gets as well to show it.
 pub fn now<T>(simulation: &Sender<Message>, work: impl FnOnce() -> T) -> Result<T, Crash> {
     // If the simulation is over, there is nothing to show.
-    crash::contain(work).inspect_err(|crash| drop(simulation.send(Message::Crashed(crash.clone()))))
+    panics::contain(work).inspect_err(|crash| drop(simulation.send(Message::Crashed(crash.clone()))))
 }
 
 /// The same for work that waits.

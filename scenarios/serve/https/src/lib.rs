@@ -65,5 +65,5 @@ pub enum Message {
     /// Asks for the types that CustomResourceDefinitions have added. There is no answer while the API server is down.
     Kinds(oneshot::Sender<Arc<Kinds>>),
     /// The server has panicked while it made a response; for the operator.
-    Crashed(crash::Crash),
+    Crashed(panics::Crash),
 }

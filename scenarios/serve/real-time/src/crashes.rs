@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use api::Answer;
 use api::asked::status;
-use crash::Crash;
-use server::{Message, etcd};
+use https::{Message, etcd};
+use panics::Crash;
 use simulation::session::{CallId, Nanos};
 use tokio::sync::mpsc::WeakSender;
 
@@ -110,7 +110,7 @@ impl Live {
 
     /// Does work on the cluster, or returns its panic, which is shown as well.
     pub(super) fn contained<T>(&mut self, work: impl FnOnce(&mut Live) -> T) -> Result<T, Crash> {
-        crash::contain(|| work(self)).map_err(|crash| {
+        panics::contain(|| work(self)).map_err(|crash| {
             let crash = self.note_crash(crash);
             let until = self.session.now().saturating_add(FOR_REQUEST);
             self.crashes.suspects.push((until, crash.clone(), self.crashes.under_way.clone()));
@@ -159,9 +159,9 @@ mod tests {
     use std::io::{self, Write};
     use std::sync::Arc;
 
+    use https::Asked;
     use script::{Options, Script, Unwatched};
     use serde_json::Value;
-    use server::Asked;
     use tokio::sync::mpsc::{Receiver, channel};
     use wavetank_engine::scripted::{Mistake, Scripts};
 

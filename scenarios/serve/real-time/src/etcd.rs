@@ -1,6 +1,6 @@
 //! Requests to etcd.
 
-use server::{Asked, etcd};
+use https::{Asked, etcd};
 use simulation::session::CallId;
 use tokio::sync::mpsc::Sender;
 

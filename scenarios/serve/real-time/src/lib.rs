@@ -20,9 +20,9 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use api::{Answer, ApiVerb};
+use https::{Kinds, Message};
 pub use script::recorded::{Setting, options};
 use script::{Interrupt, Run};
-use server::{Kinds, Message};
 use simulation::assumptions::Assumptions;
 use simulation::session::{CallId, Nanos, Session};
 use tokio::sync::mpsc::Sender;

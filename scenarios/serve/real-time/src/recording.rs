@@ -6,9 +6,9 @@
 use std::io::Write;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use https::Asked;
 use script::Script;
 use script::recorded::{HEAD, PAGE_HEAD, PAGE_HEAD_END, Setting};
-use server::Asked;
 use simulation::duration;
 use simulation::session::Nanos;
 use wavetank_engine::protocol::webhook::Posted;

@@ -61,7 +61,7 @@ impl Live {
 /// Draws a copy of the session while the cluster goes on: that takes seconds for a long run.
 fn draw(session: Session, document: Sender<Result<String, String>>) {
     let work = move || {
-        let drawn = crash::contain(|| run_page::drawn(session));
+        let drawn = panics::contain(|| run_page::drawn(session));
         // A browser that has gone needs no answer.
         let _ = document.send(drawn.unwrap_or_else(|crash| Err(crash.to_string())));
     };

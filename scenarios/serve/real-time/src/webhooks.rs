@@ -12,9 +12,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use api::{Answer, ApiCall, ApiVerb};
+use https::loopback::Loopback;
+use https::webhook_client::{Call, Response, WebhookClient};
 use serde_json::Value;
-use server::loopback::Loopback;
-use server::webhook_client::{Call, Response, WebhookClient};
 use simulation::session::{CallId, Nanos};
 use wavetank_engine::objects::{Key, Kind, Uid, json};
 use wavetank_engine::protocol::webhook::{Post, Posted};

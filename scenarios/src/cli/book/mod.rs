@@ -86,7 +86,7 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     let mut code = FINE;
     let interrupt = signals::catch()?;
     for source in &sources {
-        let made = crash::contain(|| chapter(args, source, &interrupt));
+        let made = panics::contain(|| chapter(args, source, &interrupt));
         if let Some(signal) = interrupt.signal() {
             write_stderr("interrupted: writing the site with the chapters that are done");
             code = signals::exit_code(signal);

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use disk::Entry;
+use host_files::Entry;
 use script::page::{Form, is_page, is_scenario};
 use simulation::files::{Folder, UserFiles};
 

@@ -5,8 +5,8 @@ use std::fs::{File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use server::Server;
-use server::access::{Access, MARK};
+use https::Server;
+use https::access::{Access, MARK};
 use tempfile::NamedTempFile;
 
 pub(super) struct Credentials {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::{files, snapshot};
-use disk::Entry;
+use host_files::Entry;
 use script::page::{is_marked, is_page, is_scenario};
 use simulation::files::{Folder, Refusal, UserFiles};
 

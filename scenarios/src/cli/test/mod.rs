@@ -153,7 +153,7 @@ pub(super) fn test(args: &TestArgs) -> u8 {
         let elapsed = clock();
         let options = if is_page(&path.to_string_lossy()) { &of_pages } else { &of_scripts };
         let mut assumptions = Assumptions::default();
-        let result = crash::contain(|| check(path, options, args.update, coloured, &mut assumptions));
+        let result = panics::contain(|| check(path, options, args.update, coloured, &mut assumptions));
         let result = result.unwrap_or_else(|crash| Err(Failure::Crashed(crash.report() + "\n")));
         let is_refused = args.common.strict.strict && !assumptions.is_empty();
         let result = result.and_then(|verdict| if is_refused { Err(Failure::Assumed) } else { Ok(verdict) });

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use disk::{Entry, MemoryDisk};
+use host_files::{Entry, MemoryDisk};
 use script::console::Source;
 use script::page::start_folder;
 use script::{Options, PAGE_HORIZON, Script};

@@ -8,7 +8,7 @@ use std::{fs, io};
 
 use artifacts::{files, relative};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use disk::RealDisk;
+use host_files::RealDisk;
 use serde_json::{Map, Value, json};
 
 use super::utf8;

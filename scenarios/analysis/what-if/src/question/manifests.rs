@@ -128,7 +128,7 @@ pub(super) fn apply(path: &str, namespace: Option<&str>) -> Result<Question, Que
     // A script reads a file of manifests itself, so that it can be edited. Everything else becomes part of the script.
     let is_exported = || files.has_file(path) && read().is_ok_and(|manifests| manifests.is_exported);
     if !saved_cluster::is_standard_input(path) && !files.has_folder(path) && !is_exported() {
-        let namespace = namespace.map(|name| format!(" + {}", literal(&format!(" -n {}", shell::quoted(name)))));
+        let namespace = namespace.map(|name| format!(" + {}", literal(&format!(" -n {}", command_line::quoted(name)))));
         let steps = format!("kubectl(`apply -f \"${{file}}\"`{});\n{SETTLE}", namespace.unwrap_or_default());
         return Ok(Question { steps, files: vec![path.into()], ..Question::default() });
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use shell::{Invocation, Machine, Output, Shell};
+use command_line::{Invocation, Machine, Output, Shell};
 
 use super::fake_etcd::{FakeEtcd, SECOND};
 use super::fake_store::FakeWatch;
@@ -113,7 +113,7 @@ impl Terminal {
     }
 }
 
-fn text(chunks: &[program::Chunk]) -> String {
+fn text(chunks: &[::replay::Chunk]) -> String {
     chunks.iter().map(|chunk| chunk.text.as_str()).collect()
 }
 

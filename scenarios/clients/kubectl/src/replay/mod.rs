@@ -25,7 +25,7 @@ const SECOND: u64 = 1_000_000_000;
 /// The outcome of a step of the program.
 pub(crate) type Step<T> = Result<T, Stop>;
 
-pub(crate) type Stop = program::Stop<Call, Failure>;
+pub(crate) type Stop = replay::Stop<Call, Failure>;
 
 /// Separates a failure, which a verb may want to collect, from a missing answer, which it must pass on.
 pub(crate) fn attempt<T>(step: Step<T>) -> Step<Result<T, Failure>> {
@@ -45,7 +45,7 @@ pub(crate) enum WatchStep<'a> {
 
 /// One run over the answers.
 pub(crate) struct Session<'a, 'f> {
-    replay: program::Replay<'a, Kubectl>,
+    replay: replay::Replay<'a, Kubectl>,
     pub files: &'f dyn Files,
     pub globals: Globals,
     /// For whom kubectl speaks, if not for the administrator; see [`api::identity`].
@@ -60,7 +60,7 @@ pub(crate) struct Session<'a, 'f> {
 }
 
 impl<'a, 'f> Session<'a, 'f> {
-    pub fn new(replay: program::Replay<'a, Kubectl>, files: &'f dyn Files) -> Self {
+    pub fn new(replay: replay::Replay<'a, Kubectl>, files: &'f dyn Files) -> Self {
         let discovered = replay.process().program.discovered.iter().copied().map(Resource::from).collect();
         let kubeconfigs = replay.process().program.kubeconfigs.clone();
         let globals = Globals::default();
@@ -85,7 +85,7 @@ impl<'a, 'f> Session<'a, 'f> {
         self.replay.resumed()
     }
 
-    /// See [`program::Replay::checkpoint`].
+    /// See [`replay::Replay::checkpoint`].
     pub fn checkpoint(&mut self, size: usize, inside: impl FnOnce() -> Loop) {
         self.replay.checkpoint(size, inside);
     }

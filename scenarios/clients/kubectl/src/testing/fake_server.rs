@@ -263,7 +263,7 @@ fn merge(target: &mut Value, patch: &Value) {
 
 /// Output since the last answer.
 pub(crate) fn new_output(process: &Process, run: &Run) -> (String, String) {
-    let newest = |chunks: &[program::Chunk]| -> String {
+    let newest = |chunks: &[::replay::Chunk]| -> String {
         chunks.iter().filter(|c| c.after_answer == process.answered()).map(|c| c.text.as_str()).collect()
     };
     (newest(&run.stdout), newest(&run.stderr))

@@ -94,7 +94,7 @@ pub enum OpenError {
     #[error("interrupted")]
     Interrupted,
     #[error("{}", .0.report())]
-    Crash(#[from] crash::Crash),
+    Crash(#[from] panics::Crash),
 }
 
 impl Source {
@@ -125,7 +125,7 @@ impl Console {
 
     /// Carries out an input, and records it if it has changed anything.
     pub fn input(&mut self, input: Input) -> Reply {
-        let done = crash::contain(|| match &input {
+        let done = panics::contain(|| match &input {
             Input::Line(line) if let Some(reply) = self.control(line) => reply,
             _ => {
                 let is_done = self.stage.apply(&input);

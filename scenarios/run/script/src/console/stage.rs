@@ -65,7 +65,7 @@ pub(super) fn lines(kind: Kind, text: &str) -> Lines {
 impl Stage {
     /// Runs a source and a record. Returns the lines that a student may see, with the typed ones.
     pub fn replay(source: &Source, record: &Record) -> Result<(Stage, Lines), OpenError> {
-        crash::contain(|| {
+        panics::contain(|| {
             let mut stage = Stage::new(source, record.seed)?;
             let begun = stage.begin(source, record);
             if source.options.interrupt.signal().is_some() {

@@ -1,7 +1,7 @@
 //! etcd from a script: etcdctl, etcdutl, `/metrics`.
 
+use command_line::tools;
 use rhai::Dynamic;
-use shell::tools;
 use simulation::hints;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;

@@ -144,7 +144,7 @@ fn call(
     crate::standing::only_reads(host, function)?;
     standstill::check(context, host, function.name)?;
     // Passed on as a panic, not as an error: a script must not catch it and go on with a broken cluster.
-    crash::contain(|| (function.run)(&call)).unwrap_or_else(|crash| {
+    panics::contain(|| (function.run)(&call)).unwrap_or_else(|crash| {
         borrow(host).crashed_at.get_or_insert(call.place());
         crash.resume()
     })

@@ -14,8 +14,8 @@ pub(super) mod text;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use command_line::tools;
 use rhai::FnPtr;
-use shell::tools;
 use simulation::duration;
 use simulation::files::UserFiles;
 use simulation::number::with_commas;

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use disk::{Disk, Entry, Links, TemporaryFile};
+use host_files::{Disk, Entry, Links, TemporaryFile};
 use simulation::files::UserFiles;
 
 use crate::{Options, Script, Unwatched, run_with};

@@ -9,7 +9,7 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use disk::{Entry, Links};
+use host_files::{Entry, Links};
 use import::text::{decode, decode_marked};
 use import::{Dump, SecretValues};
 

@@ -13,7 +13,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, Entry, Links, RealDisk};
+use host_files::{Disk, Entry, Links, RealDisk};
 pub use import::text::{decode, not_text};
 pub use kubectl::MISSING;
 

@@ -215,7 +215,7 @@ impl kubectl::Files for Layers<'_> {
 
     fn list(&self, path: &str) -> Option<Vec<String>> {
         let (folder, below) = self.place(path).ok()?;
-        let files = folder.list(&below).ok()?.into_iter().filter(|it| it.entry != Ok(disk::Entry::Folder));
+        let files = folder.list(&below).ok()?.into_iter().filter(|it| it.entry != Ok(host_files::Entry::Folder));
         Some(files.map(|it| it.name.to_string_lossy().into_owned()).collect())
     }
 }

@@ -6,7 +6,7 @@
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use disk::TemporaryFile;
+use host_files::TemporaryFile;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::packed::{Block, Packing, Reading, Wanted};

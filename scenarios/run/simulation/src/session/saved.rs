@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use disk::Entry;
+use host_files::Entry;
 use kubectl::{Files, SavedFile};
 
 use crate::files::{self, Folder, Listed, Refusal};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use program::{Chunk, Process, Program, Progress, Replay, Run};
+use replay::{Chunk, Process, Program, Progress, Replay, Run};
 
 use crate::coroutine::Coroutine;
 
@@ -60,14 +60,14 @@ impl<P: Program> Suspended<P> {
             return run;
         }
         if self.process.resume.is_some() && self.process.answers.len() <= SHORT {
-            return program::run(&self.process, program);
+            return replay::run(&self.process, program);
         }
         let (process, program) = (self.process.clone(), Arc::new(program));
         let again = program.clone();
         let started = self
             .stack
-            .start(move |port| program::converse(&process, &mut |run| port.ask(run), |replay| program(replay)));
-        started.unwrap_or_else(|| program::run(&self.process, |replay| again(replay)))
+            .start(move |port| replay::converse(&process, &mut |run| port.ask(run), |replay| program(replay)));
+        started.unwrap_or_else(|| replay::run(&self.process, |replay| again(replay)))
     }
 
     /// Records the answer to the call it waits for.

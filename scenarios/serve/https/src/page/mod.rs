@@ -136,7 +136,7 @@ impl Service {
 
 /// An error as text; that of a crash has status 500.
 fn failure(code: StatusCode, problem: String) -> Response<Full<Bytes>> {
-    response(if crash::is_reported_in(&problem) { StatusCode::INTERNAL_SERVER_ERROR } else { code }, TEXT, problem)
+    response(if panics::is_reported_in(&problem) { StatusCode::INTERNAL_SERVER_ERROR } else { code }, TEXT, problem)
 }
 
 fn response(code: StatusCode, kind: &'static str, text: String) -> Response<Full<Bytes>> {

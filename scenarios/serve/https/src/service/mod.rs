@@ -231,7 +231,7 @@ impl Service {
         self.simulation.send(Message::Control { order: asked.body, answer }).map_err(|_| Gone)?;
         let (code, text) = match told.await.map_err(|_| Gone)? {
             Ok(text) => (StatusCode::OK, text),
-            Err(problem) if crash::is_reported_in(&problem) => (StatusCode::INTERNAL_SERVER_ERROR, problem),
+            Err(problem) if panics::is_reported_in(&problem) => (StatusCode::INTERNAL_SERVER_ERROR, problem),
             Err(problem) => (StatusCode::BAD_REQUEST, problem),
         };
         Ok(text_response(code, TEXT, text))

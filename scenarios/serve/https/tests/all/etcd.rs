@@ -20,14 +20,14 @@ use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
-use wavetank_server::access::Access;
-use wavetank_server::etcd::messages::watch_request::RequestUnion;
-use wavetank_server::etcd::messages::{
+use wavetank_https::access::Access;
+use wavetank_https::etcd::messages::watch_request::RequestUnion;
+use wavetank_https::etcd::messages::{
     Member, MemberListResponse, PutRequest, PutResponse, ResponseHeader, WatchCreateRequest, WatchProgressRequest,
     WatchRequest, WatchResponse,
 };
-use wavetank_server::etcd::{Answer, Protobuf, Status};
-use wavetank_server::{Message, Server};
+use wavetank_https::etcd::{Answer, Protobuf, Status};
+use wavetank_https::{Message, Server};
 
 type Body = StreamBody<std::pin::Pin<Box<dyn futures_util::Stream<Item = Result<Frame<Bytes>, String>> + Send>>>;
 

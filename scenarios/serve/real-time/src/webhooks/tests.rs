@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use https::webhook_client::MAX_RESPONSE;
+use https::{Asked, Message};
 use script::{Options, Script, Unwatched};
 use serde_json::json;
-use server::webhook_client::MAX_RESPONSE;
-use server::{Asked, Message};
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned};

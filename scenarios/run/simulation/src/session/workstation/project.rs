@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use disk::Entry;
+use host_files::Entry;
 
 use crate::files::{Folder, Refusal, UserFiles};
 

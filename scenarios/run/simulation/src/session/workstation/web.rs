@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use disk::Entry;
+use host_files::Entry;
 
 use crate::files::{Refusal, UserFiles, decode};
 
