@@ -135,7 +135,7 @@ fn text(from: Option<&Script>, file: &str) -> String {
         None => STARTER.replace("NAME.rhai", file),
         Some(script) => script
             .text
-            .replace("cargo run --release -- ", "wavetank ")
+            .replace("cargo run -- ", "wavetank ")
             .replace(&format!("scripts/{}.rhai", script.name), file)
             .replace(&format!("scripts/{}", script.name), file),
     }
