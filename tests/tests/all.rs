@@ -11,7 +11,6 @@ mod lab_scripts;
 mod lessons;
 mod reference;
 mod released_paths;
-mod scheduler_speed;
 mod swarm;
 mod swarm_seeds;
 mod tidy;
