@@ -3,6 +3,7 @@
 //! Each change of a pod writes up to 1,000 addresses again, and etcd and the watch cache keep minutes of such versions.
 //! So controllers write lists of pointers. The k8s-openapi type is built only for a version that is read as one.
 
+use std::borrow::Borrow;
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -13,11 +14,13 @@ use k8s_openapi::api::discovery::v1::{self as discovery, Endpoint, EndpointSlice
 use crate::pod::same;
 
 /// A `T` that was made either whole or from its lists; the other form is built when it is first needed.
+///
+/// Other kinds hold an `Arc<T>` in its place, so it has the same traits, and converts to and from one without a copy.
 pub struct Listed<T: HasLists>(Arc<Forms<T>>);
 
 struct Forms<T: HasLists> {
     lists: OnceLock<T::Lists>,
-    whole: OnceLock<Box<T>>,
+    whole: OnceLock<Arc<T>>,
     /// Whether the lists came first. Those made from a whole object do not tell an empty list from a missing one.
     is_from_lists: bool,
 }
@@ -38,11 +41,50 @@ impl<T: HasLists> Listed<T> {
     pub fn lists(&self) -> &T::Lists {
         self.0.lists.get_or_init(|| T::lists(self))
     }
+
+    /// Like [`Arc::ptr_eq`].
+    pub fn ptr_eq(this: &Self, other: &Self) -> bool {
+        Arc::ptr_eq(&this.0, &other.0)
+    }
+
+    /// Like [`Arc::make_mut`]: clones keep the old content.
+    pub fn make_mut(this: &mut Self) -> &mut T
+    where
+        T: Clone,
+    {
+        // This drops the lists, which would not follow the change.
+        *this = Listed::from(this.whole().clone());
+
+        let forms = Arc::get_mut(&mut this.0).expect("a new value is not shared");
+        Arc::make_mut(forms.whole.get_mut().expect("it was made from the whole object"))
+    }
+
+    fn whole(&self) -> &Arc<T> {
+        self.0.whole.get_or_init(|| Arc::new(T::from_lists(self.lists())))
+    }
 }
 
 impl<T: HasLists> From<T> for Listed<T> {
     fn from(whole: T) -> Self {
-        Listed(Arc::new(Forms { lists: OnceLock::new(), whole: Box::new(whole).into(), is_from_lists: false }))
+        Arc::new(whole).into()
+    }
+}
+
+impl<T: HasLists> From<Arc<T>> for Listed<T> {
+    fn from(whole: Arc<T>) -> Self {
+        Listed(Arc::new(Forms { lists: OnceLock::new(), whole: whole.into(), is_from_lists: false }))
+    }
+}
+
+impl<T: HasLists> From<Listed<T>> for Arc<T> {
+    fn from(listed: Listed<T>) -> Self {
+        listed.whole().clone()
+    }
+}
+
+impl<T: HasLists + Default> Default for Listed<T> {
+    fn default() -> Self {
+        T::default().into()
     }
 }
 
@@ -50,7 +92,19 @@ impl<T: HasLists> Deref for Listed<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
-        self.0.whole.get_or_init(|| Box::new(T::from_lists(self.lists())))
+        self.whole()
+    }
+}
+
+impl<T: HasLists> AsRef<T> for Listed<T> {
+    fn as_ref(&self) -> &T {
+        self
+    }
+}
+
+impl<T: HasLists> Borrow<T> for Listed<T> {
+    fn borrow(&self) -> &T {
+        self
     }
 }
 
@@ -65,6 +119,12 @@ impl<T: HasLists> PartialEq for Listed<T> {
         let both_from_lists = self.0.is_from_lists && other.0.is_from_lists;
         Arc::ptr_eq(&self.0, &other.0)
             || if both_from_lists { self.lists() == other.lists() } else { **self == **other }
+    }
+}
+
+impl<T: HasLists> PartialEq<Arc<T>> for Listed<T> {
+    fn eq(&self, other: &Arc<T>) -> bool {
+        same(self.whole(), other)
     }
 }
 
