@@ -2,10 +2,14 @@
 //! three crates.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use k8s_openapi::api::discovery::v1::EndpointSlice;
 use wavetank::script::{DEFAULT_HORIZON, Interrupt, Limits, Options, Script, Unwatched, run};
 use wavetank::session::{Overrides, Session};
 use wavetank_engine::objects::Kind;
+use wavetank_engine::objects::address_lists::{HasLists, Listed};
+use wavetank_engine::objects::resource::Resource;
 use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::trace::jsonl;
 use wavetank_engine::{Setup, World};
@@ -56,4 +60,33 @@ fn a_session_gives_the_types_of_the_engine() {
     assert_eq!(setup.seed.0, 3);
     assert!(setup.kubelet.images.find("nginx:1.25").is_some());
     assert_eq!(jsonl::Lines::new(setup, session.zero()).text(), "");
+}
+
+fn slice(address_type: &str) -> EndpointSlice {
+    EndpointSlice { address_type: address_type.to_owned(), endpoints: Some(Vec::new()), ..EndpointSlice::default() }
+}
+
+#[test]
+fn the_content_of_an_endpoint_slice_is_used_like_an_arc() {
+    let mut resource = Resource::new(slice("IPv4"), &|_| {});
+    assert_eq!(resource.api.as_ref().clone(), slice("IPv4"));
+
+    let shared = Arc::new(slice("IPv6"));
+    resource.api = shared.clone().into();
+    assert_eq!(resource.api, shared);
+    assert!(Arc::ptr_eq(&resource.api.clone().into(), &shared));
+
+    resource.api = Default::default();
+    assert_eq!(resource.api.address_type, "");
+}
+
+#[test]
+fn a_change_in_place_reaches_the_lists_and_spares_clones() {
+    let original: Listed<EndpointSlice> = Listed::of(slice("IPv4").lists());
+    let mut changed = original.clone();
+    assert!(Listed::ptr_eq(&original, &changed));
+
+    Listed::make_mut(&mut changed).address_type = "IPv6".to_owned();
+    assert_eq!(changed.lists().address_type, "IPv6");
+    assert_eq!(*original, slice("IPv4"));
 }
