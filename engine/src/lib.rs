@@ -2,29 +2,31 @@
 //!
 //! A library without I/O: no files, no clock, no threads, no printing. [`World`] is the cluster at one instant; it
 //! takes the earliest event from a queue, passes it to one component, and adds the events that this component schedules
-//! to the queue. [`faults`] can be injected; [`bootstrap`] has the first objects of an empty cluster.
+//! to the queue. [`faults`] can be injected.
 //!
-//! The components are separate crates, which this one combines and re-exports: [`apiserver`], [`controllers`],
-//! [`scheduler`], [`kubelet`], [`addons`] (kube-proxy, metrics server, traffic) and [`etcd`]. They share the messages
-//! and the setup in [`protocol`], API objects in [`objects`], and time, randomness and links in [`kernel`].
+//! [`Setup`] describes a cluster, [`protocol::request`] has the requests to its API server, [`objects`] what it stores,
+//! and [`kernel`] its time. The components are separate crates, which this one combines.
 
-pub mod apiserver;
+#[doc(hidden)]
 pub mod bootstrap;
+mod exports;
 pub mod faults;
-pub mod protocol;
 pub mod world;
 
 #[cfg(test)]
 mod tests;
 
-pub use self::protocol::image_registry as registry;
-pub use self::protocol::process::{Ending, Process};
-pub use self::protocol::setup::Setup;
-pub use self::protocol::{
-    client, distribution, event, inside, pod_network, process, profiles, scripted, setup, shortcut, trace,
+#[doc(hidden)]
+pub use self::exports::addons::{metrics_server, proxy, traffic};
+#[doc(hidden)]
+pub use self::exports::controllers::custom;
+pub use self::exports::protocol::process::{Ending, Process};
+pub use self::exports::protocol::setup::Setup;
+#[doc(hidden)]
+pub use self::exports::protocol::{
+    client, distribution, event, image_registry as registry, inside, pod_network, scripted, shortcut,
 };
-pub use ::{addons, autoscaler, container, controllers, etcd, kernel, kubelet, objects, scheduler};
-pub use addons::{metrics_server, proxy, traffic};
-pub use controllers::custom;
+pub use self::exports::protocol::{process, profiles, setup, trace};
+pub use self::exports::*;
 pub use faults::{Fault, FaultId};
 pub use world::World;

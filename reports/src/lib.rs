@@ -23,9 +23,9 @@
 //! * [`theme`] – colours and sizes; light and dark. `meanings` – what the colours stand for.
 //! * [`canvas`] – the list of shapes and texts that every chart is laid out on, and its outputs SVG, PNG and PDF.
 //! * [`font`] – the embedded font and the user's fonts: measuring, shortening, missing letters.
-//! * [`duration`] – formats nanoseconds; [`markup`] – escapes texts for HTML and SVG.
-//! * [`table`] – text tables with aligned columns; [`csv`] – escapes texts for CSV files.
-//! * [`output`] – replaces a file atomically.
+//! * `duration` – formats nanoseconds; `markup` – escapes texts for HTML and SVG.
+//! * [`table`] – text tables with aligned columns; `csv` – escapes texts for CSV files.
+//! * `output` – replaces a file atomically.
 //! * [`error`] – the errors of this crate.
 
 // Units are written in brackets, `[px]`, which rustdoc takes for links.
@@ -35,7 +35,9 @@ pub mod architecture;
 pub mod canvas;
 pub mod cascade;
 pub mod comparison;
+#[doc(hidden)]
 pub mod csv;
+#[doc(hidden)]
 pub mod duration;
 pub mod error;
 pub mod explanation;
@@ -43,8 +45,10 @@ pub mod export;
 pub mod font;
 pub mod from_trace;
 pub mod lesson;
+#[doc(hidden)]
 pub mod markup;
 mod meanings;
+#[doc(hidden)]
 pub mod output;
 pub mod pictures;
 pub mod player;
