@@ -68,7 +68,7 @@ fn every_script_does_what_its_snapshot_says() {
         // The comparison lets the cluster run on.
         findings += &crate::lessons::check(&path, &run);
         if let Some(difference) = compared(&path, &mut run) {
-            panic!("{}:\n{difference}if this is right: wavetank test scripts --update", path.display());
+            panic!("{}:\n{difference}if this is right: tests/update.sh", path.display());
         }
     }
     for path in files_in("lab", "md") {
@@ -159,7 +159,7 @@ fn the_picture_in_the_readme_is_that_of_its_script() {
     let svg = Drawings::default().svg(&run(&path, &Options::default()), "01-controller-loop").expect("a picture");
     let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/01-controller-loop.svg");
     let kept = std::fs::read(&picture).expect("the README's picture");
-    assert!(svg.is_some_and(|svg| svg == kept), "copy out/01-controller-loop/timeline.svg to docs/");
+    assert!(svg.is_some_and(|svg| svg == kept), "the picture has changed; run tests/update.sh");
 }
 
 #[test]

@@ -11,8 +11,7 @@ fn the_script_reference_is_up_to_date() {
     let stored = std::fs::read(&path).unwrap_or_default();
     assert!(
         stored == wavetank::script::reference::markdown().as_bytes(),
-        "docs/reference/script.md differs from the tables of functions; update it: \
-         cargo run --release -- reference > docs/reference/script.md"
+        "docs/reference/script.md differs from the tables of functions; run tests/update.sh"
     );
 }
 
@@ -20,8 +19,7 @@ fn the_script_reference_is_up_to_date() {
 fn the_limits_are_those_of_the_tables() {
     assert!(
         include_str!("../../docs/reference/limits.md") == wavetank::assumptions::markdown(),
-        "docs/reference/limits.md differs from the tables of assumptions; update it: \
-         cargo run -- reference limits > docs/reference/limits.md"
+        "docs/reference/limits.md differs from the tables of assumptions; run tests/update.sh"
     );
 }
 

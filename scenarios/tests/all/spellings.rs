@@ -40,7 +40,7 @@ fn with_run(name: &str) -> Folder {
 #[test]
 fn the_reference_in_the_documents_is_current() {
     let printed = Folder::new("commands").run("reference commands").ends(0).stdout;
-    let help = "run: wavetank reference commands > docs/reference/commands.md";
+    let help = "docs/reference/commands.md is outdated; run tests/update.sh";
     assert!(printed == include_str!("../../../docs/reference/commands.md"), "{help}");
 }
 

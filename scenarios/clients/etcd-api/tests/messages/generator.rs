@@ -12,7 +12,13 @@ pub fn generate(folder: &Path) {
     let plain = configure().build_client(false).build_server(false).out_dir(made);
     let requests = definition.file[0].message_type.iter().filter(|message| is_of_a_request(message.name()));
     requests.fold(plain, shown_in_recordings).compile_fds(definition.clone()).unwrap();
-    std::fs::copy(made.join("etcdserverpb.rs"), folder.join("messages.rs")).unwrap();
+
+    // Writing the same text would compile all crates above this one again.
+    let generated = std::fs::read(made.join("etcdserverpb.rs")).unwrap();
+    let file = folder.join("messages.rs");
+    if std::fs::read(&file).unwrap() != generated {
+        std::fs::write(file, generated).unwrap();
+    }
 }
 
 fn is_of_a_request(name: &str) -> bool {

@@ -24,15 +24,14 @@ fn checksum(package: &Path) -> String {
 fn messages_are_generated_from_their_definition() {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let file = package.join("tests/messages/checksum.txt");
-    let stored = fs::read_to_string(&file).unwrap();
     #[cfg(feature = "generator")]
     {
         generator::generate(&package.join("src"));
-        fs::write(&file, checksum(package)).unwrap();
+        if std::env::var_os("WAVETANK_UPDATE").is_some() {
+            fs::write(&file, checksum(package)).unwrap();
+        }
     }
-    assert!(
-        stored.trim() == checksum(package).trim(),
-        "one of {FILES:?} has changed; `cargo test -p wavetank-etcd-api --features generator` generates the messages \
-         again, and passes the second time"
-    );
+
+    let stored = fs::read_to_string(&file).unwrap();
+    assert!(stored.trim() == checksum(package).trim(), "one of {FILES:?} has changed; run tests/update.sh");
 }

@@ -36,13 +36,15 @@ fn examples_run_and_print_what_the_reference_shows() {
             Err(why) => failures += &format!("\nthe example of `{}` fails:\n{why}\n", function.name),
         }
     }
-    if std::env::var_os("WAVETANK_UPDATE").is_some() {
+    assert!(failures.is_empty(), "{failures}");
+
+    // Writing the same text would compile the crate again.
+    if printed != PRINTED && std::env::var_os("WAVETANK_UPDATE").is_some() {
         std::fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/reference/printed.txt"), &printed).unwrap();
-    } else if failures.is_empty() {
+    } else {
         let (now, shown) = (printed.split("=== "), PRINTED.split("=== "));
         let first = now.zip(shown).find(|(now, shown)| now != shown).unwrap_or_default();
-        let help = "to accept it, run this test with WAVETANK_UPDATE=1";
+        let help = "to accept it, run tests/update.sh";
         assert!(printed == PRINTED, "printed by {}\nshown for {}\n{help}", first.0, first.1);
     }
-    assert!(failures.is_empty(), "{failures}");
 }
