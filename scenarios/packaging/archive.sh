@@ -4,6 +4,7 @@
 #
 # The folders are those of /usr/local and ~/.local, so that the archive can be unpacked there. The same sources, compiler and paths give
 # the same bytes; SOURCE_DATE_EPOCH overrides the date of the files, which is that of the last commit. Needs GNU tar.
+# An argument names another folder for the archive, and WAVETANK a program to pack instead of the release build.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -13,8 +14,9 @@ date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
 name=wavetank-$version-$target
 output=${CARGO_TARGET_DIR:-target}
 
-cargo build --release --locked --package wavetank --target-dir "$output"
-program=$output/release/wavetank
+[ -n "${WAVETANK:-}" ] || cargo build --release --locked --package wavetank --target-dir "$output"
+program=${WAVETANK:-$output/release/wavetank}
+echo "the program has $(wc -c < "$program") bytes" >&2
 browser=$(scenarios/web/browser/build.sh)
 
 folder=$(mktemp -d)
@@ -31,8 +33,8 @@ cp -r README.md LICENSE-APACHE LICENSE-MIT docs "$share/doc/wavetank"
 cp reports/assets/Arimo-LICENSE-OFL-1.1.txt "$share/doc/wavetank/LICENSE-Arimo-font"
 chmod -R u=rwX,go=rX "$folder/$name"
 
-mkdir -p "$output/package"
-archive=$output/package/$name.tar.gz
+mkdir -p "${1:-$output/package}"
+archive=${1:-$output/package}/$name.tar.gz
 tar --create --directory "$folder" --sort=name --mtime="@$date" --owner=0 --group=0 --numeric-owner --format=gnu "$name" |
     gzip --no-name --best > "$archive"
 echo "$archive"

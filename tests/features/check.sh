@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fails if `cargo test -p PACKAGE` would give a dependency other features than `cargo test`, and so compile it again.
+# Fails if `cargo run` or `cargo test -p PACKAGE` would compile a library again that `cargo test` has compiled.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -14,4 +14,14 @@ for package in $(cargo tree --workspace --edges normal --depth 0 --format '{p}' 
   echo "error: with -p $package these have other features; name those of the workspace in tests/features/Cargo.toml:" >&2
   grep -F "$other" <<<"$all" >&2
 done
+
+libraries() { cargo "$1" --quiet --message-format json "${@:2}" | grep -oE '[^"/]+\.(rlib|so|dylib)"' | tr -d '"' | sort -u; }
+
+of_tests=$(libraries test --no-run)
+of_program=$(libraries run -- --version)
+twice=$(comm -13 <(echo "$of_tests") <(echo "$of_program"))
+if [ -n "$twice" ]; then
+  code=1
+  printf 'error: cargo run compiles libraries that cargo test does not use:\n%s\n' "$twice" >&2
+fi
 exit "$code"

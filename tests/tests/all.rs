@@ -2,6 +2,8 @@
 
 mod api_answers;
 mod api_requests;
+#[cfg(target_os = "linux")]
+mod ci;
 mod debugging;
 mod determinism;
 mod etcd_store;

@@ -9,7 +9,7 @@ use wavetank_engine::objects::Kind;
 const SEEDS: (u64, u64) = (301, 500);
 
 #[test]
-fn all_holds_in_the_first_seeds_and_shortcuts_change_no_history() {
+fn all_holds_in_the_first_seeds_and_fast_paths_change_no_history() {
     let summary = summary_without_failures(SEEDS.0, SEEDS.0 + 29, &Options { renewals: true, ..Options::default() });
     for compared in [renewals::COMPARED, "a history the same with every script run"] {
         assert!(summary.text().contains(compared), "{}", summary.text());
@@ -17,10 +17,9 @@ fn all_holds_in_the_first_seeds_and_shortcuts_change_no_history() {
 }
 
 #[test]
-#[ignore = "takes minutes, so it is a step of .ci/run"]
-fn all_holds_in_every_seed_and_everything_happens_in_some() {
-    // Comparing histories would take three times as long.
-    let summary = summary_without_failures(SEEDS.0, SEEDS.1, &Options::default());
+#[ignore = "a long check of .ci/run"]
+fn in_200_seeds_all_holds_everything_happens_and_fast_paths_change_no_history() {
+    let summary = summary_without_failures(SEEDS.0, SEEDS.1, &Options { renewals: true, ..Options::default() });
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
 }
 

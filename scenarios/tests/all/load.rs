@@ -152,7 +152,7 @@ async fn many_clients_are_answered() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes a minute, and the whole machine"]
-async fn the_full_load_is_held() {
+async fn measure_the_full_load() {
     let time = Duration::from_secs(10);
     let alone = run(Load { clients: 1, rate: 20.0, time }).await;
     let time = Duration::from_secs(60);

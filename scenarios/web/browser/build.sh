@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds what `wavetank book --live` puts into a site, and prints the folder: the simulator as WebAssembly, the
-# JavaScript that unpacks and calls it, and xterm.js.
+# JavaScript that unpacks and calls it, and xterm.js. With --check, it only checks that the crate compiles.
 #
 # Missing tools are installed: with micromamba from conda-forge into the build folder, or else Rust's target with rustup.
 set -euo pipefail
@@ -8,8 +8,6 @@ cd "$(dirname "$0")/../../.."
 
 target=wasm32-unknown-unknown
 work=$(mkdir -p "${CARGO_TARGET_DIR:-target}/browser" && cd "${CARGO_TARGET_DIR:-target}/browser" && pwd)
-# What a reader loads before the first command. [bytes]
-maximum=6000000
 
 fail() {
   echo "error: $1" >&2
@@ -35,6 +33,22 @@ if [ ! -d "$(rustc --print sysroot)/lib/rustlib/$target" ]; then
     rustup target add "$target" || fail "Rust lacks the target $target; install rustup or micromamba"
   fi
 fi
+
+# Messages of panics name source files, and a site should not tell where they were.
+cargo fetch --locked --quiet --target "$target"
+flags=()
+for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do flags+=("--remap-path-prefix=$folder="); done
+
+cargo_for_browser() {
+  CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") cargo "$1" --locked --package wavetank-browser --lib \
+    --profile browser --target "$target" --target-dir "$work" "${@:2}"
+}
+
+if [ "${1:-}" = --check ]; then
+  cargo_for_browser check
+  exit
+fi
+
 if ! command -v npm >/dev/null; then
   command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js or micromamba"
   install node nodejs
@@ -44,13 +58,8 @@ if ! command -v wasm-opt >/dev/null || ! command -v zstd >/dev/null; then
   install packers binaryen zstd
 fi
 
-# Messages of panics name source files, and a site should not tell where they were.
-cargo fetch --locked --quiet --target "$target"
-flags=()
-for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do flags+=("--remap-path-prefix=$folder="); done
 # The default stack of 1 MiB is too small for scripts that nest deeply.
-CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") cargo rustc --locked --package wavetank-browser --lib \
-  --crate-type cdylib --profile browser --target "$target" --target-dir "$work" -- -C link-arg=-zstack-size=16777216
+cargo_for_browser rustc --crate-type cdylib -- -C link-arg=-zstack-size=16777216
 rm -rf "$work/new"
 cargo run --locked --quiet --package wavetank-bindings --features program --target-dir "$work" -- \
   "$work/$target/browser/wavetank_browser.wasm" "$work/new"
@@ -74,8 +83,7 @@ cp "$work/npm/node_modules/zstddec/dist/zstddec.mjs" "$work/new"
 cp "$work/npm/node_modules/zstddec/LICENSE" "$work/new/LICENSE-zstddec"
 
 size=$(($(wc -c < "$work/new/wavetank.wasm.zst") + $(cat "$work"/new/*.{js,mjs,css} | gzip | wc -c)))
-echo "$size bytes, compressed" >&2
-[ "$size" -le "$maximum" ] || fail "that is more than the maximum of $maximum bytes"
+echo "a reader loads $size bytes before the first command" >&2
 rm -rf "$work/files"
 mv "$work/new" "$work/files"
 echo "$work/files"

@@ -166,7 +166,7 @@ fn a_timer_of_a_dead_process_does_nothing() {
 #[test]
 #[ignore = "a measurement"]
 #[expect(clippy::disallowed_types, reason = "it measures the wall clock")]
-fn writes_per_second_simulated() {
+fn measure_writes_per_second() {
     for members in [1, 3, 5] {
         let mut cluster = SteadyCluster::new(members, 1, true);
         for id in 0..40_000 {

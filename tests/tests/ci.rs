@@ -1,0 +1,86 @@
+//! `.ci/run` with the checks of a small project: what it copies, keeps and leaves out.
+
+use std::fs;
+use std::process::Command;
+
+use tempfile::TempDir;
+
+const CHECKS: &str = r#"#!/usr/bin/env bash
+set -euo pipefail
+cd "$(dirname "$0")/.."
+source .ci/steps.sh
+long_check slow 'slow' grep -q right slow/own other
+"#;
+
+/// A repository in `checkout` on which CI has passed once, with its kept folder in `kept`.
+struct Project(TempDir);
+
+impl Project {
+    fn new() -> Self {
+        let project = Project(tempfile::tempdir().unwrap());
+        let scripts = project.0.path().join("checkout/.ci");
+        fs::create_dir_all(&scripts).unwrap();
+        fs::write(scripts.join("run"), include_str!("../../.ci/run")).unwrap();
+        fs::write(scripts.join("steps.sh"), include_str!("../../.ci/steps.sh")).unwrap();
+        fs::write(scripts.join("checks"), CHECKS).unwrap();
+
+        project.shell("chmod +x .ci/*; mkdir slow; echo one > slow/own; echo right > other; git init -q; git add .");
+        assert!(project.shell(".ci/run").contains("== grep"));
+        project
+    }
+
+    /// The output of commands that must succeed.
+    #[track_caller]
+    fn shell(&self, commands: &str) -> String {
+        let mut bash = Command::new("bash");
+        bash.args(["-ec", &format!("exec 2>&1; {commands}")]).current_dir(self.0.path().join("checkout"));
+        bash.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).env("WAVETANK_CI_DIR", "../kept");
+
+        let output = bash.output().unwrap();
+        let text = String::from_utf8(output.stdout).unwrap();
+        assert!(output.status.success(), "{commands}\n{text}");
+        text
+    }
+}
+
+#[test]
+fn only_files_with_other_content_get_a_new_time() {
+    let project = Project::new();
+    project.shell("find ../kept/tree -exec touch -d 2001-01-01 {} +");
+    project.shell("touch other; echo two > slow/own; touch -d 2001-01-01 slow/own; .ci/run");
+
+    assert_eq!(project.shell("cd ../kept/tree; find . -type f -newermt 2002-01-01; cat slow/own"), "./slow/own\ntwo\n");
+}
+
+#[test]
+fn the_copy_has_the_tracked_files_and_nothing_else() {
+    let project = Project::new();
+    let output = project.shell("rm slow/own; touch slow/new untracked ../kept/tree/stale; git add slow/new; .ci/run");
+    assert!(output.contains("Not tracked, so left out: untracked"), "{output}");
+
+    project.shell("echo wrong > ../kept/tree/other; .ci/run");
+    assert_eq!(project.shell("cd ../kept/tree; find * -type f; cat other"), "other\nslow/new\nright\n");
+}
+
+#[test]
+fn a_long_check_runs_when_its_files_change_and_until_it_passes() {
+    let project = Project::new();
+    assert!(project.shell("echo two > slow/own; .ci/run").contains("== grep"));
+    assert!(project.shell("echo wrong > other; .ci/run").contains("Left out: slow"));
+    assert!(project.shell("! .ci/run --all").contains("FAILED"));
+    assert!(project.shell("! .ci/run").contains("FAILED"));
+    assert!(project.shell("echo right > other; git mv slow moved; ! .ci/run").contains("No such file"));
+}
+
+#[test]
+fn a_build_is_kept_unless_it_is_too_large_or_from_the_future() {
+    let project = Project::new();
+    project.shell("head -c 3M /dev/urandom > ../kept/target/big; .ci/run; test -e ../kept/target/big");
+    project.shell("WAVETANK_CI_MAX_MB=2 .ci/run; test ! -e ../kept/target/big");
+    project.shell("touch -d tomorrow ../kept/target/dep-lib; .ci/run; test ! -e ../kept/target/dep-lib");
+}
+
+#[test]
+fn a_folder_with_other_files_is_refused() {
+    assert!(Project::new().shell("! WAVETANK_CI_DIR=slow .ci/run").contains("has other files"));
+}
