@@ -22,6 +22,9 @@ use objects::Kind;
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::setup::Setup;
 
+/// Interval of progress requests for a resumed watch; Kubernetes: progressRequestPeriod, 100 ms.
+const PROGRESS: Duration = Duration::from_millis(100);
+
 /// Wait before a read is repeated. – constant; etcd: client/v3 defaultBackoffWaitBetween, 25 ms.
 const RETRY: Duration = Duration::from_millis(25);
 /// Time without data after which a connection counts as broken; apiserver: keepaliveTime 30 s and keepaliveTimeout 10
@@ -290,7 +293,7 @@ impl EtcdClient {
         let group = self.group(kind);
         if self.connection(group).state == State::Ready && self.behind(kind) {
             self.send(self.own(Own::Progress, group), group, Request::WatchProgress, Duration::ZERO, out);
-            out.after(super::PROGRESS, Event::ApiServer(self.server, ApiServerEvent::AskProgress(kind)));
+            out.after(PROGRESS, Event::ApiServer(self.server, ApiServerEvent::AskProgress(kind)));
         }
     }
 

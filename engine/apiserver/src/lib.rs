@@ -27,8 +27,10 @@ mod availability;
 mod bookmarks;
 pub mod cache;
 mod caching;
+mod change_notes;
 mod class_protection;
 mod compactor;
+mod connections;
 mod cores;
 mod custom_versions;
 mod dangling;
@@ -74,6 +76,7 @@ pub use self::availability::Remote;
 use self::bookmarks::Bookmarks;
 use self::cache::WatchCache;
 use self::caching::Waiting;
+pub use self::change_notes::change_note;
 use self::compactor::Compactor;
 use self::deadline::Deadlines;
 use self::etcd_client::EtcdClient;
@@ -89,16 +92,14 @@ pub use self::work::Usage;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Rng};
 pub use manifests::{defaulting, expressions, validation};
-use objects::pod_terms::{CpuMemory, Resources};
-use objects::{ConditionStatus, Kind, Object, Pod};
+use objects::{Kind, Object};
 pub use protocol::api_server::ApiServerEvent;
 use protocol::client::Agent;
 use protocol::custom::ScriptMessage;
 use protocol::event::{Effects, Event};
-use protocol::request::{Answer, Body, Delivery, Reply, Request, Subresource, Verb, WatchEvent};
+use protocol::request::{Answer, Body, Delivery, Reply, Request, Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
-use protocol::trace::note::{Change as ChangeNote, PodState};
 use protocol::trace::{Note, What};
 pub use protocol::{request, status};
 
@@ -143,9 +144,6 @@ pub struct ApiServer {
     /// Kept between events to save allocations; empty in between.
     heard: Vec<etcd_client::Heard>,
 }
-
-/// Interval of progress requests for a resumed watch; Kubernetes: progressRequestPeriod, 100 ms.
-const PROGRESS: Duration = Duration::from_millis(100);
 
 /// The key of an object in etcd.
 pub fn etcd_key(object: &Object) -> Arc<str> {
@@ -235,87 +233,6 @@ impl ApiServer {
     fn hear_all(&mut self, mut heard: Vec<etcd_client::Heard>, setup: &Setup, out: &mut Effects) {
         heard.drain(..).for_each(|one| self.heard(one, setup, out));
         self.heard = heard;
-    }
-
-    /// The process ended: drops its state, and returns what clients with connections to it get.
-    pub fn crash(&mut self, now: Instant) -> Vec<(Endpoint, Delivery)> {
-        let mut heard = Vec::new();
-        for (client, number) in self.unanswered() {
-            let reply = Reply { number, result: Err(Status::broken()), warnings: Vec::new(), created: false };
-            heard.push((client, Delivery::Reply(Box::new(reply))));
-        }
-        for (client, number) in self.cache.watchers() {
-            heard.extend(self.last_bookmark(client, number, now).map(|bookmark| (client, bookmark)));
-            heard.push((client, Delivery::WatchEnded { number, status: None }));
-        }
-        heard.extend(self.fanning.last_words(&self.cache).into_iter().map(|words| (Endpoint::Outside, words)));
-        let mut metrics = std::mem::take(&mut self.metrics);
-        metrics.earlier_cpu += self.working.cores.spent(now);
-        metrics.watches += self.cache.reopened(now);
-        metrics.requests = Default::default();
-        let ApiServer { me, slower, unlimited, .. } = *self;
-        let (life, availability) = (self.life + 1, self.availability.after_crash());
-        *self = ApiServer { me, slower, unlimited, life, metrics, availability, ..ApiServer::default() };
-        heard
-    }
-
-    /// The clients and the numbers of the requests that have arrived and have no reply yet.
-    fn unanswered(&self) -> impl Iterator<Item = (Endpoint, u64)> {
-        self.in_flight.values().map(|flight| (flight.request.from, flight.request.number)).chain(self.early_requests())
-    }
-
-    /// A client disconnected: ends its watches and drops its requests. Writes that were sent to etcd may still be
-    /// applied.
-    fn disconnected(&mut self, client: Endpoint, before: u64, out: &mut Effects) {
-        let closed = |from: Endpoint, number: u64| from == client && number < before;
-        for watcher in self.cache.watchers_of(client).into_iter().filter(|(from, number)| closed(*from, *number)) {
-            self.cache.unwatch(watcher, out.now());
-        }
-        self.drop_early(closed);
-        if client == Endpoint::Outside {
-            self.fanning.unwatch_all();
-        }
-        let asked = self.in_flight.iter().filter(|(_, flight)| closed(flight.request.from, flight.request.number));
-        let asked: Vec<u64> = asked.map(|(id, _)| *id).collect();
-        for id in asked {
-            self.give_up(
-                id,
-                Status::timeout("request did not complete within requested timeout - context canceled"),
-                out,
-            );
-        }
-    }
-
-    /// Ends a request early, and drops its requests to etcd. A write that was sent may still be applied.
-    fn give_up(&mut self, id: u64, status: Status, out: &mut Effects) {
-        if let Some(flight) = self.in_flight.get_mut(&id) {
-            flight.collection = None;
-        }
-        self.storage.client.forget(id, id | ATTEMPTS);
-        self.reply(id, Err(status), out);
-    }
-
-    /// The last bookmark of a client's watch, which is sent when the watch ends: until then it changes nothing.
-    pub fn last_bookmark(&self, client: Endpoint, number: u64, heard: Instant) -> Option<Delivery> {
-        // Informers ask for bookmarks, kubectl does not.
-        let asked = client != Endpoint::Outside && !self.fanning.holds_back((client, number), &self.cache);
-        let event = self.cache.last_bookmark((client, number), heard).filter(|_| asked)?;
-        Some(Delivery::Watch { number, events: vec![event] })
-    }
-
-    /// What a client gets when its connection breaks: errors for its requests, and the ends of its watches.
-    /// It has received nothing since `silent`.
-    pub fn on_the_way(&self, client: Endpoint, silent: Instant) -> Vec<Delivery> {
-        let asked = self.unanswered().filter(|(from, _)| *from == client);
-        let broken = |number| Reply { number, result: Err(Status::lost()), warnings: Vec::new(), created: false };
-        let replies = asked.map(|(_, number)| Delivery::Reply(Box::new(broken(number))));
-        let watches = self.cache.watchers_of(client).into_iter();
-        let watches = watches.flat_map(|(_, number)| {
-            let bookmark = self.last_bookmark(client, number, silent);
-            bookmark.into_iter().chain([Delivery::WatchEnded { number, status: None }])
-        });
-        let counted = (client == Endpoint::Outside).then(|| self.fanning.last_words(&self.cache));
-        replies.chain(watches).chain(counted.into_iter().flatten()).collect()
     }
 
     pub fn cache(&self) -> &WatchCache {
@@ -544,6 +461,15 @@ impl ApiServer {
         setup.rng("kube-apiserver", purpose, request.agent.name(), index(request) << 40 | request.sequence)
     }
 
+    /// Ends a request early, and drops its requests to etcd. A write that was sent may still be applied.
+    fn give_up(&mut self, id: u64, status: Status, out: &mut Effects) {
+        if let Some(flight) = self.in_flight.get_mut(&id) {
+            flight.collection = None;
+        }
+        self.storage.client.forget(id, id | ATTEMPTS);
+        self.reply(id, Err(status), out);
+    }
+
     /// Sends the reply; in a deletion of a collection, continues with the next object: it is no error if one is already
     /// gone.
     fn reply(&mut self, id: u64, mut result: Result<Answer, Status>, out: &mut Effects) {
@@ -611,58 +537,5 @@ impl ApiServer {
         let (warnings, created) = (warnings::limited(flight.warnings), flight.creates && result.is_ok());
         let delivery = Delivery::Reply(Box::new(Reply { number: request.number, result, warnings, created }));
         out.send(request.from, flight.steps[REPLY], Event::delivery(request.from, delivery));
-    }
-}
-
-fn send_events((to, number): cache::WatcherId, events: Vec<WatchEvent>, cost: Duration, out: &mut Effects) {
-    if events.is_empty() {
-        return;
-    }
-    if let Some(last) = events.last()
-        && last.cause != RecordId::default()
-    {
-        out.because(last.cause);
-    }
-    out.send(to, cost, Event::delivery(to, Delivery::Watch { number, events }));
-}
-
-/// The trace's description of a write. `new`: the new version, `None` for a deletion; `object`: that or the last
-/// version.
-pub fn change_note(created: bool, new: &Option<Arc<Object>>, object: &Arc<Object>) -> ChangeNote {
-    match (new, &**object) {
-        (None, _) => ChangeNote::Deleted,
-        (Some(_), Object::Pod(pod)) => {
-            let node = pod.node.clone().unwrap_or_else(|| objects::text::common(""));
-            let Resources { cpu, memory, .. } = pod.spec.terms.requests.effective;
-            let requests = created.then(|| Box::new(CpuMemory { cpu, memory }));
-            ChangeNote::Pod { created, state: pod_state(pod), node, requests }
-        }
-        (Some(_), Object::Node(node)) => {
-            let condition = node.condition("Ready").map_or(ConditionStatus::Unknown, |ready| ready.status);
-            ChangeNote::Node { created, condition, schedulable: !node.unschedulable }
-        }
-        (_, Object::Deployment(deployment)) => ChangeNote::Workload { created, replicas: deployment.spec.replicas },
-        (_, Object::ReplicaSet(set)) => ChangeNote::Workload { created, replicas: set.spec.replicas },
-        (_, Object::StatefulSet(set)) => {
-            let replicas = set.api.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
-            ChangeNote::Workload { created, replicas }
-        }
-        _ if created => ChangeNote::Created,
-        _ => ChangeNote::Modified,
-    }
-}
-
-fn pod_state(pod: &Pod) -> PodState {
-    use objects::ContainerState;
-    let harmless = ["ContainerCreating", "PodInitializing", ""];
-    let failing = pod.status.containers.iter().any(
-        |container| matches!(&container.state, ContainerState::Waiting { reason, .. } if !harmless.contains(&&**reason)),
-    );
-    PodState {
-        phase: pod.status.phase,
-        bound: pod.node.is_some(),
-        ready: pod.ready(),
-        deleting: pod.meta.deleting(),
-        failing,
     }
 }

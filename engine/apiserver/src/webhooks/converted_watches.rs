@@ -11,8 +11,9 @@ use serde_json::Value;
 use super::conversion::{as_stored, differs, with_content};
 use crate::cache::{self, WatcherId};
 use crate::webhook_state::{ConvertedWatch, Then};
-use crate::{ApiServer, InFlight, send_events};
+use crate::{ApiServer, InFlight};
 use kernel::Duration;
+use kernel::out::RecordId;
 use objects::Object;
 use protocol::event::{Effects, Event};
 use protocol::request::{Delivery, WatchEvent, WatchKind};
@@ -95,4 +96,16 @@ impl ApiServer {
         send_events(watcher, events, watch.cost, out);
         self.convert_events(watcher, out);
     }
+}
+
+fn send_events((to, number): WatcherId, events: Vec<WatchEvent>, cost: Duration, out: &mut Effects) {
+    if events.is_empty() {
+        return;
+    }
+    if let Some(last) = events.last()
+        && last.cause != RecordId::default()
+    {
+        out.because(last.cause);
+    }
+    out.send(to, cost, Event::delivery(to, Delivery::Watch { number, events }));
 }
