@@ -226,7 +226,7 @@ impl ApiServer {
             Ok(mut events) => {
                 let Some(flight) = self.in_flight.get(&id) else { return };
                 self.read_events(&flight.request, &mut events);
-                let mut rng = self.rng(setup, "watch", &flight.request);
+                let mut rng = Self::rng(setup, "watch", &flight.request);
                 let cost = self.cpu(setup.profile.api.watch.sample(&mut rng));
                 self.plan_converted_watch(id);
                 self.reply(id, Ok(Answer::Watching), out);
@@ -246,7 +246,7 @@ impl ApiServer {
 
     /// The time after which an informer reopens a watch, or the server ends that of another client.
     fn watch_lifetime(&self, request: &Request, setup: &Setup) -> Duration {
-        let mut rng = self.rng(setup, "watch-timeout", request);
+        let mut rng = Self::rng(setup, "watch-timeout", request);
         if request.from != Endpoint::Outside {
             return informer::watch_lifetime(&mut rng);
         }

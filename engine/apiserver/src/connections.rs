@@ -10,24 +10,27 @@ use protocol::status::Status;
 impl ApiServer {
     /// The process ended: drops its state, and returns what clients with connections to it get.
     pub fn crash(&mut self, now: Instant) -> Vec<(Endpoint, Delivery)> {
-        let mut heard = Vec::new();
+        let mut deliveries = Vec::new();
         for (client, number) in self.unanswered() {
-            let reply = Reply { number, result: Err(Status::broken()), warnings: Vec::new(), created: false };
-            heard.push((client, Delivery::Reply(Box::new(reply))));
+            deliveries.push((client, error_reply(number, Status::broken())));
         }
         for (client, number) in self.cache.watchers() {
-            heard.extend(self.last_bookmark(client, number, now).map(|bookmark| (client, bookmark)));
-            heard.push((client, Delivery::WatchEnded { number, status: None }));
+            deliveries.extend(self.last_bookmark(client, number, now).map(|bookmark| (client, bookmark)));
+            deliveries.push((client, Delivery::WatchEnded { number, status: None }));
         }
-        heard.extend(self.fanning.last_words(&self.cache).into_iter().map(|words| (Endpoint::Outside, words)));
+        deliveries.extend(self.fanning.last_words(&self.cache).into_iter().map(|words| (Endpoint::Outside, words)));
+
         let mut metrics = std::mem::take(&mut self.metrics);
         metrics.earlier_cpu += self.working.cores.spent(now);
         metrics.watches += self.cache.reopened(now);
         metrics.requests = Default::default();
+
         let ApiServer { me, slower, unlimited, .. } = *self;
-        let (life, availability) = (self.life + 1, self.availability.after_crash());
+        let life = self.life + 1;
+        let availability = self.availability.after_crash();
         *self = ApiServer { me, slower, unlimited, life, metrics, availability, ..ApiServer::default() };
-        heard
+
+        deliveries
     }
 
     /// The clients and the numbers of the requests that have arrived and have no reply yet.
@@ -42,18 +45,17 @@ impl ApiServer {
         for watcher in self.cache.watchers_of(client).into_iter().filter(|(from, number)| closed(*from, *number)) {
             self.cache.unwatch(watcher, out.now());
         }
+
         self.drop_early(closed);
         if client == Endpoint::Outside {
             self.fanning.unwatch_all();
         }
-        let asked = self.in_flight.iter().filter(|(_, flight)| closed(flight.request.from, flight.request.number));
-        let asked: Vec<u64> = asked.map(|(id, _)| *id).collect();
-        for id in asked {
-            self.give_up(
-                id,
-                Status::timeout("request did not complete within requested timeout - context canceled"),
-                out,
-            );
+
+        let abandoned = self.in_flight.iter().filter(|(_, flight)| closed(flight.request.from, flight.request.number));
+        let abandoned: Vec<u64> = abandoned.map(|(id, _)| *id).collect();
+        for id in abandoned {
+            let status = Status::timeout("request did not complete within requested timeout - context canceled");
+            self.give_up(id, status, out);
         }
     }
 
@@ -68,15 +70,20 @@ impl ApiServer {
     /// What a client gets when its connection breaks: errors for its requests, and the ends of its watches.
     /// It has received nothing since `silent`.
     pub fn on_the_way(&self, client: Endpoint, silent: Instant) -> Vec<Delivery> {
-        let asked = self.unanswered().filter(|(from, _)| *from == client);
-        let broken = |number| Reply { number, result: Err(Status::lost()), warnings: Vec::new(), created: false };
-        let replies = asked.map(|(_, number)| Delivery::Reply(Box::new(broken(number))));
+        let unanswered = self.unanswered().filter(|(from, _)| *from == client);
+        let replies = unanswered.map(|(_, number)| error_reply(number, Status::lost()));
+
         let watches = self.cache.watchers_of(client).into_iter();
         let watches = watches.flat_map(|(_, number)| {
             let bookmark = self.last_bookmark(client, number, silent);
             bookmark.into_iter().chain([Delivery::WatchEnded { number, status: None }])
         });
         let counted = (client == Endpoint::Outside).then(|| self.fanning.last_words(&self.cache));
+
         replies.chain(watches).chain(counted.into_iter().flatten()).collect()
     }
+}
+
+fn error_reply(number: u64, status: Status) -> Delivery {
+    Delivery::Reply(Box::new(Reply { number, result: Err(status), warnings: Vec::new(), created: false }))
 }

@@ -54,6 +54,39 @@ pub(super) struct InFlight {
 }
 
 impl InFlight {
+    /// A request that arrives now.
+    #[inline]
+    pub(super) fn new(
+        request: Box<Request>,
+        record: RecordId,
+        steps: [Duration; 6],
+        warnings: Vec<String>,
+        now: Instant,
+    ) -> Box<Self> {
+        Box::new(InFlight {
+            request,
+            record,
+            arrived: now,
+            since: now,
+            steps,
+            asked: 0,
+            pending: None,
+            warnings,
+            collection: None,
+            addresses: None,
+            eviction: None,
+            charge: None,
+            charged: false,
+            creates: false,
+            review: None,
+            converted: None,
+            waits: false,
+            seat: None,
+            job: None,
+            retry_after: 0,
+        })
+    }
+
     /// The duration of the steps before storage.
     pub(super) fn before_storage(&self) -> Duration {
         self.steps.iter().take(STORAGE).fold(Duration::ZERO, |sum, step| sum + *step)

@@ -1,18 +1,27 @@
 //! The API server: handles a request in separate steps.
 //!
-//! Reading order: `request` (the messages), `authentication`, `authorization`, `admission`, `defaulting` and
-//! `validation`, `registry` (computes the object to store), `quotas`, `storing`, `storage` and `etcd_client` (write it
-//! to etcd), `cache` (watches), `caching` (keeps the cache in sync), `deadline`, `compactor`, `status` (errors);
-//! `extending` and `webhooks` (definitions and admission webhooks of users), `flow_control`, `rbac`, `tokens`,
-//! `reviews`, `aggregated` (the metrics server's API), `metrics` and `exposition` (`/metrics`). `in_flight` has the
-//! state of a request between these steps; `absent` and `versioned_reads` have writes to missing objects and reads of
-//! old versions. `work`, `cores` and `fan_out` have what all this costs, `starting` the start of the process,
-//! `availability` the state of APIServices.
+//! This file follows a request from its arrival to its reply:
 //!
-//! A request arrives; authentication, authorization, admission and validation take their time; then the registry
-//! computes the object to store, storage writes it on the condition that it has not changed, and the reply is sent.
-//! After a conflict the registry computes the object again from the newer version, unless the request specifies a
-//! resource version: then the conflict is the reply.
+//! 1. `receive`: it gets seats or waits for them. Then the time of its steps before storage passes.
+//! 2. `checked`: it is authenticated and authorized, and `dispatch` passes it on by its verb.
+//! 3. `proceed`: for a write, the registry computes the object to store, and storage writes it on the condition that it
+//!    has not changed. After a conflict the registry computes it again from the newer version, unless the request
+//!    specifies a resource version: then the conflict is the reply.
+//! 4. `reply`: it gives back what it holds, and its client gets the result.
+//!
+//! Between two events a request is an entry of `in_flight`, and timers and responses carry only its id. Its deadline or
+//! its client may end it at any time, so a step that continues after a wait and finds no entry has nothing to do.
+//!
+//! | subject | modules, in reading order |
+//! |---|---|
+//! | messages, and state between steps | `request`, `status`, `in_flight` |
+//! | access | `authentication`, `tokens`, `authorization`, `rbac`, `reviews` |
+//! | the object to store | `admission`, `defaulting`, `validation`, `registry`, `quotas`, `absent` |
+//! | etcd | `storing`, `storage`, `etcd_client`, `compactor` |
+//! | lists and watches | `cache`, `caching`, `versioned_reads` |
+//! | extensions | `extending`, `webhooks`, `aggregated`, `availability` |
+//! | load | `flow_control`, `work`, `cores`, `fan_out`, `deadline` |
+//! | the process | `starting`, `connections`, `metrics`, `exposition` |
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/config.go (DefaultBuildHandlerChain),
 //! registry/generic/registry/store.go, storage/etcd3/store.go. Left out: audit.
@@ -103,6 +112,7 @@ use protocol::status::Status;
 use protocol::trace::{Note, What};
 pub use protocol::{request, status};
 
+/// One process of kube-apiserver.
 #[derive(Clone, Debug, Default)]
 pub struct ApiServer {
     /// The replica number.
@@ -114,16 +124,18 @@ pub struct ApiServer {
     unlimited: bool,
     working: work::Working,
     starting: Option<Box<Starting>>,
-    /// `None` until a request has been counted.
+    /// The priority levels. `None` until a request has been counted.
     gate: Option<Box<flow_control::Gate>>,
     fanning: fan_out::Fanning,
     availability: availability::Availability,
     cache: WatchCache,
     bookmarks: Bookmarks,
+    /// The requests that have arrived and have no reply yet, by their id.
     in_flight: BTreeMap<u64, Box<InFlight>>,
     storage: Storage,
     leases: EventLeases,
     quotas: Quotas,
+    /// Requests that wait for a cache.
     waiting: Waiting,
     deadlines: Deadlines,
     compactor: Compactor,
@@ -145,10 +157,16 @@ pub struct ApiServer {
     heard: Vec<etcd_client::Heard>,
 }
 
-/// The key of an object in etcd.
-pub fn etcd_key(object: &Object) -> Arc<str> {
-    storage::path(object.kind(), &object.key())
-}
+/// Kinds that configure the server itself. Their caches are filled at the first request for them; the objects of a
+/// saved cluster come without a request, so for those it happens at the start.
+const CONFIGURING_KINDS: [Kind; 6] = [
+    Kind::CRD,
+    Kind::RUNTIME_CLASS,
+    Kind::VALIDATING_POLICY,
+    Kind::VALIDATING_POLICY_BINDING,
+    Kind::FLOW_SCHEMA,
+    Kind::PRIORITY_LEVEL,
+];
 
 impl ApiServer {
     /// The API server with this replica number before its start.
@@ -156,34 +174,10 @@ impl ApiServer {
         ApiServer { me, ..ApiServer::default() }
     }
 
-    /// Takes the mistakes in webhooks' programs since the last call.
-    pub fn take_messages(&mut self) -> Vec<ScriptMessage> {
-        std::mem::take(&mut self.messages)
-    }
-
-    #[inline]
-    pub fn has_messages(&self) -> bool {
-        !self.messages.is_empty()
-    }
-
+    /// Handles an event.
     pub fn handle(&mut self, event: ApiServerEvent, setup: &Setup, out: &mut Effects) {
         match event {
-            ApiServerEvent::Start => {
-                out.note(Note::new(Agent::ApiServer(self.me), What::Started));
-                self.started = out.wall();
-                self.begin_start(setup, out);
-                self.injections = Arc::new(injections::Injections::of(&setup.objects));
-                self.storage.client = EtcdClient::new(self.me, self.life, setup);
-                self.fill_caches(out);
-                // No request has begun the use of a saved cluster's definitions, nor of what admission reads.
-                let read = [Kind::CRD, Kind::RUNTIME_CLASS, Kind::VALIDATING_POLICY, Kind::VALIDATING_POLICY_BINDING];
-                for kind in read.into_iter().chain([Kind::FLOW_SCHEMA, Kind::PRIORITY_LEVEL]) {
-                    if setup.objects.iter().any(|object| object.kind() == kind) {
-                        self.extend(kind, setup, out);
-                    }
-                }
-                self.compactor.plan(self.me, setup, out);
-            }
+            ApiServerEvent::Start => self.start(setup, out),
             ApiServerEvent::Request(request) if self.starting.is_some() && request.from != self.at() => {
                 self.while_starting(Early::Request(request), setup, out);
             }
@@ -226,13 +220,350 @@ impl ApiServer {
         }
     }
 
-    fn at(&self) -> Endpoint {
-        Endpoint::ApiServer(self.me)
+    /// Starts the process: connects to etcd, and begins to fill the caches.
+    fn start(&mut self, setup: &Setup, out: &mut Effects) {
+        out.note(Note::new(Agent::ApiServer(self.me), What::Started));
+        self.started = out.wall();
+        self.begin_start(setup, out);
+        self.injections = Arc::new(injections::Injections::of(&setup.objects));
+
+        self.storage.client = EtcdClient::new(self.me, self.life, setup);
+        self.fill_caches(out);
+        for kind in CONFIGURING_KINDS {
+            if setup.objects.iter().any(|object| object.kind() == kind) {
+                self.extend(kind, setup, out);
+            }
+        }
+
+        self.compactor.plan(self.me, setup, out);
     }
 
+    /// Handles the messages of the etcd client, and keeps their buffer for the next ones.
     fn hear_all(&mut self, mut heard: Vec<etcd_client::Heard>, setup: &Setup, out: &mut Effects) {
         heard.drain(..).for_each(|one| self.heard(one, setup, out));
         self.heard = heard;
+    }
+}
+
+/// The steps of a request, in their order.
+impl ApiServer {
+    /// A request has arrived: it begins, waits for seats, or is rejected.
+    fn receive(&mut self, request: Box<Request>, setup: &Setup, out: &mut Effects) {
+        let id = address(&request);
+        let record = self.note_arrival(&request, out);
+        let steps = self.steps(&request, setup);
+        let warnings = registry::warnings_of(&request);
+        let mut flight = InFlight::new(request, record, steps, warnings, out.now());
+
+        let has_place = self.takes_place(id, &mut flight, setup, out);
+        if !flight.waits {
+            self.begin(id, &mut flight, setup, out);
+        }
+        self.mind_deadline(&flight, out);
+
+        // A rejection is a reply like any other, so it needs the entry too.
+        self.in_flight.insert(id, flight);
+        if !has_place {
+            self.reject(id, setup, out);
+        }
+
+        if setup.api_server.memory.is_some() {
+            self.mind_memory(setup, out);
+        }
+    }
+
+    fn note_arrival(&self, request: &Request, out: &mut Effects) -> RecordId {
+        let what = What::Request { from: request.agent, verb: request.verb, subresource: request.subresource };
+        out.note(Note::about(Agent::ApiServer(self.me), request.kind, request.key.clone(), what))
+    }
+
+    /// Draws the durations of a request's steps.
+    fn steps(&self, request: &Request, setup: &Setup) -> [Duration; 6] {
+        let costs = &setup.profile.api;
+        let writes = request.verb.mutating();
+        let creates_pod =
+            request.kind == Kind::Pod && request.verb == Verb::Create && request.subresource == Subresource::None;
+        let admission_cost = if creates_pod { &costs.pod_admission } else { &costs.admission };
+
+        let mut rng = Self::rng(setup, "request", request);
+        let authentication = costs.authentication.sample(&mut rng);
+        let authorization = costs.authorization.sample(&mut rng);
+        let admission = if writes { admission_cost.sample(&mut rng) } else { Duration::ZERO };
+        let validation = if writes { costs.validation.sample(&mut rng) } else { Duration::ZERO };
+        // Storage takes as long as etcd does, which is known only at the reply.
+        let storage = Duration::ZERO;
+        let reply = costs.reply.sample(&mut rng);
+
+        [authentication, authorization, admission, validation, storage, reply].map(|step| self.cpu(step))
+    }
+
+    /// The time of the steps before storage has passed: refuses the request, or passes it on.
+    fn checked(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let Some(flight) = self.in_flight.get_mut(&id) else { return };
+
+        // Requests with several writes come back here to continue, and have been checked before.
+        if flight.collection.is_some() {
+            return self.delete_next(id, setup, out);
+        }
+        if flight.eviction.is_some() {
+            return self.evict(id, out);
+        }
+
+        flight.since = out.now();
+        let request = &flight.request;
+        if let Err(status) = check_access(request, &self.cache, out.wall()) {
+            return self.reply(id, Err(status), out);
+        }
+
+        // A saved cluster was running already, so Events about its start are acknowledged but not stored.
+        if saved::tells_of_start(request, setup, out.now())
+            && let Body::Object(event) = &request.body
+        {
+            let answer = Answer::Object(event.clone());
+            return self.reply(id, Ok(answer), out);
+        }
+
+        let Request { kind, verb, .. } = **request;
+        if !self.intercept(id, kind, verb, setup, out) {
+            self.dispatch(id, setup, out);
+        }
+    }
+
+    /// Offers a request to the parts that may answer it themselves, or make it wait. Returns whether one has taken it.
+    fn intercept(&mut self, id: u64, kind: Kind, verb: Verb, setup: &Setup, out: &mut Effects) -> bool {
+        if kind.definition().is_some() {
+            if self.review(id, setup, out) || self.unserved(id, setup, out) {
+                return true;
+            }
+            self.plan_conversion(id);
+        }
+
+        let reads_many = matches!(verb, Verb::List | Verb::Watch);
+        self.creates_initial(id, setup, out)
+            || self.reviewed_at_once(id, setup, out)
+            || (reads_many && self.works_on_objects(id, setup, out))
+    }
+
+    /// Passes a request to the handler of its verb.
+    fn dispatch(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let Some(flight) = self.in_flight.get_mut(&id) else { return };
+        let Request { verb, kind, subresource, .. } = *flight.request;
+
+        match verb {
+            Verb::Get | Verb::List if kind == Kind::COMPONENT_STATUS => self.component_statuses(id, out),
+            _ if subresource == Subresource::Metrics => self.hand_on(id, setup, out),
+            Verb::Get if subresource != Subresource::Scale => {
+                flight.pending = Some(Pending::Get);
+                self.storage.read(flight.ask(id), kind, &flight.request.key, out);
+            }
+            Verb::List | Verb::DeleteCollection => self.list(id, out),
+            Verb::Watch => self.watch(id, setup, out),
+            Verb::Create if subresource == Subresource::Eviction => self.evict(id, out),
+            _ => self.proceed(id, setup, out),
+        }
+    }
+
+    /// Passes a write to the registry.
+    fn proceed(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let Some(flight) = self.in_flight.get(&id) else { return };
+
+        // To create a binding is to change its pod.
+        let creates = flight.request.verb == Verb::Create && flight.request.subresource != Subresource::Binding;
+        if creates {
+            self.create(id, setup, out);
+        } else {
+            self.change_cached(id, setup, out);
+        }
+    }
+
+    /// Computes a new object, and stores it.
+    fn create(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        if self.waits_for_admission(id) {
+            return;
+        }
+        let flight = self.in_flight.get_mut(&id).expect("only a request in flight gets to admission");
+
+        let mut context = Self::context(&self.cache, &flight.request, setup, out.wall());
+        context.injections = Some(&self.injections);
+        context.managers = flight.managers_before_mutation();
+        let outcome = policies::written(&mut context, None, flight.is_mutated());
+
+        flight.warnings = context.warnings;
+        flight.creates = true;
+        self.carry_out(id, None, outcome, false, setup, out);
+    }
+
+    /// Changes an object, starting with its cached version: that saves a read, and the write fails if it was stale.
+    fn change_cached(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let Some(flight) = self.in_flight.get(&id) else { return };
+
+        match self.cache.get(flight.request.kind, &flight.request.key).cloned() {
+            Some(current) => self.change(id, current, false, setup, out),
+            None => self.reread(id, out),
+        }
+    }
+
+    /// Deletes the next object of a collection; after the last one the reply is sent.
+    fn delete_next(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let flight = self.in_flight.get_mut(&id).expect("the deletion of a collection is in flight");
+        let collection = flight.collection.as_mut().expect("a collection is listed before it is deleted");
+
+        if let Some(object) = collection.listed.get(collection.done) {
+            flight.request.key = object.key();
+            return self.change_cached(id, setup, out);
+        }
+
+        let Collection { listed, resource_version, .. } = std::mem::take(&mut **collection);
+        flight.collection = None;
+        self.reply(id, Ok(Answer::List { resource_version, items: listed }), out);
+    }
+
+    /// Ends a request early, and drops its requests to etcd. A write that was sent may still be applied.
+    fn give_up(&mut self, id: u64, status: Status, out: &mut Effects) {
+        if let Some(flight) = self.in_flight.get_mut(&id) {
+            flight.collection = None;
+        }
+        self.storage.client.forget(id, id | ATTEMPTS);
+        self.reply(id, Err(status), out);
+    }
+
+    /// Ends a request with a result, unless that has to be converted first, or is about one object of a collection.
+    fn reply(&mut self, id: u64, mut result: Result<Answer, Status>, out: &mut Effects) {
+        if let Ok(answer) = &mut result {
+            self.read_answer(id, answer);
+            if self.calls.converts && self.converts_reply(id, answer, out) {
+                return;
+            }
+        }
+
+        self.leave_quotas(id, out);
+        self.settle_addresses(id, result.is_ok(), out);
+        if self.continues_collection(id, &result, out) {
+            return;
+        }
+
+        let Some(mut flight) = self.in_flight.remove(&id) else { return };
+        self.release_capacity(id, &mut flight, out);
+        flight.steps[STORAGE] = out.now().since(flight.since);
+
+        self.present(&flight.request, &mut result);
+        self.note_reply(&flight, &result, out);
+        send_reply(*flight, result, out);
+    }
+
+    /// Goes on to the next object if the request deletes a collection, and returns whether it does. It is no error if
+    /// an object is already gone.
+    fn continues_collection(&mut self, id: u64, result: &Result<Answer, Status>, out: &mut Effects) -> bool {
+        let collection = self.in_flight.get_mut(&id).and_then(|flight| flight.collection.as_mut());
+        let Some(collection) = collection else { return false };
+        if result.as_ref().is_err_and(|status| !status.is_not_found()) {
+            return false;
+        }
+
+        collection.done += 1;
+        out.after(Duration::ZERO, Event::ApiServer(self.me, ApiServerEvent::Checked(id)));
+        true
+    }
+
+    /// Gives back a request's seats, and its share of the cores.
+    fn release_capacity(&mut self, id: u64, flight: &mut InFlight, out: &mut Effects) {
+        if let Some(seat) = flight.seat.take() {
+            self.leave_place(id, *seat, out);
+        }
+        if let Some(job) = flight.job {
+            self.drop_job(job, out);
+        }
+    }
+
+    /// Turns a result about the stored object into one about the subresource or version that the client has named.
+    fn present(&self, request: &Request, result: &mut Result<Answer, Status>) {
+        if request.subresource == Subresource::Scale
+            && let Ok(Answer::Object(object)) = result
+        {
+            *result = Ok(registry::shown(request, &self.cache, object.clone()));
+        }
+        if let Err(status) = result
+            && let Some(version) = request.options.built_in_version()
+        {
+            objects::versions::error_from_stored(version, status);
+        }
+    }
+
+    /// Records a reply in the metrics and in the trace.
+    fn note_reply(&mut self, flight: &InFlight, result: &Result<Answer, Status>, out: &mut Effects) {
+        let Request { agent, verb, kind, subresource, .. } = *flight.request;
+        let (code, reason) = match result {
+            Ok(_) if verb == Verb::Create => (201, "".into()),
+            Ok(_) => (200, "".into()),
+            Err(status) => (status.code, status.reason.clone()),
+        };
+        self.metrics.observe(&flight.request, code, flight.steps);
+
+        // A generated name is only in the object.
+        let mut key = match result {
+            Ok(Answer::Object(object)) => object.key(),
+            _ => flight.request.key.clone(),
+        };
+        if verb == Verb::DeleteCollection {
+            key.name = "".into();
+        }
+
+        let what = What::Reply { to: agent, verb, subresource, code, reason, steps: flight.steps };
+        out.because(flight.record);
+        out.note(Note::about(Agent::ApiServer(self.me), kind, key, what));
+    }
+}
+
+/// Refuses a request for a path that does not exist, by a client that may not make it, or with an unknown field
+/// selector.
+fn check_access(request: &Request, cache: &WatchCache, now: Instant) -> Result<(), Status> {
+    if !request.subresource.of(request.kind) {
+        return Err(Status::no_such_path());
+    }
+
+    let user = authentication::authenticate(request, cache, now)?;
+    authorization::authorize(&user, request, cache)?;
+
+    let defined = registry::defined(cache, request.kind);
+    selectable::check(request, defined.map(|defined| &**defined))
+}
+
+/// Sends the result of a request that has ended to its client.
+fn send_reply(flight: InFlight, result: Result<Answer, Status>, out: &mut Effects) {
+    let mut request = flight.request;
+
+    // The server's own controllers do not wait for replies.
+    if matches!(request.from, Endpoint::ApiServer(_)) {
+        return;
+    }
+
+    // client-go repeats a request that got no seats, and its caller never sees the 429.
+    if flight.retry_after > 0 && flow_control::is_retried(&request) {
+        request.options.retries += 1;
+        return out.after(Duration::from_secs(flight.retry_after.into()), Event::Retry(request));
+    }
+
+    let mut warnings = flight.warnings;
+    if let Some(review) = flight.review {
+        warnings.extend(review.warnings);
+    }
+    let created = flight.creates && result.is_ok();
+    let reply = Reply { number: request.number, result, warnings: warnings::limited(warnings), created };
+
+    let delivery = Delivery::Reply(Box::new(reply));
+    out.send(request.from, flight.steps[REPLY], Event::delivery(request.from, delivery));
+}
+
+/// What can be read and set from outside, and what the steps share.
+impl ApiServer {
+    /// Takes the mistakes in webhooks' programs since the last call.
+    pub fn take_messages(&mut self) -> Vec<ScriptMessage> {
+        std::mem::take(&mut self.messages)
+    }
+
+    #[inline]
+    pub fn has_messages(&self) -> bool {
+        !self.messages.is_empty()
     }
 
     pub fn cache(&self) -> &WatchCache {
@@ -258,198 +589,24 @@ impl ApiServer {
         if self.slower == 0 { time } else { time.fraction(100 + self.slower, 100) }
     }
 
-    /// Schedules the end of all steps before storage for a new request.
-    fn receive(&mut self, request: Box<Request>, setup: &Setup, out: &mut Effects) {
-        let record = self.arrived(&request, out);
-        let steps = self.steps(&request, setup);
-        let id = address(&request);
-        let (arrived, since, warnings) = (out.now(), out.now(), registry::warnings_of(&request));
-        let mut flight = Box::new(InFlight {
-            request,
-            record,
-            arrived,
-            since,
-            steps,
-            asked: 0,
-            pending: None,
-            warnings,
-            collection: None,
-            eviction: None,
-            addresses: None,
-            charge: None,
-            charged: false,
-            creates: false,
-            review: None,
-            converted: None,
-            waits: false,
-            seat: None,
-            job: None,
-            retry_after: 0,
-        });
-        let has_place = self.takes_place(id, &mut flight, setup, out);
-        if !flight.waits {
-            self.begin(id, &mut flight, setup, out);
-        }
-        self.mind_deadline(&flight, out);
-        self.in_flight.insert(id, flight);
-        if !has_place {
-            self.reject(id, setup, out);
-        }
-        if setup.api_server.memory.is_some() {
-            self.mind_memory(setup, out);
-        }
+    fn at(&self) -> Endpoint {
+        Endpoint::ApiServer(self.me)
     }
 
-    /// Records the arrival of a request.
-    fn arrived(&self, request: &Request, out: &mut Effects) -> RecordId {
-        let what = What::Request { from: request.agent, verb: request.verb, subresource: request.subresource };
-        out.note(Note::about(Agent::ApiServer(self.me), request.kind, request.key.clone(), what))
-    }
-
-    /// The durations of a request's steps, without the time in storage.
-    fn steps(&self, request: &Request, setup: &Setup) -> [Duration; 6] {
-        let costs = &setup.profile.api;
-        let mut rng = self.rng(setup, "request", request);
-        let pod = request.kind == Kind::Pod && request.verb == Verb::Create && request.subresource == Subresource::None;
-        let mutating = request.verb.mutating();
-        let mut steps = [
-            costs.authentication.sample(&mut rng),
-            costs.authorization.sample(&mut rng),
-            if pod {
-                costs.pod_admission.sample(&mut rng)
-            } else if mutating {
-                costs.admission.sample(&mut rng)
-            } else {
-                Duration::ZERO
-            },
-            if mutating { costs.validation.sample(&mut rng) } else { Duration::ZERO },
-            Duration::ZERO,
-            costs.reply.sample(&mut rng),
-        ];
-        steps.iter_mut().for_each(|step| *step = self.cpu(*step));
-        steps
-    }
-
-    /// The steps before storage have ended: applies their results, then continues with the registry.
-    fn checked(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(flight) = self.in_flight.get_mut(&id) else { return };
-        if flight.collection.is_some() {
-            return self.delete_next(id, setup, out);
-        }
-        if flight.eviction.is_some() {
-            return self.evict(id, out);
-        }
-        flight.since = out.now();
-        let request = &flight.request;
-        let reads_many = matches!(request.verb, Verb::List | Verb::Watch);
-        if !request.subresource.of(request.kind) {
-            return self.reply(id, Err(Status::no_such_path()), out);
-        }
-        if let Err(status) = authentication::authenticate(request, &self.cache, out.wall())
-            .and_then(|user| authorization::authorize(&user, request, &self.cache))
-            .and_then(|()| {
-                let defined = registry::defined(&self.cache, request.kind);
-                selectable::check(request, defined.map(|defined| &**defined))
-            })
-        {
-            return self.reply(id, Err(status), out);
-        }
-        if saved::tells_of_start(request, setup, out.now())
-            && let Body::Object(event) = &request.body
-        {
-            let event = event.clone();
-            return self.reply(id, Ok(Answer::Object(event)), out);
-        }
-        if request.kind.definition().is_some() {
-            if self.review(id, setup, out) || self.unserved(id, setup, out) {
-                return;
-            }
-            self.plan_conversion(id);
-        }
-        if self.creates_initial(id, setup, out) || self.reviewed_at_once(id, setup, out) {
-            return;
-        }
-        if reads_many && self.works_on_objects(id, setup, out) {
-            return;
-        }
-        let Some(flight) = self.in_flight.get_mut(&id) else { return };
-        let request = &flight.request;
-        match request.verb {
-            Verb::Get | Verb::List if request.kind == Kind::COMPONENT_STATUS => self.component_statuses(id, out),
-            _ if request.subresource == Subresource::Metrics => self.hand_on(id, setup, out),
-            Verb::Get if request.subresource != Subresource::Scale => {
-                flight.pending = Some(Pending::Get);
-                self.storage.read(flight.ask(id), flight.request.kind, &flight.request.key, out);
-            }
-            Verb::List | Verb::DeleteCollection => self.list(id, out),
-            Verb::Watch => self.watch(id, setup, out),
-            Verb::Create if request.subresource == Subresource::Eviction => self.evict(id, out),
-            _ => self.proceed(id, setup, out),
-        }
-    }
-
-    /// Passes a write to the registry.
-    fn proceed(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(flight) = self.in_flight.get_mut(&id) else { return };
-        if flight.request.verb != Verb::Create || flight.request.subresource == Subresource::Binding {
-            return self.change_cached(id, setup, out);
-        }
-        self.create(id, setup, out);
-    }
-
-    /// Passes a creation to the registry.
-    fn create(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        if self.waits_for_admission(id) {
-            return;
-        }
-        let Some(flight) = self.in_flight.get_mut(&id) else { return };
-        let mut context = Self::context(&self.cache, &flight.request, setup, out.wall());
-        context.injections = Some(&self.injections);
-        context.managers = flight.managers_before_mutation();
-        let outcome = policies::written(&mut context, None, flight.is_mutated());
-        (flight.warnings, flight.creates) = (context.warnings, true);
-        self.carry_out(id, None, outcome, false, setup, out);
-    }
-
-    /// Starts with the cached version of the object.
-    fn change_cached(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(InFlight { request, .. }) = self.in_flight.get(&id).map(Box::as_ref) else { return };
-        match self.cache.get(request.kind, &request.key).cloned() {
-            Some(current) => self.change(id, current, false, setup, out),
-            None => self.reread(id, out),
-        }
-    }
-
-    /// Deletes the next object of a collection; after the last one the reply is sent.
-    fn delete_next(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let Some(flight) = self.in_flight.get_mut(&id) else { return };
-        let Some(collection) = &mut flight.collection else { return };
-        if let Some(object) = collection.listed.get(collection.done) {
-            flight.request.key = object.key();
-            return self.change_cached(id, setup, out);
-        }
-        let Some(Collection { listed: items, resource_version, .. }) = flight.collection.take().map(|all| *all) else {
-            return;
-        };
-        self.reply(id, Ok(Answer::List { resource_version, items }), out);
-    }
-
+    /// What the registry reads to compute the object of a request.
     fn context<'a>(
         cache: &'a WatchCache,
         request: &'a Request,
         setup: &'a Setup,
         now: Instant,
     ) -> registry::Context<'a> {
-        let second = now.whole_second();
-        let rng = setup.rng("kube-apiserver", "names", request.agent.name(), index(request) << 40 | request.sequence);
-        let warnings = registry::warnings_of(request);
         registry::Context {
             request,
             cache,
             setup,
-            now: second,
-            rng,
-            warnings,
+            now: now.whole_second(),
+            rng: Self::rng(setup, "names", request),
+            warnings: registry::warnings_of(request),
             managers: None,
             sent: None,
             injections: None,
@@ -457,85 +614,13 @@ impl ApiServer {
         }
     }
 
-    fn rng(&self, setup: &Setup, purpose: &str, request: &Request) -> Rng {
+    /// A random stream of a request. It does not depend on what other clients have sent.
+    fn rng(setup: &Setup, purpose: &str, request: &Request) -> Rng {
         setup.rng("kube-apiserver", purpose, request.agent.name(), index(request) << 40 | request.sequence)
     }
+}
 
-    /// Ends a request early, and drops its requests to etcd. A write that was sent may still be applied.
-    fn give_up(&mut self, id: u64, status: Status, out: &mut Effects) {
-        if let Some(flight) = self.in_flight.get_mut(&id) {
-            flight.collection = None;
-        }
-        self.storage.client.forget(id, id | ATTEMPTS);
-        self.reply(id, Err(status), out);
-    }
-
-    /// Sends the reply; in a deletion of a collection, continues with the next object: it is no error if one is already
-    /// gone.
-    fn reply(&mut self, id: u64, mut result: Result<Answer, Status>, out: &mut Effects) {
-        if let Ok(answer) = &mut result {
-            self.read_answer(id, answer);
-        }
-        if self.calls.converts && result.as_ref().is_ok_and(|answer| self.converts_reply(id, answer, out)) {
-            return;
-        }
-        self.leave_quotas(id, out);
-        self.settle_addresses(id, result.is_ok(), out);
-        if let Some(InFlight { collection: Some(collection), .. }) = self.in_flight.get_mut(&id).map(Box::as_mut)
-            && result.as_ref().map_or_else(Status::is_not_found, |_| true)
-        {
-            collection.done += 1;
-            return out.after(Duration::ZERO, Event::ApiServer(self.me, ApiServerEvent::Checked(id)));
-        }
-        let Some(mut flight) = self.in_flight.remove(&id) else { return };
-        if let Some(seat) = flight.seat.take() {
-            self.leave_place(id, *seat, out);
-        }
-        if let Some(job) = flight.job {
-            self.drop_job(job, out);
-        }
-        flight.steps[STORAGE] = out.now().since(flight.since);
-        flight.warnings.extend(flight.review.take().into_iter().flat_map(|review| review.warnings));
-        let (request, mut result) = (flight.request, result);
-        if let (Subresource::Scale, Ok(Answer::Object(object))) = (request.subresource, &result) {
-            result = Ok(registry::shown(&request, &self.cache, object.clone()));
-        }
-        if let (Some(version), Err(status)) = (request.options.built_in_version(), &mut result) {
-            objects::versions::error_from_stored(version, status);
-        }
-        let (code, reason) = match &result {
-            Ok(_) if request.verb == Verb::Create => (201, "".into()),
-            Ok(_) => (200, "".into()),
-            Err(status) => (status.code, status.reason.clone()),
-        };
-        self.metrics.observe(&request, code, flight.steps);
-        let again = (flight.retry_after > 0 && flow_control::is_retried(&request)).then(|| request.clone());
-        let mut key = request.key;
-        if let Ok(Answer::Object(object)) = &result {
-            key = object.key();
-        }
-        if request.verb == Verb::DeleteCollection {
-            key.name = "".into();
-        }
-        let what = What::Reply {
-            to: request.agent,
-            verb: request.verb,
-            subresource: request.subresource,
-            code,
-            reason,
-            steps: flight.steps,
-        };
-        out.because(flight.record);
-        out.note(Note::about(Agent::ApiServer(self.me), request.kind, key, what));
-        if matches!(request.from, Endpoint::ApiServer(_)) {
-            return;
-        }
-        if let Some(mut again) = again {
-            again.options.retries += 1;
-            return out.after(Duration::from_secs(flight.retry_after.into()), Event::Retry(again));
-        }
-        let (warnings, created) = (warnings::limited(flight.warnings), flight.creates && result.is_ok());
-        let delivery = Delivery::Reply(Box::new(Reply { number: request.number, result, warnings, created }));
-        out.send(request.from, flight.steps[REPLY], Event::delivery(request.from, delivery));
-    }
+/// The key of an object in etcd.
+pub fn etcd_key(object: &Object) -> Arc<str> {
+    storage::path(object.kind(), &object.key())
 }

@@ -55,7 +55,9 @@ use crate::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, 
 /// record is among `records`; one that has not ended reaches up to `end`.
 pub fn timeline(records: &[Record], setup: &Setup, title: &str, zero: Instant, end: Instant) -> Timeline {
     let mut builder = Builder::new(setup, zero, end);
-    records.iter().for_each(|record| builder.take(record));
+    for record in records {
+        builder.take(record);
+    }
     builder.finish(title)
 }
 
@@ -64,6 +66,8 @@ pub struct Builder<'a> {
     setup: &'a Setup,
     window: Window,
     reported: Reported,
+
+    // One reader for each part of the picture.
     clients: Clients,
     users: Users,
     apiservers: ApiServers,
@@ -79,6 +83,7 @@ impl<'a> Builder<'a> {
     /// Starts a timeline from `zero` to `end`, as [`timeline`] does.
     pub fn new(setup: &'a Setup, zero: Instant, end: Instant) -> Self {
         let window = Window { zero, end };
+
         Builder {
             setup,
             window,
@@ -107,6 +112,7 @@ impl<'a> Builder<'a> {
         if record.at > self.window.end {
             return;
         }
+
         self.clients.take(record);
         self.users.take(record);
         self.apiservers.take(record);
@@ -118,6 +124,7 @@ impl<'a> Builder<'a> {
         self.faults.take(record);
     }
 
+    /// Puts the parts of all readers together.
     pub fn finish(self, title: &str) -> Timeline {
         let (client, marks) = self.clients.finish();
         let mut lanes = vec![client];
@@ -127,22 +134,19 @@ impl<'a> Builder<'a> {
         lanes.extend(self.controllers.finish());
         lanes.extend(self.schedulers.finish());
         lanes.extend(self.kubelets.finish());
-        let (mut pods, bands) = (self.pods.finish(), self.faults.finish());
+
+        let mut pods = self.pods.finish();
+        let bands = self.faults.finish();
         for band in &bands {
-            let nodes = nodes_without_power(&band.label, self.setup);
-            if !nodes.is_empty() {
-                let hit = pods
-                    .iter_mut()
-                    .filter(|pod| pod.count == 1 && pod.node.as_deref().is_some_and(|node| nodes.contains(&node)));
-                hit.for_each(|pod| pods::lose_power(pod, band));
-            }
+            show_power_loss(band, &mut pods, self.setup);
         }
+
         Timeline {
             title: title.to_owned(),
             subtitle: subtitle(self.setup),
             start: 0,
             end: self.window.end.since(self.window.zero).as_nanos(),
-            pod_groups: groups(&lanes, &pods),
+            pod_groups: pod_groups(&lanes, &pods),
             lanes,
             pods,
             marks,
@@ -151,21 +155,53 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// The grouping that shows what happened: by node if nodes failed or were drained, by version in a rollout.
-fn groups(lanes: &[Lane], pods: &[PodBar]) -> PodGroups {
-    let failed = |lane: &Lane| {
-        lane.spans.iter().any(|span| span.kind == SpanKind::Outage)
-            || lane.ticks.iter().any(|tick| tick.label == "cordoned" || tick.label == "node deleted")
-    };
-    if lanes.iter().any(|lane| lane.group == LaneGroup::Node && failed(lane)) {
-        return PodGroups::Node;
+/// Marks the pods on the nodes that a fault has switched off. Their own records cannot show it: a kubelet without power
+/// reports nothing.
+fn show_power_loss(fault: &Band, pods: &mut [PodBar], setup: &Setup) {
+    let nodes = nodes_without_power(&fault.label, setup);
+    if nodes.is_empty() {
+        return;
     }
-    let mut versions: BTreeMap<&str, &str> = BTreeMap::new();
-    let updated = pods.iter().any(|pod| match (&pod.owner, version(pod)) {
-        (Some(owner), Some(version)) => *versions.entry(owner).or_insert(version) != version,
-        _ => false,
-    });
-    if updated { PodGroups::Version } else { PodGroups::Node }
+
+    for pod in pods {
+        let is_single_pod = pod.count == 1;
+        if is_single_pod && pod.node.as_deref().is_some_and(|node| nodes.contains(&node)) {
+            pods::lose_power(pod, fault);
+        }
+    }
+}
+
+/// The grouping that shows what happened: by version in a rollout, unless nodes failed or were drained.
+fn pod_groups(lanes: &[Lane], pods: &[PodBar]) -> PodGroups {
+    let nodes_disrupted = lanes.iter().filter(|lane| lane.group == LaneGroup::Node).any(is_disrupted);
+
+    if !nodes_disrupted && has_rollout(pods) { PodGroups::Version } else { PodGroups::Node }
+}
+
+/// Whether the node of a lane has failed, or was taken out of service.
+fn is_disrupted(node: &Lane) -> bool {
+    let failed = node.spans.iter().any(|span| span.kind == SpanKind::Outage);
+    let taken_out = node.ticks.iter().any(|tick| tick.label == "cordoned" || tick.label == "node deleted");
+
+    failed || taken_out
+}
+
+/// Whether some owner has pods of more than one version.
+fn has_rollout(pods: &[PodBar]) -> bool {
+    let mut first_versions: BTreeMap<&str, &str> = BTreeMap::new();
+
+    for pod in pods {
+        if let Some(owner) = &pod.owner
+            && let Some(version) = version(pod)
+        {
+            let first = *first_versions.entry(owner).or_insert(version);
+            if version != first {
+                return true;
+            }
+        }
+    }
+
+    false
 }
 
 /// The last revision of each object that was reported. With several API servers, each of them reports every write, but
@@ -178,7 +214,7 @@ pub(crate) struct Reported {
 }
 
 /// Limit on stored objects. Beyond it, those are dropped that were not written for half as many revisions.
-const REPORTED: usize = 50_000;
+const MAX_REPORTED: usize = 50_000;
 
 impl Reported {
     pub fn new(setup: &Setup) -> Self {
@@ -190,32 +226,42 @@ impl Reported {
         if !self.several {
             return true;
         }
-        let (What::Committed { revision, .. }, Some(object)) = (&record.note.what, &record.note.object) else {
-            return true;
-        };
+
+        let What::Committed { revision, .. } = record.note.what else { return true };
+        let Some(object) = &record.note.object else { return true };
+
         match self.last.get_mut(object) {
-            Some(known) if *known >= *revision => return false,
-            Some(known) => *known = *revision,
-            None => {
-                self.last.insert(object.clone(), *revision);
-                if self.last.len() > REPORTED {
-                    self.last.retain(|_, known| *known + REPORTED as u64 / 2 > *revision);
-                }
-            }
+            Some(known) if *known >= revision => return false,
+            Some(known) => *known = revision,
+            None => self.remember(object, revision),
         }
         true
+    }
+
+    /// Adds an object, and makes room if there are too many.
+    fn remember(&mut self, object: &(Kind, Key), revision: u64) {
+        self.last.insert(object.clone(), revision);
+
+        if self.last.len() > MAX_REPORTED {
+            let max_age = MAX_REPORTED as u64 / 2;
+            self.last.retain(|_, known| *known + max_age > revision);
+        }
     }
 }
 
 /// The parts that all charts of a run share: the script's marks and the bands of faults.
 pub fn marks_and_faults(records: &[Record], setup: &Setup, zero: Instant, end: Instant) -> (Vec<Mark>, Vec<Band>) {
     let window = Window { zero, end };
-    let (mut clients, mut faults) = (Clients::new(window), Faults::new(window, setup));
+    let mut clients = Clients::new(window);
+    let mut faults = Faults::new(window, setup);
+
     for record in records.iter().take_while(|record| record.at <= end) {
         clients.take(record);
         faults.take(record);
     }
-    (clients.finish().1, faults.finish())
+
+    let (_lane, marks) = clients.finish();
+    (marks, faults.finish())
 }
 
 /// Whether a request belongs to the traffic of an idle cluster.
@@ -229,9 +275,12 @@ pub fn background(from: Agent, verb: Verb, kind: Kind, subresource: Subresource)
 
 /// Seed, profile, nodes and version, to reproduce the chart.
 pub fn subtitle(setup: &Setup) -> String {
-    let (seed, profile, version) = (setup.seed.0, setup.profile.name, env!("CARGO_PKG_VERSION"));
+    let seed = setup.seed.0;
+    let profile = setup.profile.name;
     let nodes = setup.nodes.len();
     let plural = if nodes == 1 { "" } else { "s" };
+    let version = env!("CARGO_PKG_VERSION");
+
     format!("seed {seed} · profile {profile} · {nodes} node{plural} · wavetank {version}")
 }
 

@@ -5,8 +5,8 @@
 //! deletions of a sync (the *expectations*), further syncs only update the status. Until it shows a sync's writes,
 //! further syncs fail.
 //!
-//! Reading order: this file (which changes concern a ReplicaSet, the inputs of a sync, the sync), `status`, and the
-//! pure functions in `ranking`.
+//! Reading order: this file (which changes concern a ReplicaSet, the inputs of a sync, the sync), `pods` (its
+//! requests), `status`, the pure functions in `ranking`, and `tally`, which spares most syncs the walk over all pods.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/replicaset/replica_set.go, pkg/controller/controller_utils.go
 //! (RealPodControl).
@@ -86,129 +86,183 @@ impl<K: Replicated> Controller for Replicator<K> {
     type Outcome = ();
 
     fn concerns(&mut self, _kind: Kind, change: &Change, caches: &Caches, wake: &mut Wake<'_>) {
-        match &**change.object() {
-            Object::Pod(pod) => {
-                self.tallies.count(change, K::KIND);
-                let old = change.old.as_ref().and_then(|old| old.as_pod());
-                match (old, change.new.is_some()) {
-                    (_, false) => pod_gone::<K>(pod, caches, wake),
-                    (None, true) => pod_added::<K>(pod, caches, wake),
-                    (Some(old), true) => pod_changed::<K>(old, pod, caches, wake),
-                }
-            }
-            set => {
-                let replaced = change.old.as_ref().is_some_and(|old| old.meta().uid != set.meta().uid);
-                if change.new.is_none() || replaced {
-                    wake.forget(&set.key());
-                }
-                wake.key(set.key());
-            }
+        let Some(pod) = change.object().as_pod() else { return set_changed(change, wake) };
+        self.tallies.count(change, K::KIND);
+
+        if change.new.is_none() {
+            pod_gone::<K>(pod, caches, wake);
+        } else if let Some(old) = change.old.as_deref().and_then(Object::as_pod) {
+            pod_changed::<K>(old, pod, caches, wake);
+        } else {
+            pod_added::<K>(pod, caches, wake);
         }
     }
 
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Inputs> {
         let object = caches.store(K::KIND).get(key)?;
-        let set = &Arc::new(K::as_replica_set(object)?);
-        let mut inputs = Inputs {
+        let satisfied = view.expectations.satisfied(key, view.monotonic);
+        let mut inputs = Inputs::new::<K>(object, satisfied);
+
+        // Numbers are enough, unless pods have to be adopted or chosen for deletion.
+        if let Some(counted) = self.tallies.of(&inputs.set)
+            && !has_orphan_to_adopt(&inputs.set, caches)
+        {
+            inputs.adjustment = inputs.adjustment_for(counted.replicas as usize);
+            if !matches!(inputs.adjustment, Adjustment::Delete(_)) {
+                inputs.counted = Some(counted);
+                return Some(inputs);
+            }
+        }
+
+        inputs.collect_pods(caches);
+        inputs.adjustment = inputs.adjustment_for(inputs.pods.len());
+        if let Adjustment::Delete(count) = inputs.adjustment {
+            inputs.to_delete = pods::to_delete::<K>(&inputs.set, &inputs.pods, count, caches, view.now);
+            assert_eq!(inputs.to_delete.len(), count, "{key} deletes as many pods as it has too many");
+        }
+
+        Some(inputs)
+    }
+
+    fn reconcile(&self, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
+        adopt_and_release(K::KIND, inputs, routine)?;
+
+        let failure = match inputs.adjustment {
+            Adjustment::None => None,
+            Adjustment::Create(count) => pods::create(K::KIND, inputs, count, routine)?,
+            Adjustment::Delete(_) => pods::delete(inputs, routine)?,
+        };
+
+        // A failure ends the sync only after the status has it, as the condition ReplicaFailure.
+        status::report::<K>(inputs, failure.as_deref(), routine)?;
+
+        match failure {
+            Some(failure) => Err(Interrupt::Failed(failure)),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Inputs {
+    /// The inputs for a cached object, still without its pods.
+    fn new<K: Replicated>(object: &Arc<Object>, satisfied: bool) -> Self {
+        let set = K::as_replica_set(object).expect("a cache has only objects of its kind");
+
+        Inputs {
             object: object.clone(),
-            set: set.clone(),
+            set: Arc::new(set),
             about: object.reference(),
-            satisfied: view.expectations.satisfied(key, view.monotonic),
+            satisfied,
             counted: None,
             pods: Vec::new(),
             claims: Vec::new(),
             terminating: 0,
             adjustment: Adjustment::None,
             to_delete: Vec::new(),
-        };
-        let pods = caches.pods();
-        let adopts = |object: &Arc<Object>| {
-            let matches = |labels: &Labels| set.spec.selector.compiled.matches(labels);
-            ownership::claim(&set.meta, object.meta(), matches) == Claim::Adopt
-        };
-        if let Some(counted) = self.tallies.of(set)
-            && !pods.controlled_by(Uid::default()).any(adopts)
-        {
-            if inputs.satisfied && !set.meta.deleting() {
-                inputs.adjustment = adjustment(counted.replicas as usize, set.spec.replicas);
-            }
-            if !matches!(inputs.adjustment, Adjustment::Delete(_)) {
-                inputs.counted = Some(counted);
-                return Some(inputs);
-            }
         }
-        for object in pods.controlled_by(set.meta.uid).chain(pods.controlled_by(Uid::default())) {
-            let Some(pod) = object.as_pod() else { continue };
+    }
+
+    /// What to do about this number of active pods.
+    fn adjustment_for(&self, active: usize) -> Adjustment {
+        // While the cache lags behind the last sync, acting on its number would create or delete the same pods twice.
+        if !self.satisfied || self.set.meta.deleting() {
+            return Adjustment::None;
+        }
+
+        adjustment(active, self.set.spec.replicas)
+    }
+
+    /// Goes through the set's own pods and the orphans, and notes which count, and which change their owner.
+    fn collect_pods(&mut self, caches: &Caches) {
+        let set = &self.set;
+        let own = caches.pods().controlled_by(set.meta.uid);
+
+        for object in own.chain(orphans(caches)) {
+            let pod = object.as_pod().expect("the cache of pods has only pods");
+
             // Most pods share their labels with the template, which always matches.
             let unchanged = Arc::ptr_eq(&pod.meta.labels, &set.spec.template.labels);
             let matches = |labels: &Labels| unchanged || set.spec.selector.compiled.matches(labels);
             let claim = ownership::claim(&set.meta, &pod.meta, matches);
-            if !pod.active() {
-                inputs.terminating += i32::from(claim == Claim::Own && !pod.status.phase.terminal());
-                continue;
-            }
-            if matches!(claim, Claim::Adopt | Claim::Release) {
-                inputs.claims.push((object.clone(), claim));
-            }
-            if matches!(claim, Claim::Own | Claim::Adopt) {
-                inputs.pods.push(object.clone());
-            }
-        }
-        if inputs.satisfied && !set.meta.deleting() {
-            inputs.adjustment = adjustment(inputs.pods.len(), set.spec.replicas);
-        }
-        if let Adjustment::Delete(count) = inputs.adjustment {
-            inputs.to_delete = pods::to_delete::<K>(set, &inputs.pods, count, caches, view.now);
-        }
-        Some(inputs)
-    }
 
-    fn reconcile(&self, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
-        let claims = inputs.claims.iter().map(|(pod, claim)| (pod, *claim));
-        let owned = ownership::carry_out(K::KIND, &inputs.set.meta, claims, routine)?;
-        let wanted = inputs.claims.iter().filter(|(_, claim)| *claim == Claim::Adopt).count();
-        if owned.iter().filter(|owned| **owned).count() < wanted {
-            // Upstream continues without the missing pod; here the next sync does.
-            return Err(Interrupt::Failed("a pod to adopt is gone".into()));
+            if pod.active() {
+                if matches!(claim, Claim::Adopt | Claim::Release) {
+                    self.claims.push((object.clone(), claim));
+                }
+                if matches!(claim, Claim::Own | Claim::Adopt) {
+                    self.pods.push(object.clone());
+                }
+            } else if claim == Claim::Own && !pod.status.phase.terminal() {
+                self.terminating += 1;
+            }
         }
-        let failure = match inputs.adjustment {
-            Adjustment::None => None,
-            Adjustment::Create(count) => pods::create(K::KIND, inputs, count, routine)?,
-            Adjustment::Delete(_) => pods::delete(inputs, routine)?,
-        };
-        status::report::<K>(inputs, failure.as_deref(), routine)?;
-        failure.map_or(Ok(()), |failure| Err(Interrupt::Failed(failure)))
     }
 }
 
-/// The ReplicaSet that owns a pod.
-fn owner<'a, K: Replicated>(pod: &Pod, caches: &'a Caches) -> Option<(Key, &'a ReplicaSetSpec)> {
-    let owner = pod.meta.controller().filter(|owner| &*owner.kind == K::KIND.name())?;
-    let key = Key { namespace: pod.meta.namespace.clone(), name: owner.name.clone() };
-    let object = caches.store(K::KIND).get(&key).filter(|object| object.meta().uid == owner.uid)?;
-    Some((key, K::spec(object)?))
+/// The pods that have no controller.
+fn orphans(caches: &Caches) -> impl Iterator<Item = &Arc<Object>> {
+    caches.pods().controlled_by(Uid::default())
 }
 
-/// Kubernetes: addPod.
+fn has_orphan_to_adopt(set: &ReplicaSet, caches: &Caches) -> bool {
+    let matches = |labels: &Labels| set.spec.selector.compiled.matches(labels);
+    orphans(caches).any(|orphan| ownership::claim(&set.meta, orphan.meta(), matches) == Claim::Adopt)
+}
+
+/// Adopts the orphans that the selector matches, and releases own pods that it no longer does. Kubernetes: claimPods.
+fn adopt_and_release(kind: Kind, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
+    let claims = inputs.claims.iter().map(|(pod, claim)| (pod, *claim));
+    let owned = ownership::carry_out(kind, &inputs.set.meta, claims, routine)?;
+
+    let wanted = inputs.claims.iter().filter(|(_, claim)| *claim == Claim::Adopt).count();
+    let adopted = owned.iter().filter(|owned| **owned).count();
+    assert!(adopted <= wanted, "{} has adopted {adopted} of {wanted} pods", inputs.set.meta.name);
+    if adopted < wanted {
+        // Upstream continues without the missing pod; here the next sync does.
+        return Err(Interrupt::Failed("a pod to adopt is gone".into()));
+    }
+
+    Ok(())
+}
+
+/// Handles a ReplicaSet that was added, changed or deleted. Kubernetes: addRS, updateRS, deleteRS.
+fn set_changed(change: &Change, wake: &mut Wake<'_>) {
+    let set = change.object();
+    let deleted = change.new.is_none();
+    let replaced = change.old.as_ref().is_some_and(|old| old.meta().uid != set.meta().uid);
+
+    // A later set of this name must not wait for the pods of the earlier one.
+    if deleted || replaced {
+        wake.forget(&set.key());
+    }
+    wake.key(set.key());
+}
+
+/// Handles a pod that is new to the cache. Kubernetes: addPod.
 fn pod_added<K: Replicated>(pod: &Pod, caches: &Caches, wake: &mut Wake<'_>) {
+    // After a new list, a pod may be seen for the first time when it is already being deleted.
     if pod.meta.deleting() {
         if let Some((key, _)) = owner::<K>(pod, caches) {
             wake.observed_terminating(&key);
         }
         return pod_gone::<K>(pod, caches, wake);
     }
+
     if pod.meta.controller().is_none() {
         return wake_matching::<K>(&pod.meta, caches, wake);
     }
+
     if let Some((key, _)) = owner::<K>(pod, caches) {
         wake.created(&key);
         wake.key(key);
     }
 }
 
-/// Kubernetes: updatePod.
+/// Handles a new version of a pod. Kubernetes: updatePod.
 fn pod_changed<K: Replicated>(old: &Pod, pod: &Pod, caches: &Caches, wake: &mut Wake<'_>) {
     let relabelled = old.meta.labels != pod.meta.labels;
+
+    // A pod is replaced when its deletion begins, not after its grace period.
     if pod.meta.deleting() {
         pod_gone::<K>(pod, caches, wake);
         if relabelled {
@@ -216,18 +270,23 @@ fn pod_changed<K: Replicated>(old: &Pod, pod: &Pod, caches: &Caches, wake: &mut 
         }
         return;
     }
-    let other_owner = old.meta.controller() != pod.meta.controller();
-    if other_owner && let Some((key, _)) = owner::<K>(old, caches) {
+
+    let owner_changed = old.meta.controller() != pod.meta.controller();
+    if owner_changed && let Some((key, _)) = owner::<K>(old, caches) {
         wake.key(key);
     }
+
     if pod.meta.controller().is_none() {
-        if relabelled || other_owner {
+        if relabelled || owner_changed {
             wake_matching::<K>(&pod.meta, caches, wake);
         }
         return;
     }
+
     if let Some((key, spec)) = owner::<K>(pod, caches) {
         wake.key(key.clone());
+
+        // No change of the pod marks the moment at which it becomes available.
         if spec.min_ready_seconds > 0 && !old.ready() && pod.ready() {
             wake.later(key, min_ready(spec));
         }
@@ -240,6 +299,14 @@ fn pod_gone<K: Replicated>(pod: &Pod, caches: &Caches, wake: &mut Wake<'_>) {
         wake.deleted(&key, &pod.meta.key());
         wake.key(key);
     }
+}
+
+/// The ReplicaSet that owns a pod.
+fn owner<'a, K: Replicated>(pod: &Pod, caches: &'a Caches) -> Option<(Key, &'a ReplicaSetSpec)> {
+    let owner = pod.meta.controller().filter(|owner| &*owner.kind == K::KIND.name())?;
+    let key = Key { namespace: pod.meta.namespace.clone(), name: owner.name.clone() };
+    let object = caches.store(K::KIND).get(&key).filter(|object| object.meta().uid == owner.uid)?;
+    Some((key, K::spec(object)?))
 }
 
 /// Enqueues every ReplicaSet whose selector matches the orphan.

@@ -50,24 +50,58 @@ impl PodWorker {
         existed.chain(self.reads.iter().flat_map(|reads| &reads.0)).cloned().collect()
     }
 
-    /// The ConfigMaps and Secrets that exist, as they were at a sync. If the API server no longer has that version,
-    /// the one that was read at the pod's start counts.
+    /// The ConfigMaps and Secrets that exist, as they were at a sync.
     pub(super) fn objects_synced(&self, materials: &Materials, at: Instant, ctx: &Context<'_, '_>) -> Vec<Arc<Object>> {
-        let (synced, at) = (at, ctx.setup.wall(at));
-        // Components leave no time of their writes; then any later sync counts.
-        let is_first = self.admitted.is_none_or(|admitted| at <= admitted);
-        let version = |object: &Arc<Object>| {
-            let written = object.meta().managers.as_ref().and_then(|managers| managers.latest());
-            let is_same = |it: &&Arc<Object>| it.kind() == object.kind() && it.meta().name == object.meta().name;
-            let read = self.reads.iter().flat_map(|reads| &reads.0).rfind(is_same);
-            let is_newer = |old: &&Arc<Object>| {
-                read.map_or(old.meta().created <= at, |it| it.meta().resource_version <= old.meta().resource_version)
-            };
-            let replaced = materials.earlier(object, synced).filter(is_newer);
-            let earlier = replaced.or(read.filter(|_| written.map_or(is_first, |written| written > at)));
-            earlier.or((read.is_some() || object.meta().created <= at).then_some(object)).cloned()
+        // Timestamps in objects are by the wall clock.
+        let wall = ctx.setup.wall(at);
+
+        let versions = materials.objects.iter().filter_map(|current| {
+            let replaced = materials.earlier(current, at);
+            self.version_synced(current, replaced, wall)
+        });
+        versions.cloned().collect()
+    }
+
+    /// The version of an object that a sync saw; `None` if it did not exist yet. `replaced` is the version of that
+    /// time, if the object has changed since and the API server still has it.
+    fn version_synced<'a>(
+        &'a self,
+        current: &'a Arc<Object>,
+        replaced: Option<&'a Arc<Object>>,
+        wall: Instant,
+    ) -> Option<&'a Arc<Object>> {
+        let Some(read) = self.version_read(current) else {
+            let existed = |version: &&Arc<Object>| version.meta().created <= wall;
+            return replaced.into_iter().chain([current]).find(existed);
         };
-        materials.objects.iter().filter_map(version).collect()
+
+        // A volume never goes back behind the version with which the pod has started.
+        if let Some(replaced) = replaced
+            && replaced.meta().resource_version >= read.meta().resource_version
+        {
+            return Some(replaced);
+        }
+
+        // Only two versions are left to choose from.
+        if self.is_written_after_sync(current, wall) { Some(read) } else { Some(current) }
+    }
+
+    /// The version of an object that the kubelet has last read for the pod.
+    fn version_read(&self, object: &Object) -> Option<&Arc<Object>> {
+        let mut reads = self.reads.iter().flat_map(|reads| &reads.0);
+        reads.rfind(|read| read.kind() == object.kind() && read.meta().name == object.meta().name)
+    }
+
+    /// Whether this version of an object came too late for the sync at a wall-clock time.
+    fn is_written_after_sync(&self, object: &Object, wall: Instant) -> bool {
+        let written = object.meta().managers.as_ref().and_then(|managers| managers.latest());
+        let is_first_sync = self.admitted.is_none_or(|admitted| wall <= admitted);
+
+        match written {
+            Some(written) => written > wall,
+            // Components leave no time of their writes; then every sync but the first sees them.
+            None => is_first_sync,
+        }
     }
 
     /// Schedules the next periodic sync for the n-th container, which is open.

@@ -1,4 +1,7 @@
-//! `kubectl scale`.
+//! `kubectl scale`: sets the number of replicas through the subresource `scale`.
+//!
+//! Like every verb, it is straight-line code that runs again from its start with each answer of the server. So `?`
+//! passes on two things: a failure, and a call that has no answer yet. [`attempt`] catches only the first.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/scale/scale.go, pkg/scale/scale.go.
 //! Left out: waiting with --timeout; jobs.
@@ -10,7 +13,7 @@ use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
-use super::replay::{Session, Step, attempt};
+use super::replay::{Session, Step, Stop, attempt};
 use super::{ApiCall, ApiVerb, PatchType, record, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -22,82 +25,163 @@ pub(crate) const FLAGS: &[Flag] = &[
     ("all", ' ', Takes::Bool),
 ];
 
-/// Wait after a conflict – constant; Kubernetes: scale.NewRetryParams interval, 1 s.
-const RETRY: u64 = 1_000_000_000;
-/// How long conflicts are retried – constant; Kubernetes: scale.NewRetryParams timeout, 5 min. [tries of RETRY]
-const TRIES: u32 = 300;
+/// Wait after a conflict. [ns] – constant; Kubernetes: scale.NewRetryParams interval, 1 s.
+const RETRY_INTERVAL: u64 = 1_000_000_000;
+/// Maximum number of updates that meet a conflict – constant; Kubernetes: scale.NewRetryParams timeout, 5 min.
+const MAX_ATTEMPTS: u32 = 300;
+
+/// What the flags ask for.
+struct Options {
+    replicas: i64,
+    /// Precondition: the number of replicas before the change.
+    current_replicas: Option<i64>,
+    /// Precondition: the version of the object before the change.
+    resource_version: Option<String>,
+    dry_run: DryRun,
+}
+
+/// The errors of the verb itself, as opposed to those of the server.
+#[derive(Debug, thiserror::Error)]
+enum ScaleError {
+    #[error("The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0")]
+    InvalidReplicas,
+    #[error("The --current-replicas must specify an integer of -1 or greater")]
+    InvalidCurrentReplicas,
+    #[error("scale --timeout is not simulated; follow with kubectl rollout status")]
+    TimeoutNotSimulated,
+    #[error("no objects passed to scale")]
+    NoObjects,
+    #[error("Expected replicas to be {expected}, was {actual}")]
+    UnexpectedReplicas { expected: i64, actual: i64 },
+    #[error("Expected resource version to be {expected}, was {actual}")]
+    UnexpectedVersion { expected: String, actual: String },
+    #[error("timed out waiting for the condition")]
+    TooManyConflicts,
+}
 
 pub(crate) fn scale(session: &mut Session, args: &Args) -> Step<()> {
-    args.require(&["replicas"])?;
-    let replicas = args.int("replicas").unwrap_or(-1);
-    if replicas < 0 {
-        let text = "The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0";
-        return Err(Failure::message(text).into());
+    let options = Options::parse(args)?;
+
+    let (targets, mut failures) = infos(session, args, &args.words)?;
+    if targets.is_empty() && failures.is_empty() {
+        return Err(ScaleError::NoObjects.into());
     }
-    if args.text("current-replicas").starts_with('-') && args.int("current-replicas") != Some(-1) {
-        return Err(Failure::message("The --current-replicas must specify an integer of -1 or greater").into());
-    }
-    if args.duration("timeout").is_some_and(|t| t > 0) {
-        return Err(Failure::message("scale --timeout is not simulated; follow with kubectl rollout status").into());
-    }
-    let dry_run = args.dry_run()?;
-    let (infos, mut failures) = infos(session, args, &args.words)?;
-    let found = infos.len() + failures.len();
-    for info in &infos {
-        match attempt(scale_one(session, args, info, replicas, dry_run))? {
+
+    // An object that fails does not keep the others from being scaled.
+    for target in &targets {
+        match attempt(scale_one(session, target, &options))? {
             Ok(()) => {
-                record::note_afterwards(session, args, info, dry_run)?;
-                let mut scaled = info.object.clone();
-                // Other groups may have the number elsewhere.
-                if matches!(info.resource.group, "apps" | "") {
-                    scaled["spec"]["replicas"] = replicas.into();
-                }
-                writing::print_result(session, args, &info.resource, &scaled, "scaled", dry_run)?;
+                record::note_afterwards(session, args, target, options.dry_run)?;
+                print_scaled(session, args, target, &options)?;
             }
-            Err(failure) => failures.push(failure.with_source("scaling", &info.source)),
+            Err(failure) => failures.push(failure.with_source("scaling", &target.source)),
         }
     }
-    if found == 0 {
-        return Err(Failure::message("no objects passed to scale").into());
-    }
+
     Ok(Failure::collect(failures)?)
 }
 
-fn scale_one(session: &mut Session, args: &Args, info: &Info, replicas: i64, dry_run: DryRun) -> Step<()> {
-    if dry_run.is_local() {
+fn scale_one(session: &mut Session, target: &Info, options: &Options) -> Step<()> {
+    if options.dry_run.is_local() {
         return Ok(());
     }
-    let current = args.int("current-replicas").filter(|n| *n >= 0);
-    let version = args.given("resource-version");
-    let subresource =
-        |verb| ApiCall { subresource: Some("scale".into()), dry_run: dry_run == DryRun::Server, ..info.call(verb) };
-    if current.is_none() && version.is_none() {
-        let body = Some(json!({"spec": {"replicas": replicas}}));
-        session.call(ApiCall { body, ..subresource(ApiVerb::Patch(PatchType::Merge)) })?;
-        return Ok(());
+    if options.has_preconditions() {
+        return check_and_update(session, target, options);
     }
-    for _ in 0..TRIES {
-        let mut scale: Value = session.call(subresource(ApiVerb::Get))?.clone();
-        let actual = number(&scale, "/spec/replicas");
-        if let Some(expected) = current
-            && expected != actual
-        {
-            return Err(Failure::message(format!("Expected replicas to be {expected}, was {actual}")).into());
-        }
-        let actual = text(&scale, "/metadata/resourceVersion");
-        if let Some(expected) = &version
-            && expected != actual
-        {
-            return Err(Failure::message(format!("Expected resource version to be {expected}, was {actual}")).into());
-        }
-        scale["spec"]["replicas"] = replicas.into();
-        match attempt(session.call(ApiCall { body: Some(scale), ..subresource(ApiVerb::Update) }))? {
+
+    let patch = scale_call(target, ApiVerb::Patch(PatchType::Merge), options);
+    let body = json!({"spec": {"replicas": options.replicas}});
+    session.call(ApiCall { body: Some(body), ..patch })?;
+    Ok(())
+}
+
+/// Reads the Scale, checks it and writes it back. The update has the version that was read, so the server refuses it
+/// if the object has changed since the check.
+fn check_and_update(session: &mut Session, target: &Info, options: &Options) -> Step<()> {
+    for _ in 0..MAX_ATTEMPTS {
+        let mut scale = session.call(scale_call(target, ApiVerb::Get, options))?.clone();
+        options.check_preconditions(&scale)?;
+
+        scale["spec"]["replicas"] = options.replicas.into();
+        let update = ApiCall { body: Some(scale), ..scale_call(target, ApiVerb::Update, options) };
+
+        match attempt(session.call(update))? {
             Ok(_) => return Ok(()),
-            Err(failure) if failure.is_conflict() => session.sleep(RETRY)?,
+            Err(failure) if failure.is_conflict() => session.sleep(RETRY_INTERVAL)?,
             Err(failure) => return Err(failure.into()),
         }
     }
-    Err(Failure::message("timed out waiting for the condition").into())
+
+    Err(ScaleError::TooManyConflicts.into())
+}
+
+/// A call to the subresource `scale` of an object.
+fn scale_call(target: &Info, verb: ApiVerb, options: &Options) -> ApiCall {
+    ApiCall { subresource: Some("scale".into()), dry_run: options.dry_run == DryRun::Server, ..target.call(verb) }
+}
+
+/// Prints the object as it was read, with the new number: the server has answered only with a Scale.
+fn print_scaled(session: &mut Session, args: &Args, target: &Info, options: &Options) -> Step<()> {
+    let mut scaled = target.object.clone();
+
+    // Other groups may have the number elsewhere.
+    if matches!(target.resource.group, "apps" | "") {
+        scaled["spec"]["replicas"] = options.replicas.into();
+    }
+
+    writing::print_result(session, args, &target.resource, &scaled, "scaled", options.dry_run)
+}
+
+impl Options {
+    fn parse(args: &Args) -> Step<Options> {
+        args.require(&["replicas"])?;
+        let replicas = args.int("replicas").filter(|count| *count >= 0).ok_or(ScaleError::InvalidReplicas)?;
+
+        // -1 stands for any number.
+        let current_replicas = args.int("current-replicas");
+        if args.text("current-replicas").starts_with('-') && current_replicas != Some(-1) {
+            return Err(ScaleError::InvalidCurrentReplicas.into());
+        }
+
+        if args.duration("timeout").is_some_and(|timeout| timeout > 0) {
+            return Err(ScaleError::TimeoutNotSimulated.into());
+        }
+
+        Ok(Options {
+            replicas,
+            current_replicas: current_replicas.filter(|count| *count >= 0),
+            resource_version: args.given("resource-version"),
+            dry_run: args.dry_run()?,
+        })
+    }
+
+    fn has_preconditions(&self) -> bool {
+        self.current_replicas.is_some() || self.resource_version.is_some()
+    }
+
+    fn check_preconditions(&self, scale: &Value) -> Result<(), ScaleError> {
+        let replicas = number(scale, "/spec/replicas");
+        if let Some(expected) = self.current_replicas
+            && expected != replicas
+        {
+            return Err(ScaleError::UnexpectedReplicas { expected, actual: replicas });
+        }
+
+        let version = text(scale, "/metadata/resourceVersion");
+        if let Some(expected) = &self.resource_version
+            && expected != version
+        {
+            return Err(ScaleError::UnexpectedVersion { expected: expected.clone(), actual: version.to_owned() });
+        }
+
+        Ok(())
+    }
+}
+
+impl From<ScaleError> for Stop {
+    fn from(error: ScaleError) -> Stop {
+        Stop::Failed(Failure::message(error.to_string()))
+    }
 }
 
 #[cfg(test)]
