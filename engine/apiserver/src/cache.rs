@@ -186,7 +186,9 @@ impl WatchCache {
             let keys = cache.on_node.get(node).into_iter().flatten();
             let mut keys: Vec<&Key> = keys.filter(|key| namespace.is_empty() || key.namespace == *namespace).collect();
             keys.sort_unstable();
-            return keys.into_iter().filter_map(|key| cache.objects.get(key)).filter(wanted).cloned().collect();
+            let pod =
+                |key: &Key| cache.objects.get(key).unwrap_or_else(|| panic!("{key} is gone, but indexed on {node}"));
+            return keys.into_iter().map(pod).filter(wanted).cloned().collect();
         }
         if namespace.is_empty() {
             return cache.objects.values().filter(wanted).cloned().collect();
@@ -274,6 +276,7 @@ impl WatchCache {
         }
         let size = |object: &Option<Arc<Object>>| object.as_ref().map_or(0, |object| object.size() as u64);
         cache.bytes = cache.bytes + size(&change.new) - size(&old);
+        assert!(cache.bytes == 0 || !cache.objects.is_empty(), "no {kind:?} is left, but {} bytes", cache.bytes);
         cache.version = change.version;
         let change = Change { old, ..change };
         for id in cache.interested(kind, &change) {
@@ -382,11 +385,11 @@ impl WatchCache {
             match watcher.field {
                 None => cache.general.retain(|other| *other != id),
                 Some(value) => {
-                    if let Some(ids) = cache.by_field.get_mut(&value) {
-                        ids.retain(|other| *other != id);
-                        if ids.is_empty() {
-                            cache.by_field.swap_remove(&value);
-                        }
+                    let ids = cache.by_field.get_mut(&value);
+                    let ids = ids.unwrap_or_else(|| panic!("watcher {id:?} is not indexed under {value}"));
+                    ids.retain(|other| *other != id);
+                    if ids.is_empty() {
+                        cache.by_field.swap_remove(&value);
                     }
                 }
             }
@@ -412,10 +415,11 @@ impl KindCache {
     fn index(&mut self, old: Option<&Object>, new: Option<&Object>) {
         let [from, to] = [old, new].map(|pod| pod?.as_pod()?.node.as_ref());
         let Some(key) = old.or(new).filter(|_| from != to).map(Object::key) else { return };
-        if let Some(node) = from
-            && let Some(keys) = self.on_node.get_mut(node)
-        {
+        if let Some(node) = from {
+            let keys = self.on_node.get_mut(node).unwrap_or_else(|| panic!("{key} leaves {node}, which has no pods"));
+            let before = keys.len();
             keys.retain(|other| *other != key);
+            assert_eq!(before - keys.len(), 1, "{key} is indexed once on {node}");
             if keys.is_empty() {
                 self.on_node.swap_remove(node);
             }
@@ -443,9 +447,7 @@ impl KindCache {
                 self.capacity = (self.capacity / 2).max(WINDOW.0);
             }
             while self.window.len() >= self.capacity {
-                if let Some(gone) = self.window.pop_front() {
-                    self.window_start = gone.version;
-                }
+                self.window_start = self.window.pop_front().expect("a full window has a change").version;
             }
         }
         self.window.push_back(change);

@@ -224,7 +224,7 @@ impl ApiServer {
         }
         match self.cache.watch(watcher, kind, namespace, options, (out.now(), (!outside).then_some(lifetime))) {
             Ok(mut events) => {
-                let Some(flight) = self.in_flight.get(&id) else { return };
+                let flight = self.in_flight.get(&id).expect("a watch is in flight until it is open");
                 self.read_events(&flight.request, &mut events);
                 let mut rng = Self::rng(setup, "watch", &flight.request);
                 let cost = self.cpu(setup.profile.api.watch.sample(&mut rng));
@@ -289,6 +289,8 @@ impl ApiServer {
     fn apply_watch_events(&mut self, kind: Kind, response: Response<EtcdValue>, setup: &Setup, out: &mut Effects) {
         let revision = response.revision;
         let Ok(Reply::Watch(WatchReply::Events { events, causes })) = response.body else { return };
+        assert_eq!(events.len(), causes.len(), "each change of a {kind:?} up to revision {revision} has a cause");
+
         let mut deliveries: Vec<(cache::WatcherId, WatchEvent)> = Vec::new();
         let (mut extended, changes, mut unread) = (Vec::new(), events.len() as u64, 0);
         for (event, cause) in events.into_iter().zip(causes) {

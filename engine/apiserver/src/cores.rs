@@ -112,6 +112,8 @@ impl<T> Cores<T> {
     }
 
     pub fn start(&mut self, work: Duration, job: Job<T>) -> JobId {
+        assert!(job.threads > 0, "a job of {work:?} has no thread");
+
         self.started += 1;
         let id = (self.progress + u128::from(work.as_nanos()) * FINE / u128::from(job.threads), self.started);
         self.threads += job.threads;
@@ -124,6 +126,9 @@ impl<T> Cores<T> {
         let job = self.jobs.remove(&id)?;
         self.threads -= job.threads;
         self.memory -= job.memory;
+        if self.jobs.is_empty() {
+            assert_eq!((self.threads, self.memory), (0, 0), "threads and memory are free after the last job");
+        }
         Some(job.task)
     }
 

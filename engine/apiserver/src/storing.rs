@@ -180,7 +180,7 @@ impl ApiServer {
                         flight.pending = Some(Pending::Write { object: None, then_delete: false, last });
                     }
                     Some(object) => self.reply(id, Ok(Answer::Object(object)), out),
-                    None => {}
+                    None => unreachable!("the write at revision {revision} has neither a new nor a last version"),
                 }
             }
             (Pending::Write { .. }, storage::Found::Object(current)) => match current {

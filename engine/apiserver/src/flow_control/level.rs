@@ -92,6 +92,8 @@ impl Level {
 
     /// The queue of a flow's hand in which the least waits.
     fn queue_of(&self, flow: u64, Queuing { queues, hand, .. }: Queuing) -> u64 {
+        assert!(hand <= queues, "{}: a hand of {hand} cannot be dealt from {queues} queues", self.name);
+
         let mut dealt: Vec<u64> = Vec::with_capacity(hand as usize);
         for card in 0..hand {
             let mut queue = kernel::hash_words(&[flow, card]) % queues;
@@ -101,7 +103,7 @@ impl Level {
             dealt.push(queue);
         }
         let load = |queue: &u64| self.queues.get(queue).map_or((0, 0), |queue| (queue.seats, queue.running));
-        dealt.into_iter().min_by_key(load).unwrap_or(0)
+        dealt.into_iter().min_by_key(load).expect("a hand has at least one queue")
     }
 
     /// Seats a request, or queues it; `None` rejects it.
@@ -126,7 +128,7 @@ impl Level {
     }
 
     fn seat(&mut self, number: u64, width: Width) {
-        let queue = self.queues.entry(number).or_default();
+        let queue = self.queues.get_mut(&number).expect("a request enters a queue before it is seated");
         self.virtual_time = self.virtual_time.max(queue.served);
         queue.served += width.work();
         queue.running += 1;
@@ -140,7 +142,9 @@ impl Level {
         }
         let firsts =
             self.queues.iter().filter_map(|(number, queue)| Some((queue.served, *number, *queue.waiting.front()?)));
-        let (_, number, (id, width)) = firsts.min_by_key(|(served, _, (_, width))| served + width.work())?;
+        let Some((_, number, (id, width))) = firsts.min_by_key(|(served, _, (_, width))| served + width.work()) else {
+            panic!("{}: {} requests wait, but in no queue", self.name, self.waiting.0);
+        };
         if !self.fits(width) {
             return None;
         }
@@ -150,8 +154,11 @@ impl Level {
     }
 
     fn dequeue(&mut self, number: u64, id: u64, width: Width) {
-        let Some(queue) = self.queues.get_mut(&number) else { return };
-        let Some(place) = queue.waiting.iter().position(|(other, _)| *other == id) else { return };
+        let queue = self.queues.get_mut(&number).expect("a queue stays as long as it has requests");
+        let Some(place) = queue.waiting.iter().position(|(other, _)| *other == id) else {
+            panic!("{}: request {id} does not wait in queue {number}", self.name);
+        };
+
         queue.waiting.remove(place);
         queue.seats -= width.seats;
         self.waiting = (self.waiting.0 - 1, self.waiting.1 - width.seats);
@@ -161,6 +168,7 @@ impl Level {
     pub fn leave(&mut self, id: u64, Place { queue: number, width, since }: Place, now: Instant) {
         match (since, self.queues.get_mut(&number)) {
             (Some(since), Some(queue)) => {
+                assert!(queue.running > 0, "{}: request {id} ends, but none runs in queue {number}", self.name);
                 queue.running -= 1;
                 queue.served += width.seats * now.since(since).as_nanos();
                 queue.served -= width.seats * EXPECTED.as_nanos();
@@ -173,6 +181,10 @@ impl Level {
         }
         self.pass(now);
         self.note_demand(now);
+
+        if self.queues.is_empty() && self.lingering.is_empty() {
+            assert_eq!((self.taken, self.waiting), (0, (0, 0)), "{} is idle, so all its seats are free", self.name);
+        }
     }
 
     /// Counts a rejection, and returns the time after which its client should try again. [s]

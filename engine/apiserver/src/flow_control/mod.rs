@@ -230,7 +230,7 @@ impl ApiServer {
 
     /// A request that has a place has ended. Those that wait go on in an event of their own.
     pub(super) fn leave_place(&mut self, id: u64, seat: Seat, out: &mut Effects) {
-        let Some(gate) = &mut self.gate else { return };
+        let gate = self.gate.as_mut().expect("a seat belongs to a priority level");
         gate.pass(out.now());
         gate.levels[seat.level].leave(id, seat.place, out.now());
         if gate.waiting() > 0 {
@@ -267,9 +267,11 @@ impl ApiServer {
         let now = out.now();
         self.gate.iter_mut().for_each(|gate| gate.pass(now));
         while let Some(id) = self.gate.as_mut().and_then(|gate| gate.levels.iter_mut().find_map(Level::seat_next)) {
-            let Some(mut flight) = self.in_flight.remove(&id) else { continue };
+            let mut flight = self.in_flight.remove(&id).expect("a request leaves its queue when it ends");
+            assert!(flight.waits, "request {id} of {:?} gets seats twice", flight.request.agent);
+
             flight.waits = false;
-            flight.seat.iter_mut().for_each(|seat| seat.place.since = Some(now));
+            flight.seat.as_mut().expect("a queued request knows its place").place.since = Some(now);
             self.note_wait(now.since(flight.arrived), setup, out);
             self.begin(id, &mut flight, setup, out);
             self.in_flight.insert(id, flight);
@@ -279,7 +281,10 @@ impl ApiServer {
 
     /// Replies with 429 to a request that has got no seats.
     pub(super) fn reject(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        let (Some(flight), Some(gate)) = (self.in_flight.get_mut(&id), &mut self.gate) else { return };
+        let flight = self.in_flight.get_mut(&id).expect("a request is in flight until it is rejected");
+        let gate = self.gate.as_mut().expect("only a priority level rejects requests");
+        assert!(flight.waits, "request {id} of {:?} is rejected while it runs", flight.request.agent);
+
         if let Some(seat) = &flight.seat {
             flight.retry_after = gate.levels[seat.level].reject(out.now()) as u8;
         }

@@ -171,7 +171,8 @@ impl ApiServer {
             return;
         };
         let (kind, mut objects) = (request.kind, objects.into_iter());
-        let mut next = |before: &Object| with_content(before, kind, objects.next().unwrap_or_default());
+        let mut next =
+            |before: &Object| with_content(before, kind, objects.next().expect("a conversion returns every object"));
         let fields = converted.fields.take();
         let is_selected = |object: &Arc<Object>| fields.as_ref().is_none_or(|fields| cache::matches(fields, object));
         match then {

@@ -78,7 +78,9 @@ impl ApiServer {
                 return;
             }
         };
-        let mut next = |before: Arc<Object>| with_content(&before, watch.kind, objects.next().unwrap_or_default());
+        let mut next = |before: Arc<Object>| {
+            with_content(&before, watch.kind, objects.next().expect("a conversion returns every object"))
+        };
         let is_selected = |object: &Arc<Object>| watch.fields.as_ref().is_none_or(|all| cache::matches(all, object));
         let mut events = Vec::new();
         for (mut event, old) in watch.queue.drain(..std::mem::take(&mut watch.sent)) {
@@ -93,6 +95,8 @@ impl ApiServer {
             };
             events.push(event);
         }
+        assert_eq!(objects.len(), 0, "every converted object belongs to an event of {watcher:?}");
+
         send_events(watcher, events, watch.cost, out);
         self.convert_events(watcher, out);
     }
