@@ -156,12 +156,13 @@ impl Scheduler {
     pub(super) fn bind(&mut self, binding: Binding, out: &mut Effects) {
         let call = Call::bind(binding.pod.key.clone(), binding.node.clone());
         let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
-        self.bindings.insert(number, binding);
+        let earlier = self.bindings.insert(number, binding);
+        assert!(earlier.is_none(), "two bindings have the request number {number}");
     }
 
     /// A user-defined plugin failed. This counts as an error of the pod, which is retried after its back-off.
     fn errored(&mut self, running: Running, object: Arc<Object>, out: &mut Effects) {
-        let Some(failure) = running.decision.failure.clone() else { return };
+        let failure = running.decision.failure.clone().expect("a cycle with an error has the plugin's failure");
         self.note(&running, None, &failure.text, out);
         let uid = running.pod.uid;
         let (queue, ctx) = self.queue(out);
@@ -182,7 +183,7 @@ impl Scheduler {
         let (uid, info) = (running.pod.uid, running.pod);
         let nominated = match running.post_filter {
             Some(PostFilter::Preempt(preemption)) => {
-                let node = running.promised.unwrap_or_else(|| "".into());
+                let node = running.promised.expect("a preemption names its node");
                 self.preempt(&info, node.clone(), preemption.victims, out);
                 self.cache.nominate(&node, info.clone());
                 Some(Some(node))

@@ -120,9 +120,7 @@ impl SchedulingQueue {
         let Some(waiting) = self.pods.get(&uid) else { return self.add(new, ctx) };
         let (old, place) = (waiting.pod.clone(), waiting.place);
         self.take_out(uid);
-        if let Some(waiting) = self.pods.get_mut(&uid) {
-            waiting.pod = new.clone();
-        }
+        self.known_mut(uid).pod = new.clone();
         self.put(uid, place, ctx);
         if old.counts_like(&new) && old.terms().gates == new.terms().gates {
             return;
@@ -269,9 +267,7 @@ impl SchedulingQueue {
             };
             let overdue: Vec<Uid> = self.pods.iter().filter(|(_, w)| late(w)).map(|(uid, _)| *uid).collect();
             for uid in overdue {
-                if let Some(waiting) = self.pods.get_mut(&uid) {
-                    waiting.woken = Woken::TimedOut;
-                }
+                self.known_mut(uid).woken = Woken::TimedOut;
                 self.take_out(uid);
                 self.requeue(uid, ctx);
             }
@@ -306,7 +302,7 @@ impl SchedulingQueue {
 
     /// Requeues an unschedulable pod if the event might help one of the plugins that rejected it.
     fn reconsider(&mut self, uid: Uid, event: &ClusterEvent, ctx: Context<'_>) {
-        let Some(waiting) = self.pods.get(&uid) else { return };
+        let waiting = self.known(uid);
         let Some((_, profile)) = ctx.configuration.profile(&waiting.pod.terms().scheduler) else { return };
         let gate = waiting.gate;
         let opened = match (gate, event) {
@@ -330,16 +326,15 @@ impl SchedulingQueue {
             None => return,
         };
         self.take_out(uid);
-        if let Some(waiting) = self.pods.get_mut(&uid) {
-            waiting.woken = woken;
-            waiting.cause = ctx.cause;
-        }
+        let waiting = self.known_mut(uid);
+        waiting.woken = woken;
+        waiting.cause = ctx.cause;
         self.requeue(uid, ctx);
     }
 
     /// Puts a pod into back-off, or into the active queue if it has none.
     fn requeue(&mut self, uid: Uid, ctx: Context<'_>) {
-        let Some(waiting) = self.pods.get(&uid) else { return };
+        let waiting = self.known(uid);
         let second = ctx.now.as_nanos() / WINDOW * WINDOW;
         match self.held(waiting, ctx) {
             Some(_) => self.activate(uid, ctx),
@@ -353,16 +348,16 @@ impl SchedulingQueue {
 
     /// Puts a pod into the active queue, unless a PreEnqueue plugin holds it back.
     fn activate(&mut self, uid: Uid, ctx: Context<'_>) {
-        let Some(waiting) = self.pods.get(&uid) else { return };
-        let gate = self.held(waiting, ctx);
-        if let Some(waiting) = self.pods.get_mut(&uid) {
-            waiting.gate = gate;
-            if let Some(gate) = gate
-                && !waiting.rejected_by.contains(&gate)
-            {
-                waiting.rejected_by.push(gate);
-            }
+        let gate = self.held(self.known(uid), ctx);
+
+        let waiting = self.known_mut(uid);
+        waiting.gate = gate;
+        if let Some(gate) = gate
+            && !waiting.rejected_by.contains(&gate)
+        {
+            waiting.rejected_by.push(gate);
         }
+
         self.put(uid, if gate.is_some() { Place::Pool } else { Place::Active }, ctx);
     }
 
@@ -375,35 +370,59 @@ impl SchedulingQueue {
         self.preempting.contains(&waiting.pod.uid).then_some(Plugin::DefaultPreemption)
     }
 
+    /// A pod that must be in the queue or in a cycle.
+    #[track_caller]
+    fn known(&self, uid: Uid) -> &Waiting {
+        let Some(waiting) = self.pods.get(&uid) else { panic!("pod {uid} is not in the scheduling queue") };
+        waiting
+    }
+
+    #[track_caller]
+    fn known_mut(&mut self, uid: Uid) -> &mut Waiting {
+        let Some(waiting) = self.pods.get_mut(&uid) else { panic!("pod {uid} is not in the scheduling queue") };
+        waiting
+    }
+
     fn put(&mut self, uid: Uid, place: Place, ctx: Context<'_>) {
         let Some(waiting) = self.pods.get_mut(&uid) else { return };
         waiting.place = place;
         let rank = rank(waiting);
         let ends = ends(waiting, ctx.configuration).unwrap_or(ctx.now);
         waiting.ends = ends;
-        match place {
-            Place::Active => drop(self.active.insert(rank)),
-            Place::Backoff => drop(self.backoff.insert((ends, rank))),
-            Place::ErrorBackoff => drop(self.error_backoff.insert((ends, rank))),
-            Place::Pool => self.pool.extend(waiting.rejected_by.iter().map(|plugin| (*plugin, waiting.order, uid))),
-            Place::Out => {}
-        }
+
+        let is_new = match place {
+            Place::Active => self.active.insert(rank),
+            Place::Backoff => self.backoff.insert((ends, rank)),
+            Place::ErrorBackoff => self.error_backoff.insert((ends, rank)),
+            Place::Pool => {
+                // No event would ever find it.
+                assert!(!waiting.rejected_by.is_empty(), "{} is unschedulable without a plugin", waiting.pod.key);
+                return self.pool.extend(waiting.rejected_by.iter().map(|plugin| (*plugin, waiting.order, uid)));
+            }
+            Place::Out => return,
+        };
+        assert!(is_new, "{} is put into {place:?} twice", waiting.pod.key);
     }
 
     fn take_out(&mut self, uid: Uid) {
         let Some(waiting) = self.pods.get_mut(&uid) else { return };
         let rank = rank(waiting);
-        match std::mem::replace(&mut waiting.place, Place::Out) {
-            Place::Active => drop(self.active.remove(&rank)),
-            Place::Backoff => drop(self.backoff.remove(&(waiting.ends, rank))),
-            Place::ErrorBackoff => drop(self.error_backoff.remove(&(waiting.ends, rank))),
+        let place = std::mem::replace(&mut waiting.place, Place::Out);
+
+        let was_there = match place {
+            Place::Active => self.active.remove(&rank),
+            Place::Backoff => self.backoff.remove(&(waiting.ends, rank)),
+            Place::ErrorBackoff => self.error_backoff.remove(&(waiting.ends, rank)),
             Place::Pool => {
+                let before = self.pool.len();
                 for plugin in &waiting.rejected_by {
                     self.pool.remove(&(*plugin, waiting.order, uid));
                 }
+                self.pool.len() < before
             }
-            Place::Out => {}
-        }
+            Place::Out => return,
+        };
+        assert!(was_there, "{} is missing from {place:?} at rank {rank:?}", waiting.pod.key);
     }
 }
 

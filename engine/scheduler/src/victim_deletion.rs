@@ -72,7 +72,7 @@ impl Scheduler {
     /// Adds the condition DisruptionTarget to a victim. Its deletion follows after the reply.
     fn mark_victim(&mut self, preemptor: Uid, victim: Arc<PodInfo>, out: &mut Effects) {
         let Some(object) = object_of(&self.informers.pods, &victim) else { return };
-        let Some(preempting) = self.preempting.get_mut(&preemptor) else { return };
+        let preempting = self.preempting.get_mut(&preemptor).expect("a victim belongs to a preemption in progress");
         let Object::Pod(pod) = &*object else { return };
         preempting.busy += 1;
         let by = &preempting.pod.terms().scheduler;
@@ -132,7 +132,7 @@ impl Scheduler {
     }
 
     fn preemption_done(&mut self, preemptor: Uid, out: &mut Effects) {
-        let Some(preempting) = self.preempting.remove(&preemptor) else { return };
+        let preempting = self.preempting.remove(&preemptor).expect("a preemption ends once");
         self.queue.set_preempting(preemptor, false);
         if preempting.failed {
             let (queue, ctx) = self.queue(out);

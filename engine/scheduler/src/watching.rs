@@ -75,11 +75,12 @@ impl Scheduler {
             Some(placed) if placed.node == *node => {
                 let confirmed = std::mem::replace(&mut placed.assumed, false);
                 let old = self.cache.update_pod(node, info.clone());
-                let same = old.as_ref().is_some_and(|old| old.labels == info.labels && old.spec == info.spec);
-                match old {
-                    _ if confirmed => self.handle_event(&ClusterEvent::PodPlaced(info), None, out),
-                    Some(old) if !same => self.handle_event(&ClusterEvent::PodChanged { old, new: info }, None, out),
-                    _ => {}
+                let old = old.unwrap_or_else(|| panic!("{} is placed on {node}, but not cached there", info.key));
+
+                if confirmed {
+                    self.handle_event(&ClusterEvent::PodPlaced(info), None, out);
+                } else if old.labels != info.labels || old.spec != info.spec {
+                    self.handle_event(&ClusterEvent::PodChanged { old, new: info }, None, out);
                 }
             }
             Some(_) => {
@@ -212,10 +213,12 @@ impl Scheduler {
 
     /// Removes a pod from its node.
     pub(super) fn unplace(&mut self, uid: Uid, out: &mut Effects) {
-        let Some(placed) = self.placed.swap_remove(&uid) else { return };
-        if let Some(info) = self.cache.remove_pod(&placed.node, uid) {
-            self.handle_event(&ClusterEvent::PodGone(info), None, out);
-        }
+        let Some(placed) = self.placed.swap_remove(&uid) else { panic!("pod {uid} is placed on no node") };
+        let Some(info) = self.cache.remove_pod(&placed.node, uid) else {
+            panic!("pod {uid} is placed on {}, but not cached there", placed.node);
+        };
+
+        self.handle_event(&ClusterEvent::PodGone(info), None, out);
     }
 
     /// Requeues the unschedulable pods that the event could help.

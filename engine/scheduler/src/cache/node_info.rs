@@ -121,7 +121,21 @@ impl NodeInfo {
                 self.ports.swap_remove(at);
             }
         }
+
+        if self.pods.is_empty() {
+            self.assert_unused();
+        }
         Some(pod)
+    }
+
+    /// The sums are never computed anew, so a rest would take room on the node for ever.
+    fn assert_unused(&self) {
+        let Requested { cpu, memory, ephemeral, scalars } = &self.requested;
+        let sums = [*cpu, *memory, *ephemeral, self.nonzero.cpu, self.nonzero.memory];
+
+        assert_eq!(sums, [0; 5], "{} has no pods, but requests", self.name);
+        assert!(scalars.iter().all(|(_, sum)| *sum == 0), "{} has no pods, but requests {scalars:?}", self.name);
+        assert!(self.ports.is_empty(), "{} has no pods, but uses the ports {:?}", self.name, self.ports);
     }
 
     pub fn pods(&self) -> &[Arc<PodInfo>] {

@@ -109,9 +109,7 @@ impl Nodes {
             zone_key(&old.labels)
         });
         for (image, _) in &*images {
-            if let Some(state) = self.images.get_mut(image) {
-                state.set_on(index, true);
-            }
+            self.images.get_mut(image).expect("new images are counted before old ones are dropped").set_on(index, true);
         }
         if old_zone.as_ref() != Some(&zone) {
             if let Some(old_zone) = old_zone {
@@ -129,10 +127,9 @@ impl Nodes {
     /// Removes a node. Its pods stay in the cache until they are removed themselves.
     pub fn remove_node(&mut self, name: &str) {
         let Some(index) = self.index(name) else { return };
-        if let Some(old) = self.change(index).set_terms(None) {
-            self.forget_images(&old, index);
-            self.leave_zone(&zone_key(&old.labels), index);
-        }
+        let old = self.change(index).set_terms(None).expect("a node that exists has terms");
+        self.forget_images(&old, index);
+        self.leave_zone(&zone_key(&old.labels), index);
         self.stale = true;
         self.release(index);
     }
@@ -180,7 +177,8 @@ impl Nodes {
 
         let index = match self.free.pop() {
             Some(index) => {
-                *self.change(index) = NodeInfo::unknown(name.clone());
+                let old = std::mem::replace(self.change(index), NodeInfo::unknown(name.clone()));
+                assert!(old.terms().is_none() && old.pods().is_empty(), "{name} takes the slot of {}", old.name());
                 index
             }
             None => {
@@ -207,26 +205,30 @@ impl Nodes {
     fn release(&mut self, index: u32) {
         let info = &self.slots[index as usize];
         if info.terms().is_none() && info.pods().is_empty() {
-            self.by_name.swap_remove(&**info.name());
+            let released = self.by_name.swap_remove(&**info.name());
+            assert_eq!(released, Some(index), "{} gives back its own slot", info.name());
             self.free.push(index);
         }
     }
 
     fn leave_zone(&mut self, zone: &ZoneKey, index: u32) {
-        if let Some((_, nodes)) = self.zones.iter_mut().find(|(key, _)| key == zone) {
-            nodes.retain(|node| *node != index);
-        }
+        let Some((_, nodes)) = self.zones.iter_mut().find(|(key, _)| key == zone) else {
+            panic!("node {index} leaves the unknown zone {zone:?}");
+        };
+        let before = nodes.len();
+        nodes.retain(|node| *node != index);
+        assert_eq!(before - nodes.len(), 1, "node {index} is once in the zone {zone:?}");
+
         self.zones.retain(|(_, nodes)| !nodes.is_empty());
     }
 
     fn forget_images(&mut self, old: &NodeTerms, node: u32) {
         for (image, _) in &*old.images {
-            if let Some(state) = self.images.get_mut(image) {
-                state.nodes -= 1;
-                state.set_on(node, false);
-                if state.nodes == 0 {
-                    self.images.remove(image);
-                }
+            let state = self.images.get_mut(image).unwrap_or_else(|| panic!("{image} of node {node} is not counted"));
+            state.nodes -= 1;
+            state.set_on(node, false);
+            if state.nodes == 0 {
+                self.images.remove(image);
             }
         }
     }

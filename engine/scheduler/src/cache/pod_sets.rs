@@ -116,11 +116,17 @@ impl Namespaces {
 
 impl PodSets {
     /// Adds a pod to a node (`delta` 1) or removes it (-1).
+    ///
+    /// # Panics
+    /// If a pod is removed that was not added.
     pub fn change(&mut self, node: u32, pod: &PodInfo, delta: i32) {
         let key = (pod.namespace().clone(), pod.labels.clone(), pod.deleting);
         let id = match self.ids.get(&key) {
             Some(id) => *id,
-            None => self.new_group(key.clone()),
+            None => {
+                assert!(delta >= 0, "{} leaves node {node} with labels that were not counted", pod.key);
+                self.new_group(key.clone())
+            }
         };
         let group = &mut self.groups[id as usize];
         group.by_node.add(node, delta);
@@ -223,8 +229,8 @@ impl Set {
             self.counts.resize(node as usize + 1, 0);
         }
         let count = &mut self.counts[node as usize];
-        *count = count.saturating_add_signed(delta);
-        self.pods = self.pods.saturating_add_signed(delta.into());
+        *count = count.checked_add_signed(delta).unwrap_or_else(|| panic!("a set has no pod to remove on node {node}"));
+        self.pods = self.pods.checked_add_signed(delta.into()).expect("the total of a set covers its nodes");
     }
 }
 

@@ -81,6 +81,7 @@ impl Topology {
             self.sizes.push(0);
             (self.sizes.len() - 1) as u32
         });
+        assert_eq!(self.sizes[id as usize], 0, "the new domain {}={value} has no nodes yet", self.key);
         self.ids.insert(value.clone(), id);
         id
     }

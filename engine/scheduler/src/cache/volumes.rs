@@ -253,7 +253,7 @@ impl Volumes {
         for name in &*pod.terms().claims {
             let key = Key { namespace: pod.namespace().clone(), name: name.clone() };
             let users = self.used.entry(key.clone()).or_default();
-            *users = users.saturating_add_signed(delta);
+            *users = users.checked_add_signed(delta).unwrap_or_else(|| panic!("{} was no user of {key}", pod.key));
             if *users == 0 {
                 self.used.remove(&key);
             }
