@@ -71,6 +71,8 @@ pub fn create(
             break;
         }
     }
+
+    assert!(result.count <= count, "{} pods were created instead of {count}", result.count);
     if result.count < count {
         routine.ask(|| Effect::CreationsFailed(count - result.count));
     }

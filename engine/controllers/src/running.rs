@@ -157,6 +157,7 @@ impl<C: Controller> Running<C> {
             self.inputs.push(None);
             self.inputs.len() - 1
         });
+        assert!(place < C::WORKERS, "{:?} keeps more inputs than its {} workers", C::AGENT, C::WORKERS);
         self.inputs[place] = Some(inputs);
         let id = self.runtime.assign(key, place, Self::RULES, ctx.out);
         self.advance(id, ctx);
@@ -164,7 +165,7 @@ impl<C: Controller> Running<C> {
 
     /// Runs a reconcile until it ends or has to wait for replies.
     fn advance(&mut self, id: u64, ctx: &mut Context<'_, '_>) {
-        let Some((place, mut routine)) = self.runtime.routine(id) else { return };
+        let (place, mut routine) = self.runtime.routine(id);
         let inputs = self.inputs[place].as_ref().expect("a task has its inputs until it ends");
         let result = self.controller.reconcile(inputs, &mut routine);
         let effects = routine.new_effects();

@@ -37,8 +37,10 @@ impl Syncing<'_> {
         let Ok(plan) = arithmetic::reconcile_old(&self.size(), &set_size(new), &sizes) else { return Ok(false) };
         let scales = !plan.is_empty();
         for scaling in plan {
-            let Which::Old(place) = scaling.set else { continue };
-            let Some(set) = active.get(place).cloned() else { continue };
+            let Which::Old(place) = scaling.set else { unreachable!("{scaling:?} is in the plan for the old sets") };
+            let set = active[place].clone();
+            assert!(scaling.to < scaling.from, "{scaling:?} does not shrink the old set {}", set.meta.name);
+
             match self.scale_set(&set, scaling.to, routine)? {
                 Ok(scaled) => active[place] = scaled,
                 Err(_) => return Ok(false),

@@ -29,6 +29,8 @@ impl Candidates {
             return;
         }
         self.loosen(pod);
+        debug_assert!(!self.placed.contains_key(pod), "{pod} has changed, but its slice stays settled");
+
         match new {
             Some(new) => self.loose.insert(pod.clone(), new),
             None => self.loose.remove(pod),
@@ -65,7 +67,8 @@ impl Candidates {
         self.settled.insert(name.clone(), slice.clone());
         for pod in endpoints_of(slice).iter().filter_map(|endpoint| pod_of(endpoint)) {
             if let Some((pod, candidate)) = self.loose.remove_entry(pod) {
-                self.placed.insert(pod, (candidate, name.clone()));
+                let earlier = self.placed.insert(pod, (candidate, name.clone()));
+                assert!(earlier.is_none(), "a pod of the slice {name} was both loose and placed: {earlier:?}");
             }
         }
     }
@@ -78,7 +81,7 @@ impl Candidates {
     }
 
     fn unsettle(&mut self, name: &Name) {
-        let Some(slice) = self.settled.remove(name) else { return };
+        let slice = self.settled.remove(name).unwrap_or_else(|| panic!("the slice {name} is not settled"));
         for pod in endpoints_of(&slice).iter().filter_map(|endpoint| pod_of(endpoint)) {
             if let Some((pod, (candidate, _))) = self.placed.remove_entry(pod) {
                 self.loose.insert(pod, candidate);

@@ -70,10 +70,10 @@ impl<T: Default> Membership<T> {
             return;
         }
         let before = self.services.remove(&key);
-        if let Some(before) = &before
-            && let Some(keys) = self.by_label.get_mut(&before.label)
-        {
-            keys.remove(&key);
+        if let Some(before) = &before {
+            let keys = self.by_label.get_mut(&before.label).expect("the label of a known Service is indexed");
+            let was_indexed = keys.remove(&key);
+            assert!(was_indexed, "{key} is not indexed under {:?}", before.label);
             if keys.is_empty() {
                 self.by_label.remove(&before.label);
             }
@@ -114,7 +114,7 @@ impl<T: Default> Membership<T> {
         };
         let name = &change.object().meta().name;
         for service in before.union(&now) {
-            let Some(selected) = self.services.get_mut(service) else { continue };
+            let selected = self.services.get_mut(service).expect("only known Services select pods");
             let synced = selected.pods.remove(name).and_then(|member| member.synced);
             if let Some(object) = change.new.clone().filter(|_| now.contains(service)) {
                 selected.pods.insert(name.clone(), Member { object, synced });
@@ -138,7 +138,10 @@ impl<T: Default> Membership<T> {
         let candidates = labels
             .iter()
             .filter_map(|(key, value)| self.by_label.get(&(namespace.clone(), key.clone(), value.clone())));
-        let selects = |key: &&Key| self.services.get(key).is_some_and(|selected| selected.selector.0.matches(labels));
+        let selects = |key: &&Key| {
+            let selected = self.services.get(key).unwrap_or_else(|| panic!("the Service {key} is gone, but indexed"));
+            selected.selector.0.matches(labels)
+        };
         candidates.flatten().filter(selects).cloned().collect()
     }
 

@@ -249,6 +249,7 @@ fn group<'a>(
     }
     let left = endpoints.iter().filter_map(|endpoint| desired.remove(&identity(endpoint)));
     let mut left = left.collect::<Vec<_>>().into_iter();
+    assert!(desired.is_empty(), "{} endpoints of {} would be in no slice", desired.len(), service.meta.name);
     let fill = |slice: &mut Slice, left: &mut std::vec::IntoIter<&Arc<Endpoint>>| {
         let room = MAX_ENDPOINTS.saturating_sub(slice.api.endpoint_count());
         if room > 0 && left.len() > 0 {
@@ -266,6 +267,7 @@ fn group<'a>(
             Some(place) => {
                 let mut slice = unchanged.remove(place).clone();
                 fill(&mut slice, &mut left);
+                assert_eq!(left.len(), 0, "{} was chosen because it has room for the rest", slice.meta.name);
                 changed.push(slice);
             }
             None => {

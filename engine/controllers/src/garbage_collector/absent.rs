@@ -29,6 +29,7 @@ impl AbsentOwners {
         {
             self.known.remove(&oldest);
         }
+        assert_eq!(self.known.len(), self.order.len(), "each absent owner has one place in the order of eviction");
     }
 
     /// Whether an owner is known to be absent.

@@ -205,12 +205,13 @@ impl GarbageCollector {
 
     /// Runs a task until it ends or has to wait for replies.
     fn advance(&mut self, id: u64, ctx: &mut Context<'_, '_>) {
-        let Some(task) = self.tasks.get_mut(&id) else { return };
+        let task = self.tasks.get_mut(&id).expect("a task stays until all its replies have arrived");
         let mut routine = Routine::new(task.started, &task.answers, 0);
         let result = task.job.run(&mut routine);
         let calls = std::mem::take(&mut routine.calls);
         if result == Err(Interrupt::Waiting) {
             self.send(id, calls, ctx);
+            assert!(!self.in_flight.is_empty(), "task {id} of the garbage collector waits, but for no request");
         } else if let Some(task) = self.tasks.remove(&id) {
             self.end(&task.job, result, ctx);
         }
@@ -248,7 +249,7 @@ impl GarbageCollector {
                 let unseen = self.virtuals.get(&item.uid) == Some(item);
                 unseen && !outcome.gone && !outcome.unresolvable && matches!(job, Job::Delete(_))
             }
-            Err(Interrupt::Waiting) => false,
+            Err(Interrupt::Waiting) => unreachable!("the task for {item:?} ends while it waits for replies"),
             Err(Interrupt::Failed(why) | Interrupt::Dropped(why)) => {
                 error = why;
                 true
@@ -293,11 +294,11 @@ impl GarbageCollector {
     /// Handles a reply. Returns it if it doesn't belong to the garbage collector.
     pub fn reply(&mut self, reply: Reply, ctx: &mut Context<'_, '_>) -> Result<(), Reply> {
         let Some((id, slot)) = self.in_flight.remove(&reply.number) else { return Err(reply) };
-        if let Some(task) = self.tasks.get_mut(&id) {
-            task.answers.arrived(slot, ctx.out.now(), reply.result);
-            self.advance(id, ctx);
-            self.work(ctx);
-        }
+        let task = self.tasks.get_mut(&id).unwrap_or_else(|| panic!("task {id} has ended before its reply {slot}"));
+        task.answers.arrived(slot, ctx.out.now(), reply.result);
+
+        self.advance(id, ctx);
+        self.work(ctx);
         Ok(())
     }
 

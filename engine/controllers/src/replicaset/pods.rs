@@ -42,6 +42,9 @@ pub(super) fn create(kind: Kind, inputs: &Inputs, count: usize, routine: &mut Ro
             break;
         }
     }
+
+    // Otherwise the expectations would not match the pods that will appear.
+    assert_eq!(succeeded == count, error.is_none(), "{succeeded} of {count} pods were created, error: {error:?}");
     if succeeded < count {
         routine.ask(|| Effect::CreationsFailed(count - succeeded));
     }
@@ -69,7 +72,7 @@ pub(super) fn delete(inputs: &Inputs, routine: &mut Routine<'_>) -> Step<Option<
     let to_delete = &inputs.to_delete;
     routine.ask(|| Effect::ExpectDeletions(to_delete.clone()));
     let then = |i: usize, outcome: &Outcome, asked: &mut Asked| {
-        let Some(key) = to_delete.get(i) else { return };
+        let key = &to_delete[i];
         let event = |kind, reason, message| Effect::Event { regarding: inputs.about.clone(), kind, reason, message };
         match outcome {
             Ok(_) => {
@@ -133,7 +136,7 @@ pub(super) fn to_delete<K: Replicated>(
     let known: Vec<&Pod> = pods.iter().filter_map(|object| object.as_pod()).collect();
     let candidates: Vec<Candidate<'_>> = known.iter().map(|pod| candidate(pod, &crowds)).collect();
     let places = pods_to_delete(&candidates, count, now);
-    places.into_iter().filter_map(|place| known.get(place).map(|pod| pod.meta.key())).collect()
+    places.into_iter().map(|place| known[place].meta.key()).collect()
 }
 
 fn candidate<'a>(pod: &'a Pod, crowds: &BTreeMap<Option<&str>, usize>) -> Candidate<'a> {

@@ -55,6 +55,12 @@ fn status(inputs: &Inputs, failure: Option<&str>, now: Instant) -> ReplicaSetSta
     let set = &inputs.set;
     let numbers = inputs.counted.unwrap_or_else(|| count(inputs, now));
     let StatusNumbers { replicas, fully_labeled, ready, available, terminating } = numbers;
+    assert!(
+        0 <= available && available <= ready && ready <= replicas && fully_labeled <= replicas,
+        "the numbers of {} contradict each other: {numbers:?}",
+        set.meta.name
+    );
+
     let mut conditions = set.status.conditions.clone();
     let present = condition::find(&conditions, REPLICA_FAILURE).is_some();
     match ranking::failure_condition(failure.is_some(), present, replicas as usize, set.spec.replicas) {

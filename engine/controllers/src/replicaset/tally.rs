@@ -63,17 +63,19 @@ impl Tallies {
         let (Some(owner), Some(state)) = (owner, State::of(pod)) else { return };
         let labels = &pod.meta.labels;
         self.owners.entry(owner.uid).or_default().entry(labels.clone()).or_default()[state as usize] += 1;
-        self.pods.insert(pod.meta.uid, (owner.uid, labels.clone(), state));
+        let earlier = self.pods.insert(pod.meta.uid, (owner.uid, labels.clone(), state));
+        assert!(earlier.is_none(), "{} is counted twice, first as {earlier:?}", pod.meta.name);
     }
 
     fn leave(&mut self, pod: Uid) {
         let Some((owner, labels, state)) = self.pods.swap_remove(&pod) else { return };
-        let Some(groups) = self.owners.get_mut(&owner) else { return };
-        if let Some(numbers) = groups.get_mut(&labels) {
-            numbers[state as usize] -= 1;
-            if *numbers == [0; 3] {
-                groups.remove(&labels);
-            }
+        let groups = self.owners.get_mut(&owner).unwrap_or_else(|| panic!("the owner of pod {pod} has no tally"));
+        let numbers = groups.get_mut(&labels).unwrap_or_else(|| panic!("pod {pod} is not counted under {labels:?}"));
+        assert!(numbers[state as usize] > 0, "pod {pod} is not counted as {state:?} in {numbers:?}");
+
+        numbers[state as usize] -= 1;
+        if *numbers == [0; 3] {
+            groups.remove(&labels);
         }
         if groups.is_empty() {
             self.owners.remove(&owner);

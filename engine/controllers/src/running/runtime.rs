@@ -232,6 +232,8 @@ impl Runtime {
 
     /// Gives a key to a worker, and returns the number of its task.
     pub(super) fn assign(&mut self, key: Key, place: usize, rules: &Rules, out: &mut Effects) -> u64 {
+        debug_assert!(self.tasks.values().all(|task| task.key != key), "two workers of {:?} have {key}", self.agent);
+
         if !rules.records_idle {
             self.note_reconcile(&key, rules, out);
         }
@@ -270,9 +272,9 @@ impl Runtime {
 
     /// The place of a task's inputs, and a routine over its replies so far.
     #[inline]
-    pub(super) fn routine(&self, id: u64) -> Option<(usize, Routine<'_>)> {
-        let task = self.tasks.get(&id)?;
-        Some((task.place, Routine::new(task.started, &task.answers, task.carried_out)))
+    pub(super) fn routine(&self, id: u64) -> (usize, Routine<'_>) {
+        let task = self.tasks.get(&id).unwrap_or_else(|| panic!("{:?} runs task {id}, which has ended", self.agent));
+        (task.place, Routine::new(task.started, &task.answers, task.carried_out))
     }
 
     /// Carries out the new effects of a reconcile, and sends its calls if it `waits`. Otherwise the task is over, and
@@ -286,7 +288,7 @@ impl Runtime {
         rules: &Rules,
         ctx: &mut Context<'_, '_>,
     ) -> Option<Key> {
-        let task = self.tasks.get_mut(&id)?;
+        let task = self.tasks.get_mut(&id).expect("a task stays until its reconcile has ended");
         task.carried_out += effects.len();
         let key = task.key.clone();
         for effect in effects {
@@ -299,13 +301,14 @@ impl Runtime {
         if calls.is_empty() {
             return None;
         }
-        let task = self.tasks.get_mut(&id)?;
+        let task = self.tasks.get_mut(&id).expect("a task stays until its reconcile has ended");
         let first = task.answers.expect(calls.len());
         let (purpose, counter) = if first == 0 { ("work", 0) } else { ("call", first as u64) };
         let work = draw(ctx.setup, purpose, self.agent.name(), || key.to_string(), task.turn << 20 | counter);
         for (slot, call) in calls.into_iter().enumerate() {
             let number = ctx.connection.send(self.agent, call, work, ctx.out);
-            self.in_flight.insert(number, (id, first + slot));
+            let earlier = self.in_flight.insert(number, (id, first + slot));
+            assert_eq!(earlier, None, "{:?} uses the request number {number} once", self.agent);
         }
         None
     }
@@ -314,7 +317,8 @@ impl Runtime {
     pub(super) fn end(&mut self, key: &Key, result: Result<(), Interrupt>, rules: &Rules, ctx: &mut Context<'_, '_>) {
         let out = &mut *ctx.out;
         let error = match result {
-            Ok(()) | Err(Interrupt::Waiting) => {
+            Err(Interrupt::Waiting) => unreachable!("{:?} ends with {key} while it waits for replies", self.agent),
+            Ok(()) => {
                 self.queue.forget(key);
                 Text::default()
             }
