@@ -16,6 +16,12 @@ use crate::{hints, kinds, spec};
 const MAX_NAMED: usize = 3;
 
 impl Session {
+    /// Whether the cluster has a metrics server, perhaps one that is still starting.
+    pub fn has_metrics_server(&self) -> bool {
+        let is = |key: &Key| &*key.name == "metrics-server" && &*key.namespace == "kube-system";
+        self.world.serves_metrics() || self.world.objects(Kind::Deployment).iter().any(|object| is(&object.key()))
+    }
+
     /// Sets a series of an external metric, or with a `target` of a custom metric. Returns which autoscalers read it,
     /// in words.
     ///

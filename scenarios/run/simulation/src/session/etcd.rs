@@ -120,15 +120,19 @@ impl Session {
         {
             for received in std::mem::take(&mut etcdctl.received) {
                 self.machine.receive(received.clone());
-                self.save_snapshot(process, &received);
+                if let Some((mut hosts, node, cwd)) = self.hosts_of_client(process) {
+                    hosts.save_snapshot((node, &cwd), &received);
+                }
             }
         }
     }
 
     /// Runs an etcdutl operation on a file. Its result is delivered after the time the operation takes.
     pub(super) fn work_on_file(&mut self, process: ProcessId, call: &FileCall) {
-        let on_node = self.work_on_node_file(process, call);
-        let (result, took) = on_node.unwrap_or_else(|| self.machine.work(call, &mut self.world));
+        let (result, took) = match self.hosts_of_client(process) {
+            Some((mut hosts, node, cwd)) => hosts.work_on_node_file((node, &cwd), call),
+            None => self.machine.work(call, &mut self.world),
+        };
         let at = self.world.now() + took;
         if let Some(running) = self.processes.get_mut(&process)
             && let Program::Etcdctl(etcdctl) = &mut running.program

@@ -3,6 +3,7 @@
 //! Models: etcd v3.6 server/etcdserver/api/etcdhttp. Left out: TLS, and the gateway to gRPC.
 
 use kubectl::Listener;
+use wavetank_engine::World;
 use wavetank_engine::container::HttpReply;
 use wavetank_engine::objects::{Kind, Uid};
 use wavetank_engine::process::Process;
@@ -17,49 +18,51 @@ const METRICS: u16 = 2_381;
 impl Session {
     /// The reply of a member to a GET request; `None` while its process does not run.
     pub fn ask_etcd(&mut self, member: u8, path: &str) -> Option<HttpReply> {
-        let (text, gauges, _) = self.etcd_metrics(member)?;
-        let reason = match gauges.alarms.first() {
-            Some((_, alarm)) => format!("ALARM {alarm}"),
-            None if !gauges.has_leader => "RAFT NO LEADER".to_owned(),
-            None => String::new(),
-        };
-        let (status, body) = match path.trim_start_matches('/').split('?').next().unwrap_or_default() {
-            "metrics" => (200, text),
-            "health" => {
-                let body = format!("{{\"health\":\"{}\",\"reason\":\"{reason}\"}}", reason.is_empty());
-                (if reason.is_empty() { 200 } else { 503 }, body)
-            }
-            "livez" => (200, "ok\n".to_owned()),
-            "readyz" if gauges.has_leader => (200, "ok\n".to_owned()),
-            "readyz" => {
-                let checks = "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: \
-                    no leader\n[+]non_learner ok\n";
-                (503, checks.to_owned())
-            }
-            "version" => {
-                (200, "{\"etcdserver\":\"3.6.13\",\"etcdcluster\":\"3.6.0\",\"storage\":\"3.6.0\"}".to_owned())
-            }
-            _ => (404, "404 page not found\n".to_owned()),
-        };
-        let headers = vec![("Content-Type".to_owned(), "text/plain; charset=utf-8".to_owned())];
-        Some(HttpReply { status, headers, body: body.into_bytes(), address: "127.0.0.1".to_owned() })
+        get(&mut self.world, member, path)
     }
+}
 
-    /// The member that listens at a port of a node.
-    pub(super) fn etcd_on_node(&self, node: u32, port: u16) -> Option<u8> {
-        let member = u8::try_from(node).ok().filter(|_| matches!(port, CLIENTS | METRICS))?;
-        self.world.setup().pod_of(Process::Etcd(member)).map(|_| member)
-    }
+pub(super) fn get(world: &mut World, member: u8, path: &str) -> Option<HttpReply> {
+    let (text, gauges, _) = world.etcd_metrics(member)?;
+    let reason = match gauges.alarms.first() {
+        Some((_, alarm)) => format!("ALARM {alarm}"),
+        None if !gauges.has_leader => "RAFT NO LEADER".to_owned(),
+        None => String::new(),
+    };
+    let (status, body) = match path.trim_start_matches('/').split('?').next().unwrap_or_default() {
+        "metrics" => (200, text),
+        "health" => {
+            let body = format!("{{\"health\":\"{}\",\"reason\":\"{reason}\"}}", reason.is_empty());
+            (if reason.is_empty() { 200 } else { 503 }, body)
+        }
+        "livez" => (200, "ok\n".to_owned()),
+        "readyz" if gauges.has_leader => (200, "ok\n".to_owned()),
+        "readyz" => {
+            let checks = "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: \
+                no leader\n[+]non_learner ok\n";
+            (503, checks.to_owned())
+        }
+        "version" => (200, "{\"etcdserver\":\"3.6.13\",\"etcdcluster\":\"3.6.0\",\"storage\":\"3.6.0\"}".to_owned()),
+        _ => (404, "404 page not found\n".to_owned()),
+    };
+    let headers = vec![("Content-Type".to_owned(), "text/plain; charset=utf-8".to_owned())];
+    Some(HttpReply { status, headers, body: body.into_bytes(), address: "127.0.0.1".to_owned() })
+}
 
-    /// The member to which a forwarded port leads. The pods of the control plane share their node's network.
-    pub(super) fn etcd_behind(&self, listener: &Listener) -> Option<u8> {
-        let node = self.world.setup().nodes.iter().position(|spec| *spec.name == *listener.node)?;
-        let member = self.etcd_on_node(u32::try_from(node).ok()?, listener.port)?;
-        let uid = Uid::parse(&listener.uid)?;
-        let pods = self.world.objects(Kind::Pod);
-        // A static pod has another uid on its node than its mirror has in the API.
-        let is_other =
-            |pod: &wavetank_engine::objects::Object| pod.meta().uid == uid && &*pod.meta().namespace != "kube-system";
-        (!pods.iter().any(|pod| is_other(pod))).then_some(member)
-    }
+/// The member that listens at a port of a node.
+pub(super) fn member_on_node(world: &World, node: u32, port: u16) -> Option<u8> {
+    let member = u8::try_from(node).ok().filter(|_| matches!(port, CLIENTS | METRICS))?;
+    world.setup().pod_of(Process::Etcd(member)).map(|_| member)
+}
+
+/// The member to which a forwarded port leads. The pods of the control plane share their node's network.
+pub(super) fn member_behind(world: &World, listener: &Listener) -> Option<u8> {
+    let node = world.setup().nodes.iter().position(|spec| *spec.name == *listener.node)?;
+    let member = member_on_node(world, u32::try_from(node).ok()?, listener.port)?;
+    let uid = Uid::parse(&listener.uid)?;
+    let pods = world.objects(Kind::Pod);
+    // A static pod has another uid on its node than its mirror has in the API.
+    let is_other =
+        |pod: &wavetank_engine::objects::Object| pod.meta().uid == uid && &*pod.meta().namespace != "kube-system";
+    (!pods.iter().any(|pod| is_other(pod))).then_some(member)
 }

@@ -1,12 +1,14 @@
 //! Requests to local ports on which `kubectl port-forward` and `kubectl proxy` listen.
 
+use std::collections::BTreeMap;
+
 use kubectl::Listener;
 use wavetank_engine::container::{HttpRequest, NetError, Reply};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::Uid;
 
-use super::process::Program;
-use super::{Exit, ProcessId, Session, wall};
+use super::process::{Program, Running};
+use super::{Exit, ProcessId, Session, etcd_http, wall};
 
 /// How long a client waits for a reply.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -14,12 +16,12 @@ const PATIENCE: Duration = Duration::from_secs(30);
 impl Session {
     /// A GET request to a local port, as curl sends it; `None` if no command listens there.
     pub fn request_local(&mut self, port: u16, path: &str) -> Option<Exit> {
-        let (process, listener) = self.listener_at(port)?;
+        let (process, listener) = listener_at(&self.processes, port)?;
         self.connected(process, port);
         if listener.node.is_empty() {
             return Some(self.request_api(path));
         }
-        let reply = match self.etcd_behind(&listener) {
+        let reply = match etcd_http::member_behind(&self.world, &listener) {
             Some(member) => self.ask_etcd(member, path).map(Reply::Http),
             None => self.request_pod(&listener, path),
         };
@@ -35,14 +37,6 @@ impl Session {
                 stdout: String::new(),
                 stderr: "curl: (56) Recv failure: Connection reset by peer\n".to_owned(),
             },
-        })
-    }
-
-    /// The command that listens at a local port.
-    pub(super) fn listener_at(&self, port: u16) -> Option<(ProcessId, Listener)> {
-        self.processes.iter().find_map(|(id, running)| match &running.program {
-            Program::Kubectl(kubectl) if running.exit.is_none() => Some((*id, kubectl.listener(port)?.clone())),
-            _ => None,
         })
     }
 
@@ -96,4 +90,12 @@ impl Session {
             }
         }
     }
+}
+
+/// The command that listens at a local port.
+pub(super) fn listener_at(processes: &BTreeMap<ProcessId, Running>, port: u16) -> Option<(ProcessId, Listener)> {
+    processes.iter().find_map(|(id, running)| match &running.program {
+        Program::Kubectl(kubectl) if running.exit.is_none() => Some((*id, kubectl.listener(port)?.clone())),
+        _ => None,
+    })
 }

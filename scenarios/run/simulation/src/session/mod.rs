@@ -334,8 +334,8 @@ impl Session {
     /// The files that commands have written.
     pub fn saved(&self) -> SavedFiles {
         let mut saved = self.saved.clone();
-        if self.workstation.is_some() {
-            saved.add(&self.written_files());
+        if let Some(station) = &self.workstation {
+            saved.add(&station.written_files());
         }
         saved
     }
@@ -444,7 +444,7 @@ impl Session {
         } else {
             let besides = running.asked_besides(&self.world);
             self.carry_out(process, besides);
-            self.pass_news(process);
+            self.client_io().pass_news(process);
         }
     }
 
@@ -459,7 +459,7 @@ impl Session {
                 self.follower.command_failed(&self.world, &exit.stderr);
             }
             match self.clients.contains_key(&process) {
-                true => self.pass_output(process, printed),
+                true => self.client_io().pass_output(process, printed),
                 false => {
                     let output = |(stream, text)| Output { at: now, process, stream, text };
                     self.output.extend(printed.into_iter().map(output));
@@ -521,7 +521,7 @@ impl Session {
                 let open = (command.open && command.stdin.is_some()).then(|| command.id());
                 self.world.run_command(command);
                 if let Some(command) = open {
-                    self.connect_input(process, command);
+                    self.client_io().connect_input(process, command);
                 }
             }
             Some(Job::Open(node, pod)) => self.world.open_pod(node, pod),

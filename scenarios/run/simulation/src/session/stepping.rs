@@ -123,7 +123,9 @@ impl Session {
         while let Some(mail) = self.world.receive() {
             self.deliver(mail);
         }
-        self.swap_etcd_data();
+        if let Some(mut hosts) = self.hosts() {
+            hosts.swap_etcd_data();
+        }
         self.deliver_from_etcd();
         self.serve_containers();
         self.take_network_replies();
@@ -148,5 +150,9 @@ impl Session {
         let earlier = |one: Option<Instant>, other| one.min(other).or(one).or(other);
         let next = earlier(earlier(timer, write), earlier(self.workstation_at(), self.world.next_at()))?;
         Some(next.since(self.zero).as_nanos())
+    }
+
+    fn workstation_at(&self) -> Option<Instant> {
+        self.workstation.as_ref()?.next_at(self.world.now())
     }
 }

@@ -3,30 +3,37 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use etcdctl::Tool;
-use kubectl::{Files, SavedFile};
+use kubectl::{Files, Kubeconfigs};
+use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files as Tree};
-use wavetank_engine::container::{NetError, Reader, Reply, Request};
+use wavetank_engine::container::{Container, Pid, Reader, Reply};
 use wavetank_engine::inside::{CommandId, Place};
 use wavetank_engine::kernel::{Duration, Instant};
-use wavetank_engine::objects::Kind;
-use wavetank_engine::process::Process;
-use wavetank_engine::shortcut::Shortcut;
 
-use super::super::process::{Asked, Program};
-use super::super::saved::SavedFiles;
-use super::super::{ProcessId, Session, Stream};
-use super::tools::{self, Done, Rest};
+use super::Workstation;
+use super::tools::Rest;
 use super::web::Web;
-use super::{NODE_SHELL, TerminalId, plugins};
-use crate::files::decode;
+use crate::files::{UserFiles, decode};
+use crate::session::process::{Program, Running};
+use crate::session::{ProcessId, Stream};
 
 /// The token of a pod's account, and the pod's namespace.
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
+/// Carries files, input, output and exit codes between clients and the programs that have called them.
+pub(in crate::session) struct ClientIo<'a> {
+    pub(super) clients: &'a mut BTreeMap<ProcessId, Client>,
+    pub(super) processes: &'a mut BTreeMap<ProcessId, Running>,
+    pub(super) world: &'a mut World,
+    /// Containers call clients also in a session without the learner's machine.
+    pub(super) station: Option<&'a mut Workstation>,
+    pub(super) kubeconfigs: &'a Arc<Kubeconfigs>,
+    pub(super) user_files: &'a UserFiles,
+}
+
 /// Who gets the output of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::session) enum Caller {
+pub(super) enum Caller {
     /// A request of the machine's programs.
     Program(u64),
     /// A request of a program in a container.
@@ -57,214 +64,83 @@ struct Seen {
     web: Web,
 }
 
-impl Session {
-    /// Carries out what a program of the machine or of a container asks for.
-    pub(in crate::session) fn carry_out_request(&mut self, caller: Caller, request: Request) {
-        match request {
-            Request::Program { argv, stdin, env, cwd } => {
-                if !self.start_client(caller, &argv, stdin, env, &cwd) {
-                    let name = argv.first().cloned().unwrap_or_default();
-                    self.note_missing(caller, name.rsplit('/').next().unwrap_or(&name));
-                    self.reply_to(caller, Reply::Failed(NetError::NotFound));
-                }
-            }
-            Request::Input { program, data } => {
-                let caller = match caller {
-                    Caller::Container(place, _) => Caller::Container(place, program),
-                    _ => Caller::Program(program),
-                };
-                self.pass_input(caller, data);
-            }
-            request => {
-                if let Caller::Program(id) = caller {
-                    self.use_network(id, request);
-                }
-            }
-        }
+impl Client {
+    /// A call of kubectl that a program for clusters makes before its `rest`.
+    pub(super) fn of_tool(request: u64, rest: Rest) -> Self {
+        let caller = Caller::Program(request);
+        Client { caller, command: None, node: 0, cwd: String::new(), rest: Some(rest), typed: None }
     }
 
-    fn note_missing(&mut self, caller: Caller, name: &str) {
-        if let (Caller::Program(id), Some(station)) = (caller, &mut self.workstation) {
-            let shell = station.machine.awaits_reply(id);
-            let own = station.terminals.iter().find(|terminal| Some(terminal.shell) == shell);
-            let latest = || station.terminals.iter().rev().find_map(|terminal| terminal.command);
-            let command = own.and_then(|terminal| terminal.command.or(terminal.last)).or_else(latest);
-            station.missing.push((command, name.to_owned()));
-            self.world.report_shortcut(Shortcut::MissingProgram.taken(super::TERMINAL.to_owned()).subject(name));
-        }
+    /// Its node and directory, if it was called on the learner's machine.
+    pub(super) fn directory(&self) -> Option<(u32, String)> {
+        matches!(self.caller, Caller::Program(_)).then(|| (self.node, self.cwd.clone()))
     }
 
-    /// Starts a client; false if there is no such program.
-    fn start_client(
-        &mut self,
-        caller: Caller,
-        argv: &[String],
-        stdin: Option<Vec<u8>>,
-        env: Vec<(String, String)>,
-        cwd: &str,
-    ) -> bool {
-        let Some((name, args)) = argv.split_first() else { return false };
-        if matches!(caller, Caller::Program(_))
-            && let Some(done) = tools::call(self, name.rsplit('/').next().unwrap_or(name), args, cwd)
-        {
-            return self.finish_tool(caller, done, stdin, env, cwd);
+    /// Whether it connects the terminal of a shell to a command in a container.
+    pub(super) fn has_terminal(&self, machine: &Container, shell: Pid) -> bool {
+        let Caller::Program(request) = self.caller else { return false };
+        self.command.is_some() && machine.awaits_reply(request) == Some(shell)
+    }
+
+    /// What reads its input in the container.
+    pub(super) fn reader(&self, world: &World) -> Option<Reader> {
+        if self.typed.is_some_and(|typed| world.now() <= typed) {
+            return None;
         }
-        let stdin = stdin.map(|bytes| decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
-        let files = match caller {
+        world.open_command(self.command.as_ref()?)?.2
+    }
+}
+
+impl ClientIo<'_> {
+    /// The files that a caller sees; `None` if its container is gone.
+    pub(super) fn files_of(&self, caller: Caller, cwd: &str) -> Option<Tree> {
+        match caller {
             Caller::Container(place, _) => self.world.files_at(&place).map(|files| files.seen_from(cwd)),
-            _ => self.files_of(self.current_node(), cwd),
-        };
-        let name = name.rsplit('/').next().unwrap_or(name);
-        let for_plugin = files.as_ref().filter(|_| matches!(name, "kubectl" | "k"));
-        if let Some(reply) = for_plugin.and_then(|files| plugins::call(files, &env, args)) {
-            self.reply_to(caller, reply);
-            return true;
+            Caller::Program(_) => self.station.as_ref().map(|it| it.files_of(self.world.setup(), it.node, cwd)),
         }
-        let process = match name {
-            "kubectl" | "k" => {
-                let mut words = from_environment(&env, args);
-                let pod = files.as_ref().filter(|_| matches!(caller, Caller::Container(..))).map(account);
-                words.extend(args.iter().cloned());
-                // It reads the files of its machine.
-                let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
-                let none = || Web::new(self.files().clone(), Vec::new());
-                let web = self.workstation.as_ref().map_or_else(none, |station| station.web.clone());
-                if let Some(Program::Kubectl(kubectl)) = self.processes.get_mut(&process).map(|it| &mut it.program) {
-                    kubectl.machine = files.map(|files| Arc::new(Seen { files, web }) as Arc<dyn Files + Send + Sync>);
-                    kubectl.live = true;
-                    pod.into_iter().for_each(|pod| kubectl.put_in_pod(pod));
-                }
-                process
-            }
-            "etcdctl" => {
-                if lacks_certificate(args, &env) {
-                    self.note_without_tls("etcdctl");
-                }
-                self.start_etcdctl(Tool::Etcdctl, args.to_vec(), stdin, env)
-            }
-            "etcdutl" => self.start_etcdctl(Tool::Etcdutl, args.to_vec(), stdin, env),
-            _ => return false,
-        };
-        let (node, cwd) = (self.current_node(), cwd.to_owned());
+    }
+
+    /// Makes a new process the client of a caller.
+    pub(super) fn add(&mut self, process: ProcessId, caller: Caller, cwd: String) {
+        let node = self.station.as_ref().map_or(0, |station| station.node);
         self.clients.insert(process, Client { caller, command: None, node, cwd, rest: None, typed: None });
-        true
     }
 
-    /// Replies to the caller of a program for clusters, or goes on as it says.
-    fn finish_tool(
-        &mut self,
-        caller: Caller,
-        done: Done,
-        stdin: Option<Vec<u8>>,
-        env: Vec<(String, String)>,
-        cwd: &str,
-    ) -> bool {
-        let reply = match done {
-            Done::Ended { stdout, stderr, code } => {
-                Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code }
-            }
-            Done::Wrote { stdout, stderr, files } => {
-                files
-                    .into_iter()
-                    .for_each(|(path, text)| self.save_in((self.current_node(), cwd), &path, text.into_bytes()));
-                Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code: 0 }
-            }
-            Done::Kubectl(words) => {
-                let argv: Vec<String> = ["kubectl".to_owned()].into_iter().chain(words).collect();
-                return self.start_client(caller, &argv, stdin, env, cwd);
-            }
-            Done::After(rest) => {
-                self.continue_with(caller, rest);
-                return true;
-            }
-            Done::Started(rest) => {
-                if let Some(station) = &mut self.workstation {
-                    station.starting.push((caller, rest));
-                }
-                self.continue_starts();
-                return true;
-            }
-            Done::Follows(stdout, units) => {
-                if let Caller::Program(request) = caller {
-                    self.follow_journal(self.current_node(), (request, units));
-                }
-                Reply::Printed { stdout: stdout.into_bytes(), stderr: Vec::new() }
-            }
-            Done::Shell(node, command) => {
-                let argv = match command {
-                    Some(command) => vec!["bash".to_owned(), "-c".to_owned(), command],
-                    None => NODE_SHELL.map(str::to_owned).to_vec(),
-                };
-                Reply::Becomes { argv, env: vec![("HOSTNAME".to_owned(), self.node_name(node))] }
-            }
-            Done::Missing(name) => {
-                self.note_missing(caller, &name);
-                let stderr = format!("{name}: this is not simulated\n").into_bytes();
-                Reply::Program { stdout: Vec::new(), stderr, code: 127 }
-            }
+    /// Lets a new kubectl read the files of its caller, and in a pod use that pod's account.
+    pub(super) fn set_up_kubectl(&mut self, process: ProcessId, caller: Caller, files: Option<Tree>) {
+        let pod = files.as_ref().filter(|_| matches!(caller, Caller::Container(..))).map(account);
+        let web = match &self.station {
+            Some(station) => station.web.clone(),
+            None => Web::new(self.user_files.clone(), Vec::new()),
         };
-        self.reply_to(caller, reply);
-        true
-    }
 
-    /// Makes the next call of kubectl for another program, or prints what that says at its end.
-    fn continue_with(&mut self, caller: Caller, mut rest: Rest) {
-        let Some((words, stdin)) = rest.calls.pop_front() else {
-            let reply = Reply::Program { stdout: rest.stdout.into_bytes(), stderr: Vec::new(), code: 0 };
-            return self.reply_to(caller, reply);
+        let Some(Program::Kubectl(kubectl)) = self.processes.get_mut(&process).map(|it| &mut it.program) else {
+            panic!("{process:?} was not started as kubectl");
         };
-        let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
-        self.clients.insert(
-            process,
-            Client { caller, command: None, node: 0, cwd: String::new(), rest: Some(rest), typed: None },
-        );
-    }
-
-    /// Continues the programs that have switched the cluster on, once its API server answers.
-    pub(super) fn continue_starts(&mut self) {
-        let waits = self.workstation.as_ref().is_some_and(|station| !station.starting.is_empty());
-        if !waits || !self.api_answers() {
-            return;
-        }
-        let started = self.workstation.as_mut().map(|station| std::mem::take(&mut station.starting));
-        for (caller, rest) in started.unwrap_or_default() {
-            self.continue_with(caller, rest);
+        kubectl.machine = files.map(|files| Arc::new(Seen { files, web }) as Arc<dyn Files + Send + Sync>);
+        kubectl.live = true;
+        if let Some(pod) = pod {
+            kubectl.put_in_pod(pod);
         }
     }
 
-    /// Whether an API server runs and has read the stored objects, or there is none.
-    fn api_answers(&self) -> bool {
-        let mut servers = (0..).zip(self.world.apiservers());
-        self.world.setup().only_etcd
-            || servers.any(|(number, server)| {
-                self.world.is_running(Process::ApiServer(number)) && server.cache().known(Kind::Node)
-            })
-    }
-
-    /// The node and the directory of a client that was called on the learner's machine.
-    pub(super) fn place_of_client(&self, process: ProcessId) -> Option<(u32, String)> {
-        let client = self.clients.get(&process).filter(|client| matches!(client.caller, Caller::Program(_)))?;
-        Some((client.node, client.cwd.clone()))
-    }
-
-    /// Writes the files of a client where it was called.
-    pub(in crate::session) fn save_for_client(&mut self, process: ProcessId, files: &[SavedFile]) {
-        let Some((node, cwd)) = self.place_of_client(process) else { return };
-        for file in files {
-            if let Some(content) = &file.content {
-                self.save_in((node, &cwd), &file.path, content.to_vec());
-            }
+    pub(super) fn reply_to(&mut self, caller: Caller, reply: Reply) {
+        match caller {
+            Caller::Container(place, id) => self.world.answer_program(place, id, reply),
+            Caller::Program(id) => self.station.as_mut().expect("only an open machine has programs").answer(id, reply),
         }
     }
 
     /// Passes on what a client has printed.
-    pub(in crate::session) fn pass_output(&mut self, process: ProcessId, printed: Vec<(Stream, String)>) {
+    pub fn pass_output(&mut self, process: ProcessId, printed: Vec<(Stream, String)>) {
         let Some(client) = self.clients.get(&process) else { return };
         let caller = client.caller;
         if printed.is_empty() || client.rest.is_some() {
             return;
         }
-        let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
+
+        let mut stdout = Vec::new();
+        let mut stderr = Vec::new();
         for (stream, text) in printed {
             match stream {
                 Stream::Stdout => stdout.extend(text.into_bytes()),
@@ -274,149 +150,86 @@ impl Session {
         self.reply_to(caller, Reply::Printed { stdout, stderr });
     }
 
-    /// A client has ended.
-    pub(in crate::session) fn client_ended(&mut self, process: ProcessId) {
-        let Some(client) = self.clients.remove(&process) else { return };
-        let Some(exit) = self.processes.get(&process).and_then(|running| running.exit.clone()) else { return };
-        self.show_kubeconfigs(&client.cwd);
-        if let Some(rest) = client.rest {
-            if exit.code == 0 {
-                return self.continue_with(client.caller, rest);
-            }
-            let reply = Reply::Program { stdout: Vec::new(), stderr: exit.stderr.into_bytes(), code: exit.code };
-            return self.reply_to(client.caller, reply);
-        }
-        self.reply_to(client.caller, Reply::Program { stdout: Vec::new(), stderr: Vec::new(), code: exit.code });
-    }
-
-    /// Replies to a request of the machine's programs.
-    pub(in crate::session) fn reply_to_machine(&mut self, id: u64, reply: Reply) {
-        self.reply_to(Caller::Program(id), reply);
-    }
-
-    pub(super) fn reply_to(&mut self, caller: Caller, reply: Reply) {
-        match caller {
-            Caller::Container(place, id) => self.world.answer_program(place, id, reply),
-            Caller::Program(id) => {
-                if let Some(station) = &mut self.workstation {
-                    station.machine.answer(id, reply);
-                    station.ready = true;
-                }
-            }
-        }
-    }
-
     /// Gives a command in a container the input of the client that has started it.
-    pub(in crate::session) fn connect_input(&mut self, process: ProcessId, command: CommandId) {
+    pub fn connect_input(&mut self, process: ProcessId, command: CommandId) {
         let Some(client) = self.clients.get_mut(&process) else { return };
         client.command = Some(command);
         let caller = client.caller;
         self.reply_to(caller, Reply::Listens);
     }
 
-    fn pass_input(&mut self, caller: Caller, data: Option<Vec<u8>>) {
-        let client = self.clients.iter().find(|(_, client)| client.caller == caller);
-        let Some((process, command)) = client.and_then(|(process, client)| Some((*process, client.command.clone()?)))
-        else {
-            return;
-        };
-        let now = self.world.now();
-        let follows = matches!(self.processes.get(&process).map(|it| &it.program),
-            Some(Program::Kubectl(kubectl)) if kubectl.follows_log());
-        let soon = match follows {
-            true => {
-                self.world.pass_input_at(command, data, now + APART);
-                if let (Some(client), Some(station)) = (self.clients.get_mut(&process), &mut self.workstation) {
-                    (client.typed, station.look) = (Some(now + APART), Some(now + APART + APART));
-                }
-                now + APART + APART
-            }
-            false => {
-                self.world.pass_input(command, data);
-                now + APART
-            }
-        };
-        self.pass_news(process);
-        if let Some(running) = self.processes.get_mut(&process)
-            && let Program::Kubectl(kubectl) = &mut running.program
-        {
-            kubectl.look_again(self.world.now());
-            self.carry_out(process, Asked { timer: Some(soon), ..Asked::default() });
-        }
-    }
-
     /// Passes on what the command of a client has printed in its container.
-    pub(in crate::session) fn pass_news(&mut self, process: ProcessId) {
+    pub fn pass_news(&mut self, process: ProcessId) {
         if !self.clients.contains_key(&process) {
             return;
         }
         let Some(Program::Kubectl(kubectl)) = self.processes.get_mut(&process).map(|it| &mut it.program) else {
             return;
         };
-        let printed = kubectl.news(&self.world);
+        let printed = kubectl.news(self.world);
         self.pass_output(process, printed);
     }
 
-    /// The client that has a terminal, with its command in a container.
-    pub(super) fn remote(&self, at: TerminalId) -> Option<(ProcessId, &CommandId)> {
-        let station = self.workstation.as_ref()?;
-        let shell = station.terminals.get(at.0)?.shell;
-        self.clients.iter().rev().find_map(|(process, client)| {
-            let Caller::Program(id) = client.caller else { return None };
-            (station.machine.awaits_reply(id) == Some(shell)).then_some((*process, client.command.as_ref()?))
-        })
-    }
+    /// Passes a caller's input to the command of its client; `None` ends the input. Returns the client, and when it
+    /// has to look for the command's output.
+    pub(super) fn pass_input(&mut self, caller: Caller, data: Option<Vec<u8>>) -> Option<(ProcessId, Instant)> {
+        let (&process, client) = self.clients.iter_mut().find(|(_, client)| client.caller == caller)?;
+        let command = client.command.clone()?;
+        let now = self.world.now();
 
-    /// What reads the terminal in a container.
-    pub(super) fn remote_reader(&self, at: TerminalId) -> Option<Reader> {
-        let (process, command) = self.remote(at)?;
-        let typed = self.clients.get(&process)?.typed;
-        if typed.is_some_and(|typed| self.world.now() <= typed) {
-            return None;
-        }
-        self.world.open_command(command)?.2
-    }
-
-    /// Whether all that commands in containers have printed has reached the terminal.
-    pub(super) fn all_shown(&self, at: TerminalId) -> bool {
-        let Some((process, _)) = self.remote(at) else { return true };
-        match self.processes.get(&process).map(|running| &running.program) {
-            Some(Program::Kubectl(kubectl)) => !kubectl.has_news(&self.world),
-            _ => true,
-        }
-    }
-
-    /// Stops clients whose programs have ended, after Ctrl-C or because nothing reads their output.
-    pub(super) fn end_abandoned_clients(&mut self) {
-        let Some(station) = &self.workstation else { return };
-        let abandoned = |client: &Client| match client.caller {
-            Caller::Program(id) => station.machine.awaits_reply(id).is_none(),
-            Caller::Container(..) => false,
+        let program = &self.processes[&process].program;
+        let follows_log = matches!(program, Program::Kubectl(kubectl) if kubectl.follows_log());
+        let soon = if follows_log {
+            let typed = now + APART;
+            self.world.pass_input_at(command, data, typed);
+            if let Some(station) = &mut self.station {
+                client.typed = Some(typed);
+                station.look = Some(typed + APART);
+            }
+            typed + APART
+        } else {
+            self.world.pass_input(command, data);
+            now + APART
         };
-        let ended = self.clients.iter().filter(|(_, client)| abandoned(client));
-        let ended: Vec<ProcessId> = ended.map(|(process, _)| *process).collect();
-        for process in ended {
-            self.clients.remove(&process);
-            self.kill(process);
-        }
+        self.pass_news(process);
+
+        let Program::Kubectl(kubectl) = &mut self.processes.get_mut(&process)?.program else { return None };
+        kubectl.look_again(now);
+        Some((process, soon))
     }
 
-    /// Writes the kubeconfig files to the machine. `cwd`: the directory of the client that may have changed them.
-    fn show_kubeconfigs(&mut self, cwd: &str) {
-        let Some(station) = &mut self.workstation else { return };
-        station.kubeconfigs.update(&self.kubeconfigs, &mut station.machine, cwd);
+    /// Passes on the exit of a process, if it is a client. Returns the request of the program for clusters that goes on
+    /// after it, with what that still does.
+    pub(super) fn pass_exit(&mut self, process: ProcessId) -> Option<(u64, Rest)> {
+        let client = self.clients.remove(&process)?;
+        let exit = self.processes[&process].exit.as_ref()?;
+        if let Some(station) = &mut self.station {
+            station.kubeconfigs.update(self.kubeconfigs, &mut station.machine, &client.cwd);
+        }
+
+        let code = exit.code;
+        let stderr = match (client.caller, client.rest) {
+            (Caller::Program(request), Some(rest)) if code == 0 => return Some((request, rest)),
+            // The output of such a call was held back.
+            (_, Some(_)) => exit.stderr.clone().into_bytes(),
+            (_, None) => Vec::new(),
+        };
+        self.reply_to(client.caller, Reply::Program { stdout: Vec::new(), stderr, code });
+        None
     }
 
-    /// Starts the clients that programs in containers have called.
-    pub(in crate::session) fn serve_containers(&mut self) {
-        for (place, id, request) in self.world.take_client_requests() {
-            self.carry_out_request(Caller::Container(place, id), request);
-        }
+    /// The clients whose programs have ended, after Ctrl-C or because nothing reads their output.
+    pub(super) fn abandoned(&self) -> Vec<ProcessId> {
+        let is_abandoned = |client: &Client| match (client.caller, &self.station) {
+            (Caller::Program(id), Some(station)) => station.machine.awaits_reply(id).is_none(),
+            _ => false,
+        };
+        self.clients.iter().filter(|(_, client)| is_abandoned(client)).map(|(process, _)| *process).collect()
     }
 }
 
 /// What kubectl takes from environment variables, as arguments.
-fn from_environment(env: &[(String, String)], args: &[String]) -> Vec<String> {
+pub(super) fn from_environment(env: &[(String, String)], args: &[String]) -> Vec<String> {
     let known: BTreeMap<&str, &str> = env.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     let mut words = Vec::new();
     if args.iter().any(|arg| arg == "edit" || arg == "--edit") {
@@ -431,7 +244,7 @@ fn from_environment(env: &[(String, String)], args: &[String]) -> Vec<String> {
 }
 
 /// Whether etcdctl connects to a member, and has no certificate to show.
-fn lacks_certificate(args: &[String], env: &[(String, String)]) -> bool {
+pub(super) fn lacks_certificate(args: &[String], env: &[(String, String)]) -> bool {
     const OFFLINE: [&str; 5] = ["--help", "-h", "completion", "help", "version"];
     let is_fine = |arg: &String| arg.starts_with("--cert") || OFFLINE.contains(&arg.as_str());
     !args.is_empty() && !args.iter().any(is_fine) && !env.iter().any(|(name, _)| name == "ETCDCTL_CERT")

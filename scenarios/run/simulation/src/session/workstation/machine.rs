@@ -3,16 +3,14 @@
 use std::path::PathBuf;
 
 use kubectl::SavedFile;
+use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files, Node};
 use wavetank_engine::container::images::{Base, Image};
 use wavetank_engine::container::{Container, Environment, Flavor, Setup, Start, tools};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::json;
 
-use super::super::Session;
-use super::TerminalId;
 use super::project::Project;
-use super::web::Web;
 
 /// Programs that such a machine has besides Debian's own. Those that are not simulated say so.
 const PROGRAMS: &str = "\
@@ -43,8 +41,8 @@ const FOLDERS: &str = "\
     /etc/apt/keyrings /etc/apt/sources.list.d /etc/kubernetes/manifests /etc/modules-load.d /etc/sysctl.d /home/ubuntu \
     /usr/share/keyrings";
 
-const HOSTNAME: &str = "workstation";
-const HOME: &str = "/root";
+pub(super) const HOSTNAME: &str = "workstation";
+pub(super) const HOME: &str = "/root";
 
 /// What the machine has from the user's disk.
 #[derive(Clone, Debug, Default)]
@@ -79,8 +77,8 @@ pub fn is_program(name: &str) -> bool {
     PROGRAMS.split_whitespace().any(|it| it == name) || tools::find(name).is_some()
 }
 
-/// The machine, the folder in which its terminals start, and the web pages that it finds.
-pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) {
+/// The machine, and the folder in which its terminals start.
+pub(super) fn set_up(project: Project, world: &World) -> (Container, String) {
     let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
     // systemd's unit names the kubelet by its path.
     let folder = |name: &str| if name == "kubelet" { "/usr/bin" } else { "/usr/local/bin" };
@@ -93,108 +91,25 @@ pub(super) fn set_up(desk: Desk, session: &Session) -> (Container, String, Web) 
     tree.put("/etc/hosts", Node::file(format!("127.0.0.1\tlocalhost\n127.0.1.1\t{HOSTNAME}\n"), 0o644));
     tree.put("/etc/resolv.conf", Node::file("nameserver 127.0.0.53\noptions edns0 trust-ad\n", 0o644));
     FOLDERS.split_whitespace().for_each(|folder| tree.put(folder, Node::directory()));
-    let folder = format!("{HOME}/{}", desk.project.name);
+    let folder = format!("{HOME}/{}", project.name);
     tree.put(&folder, Node::directory());
-    for (path, content, executable) in desk.project.files {
+    for (path, content, executable) in project.files {
         tree.put(&format!("{folder}/{path}"), Node::file(content, if executable { 0o755 } else { 0o644 }));
     }
-    let seed = session.world.setup().rng("workstation", "seed", "", 0).bits();
+    let seed = world.setup().rng("workstation", "seed", "", 0).bits();
     let setup = Setup {
         hostname: HOSTNAME.to_owned(),
         flavor: Flavor::Gnu,
-        epoch: json::unix(session.world.setup().wall(Instant::START)),
+        epoch: json::unix(world.setup().wall(Instant::START)),
         seed,
     };
     let mut machine = Container::new(setup, files);
     let init = ["/usr/bin/sleep", "infinity"].map(str::to_owned).into();
-    machine.start(Start { argv: init, ..Start::default() }, session.world.now()).ok();
-    (machine, folder, Web::new(session.files().clone(), desk.web))
+    machine.start(Start { argv: init, ..Start::default() }, world.now()).ok();
+    (machine, folder)
 }
 
-impl Session {
-    /// Whether a path exists, seen from the directory of a terminal's shell.
-    pub fn has_file(&self, at: TerminalId, path: &str) -> bool {
-        self.seen_from(at).is_some_and(|files| files.exists(&at_home(path)))
-    }
-
-    /// The text of a file, seen from the directory of a terminal's shell.
-    pub fn read_file(&self, at: TerminalId, path: &str) -> Option<String> {
-        String::from_utf8(self.seen_from(at)?.read(&at_home(path)).ok()?).ok()
-    }
-
-    /// Writes a file, seen from the directory of a terminal's shell.
-    pub fn save_file(&mut self, at: TerminalId, path: &str, content: Vec<u8>) {
-        if let Some(cwd) = self.cwd(at) {
-            self.save_in((self.machine_at(at), &cwd), path, content);
-        }
-    }
-
-    /// Writes a file, seen from a directory of a node.
-    pub(super) fn save_in(&mut self, (node, cwd): (u32, &str), path: &str, content: Vec<u8>) {
-        self.put_on_node(node, &absolute(cwd, path), Node::file(content, 0o644));
-    }
-
-    /// Removes a file or folder of the learner's machine; the path is absolute.
-    pub fn remove_file(&mut self, path: &str) {
-        if let Some(station) = &mut self.workstation {
-            station.machine.files_mut().root_mut().remove(path);
-        }
-    }
-
-    /// The names in a folder, seen from the directory of a terminal's shell; those of folders end with a slash.
-    pub fn list_folder(&self, at: TerminalId, path: &str) -> Vec<String> {
-        let (Some(files), path) = (self.seen_from(at), at_home(path)) else { return Vec::new() };
-        let slash = |name: &str| if files.is_directory(&format!("{path}/{name}")) { "/" } else { "" };
-        files.list(&path).unwrap_or_default().iter().map(|name| format!("{name}{}", slash(name))).collect()
-    }
-
-    /// The machine and the directory of a terminal's shell, as a prompt shows them.
-    pub fn place_of_shell(&self, at: TerminalId) -> Option<String> {
-        let shell = self.shell_at(at)?;
-        let below = shell.cwd.strip_prefix(HOME).filter(|rest| rest.is_empty() || rest.starts_with('/'));
-        let folder = below.map_or_else(|| shell.cwd.to_string(), |rest| format!("~{rest}"));
-        Some(format!("{}:{folder}", shell.hostname.as_deref().unwrap_or(HOSTNAME)))
-    }
-
-    /// Copies a file of the project, named by its path below the folder in which terminals start.
-    pub fn copy_project_file(&mut self, at: TerminalId, from: &str, to: &str) {
-        let Some(folder) = self.workstation.as_ref().map(|station| station.folder.clone()) else { return };
-        let content = self.seen_from(at).and_then(|files| files.read(&format!("{folder}/{from}")).ok());
-        if let Some(content) = content {
-            self.save_file(at, to, content);
-        }
-    }
-
-    /// The text that is saved for a URL.
-    pub fn saved_page(&self, url: &str) -> Option<String> {
-        self.workstation.as_ref()?.web.text(url).ok()
-    }
-
-    /// Makes a path lead to a folder of the project.
-    pub fn link_project_folder(&mut self, at: TerminalId, from: &str, to: &str) {
-        let Some(cwd) = self.cwd(at) else { return };
-        if let Some(station) = &mut self.workstation {
-            let (path, target) = (absolute(&cwd, to), format!("{}/{from}", station.folder));
-            let link = Node::link(target.trim_end_matches('/'));
-            station.machine.files_mut().root_mut().put(path.trim_end_matches('/'), link);
-        }
-    }
-
-    fn cwd(&self, at: TerminalId) -> Option<String> {
-        self.shell_at(at).map(|info| info.cwd.to_string())
-    }
-
-    /// The node whose files the shell at a terminal has.
-    fn machine_at(&self, at: TerminalId) -> u32 {
-        self.node_at(at).or(self.workstation.as_ref().map(|station| station.default_node)).unwrap_or_default()
-    }
-
-    fn seen_from(&self, at: TerminalId) -> Option<Files> {
-        self.files_of(self.machine_at(at), &self.cwd(at)?)
-    }
-}
-
-fn at_home(path: &str) -> String {
+pub(super) fn at_home(path: &str) -> String {
     path.strip_prefix("~/").map_or_else(|| path.to_owned(), |rest| format!("{HOME}/{rest}"))
 }
 

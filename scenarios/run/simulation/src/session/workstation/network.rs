@@ -1,6 +1,7 @@
 //! HTTP from the learner's machine: to local ports of `kubectl port-forward` and `kubectl proxy`, to the cluster's
 //! addresses, and to saved web pages.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use kubectl::Listener;
@@ -8,16 +9,42 @@ use wavetank_engine::container::{Address, HttpReply, HttpRequest, NetError, Pack
 use wavetank_engine::objects::{Kind, Uid, json};
 use wavetank_engine::shortcut::Shortcut;
 
-use super::super::callers::HttpClient;
-use super::super::{Session, etcd_http};
-use super::clients::Caller;
-use super::downloads;
+use super::hosts::Hosts;
+use super::{TERMINAL, downloads};
 use crate::files::Refusal;
+use crate::session::local::listener_at;
+use crate::session::process::Running;
+use crate::session::{ProcessId, etcd_http};
 
 /// Ports of the API server as kubeconfig files name them.
 const API_PORTS: [u16; 2] = [6443, 8443];
 /// The address of saved web pages, from the range for documentation.
 const SAVED: &str = "203.0.113.1";
+
+/// The network as the machine's programs reach it.
+pub(super) struct Network<'a> {
+    pub hosts: Hosts<'a>,
+    /// Some of them listen at local ports.
+    pub processes: &'a BTreeMap<ProcessId, Running>,
+    /// The counter from which all requests of the session get their numbers.
+    pub next_request: &'a mut u64,
+}
+
+/// Where a request has gone, or where the session has to take it.
+pub(super) enum Route {
+    /// It is answered at once.
+    Reply(Reply),
+    /// It gets no reply.
+    Ignored,
+    /// It is under way to an address of the cluster, which may be that of the API server.
+    SentToCluster,
+    /// It is under way through a forwarded port.
+    SentToPod,
+    /// It is for the API server, directly or through `kubectl proxy`.
+    ApiServer { http: HttpRequest, proxied: bool },
+    /// It is for a kubectl that listens, and after that for [`Network::forward`].
+    Listener { process: ProcessId, listener: Listener, http: HttpRequest },
+}
 
 /// What a host name means.
 enum Place {
@@ -27,89 +54,120 @@ enum Place {
     Nowhere,
 }
 
-impl Session {
-    /// Carries out a program's request to the network.
-    pub(super) fn use_network(&mut self, id: u64, request: Request) {
-        let reply = match &request {
-            Request::Resolve { name, record, server: Some(server) } if self.world.is_name_server(server) => {
-                Some(match self.world.resolve_outside(name, record) {
+impl Network<'_> {
+    /// Answers a program's request to the network, or sends it on.
+    pub fn route(&mut self, id: u64, request: Request) -> Route {
+        let reply = match request {
+            Request::Resolve { name, record, server: Some(server) } if self.hosts.world.is_name_server(&server) => {
+                match self.hosts.world.resolve_outside(&name, &record) {
                     Some(records) => Reply::Resolved { server: format!("{server}:53"), records },
                     None => Reply::Failed(NetError::NotFound),
-                })
+                }
             }
-            Request::Resolve { name, .. } => Some(self.resolve(name)),
+            Request::Resolve { name, .. } => self.resolve(&name),
             // Its sockets get as far as being connected.
-            Request::Open { protocol: Protocol::Tcp, host, port } => {
-                return self.use_network(id, Request::Connect { host: host.clone(), port: *port });
+            Request::Open { protocol: Protocol::Tcp, host, port } | Request::Connect { host, port } => {
+                match self.place(&host) {
+                    Place::Here if self.is_open(port) => Reply::Connected { address: "127.0.0.1".to_owned() },
+                    Place::At(address) => return self.send_to_cluster(id, address, Request::Connect { host, port }),
+                    place => self.no_answer(&place),
+                }
             }
-            Request::Open { host, .. } => Some(match self.resolve(host) {
+            Request::Open { host, .. } => match self.resolve(&host) {
                 Reply::Resolved { mut records, .. } => Reply::Connected { address: records.remove(0).data },
                 failure => failure,
-            }),
-            Request::Send(Packet::Data(_)) => {
-                self.world
-                    .report_shortcut(Shortcut::UnansweredData.taken(super::TERMINAL.to_owned()).subject("a server"));
-                Some(Reply::Packet(Packet::Close))
-            }
-            Request::Send(Packet::Finish) => Some(Reply::Packet(Packet::Close)),
-            Request::Connect { host, port } => match self.place(host) {
-                Place::Here
-                    if self.listener_at(*port).is_some()
-                        || API_PORTS.contains(port)
-                        || self.etcd_on_node(0, *port).is_some()
-                        || self.published(*port).is_some() =>
-                {
-                    Some(Reply::Connected { address: "127.0.0.1".to_owned() })
-                }
-                Place::At(address) => self.send_to_cluster(id, address, request),
-                place => Some(self.no_answer(&place)),
             },
-            Request::Http(http) => {
-                let http = http.clone();
-                let given = http.headers.iter().find(|(name, _)| name == ":address");
-                let place = match (self.place(&http.host), given) {
-                    // `curl --resolve` names the address of a host.
-                    (Place::Nowhere, Some((_, address))) => self.place(address),
-                    (place, _) => place,
-                };
-                match place {
-                    Place::Here if API_PORTS.contains(&http.port) => self.ask_api(id, &http),
-                    Place::Here => self.ask_local(id, &http),
-                    Place::At(address) => match self.etcd_at(address, http.port) {
-                        Some(member) => Some(self.etcd_reply(member, http.port, &http)),
-                        None => self.send_to_cluster(id, address, request),
-                    },
-                    Place::Saved => Some(self.saved_reply(&http)),
-                    Place::Nowhere => Some(Reply::Failed(NetError::NotFound)),
-                }
+            Request::Send(Packet::Data(_)) => {
+                let unanswered = Shortcut::UnansweredData.taken(TERMINAL.to_owned());
+                self.hosts.world.report_shortcut(unanswered.subject("a server"));
+                Reply::Packet(Packet::Close)
             }
-            _ => None,
+            Request::Send(Packet::Finish) => Reply::Packet(Packet::Close),
+            Request::Http(http) => return self.route_http(id, http),
+            _ => return Route::Ignored,
         };
-        if let Some(reply) = reply {
-            self.reply_to(Caller::Program(id), reply);
+        Route::Reply(reply)
+    }
+
+    /// Sends a request on that a listening kubectl has accepted.
+    pub fn forward(&mut self, id: u64, listener: &Listener, http: HttpRequest) -> Route {
+        if listener.node.is_empty() {
+            return Route::ApiServer { http, proxied: true };
+        }
+        if let Some(member) = etcd_http::member_behind(self.hosts.world, listener) {
+            return Route::Reply(self.etcd_reply(member, listener.port, &http));
+        }
+        let Some((node, pod)) = self.pod_of(listener) else { return Route::Reply(Reply::Failed(NetError::Reset)) };
+
+        let number = self.new_request(id);
+        self.hosts.world.request_pod(node, pod, listener.port, http, number);
+        Route::SentToPod
+    }
+
+    /// Hands over the replies that have arrived from the cluster.
+    pub fn pass_replies(&mut self) {
+        let station = &mut *self.hosts.station;
+        if station.requests.is_empty() {
+            return;
+        }
+
+        let open: Vec<(u64, u64)> = station.requests.iter().map(|(number, id)| (*number, *id)).collect();
+        for (number, id) in open {
+            if let Some(reply) = self.hosts.world.take_reply(number) {
+                station.requests.remove(&number);
+                station.answer(id, reply);
+            }
         }
     }
 
-    /// Hands over the replies that have arrived from the cluster, and continues what waits for its API server.
-    pub(in crate::session) fn take_network_replies(&mut self) {
-        self.answer_from_pods();
-        self.continue_starts();
-        let Some(station) = self.workstation.as_ref().filter(|station| !station.requests.is_empty()) else { return };
-        let open: Vec<(u64, u64)> = station.requests.iter().map(|(number, id)| (*number, *id)).collect();
-        for (number, id) in open {
-            let Some(reply) = self.world.take_reply(number) else { continue };
-            if let Some(station) = &mut self.workstation {
-                station.requests.remove(&number);
-            }
-            self.reply_to(Caller::Program(id), reply);
+    fn route_http(&mut self, id: u64, http: HttpRequest) -> Route {
+        let given = http.headers.iter().find(|(name, _)| name == ":address");
+        let place = match (self.place(&http.host), given) {
+            // `curl --resolve` names the address of a host.
+            (Place::Nowhere, Some((_, address))) => self.place(address),
+            (place, _) => place,
+        };
+
+        match place {
+            Place::Here if API_PORTS.contains(&http.port) => Route::ApiServer { http, proxied: false },
+            Place::Here => self.route_local(id, http),
+            Place::At(address) => match self.etcd_at(address, http.port) {
+                Some(member) => Route::Reply(self.etcd_reply(member, http.port, &http)),
+                None => self.send_to_cluster(id, address, Request::Http(http)),
+            },
+            Place::Saved => Route::Reply(self.saved_reply(&http)),
+            Place::Nowhere => Route::Reply(Reply::Failed(NetError::NotFound)),
         }
+    }
+
+    /// A request to a local port.
+    fn route_local(&mut self, id: u64, http: HttpRequest) -> Route {
+        if let Some((process, listener)) = listener_at(self.processes, http.port) {
+            return Route::Listener { process, listener, http };
+        }
+        if let Some(address) = self.published(http.port) {
+            return self.send_to_cluster(id, address, Request::Http(http));
+        }
+
+        Route::Reply(match etcd_http::member_on_node(self.hosts.world, 0, http.port) {
+            Some(member) => self.etcd_reply(member, http.port, &http),
+            None => self.hosts.ask_node(&http).map_or(Reply::Failed(NetError::Refused), Reply::Http),
+        })
+    }
+
+    /// Whether a local port accepts connections.
+    fn is_open(&self, port: u16) -> bool {
+        listener_at(self.processes, port).is_some()
+            || API_PORTS.contains(&port)
+            || etcd_http::member_on_node(self.hosts.world, 0, port).is_some()
+            || self.published(port).is_some()
     }
 
     fn place(&self, host: &str) -> Place {
         if let Ok(address) = host.parse::<Ipv4Addr>() {
             return if address.is_loopback() { Place::Here } else { Place::At(address) };
         }
-        let Some(station) = &self.workstation else { return Place::Nowhere };
+        let station = &self.hosts.station;
         let hosts = station.machine.files().read("/etc/hosts").unwrap_or_default();
         let hosts = String::from_utf8_lossy(&hosts);
         let named = hosts.lines().filter_map(|line| {
@@ -144,10 +202,10 @@ impl Session {
     }
 
     fn saved_reply(&self, http: &HttpRequest) -> Reply {
-        let found = match self.workstation.as_ref().map(|station| station.web.read(&http.host, &http.path)) {
-            None | Some(Err(Refusal::Missing)) => None,
-            Some(Ok(content)) => Some(content),
-            Some(Err(why)) => {
+        let found = match self.hosts.station.web.read(&http.host, &http.path) {
+            Err(Refusal::Missing) => None,
+            Ok(content) => Some(content),
+            Err(why) => {
                 let body = format!("wavetank does not read the saved page: {why}\n").into_bytes();
                 return Reply::Http(HttpReply { status: 403, headers: Vec::new(), body, address: SAVED.to_owned() });
             }
@@ -162,76 +220,41 @@ impl Session {
     }
 
     /// A request to an address of the cluster; its reply comes later.
-    fn send_to_cluster(&mut self, id: u64, address: Ipv4Addr, request: Request) -> Option<Reply> {
+    fn send_to_cluster(&mut self, id: u64, address: Ipv4Addr, request: Request) -> Route {
         let number = self.new_request(id);
-        self.world.request_address(address, request, number);
-        self.serve_http();
-        self.take_network_replies();
-        None
+        self.hosts.world.request_address(address, request, number);
+        Route::SentToCluster
     }
 
     fn new_request(&mut self, id: u64) -> u64 {
-        let number = self.next_request;
-        self.next_request += 1;
-        if let Some(station) = &mut self.workstation {
-            station.requests.insert(number, id);
-        }
+        let number = *self.next_request;
+        *self.next_request += 1;
+        self.hosts.station.requests.insert(number, id);
         number
-    }
-
-    /// A request to a local port.
-    fn ask_local(&mut self, id: u64, http: &HttpRequest) -> Option<Reply> {
-        let Some((process, listener)) = self.listener_at(http.port) else {
-            return match self.published(http.port) {
-                Some(address) => self.send_to_cluster(id, address, Request::Http(http.clone())),
-                None => Some(match self.etcd_on_node(0, http.port) {
-                    Some(member) => self.etcd_reply(member, http.port, http),
-                    None => self.ask_node(http).map_or(Reply::Failed(NetError::Refused), Reply::Http),
-                }),
-            };
-        };
-        self.connected(process, http.port);
-        if listener.node.is_empty() {
-            // `kubectl proxy` adds the credentials of the administrator.
-            self.ask_http(HttpClient::Machine { id, proxied: true }, http, Some(String::new()));
-            return None;
-        }
-        if let Some(member) = self.etcd_behind(&listener) {
-            return Some(self.etcd_reply(member, listener.port, http));
-        }
-        match self.pod_of(&listener) {
-            None => Some(Reply::Failed(NetError::Reset)),
-            Some((node, pod)) => {
-                let number = self.new_request(id);
-                self.world.request_pod(node, pod, listener.port, http.clone(), number);
-                self.take_network_replies();
-                None
-            }
-        }
     }
 
     /// The etcd member that serves clients at an address.
     fn etcd_at(&self, address: Ipv4Addr, port: u16) -> Option<u8> {
-        let setup = self.world.setup();
+        let setup = self.hosts.world.setup();
         let node = (0..setup.control_planes()).find(|node| setup.node_ip(*node) == address)?;
-        self.etcd_on_node(node, port).filter(|_| port == etcd_http::CLIENTS)
+        etcd_http::member_on_node(self.hosts.world, node, port).filter(|_| port == etcd_http::CLIENTS)
     }
 
     fn etcd_reply(&mut self, member: u8, port: u16, http: &HttpRequest) -> Reply {
         if port == etcd_http::CLIENTS && !http.tls {
-            self.note_without_tls("this request");
+            self.hosts.note_without_tls("this request");
         }
-        self.ask_etcd(member, &http.path).map_or(Reply::Failed(NetError::Refused), Reply::Http)
+        etcd_http::get(self.hosts.world, member, &http.path).map_or(Reply::Failed(NetError::Refused), Reply::Http)
     }
 
     /// The address behind a port of this machine that belongs to a Service: clusters on a learner's machine publish
     /// node ports and load balancers there.
     fn published(&self, port: u16) -> Option<Ipv4Addr> {
-        self.world.objects(Kind::Service).iter().find_map(|service| {
+        self.hosts.world.objects(Kind::Service).iter().find_map(|service| {
             let service = json::to_json(service);
             let has = |field: &str| service["spec"]["ports"].as_array()?.iter().find(|it| it[field] == port);
             if has("nodePort").is_some() {
-                return Some(self.world.setup().node_ip(0));
+                return Some(self.hosts.world.setup().node_ip(0));
             }
             let balanced = service["spec"]["type"] == "LoadBalancer" && has("port").is_some();
             let address = &service["status"]["loadBalancer"]["ingress"][0]["ip"];
@@ -241,13 +264,7 @@ impl Session {
     }
 
     fn pod_of(&self, listener: &Listener) -> Option<(u32, Uid)> {
-        let node = self.world.setup().nodes.iter().position(|spec| *spec.name == *listener.node)?;
+        let node = self.hosts.world.setup().nodes.iter().position(|spec| *spec.name == *listener.node)?;
         Some((u32::try_from(node).ok()?, Uid::parse(&listener.uid)?))
-    }
-
-    /// A request to the API server itself, with the credentials that it carries.
-    fn ask_api(&mut self, id: u64, http: &HttpRequest) -> Option<Reply> {
-        self.ask_http(HttpClient::Machine { id, proxied: false }, http, None);
-        None
     }
 }

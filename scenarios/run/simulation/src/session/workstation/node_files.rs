@@ -3,32 +3,26 @@
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::PersistentVolume;
+use wavetank_engine::World;
 use wavetank_engine::container::files::{Node, Tree};
-use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::objects::Kind;
 
-use super::super::Session;
+use super::Workstation;
 use super::machine::look;
 
 /// Namespaces whose volumes are the installer's.
 const SYSTEM: [&str; 2] = ["kube-system", "local-path-storage"];
 
-impl Session {
-    /// Whether the cluster has a metrics server, perhaps one that is still starting.
-    pub fn has_metrics_server(&self) -> bool {
-        let is = |key: &Key| &*key.name == "metrics-server" && &*key.namespace == "kube-system";
-        self.world.serves_metrics() || self.world.objects(Kind::Deployment).iter().any(|object| is(&object.key()))
-    }
-
+impl Workstation {
     /// Folders that volumes name and in which commands have written.
-    pub(super) fn pass_folders(&mut self) {
-        let Some(station) = &self.workstation else { return };
-        let pods = self.world.objects(Kind::Pod);
+    pub(super) fn pass_folders(&self, world: &mut World) {
+        let pods = world.objects(Kind::Pod);
         let own =
             pods.iter().filter_map(|object| object.as_pod()).filter(|pod| !SYSTEM.contains(&&*pod.meta.namespace));
         let mounted =
             own.flat_map(|pod| pod.spec.api.volumes.iter().flatten()).filter_map(|volume| volume.host_path.as_ref());
         let mut paths: Vec<String> = mounted.map(|volume| volume.path.clone()).collect();
-        for volume in self.world.objects(Kind::PersistentVolume) {
+        for volume in world.objects(Kind::PersistentVolume) {
             let spec = volume.as_resource::<PersistentVolume>().and_then(|volume| volume.api.spec.as_ref());
             let path = spec.and_then(|spec| match (&spec.host_path, &spec.local) {
                 (Some(volume), _) => Some(volume.path.clone()),
@@ -42,8 +36,8 @@ impl Session {
         for path in paths {
             let path = path.trim_end_matches('/');
             let mut files = Vec::new();
-            if !path.is_empty() && station.machine.files().is_directory(path) {
-                look(&station.machine.files().seen_from("/"), path, station.machine.booted(), &mut files);
+            if !path.is_empty() && self.machine.files().is_directory(path) {
+                look(&self.machine.files().seen_from("/"), path, self.machine.booted(), &mut files);
             }
             let mut tree = Tree::default();
             for file in &files {
@@ -56,7 +50,7 @@ impl Session {
             }
         }
         for (path, tree) in found {
-            self.world.put_on_nodes(&path, tree);
+            world.put_on_nodes(&path, tree);
         }
     }
 }

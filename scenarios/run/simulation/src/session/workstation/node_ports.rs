@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 use wavetank_engine::container::{HttpReply, HttpRequest};
 use wavetank_engine::objects::Kind;
 
-use super::super::Session;
+use super::hosts::Hosts;
 use super::node::{State, Unit};
 
 const KUBELET: u16 = 10_248;
 const PROXY: u16 = 10_249;
 const PROXY_HEALTH: u16 = 10_256;
 
-impl Session {
+impl Hosts<'_> {
     /// The reply of a node's own component at a local port; `None` if none listens there.
     pub(super) fn ask_node(&self, http: &HttpRequest) -> Option<HttpReply> {
         let path = http.path.split('?').next().unwrap_or_default();

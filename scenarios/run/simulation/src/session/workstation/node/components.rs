@@ -16,8 +16,8 @@ use wavetank_engine::world::{StartEffect, StartProblem};
 use super::flags::{self, Flags, Wrong};
 use super::kubeconfig;
 use super::manifests::items;
-use crate::session::Session;
 use crate::session::machine::DATABASE;
+use crate::session::workstation::hosts::Hosts;
 
 const ETCD: &str = STATIC_PODS[0];
 const API_SERVER: &str = STATIC_PODS[1];
@@ -50,7 +50,7 @@ struct Checking<'a> {
     paths: Vec<String>,
 }
 
-impl Session {
+impl Hosts<'_> {
     /// Tells the world what each component of a node will meet at its next start. Returns the paths of the files that
     /// this follows from, besides the manifests.
     pub(super) fn check_components(&mut self, node: u32, files: &Files) -> Vec<String> {

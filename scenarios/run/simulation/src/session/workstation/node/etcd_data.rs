@@ -12,7 +12,7 @@ use wavetank_engine::shortcut::Shortcut;
 
 use super::super::machine::absolute;
 use crate::session::machine::{DATABASE, Received};
-use crate::session::{ProcessId, Session};
+use crate::session::workstation::hosts::Hosts;
 
 /// The beginning of such a file; the name follows in the same line.
 const MARK: &str = "simulated data of etcd: ";
@@ -44,12 +44,12 @@ fn name_in(files: &Files, path: &str) -> Option<String> {
     String::from_utf8(name.to_vec()).ok()
 }
 
-impl Session {
+impl Hosts<'_> {
     /// Writes the data directory of the member that a node has run since its installation.
     pub(super) fn install_etcd_data(&mut self, node: u32) {
         let setup = self.world.setup().clone();
         let Some(Process::Etcd(member)) = setup.process_of(node, "etcd") else { return };
-        let Some(name) = self.machine.directory_of(member) else { return };
+        let Some(name) = self.etcd_files.directory_of(member) else { return };
         let folder =
             if setup.like == Some(Distribution::Minikube) { "/var/lib/minikube/etcd" } else { "/var/lib/etcd" };
         self.put_on_node(node, &format!("{folder}{DATABASE}"), file(&name, 0));
@@ -62,7 +62,7 @@ impl Session {
     pub(super) fn mount_etcd_data(&mut self, node: u32, folder: Option<&str>, files: &Files) {
         // A restore in a container has left no file.
         let name = folder.and_then(|folder| {
-            let by_path = || self.machine.member_in(folder).map(|_| folder.to_owned());
+            let by_path = || self.etcd_files.member_in(folder).map(|_| folder.to_owned());
             name_in(files, &format!("{folder}{DATABASE}")).or_else(by_path)
         });
         let Some(machine) = self.node_machine_mut(node) else { return };
@@ -75,24 +75,23 @@ impl Session {
 
     /// Gives members that do not run the data that they will find at their start.
     pub(in crate::session) fn swap_etcd_data(&mut self) {
-        let Some(station) = &mut self.workstation else { return };
         let mut due = Vec::new();
-        for (node, machine) in &mut station.nodes.opened {
+        for (node, machine) in &mut self.station.nodes.opened {
             let is_stopped = |_: &mut Next| !self.world.is_running(Process::Etcd(*node as u8));
             due.extend(machine.etcd.next.take_if(is_stopped).map(|next| (*node, next)));
         }
         for (node, next) in due {
             let name = match next {
                 Next::Named(name) => Some(name),
-                Next::Empty(folder) => self.machine.add_empty_directory(&self.world).inspect(|name| {
+                Next::Empty(folder) => self.etcd_files.add_empty_directory(self.world).inspect(|name| {
                     folder
                         .iter()
                         .for_each(|folder| self.put_on_node(node, &format!("{folder}{DATABASE}"), file(name, 0)));
                 }),
             };
-            let name = name.filter(|name| self.machine.member_in(name) == Some(node as u8));
+            let name = name.filter(|name| self.etcd_files.member_in(name) == Some(node as u8));
             let before = self.revision_on(node);
-            match name.filter(|name| self.machine.install(name, &mut self.world).is_ok()) {
+            match name.filter(|name| self.etcd_files.install(name, self.world).is_ok()) {
                 Some(name) => self.node_machine_mut(node).into_iter().for_each(|it| it.etcd.current.clone_from(&name)),
                 None => {
                     self.report_settings("etcd", node, vec![(Shortcut::NodeSetting, "the data directory".to_owned())])
@@ -118,47 +117,51 @@ impl Session {
         self.world.report_shortcut(Shortcut::RestoreRestarts.taken(format!("etcd on {}", self.node_name(node))));
     }
 
-    /// Writes a snapshot where its client runs, if that is the learner's machine.
-    pub(in crate::session) fn save_snapshot(&mut self, process: ProcessId, received: &Received) {
-        let Some((node, cwd)) = self.place_of_client(process) else { return };
-        let name = self.machine.unused_name(&received.path);
-        self.machine.receive(Received { path: name.clone(), image: received.image.clone() });
-        self.put_on_node(node, &absolute(&cwd, &received.path), file(&name, received.size()));
+    /// Writes a snapshot in the directory of a node in which its client runs.
+    pub(in crate::session) fn save_snapshot(&mut self, (node, cwd): (u32, &str), received: &Received) {
+        let name = self.etcd_files.unused_name(&received.path);
+        self.etcd_files.receive(Received { path: name.clone(), image: received.image.clone() });
+        self.put_on_node(node, &absolute(cwd, &received.path), file(&name, received.size()));
     }
 
-    /// Runs an etcdutl operation on the files of the learner's machine; `None` if its client runs elsewhere.
+    /// Runs an etcdutl operation in a directory of a node. Returns its result and the time that it takes.
     pub(in crate::session) fn work_on_node_file(
         &mut self,
-        process: ProcessId,
+        (node, cwd): (u32, &str),
         call: &FileCall,
-    ) -> Option<(Result<FileReply, FileError>, Duration)> {
-        let (node, cwd) = self.place_of_client(process)?;
-        let (files, mut call, mut restored) = (self.files_of(node, &cwd)?, call.clone(), None);
+    ) -> (Result<FileReply, FileError>, Duration) {
+        let files = self.files_of(node, cwd);
+        let mut call = call.clone();
+        let mut restored = None;
+
         let path = match &mut call {
             FileCall::SnapshotStatus { path } | FileCall::HashKv { path, .. } => path,
             FileCall::Defragment { data_dir } => {
                 *data_dir = name_in(&files, &format!("{data_dir}{DATABASE}")).unwrap_or_else(|| data_dir.clone());
-                return Some(self.machine.work(&call, &mut self.world));
+                return self.etcd_files.work(&call, self.world);
             }
             FileCall::SnapshotRestore(restore) => {
                 if files.list(&restore.data_dir).is_ok_and(|names| !names.is_empty()) {
-                    return Some((Err(FileError::NotEmpty), Duration::ZERO));
+                    return (Err(FileError::NotEmpty), Duration::ZERO);
                 }
                 let folder = restore.data_dir.trim_end_matches('/').to_owned();
-                restore.data_dir = self.machine.unused_name(&folder);
-                restored = Some((absolute(&cwd, &folder), restore.data_dir.clone()));
+                restore.data_dir = self.etcd_files.unused_name(&folder);
+                restored = Some((absolute(cwd, &folder), restore.data_dir.clone()));
                 &mut restore.path
             }
         };
         match name_in(&files, path) {
-            Some(name) if self.machine.member_in(&name).is_some() => *path = format!("{name}{DATABASE}"),
+            Some(name) if self.etcd_files.member_in(&name).is_some() => *path = format!("{name}{DATABASE}"),
             Some(name) => *path = name,
-            None => files.read(path).iter().for_each(|text| self.machine.write(path, &String::from_utf8_lossy(text))),
+            None => {
+                files.read(path).iter().for_each(|text| self.etcd_files.write(path, &String::from_utf8_lossy(text)))
+            }
         }
-        let done = self.machine.work(&call, &mut self.world);
+
+        let done = self.etcd_files.work(&call, self.world);
         if let Some((folder, name)) = restored.filter(|_| done.0.is_ok()) {
             self.put_on_node(node, &format!("{folder}{DATABASE}"), file(&name, 0));
         }
-        Some(done)
+        done
     }
 }

@@ -10,7 +10,7 @@ use wavetank_engine::distribution::Distribution;
 use wavetank_engine::objects::Kind;
 
 use super::{certificates, kubeconfig};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 pub(super) const MANIFESTS: &str = "/etc/kubernetes/manifests";
 pub(super) const KUBELET_CONFIG: &str = "/var/lib/kubelet/config.yaml";
@@ -49,11 +49,11 @@ const FIXED: [(&str, &str); 5] = [
 const PLAIN_CONFIG: &str =
     "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nstaticPodPath: /etc/kubernetes/manifests\n";
 
-pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Content> {
-    let (setup, name) = (session.world.setup(), session.node_name(node));
+pub(super) fn files(hosts: &Hosts<'_>, node: u32) -> BTreeMap<String, Content> {
+    let (setup, name) = (hosts.world.setup(), hosts.node_name(node));
     let mut files: Vec<(String, Content)> = FIXED.iter().map(|(path, text)| ((*path).into(), (*text).into())).collect();
     files.extend(certificates::of_kubelet(&name).map(|(file, text)| (format!("/var/lib/kubelet/pki/{file}"), text)));
-    files.push((KUBELET_CONFIG.to_owned(), stored_config(session).unwrap_or_else(|| PLAIN_CONFIG.to_owned()).into()));
+    files.push((KUBELET_CONFIG.to_owned(), stored_config(hosts).unwrap_or_else(|| PLAIN_CONFIG.to_owned()).into()));
     let mut users = vec![("kubelet", format!("system:node:{name}"))];
     if node == 0 || node < setup.control_planes() {
         users.extend(["controller-manager", "scheduler"].map(|file| (file, format!("system:kube-{file}"))));
@@ -68,7 +68,7 @@ pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Content> {
         files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::file(setup, user)));
     }
     files.push((format!("{PKI}/ca.crt"), certificates::of_cluster()));
-    for manifest in session.world.control_plane_manifests(node) {
+    for manifest in hosts.world.control_plane_manifests(node) {
         let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
         files.push((format!("{MANIFESTS}/{name}.yaml"), kubectl::yaml_text(&manifest).into()));
     }
@@ -76,8 +76,8 @@ pub(super) fn files(session: &Session, node: u32) -> BTreeMap<String, Content> {
 }
 
 /// The configuration that kubeadm keeps for nodes that join.
-fn stored_config(session: &Session) -> Option<String> {
-    let maps = session.world.objects(Kind::ConfigMap);
+fn stored_config(hosts: &Hosts<'_>) -> Option<String> {
+    let maps = hosts.world.objects(Kind::ConfigMap);
     let map =
         maps.iter().find(|map| (&*map.meta().namespace, &*map.meta().name) == ("kube-system", "kubelet-config"))?;
     Some(wavetank_engine::objects::json::to_json(map)["data"]["kubelet"].as_str()?.to_owned())

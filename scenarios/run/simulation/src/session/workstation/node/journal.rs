@@ -9,7 +9,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{ContainerState, json};
 
 use super::Unit;
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 /// Maximum number of lines of a node; older ones are dropped.
 const MAX_LINES: usize = 2_000;
@@ -25,7 +25,7 @@ pub(in crate::session::workstation) struct Journal {
 /// A `journalctl -f`: its request, and the units that it shows.
 pub(in crate::session::workstation) type Follower = (u64, Vec<Unit>);
 
-impl Session {
+impl Hosts<'_> {
     /// A time of the run by the calendar, in the format of `strftime`.
     pub(in crate::session::workstation) fn formatted(&self, at: Instant, format: &str) -> String {
         let time = Timestamp::from_nanosecond(json::unix(self.world.setup().wall(at)).into()).unwrap_or_default();
@@ -35,7 +35,7 @@ impl Session {
     /// Adds a line; it begins with the name of the program.
     pub(super) fn log_at(&mut self, node: u32, unit: Unit, at: Instant, text: String) {
         let line = format!("{} {} {text}\n", self.formatted(at, "%b %d %H:%M:%S"), self.node_name(node));
-        let Some(station) = &mut self.workstation else { return };
+        let station = &mut *self.station;
         let Some(journal) = station.nodes.opened.get_mut(&node).map(|machine| &mut machine.journal) else { return };
         if journal.lines.len() == MAX_LINES {
             journal.lines.pop_front();

@@ -13,8 +13,8 @@ use wavetank_engine::kubelet::read_static_pod;
 use wavetank_engine::shortcut::Shortcut;
 
 use super::installed::MANIFESTS;
-use crate::session::Session;
 use crate::session::faults::DOWN;
+use crate::session::workstation::hosts::Hosts;
 
 #[derive(Clone, Default)]
 pub(super) struct Manifests {
@@ -84,7 +84,7 @@ pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-impl Session {
+impl Hosts<'_> {
     /// The names of the control plane's processes that have a manifest on a node.
     fn described_components(&self, node: u32) -> BTreeSet<String> {
         let (setup, machine) = (self.world.setup(), self.node_machine(node));
@@ -110,7 +110,8 @@ impl Session {
 
     /// Passes the manifests that have changed to the node's kubelet.
     pub(super) fn read_manifests(&mut self, node: u32) {
-        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine(node)) else { return };
+        let files = self.files_of(node, "/");
+        let Some(machine) = self.node_machine(node) else { return };
         let Manifests { folder, files: known, in_effect: before, checked, .. } = machine.manifests.clone();
         let mut now = BTreeMap::new();
         for name in files.list(&folder).unwrap_or_default().iter().filter(|name| !name.starts_with('.')) {

@@ -22,13 +22,13 @@ mod services;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wavetank_engine::container::files::{Content, Files, Node, Tree};
+use wavetank_engine::container::files::{Content, Node, Tree};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::shortcut::Shortcut;
 
 use self::journal::Journal;
 pub(super) use self::services::{State, Unit};
-use crate::session::Session;
+use super::hosts::Hosts;
 
 /// The folders that each node has for itself.
 const OWN: &[&str] = &[
@@ -46,7 +46,7 @@ const OWN: &[&str] = &[
 pub(super) struct Nodes {
     /// Those that have files, by number.
     opened: BTreeMap<u32, NodeMachine>,
-    /// [`Files::changes`] when the nodes last looked at their files.
+    /// `Files::changes` when the nodes last looked at their files.
     seen: u64,
 }
 
@@ -67,15 +67,16 @@ impl Nodes {
     }
 }
 
-impl Session {
+impl Hosts<'_> {
     /// Gives a node its files, unless it has them.
     pub(super) fn open_node(&mut self, node: u32) {
-        let is_new = self.workstation.as_ref().is_some_and(|station| !station.nodes.opened.contains_key(&node));
-        if !is_new || node as usize >= self.world.setup().nodes.len() {
+        if self.station.nodes.opened.contains_key(&node) || node as usize >= self.world.setup().nodes.len() {
             return;
         }
-        let (name, files) = (self.node_name(node), installed::files(self, node));
-        let Some(station) = &mut self.workstation else { return };
+        let name = self.node_name(node);
+        let files = installed::files(self, node);
+
+        let station = &mut *self.station;
         let mut own = Tree::default();
         let tree = if node == 0 { station.machine.files_mut().root_mut() } else { &mut own };
         for folder in OWN.iter().chain([&installed::MANIFESTS]) {
@@ -90,6 +91,7 @@ impl Session {
         if node > 0 {
             station.machine.files_mut().add_machine(&name, OWN, own);
         }
+
         let manifests = manifests::Manifests::installed(&files);
         station.nodes.opened.insert(node, NodeMachine { installed: Arc::new(files), manifests, ..Default::default() });
         self.install_services(node);
@@ -98,9 +100,10 @@ impl Session {
 
     /// Lets the nodes notice what commands have changed in their files, and systemd start what is due.
     pub(super) fn follow_node_files(&mut self) {
-        let opened: Vec<u32> = self.workstation.iter().flat_map(|it| it.nodes.opened.keys().copied()).collect();
+        let opened: Vec<u32> = self.station.nodes.opened.keys().copied().collect();
         opened.iter().for_each(|node| self.notice_boot(*node));
-        let Some(station) = &mut self.workstation else { return };
+
+        let station = &mut *self.station;
         let changes = station.machine.files().changes();
         let has_changed = std::mem::replace(&mut station.nodes.seen, changes) != changes;
         if !has_changed && station.nodes.next_at().is_none_or(|at| at > self.world.now()) {
@@ -112,36 +115,20 @@ impl Session {
         }
     }
 
-    /// Lets commands that are typed without `ssh` be those of a node; at first that is node 0.
-    pub fn work_on_node(&mut self, node: u32) {
+    /// Makes a node that of the commands that are typed without `ssh`.
+    pub(super) fn set_default_node(&mut self, node: u32) {
         self.open_node(node);
         let name = self.node_name(node);
-        if let Some(station) = &mut self.workstation {
-            station.default_node = node;
-            station.machine.files_mut().set_default_machine(&name);
-        }
-    }
-
-    /// The files as a node sees them.
-    pub(super) fn files_of(&self, node: u32, cwd: &str) -> Option<Files> {
-        Some(self.workstation.as_ref()?.machine.files().seen_from(cwd).on_machine(&self.node_name(node)))
-    }
-
-    /// Writes a file of a node; the path is absolute.
-    pub(super) fn put_on_node(&mut self, node: u32, path: &str, mut file: Node) {
-        file.modified = super::machine::clock(self.world.setup().wall(self.world.now()));
-        let name = self.node_name(node);
-        if let Some(station) = &mut self.workstation {
-            station.machine.files_mut().tree_of_machine(&name, path).put(path, file);
-        }
+        self.station.default_node = node;
+        self.station.machine.files_mut().set_default_machine(&name);
     }
 
     fn node_machine(&self, node: u32) -> Option<&NodeMachine> {
-        self.workstation.as_ref()?.nodes.opened.get(&node)
+        self.station.nodes.opened.get(&node)
     }
 
     fn node_machine_mut(&mut self, node: u32) -> Option<&mut NodeMachine> {
-        self.workstation.as_mut()?.nodes.opened.get_mut(&node)
+        self.station.nodes.opened.get_mut(&node)
     }
 
     /// Reports the settings of a component that were not understood.

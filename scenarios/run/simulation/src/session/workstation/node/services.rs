@@ -14,8 +14,8 @@ use wavetank_engine::shortcut::Shortcut;
 
 use super::NodeMachine;
 use super::kubelet::{self, Failure, Started, Starting};
-use crate::session::Session;
 use crate::session::faults::DOWN;
+use crate::session::workstation::hosts::Hosts;
 
 /// Where units are; the first one wins.
 const FOLDERS: [&str; 2] = ["/etc/systemd/system", "/usr/lib/systemd/system"];
@@ -105,12 +105,13 @@ fn joined(files: &[(String, String)]) -> String {
     files.iter().flat_map(|(_, text)| [text, "\n"]).collect()
 }
 
-impl Session {
+impl Hosts<'_> {
     /// The services of a node that has just got its files have run since its boot.
     pub(super) fn install_services(&mut self, node: u32) {
         self.reload_units(node);
         self.notice_boot(node);
-        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) else { return };
+        let files = self.files_of(node, "/");
+        let Some(machine) = self.node_machine_mut(node) else { return };
         machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
         for unit in Unit::ALL {
             self.log_at(node, unit, Instant::START, format!("systemd[1]: Started {}.", title(unit)));
@@ -134,7 +135,8 @@ impl Session {
 
     /// `systemctl daemon-reload`
     pub(in crate::session::workstation) fn reload_units(&mut self, node: u32) {
-        if let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) {
+        let files = self.files_of(node, "/");
+        if let Some(machine) = self.node_machine_mut(node) {
             machine.services.loaded = joined(&Unit::Kubelet.files(&files));
         }
     }
@@ -152,7 +154,8 @@ impl Session {
     }
 
     pub(in crate::session::workstation) fn service_status(&self, node: u32, unit: Unit) -> Option<Status> {
-        let (services, files) = (&self.node_machine(node)?.services, unit.files(&self.files_of(node, "/")?));
+        let services = &self.node_machine(node)?.services;
+        let files = unit.files(&self.files_of(node, "/"));
         Some(Status {
             state: self.service_state(node, unit),
             is_enabled: !services.disabled[unit as usize],
@@ -204,7 +207,7 @@ impl Session {
         }
         self.note_change(node, unit, "Started");
         if unit == Unit::Containerd {
-            if self.files_of(node, "/").is_some_and(|files| files.exists(RUNTIME_CONFIG)) {
+            if self.files_of(node, "/").exists(RUNTIME_CONFIG) {
                 self.report_settings("containerd", node, vec![(Shortcut::NodeSetting, RUNTIME_CONFIG.to_owned())]);
             }
             self.world.fault_ended(&self.runtime_fault(node));
@@ -212,7 +215,8 @@ impl Session {
         }
         let runtime_runs = self.service_state(node, Unit::Containerd) == State::Running;
         let setup = self.world.setup().clone();
-        let (Some(files), Some(machine)) = (self.files_of(node, "/"), self.node_machine_mut(node)) else { return };
+        let files = self.files_of(node, "/");
+        let Some(machine) = self.node_machine_mut(node) else { return };
         machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
         let installed = &machine.installed;
         let mut starting = Starting { setup: &setup, node, files: &files, installed, runtime_runs, doubts: Vec::new() };

@@ -13,7 +13,7 @@ use wavetank_engine::objects::{Kind, Uid, json};
 use super::super::node::{State, Unit};
 use super::table::aligned;
 use super::{Done, Line, text};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 /// Length of shortened ids.
 const SHORT: usize = 13;
@@ -112,7 +112,7 @@ impl Pod {
     }
 }
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let before = Line::of(args, &GLOBAL, 1);
     let Some((verb, args)) = before.operands.split_first() else { return Done::Missing("crictl".to_owned()) };
     let mut line = match verb.as_str() {
@@ -130,21 +130,21 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
     if let Some(format) = line.value(&["o", "output"]).filter(|format| *format != usual) {
         return Done::Missing(format!("crictl {verb} -o {format}"));
     }
-    if session.service_state(session.current_node(), Unit::Containerd) != State::Running {
+    if hosts.service_state(hosts.current_node(), Unit::Containerd) != State::Running {
         let why = "validate service connection: validate CRI v1 runtime API for endpoint \
                    \"unix:///run/containerd/containerd.sock\": rpc error: code = Unavailable desc = connection error";
         return Done::failed(format!("FATA[0000] {why} \n"), 1);
     }
-    let (name, version) = session.runtime();
+    let (name, version) = hosts.runtime();
     match verb.as_str() {
-        "ps" => Done::printed(containers_table(session, &line)),
-        "pods" => Done::printed(pods_table(session, &line)),
-        "images" | "image" | "img" => Done::printed(images_table(session, &line)),
+        "ps" => Done::printed(containers_table(hosts, &line)),
+        "pods" => Done::printed(pods_table(hosts, &line)),
+        "images" | "image" | "img" => Done::printed(images_table(hosts, &line)),
         "version" => Done::printed(format!(
             "Version:  0.1.0\nRuntimeName:  {name}\nRuntimeVersion:  v{version}\nRuntimeApiVersion:  v1\n"
         )),
         "pull" => Done::printed(format!("Image is up to date for {}\n", line.operand(0))),
-        "logs" | "exec" | "inspect" | "stop" | "rm" => one_container(session, verb, &line),
+        "logs" | "exec" | "inspect" | "stop" | "rm" => one_container(hosts, verb, &line),
         _ => Done::Missing(format!("crictl {verb}")),
     }
 }
@@ -177,12 +177,12 @@ fn newest(line: &Line) -> Option<usize> {
 }
 
 /// What is done with the container whose id begins so.
-fn one_container(session: &mut Session, verb: &str, line: &Line) -> Done {
+fn one_container(hosts: &mut Hosts<'_>, verb: &str, line: &Line) -> Done {
     let id = line.operand(0);
     if id.is_empty() {
         return Done::failed("FATA[0000] ID cannot be empty \n", 1);
     }
-    let Some(found) = containers(session).into_iter().find(|container| container.id.starts_with(id)) else {
+    let Some(found) = containers(hosts).into_iter().find(|container| container.id.starts_with(id)) else {
         let why =
             format!("rpc error: code = NotFound desc = an error occurred when try to find container {id:?}: not found");
         return Done::failed(format!("FATA[0000] {why} \n"), 1);
@@ -193,7 +193,7 @@ fn one_container(session: &mut Session, verb: &str, line: &Line) -> Done {
         [verb.to_owned()].into_iter().chain(more).chain(place.clone()).collect::<Vec<_>>()
     };
     match verb {
-        "logs" if !line.has(&["f", "follow"]) => Done::printed(log(session, &found, line.value(&["tail"]))),
+        "logs" if !line.has(&["f", "follow"]) => Done::printed(log(hosts, &found, line.value(&["tail"]))),
         "logs" => {
             let mut words = call("logs", &["-f"]);
             words.extend(line.value(&["tail"]).map(|count| format!("--tail={count}")));
@@ -209,32 +209,32 @@ fn one_container(session: &mut Session, verb: &str, line: &Line) -> Done {
         }
         "inspect" => Done::printed(inspected(&found)),
         _ => {
-            stop(session, &found);
+            stop(hosts, &found);
             Done::printed(format!("{id}\n"))
         }
     }
 }
 
 /// What a container has printed.
-fn log(session: &Session, container: &Container, tail: Option<&str>) -> String {
-    let kubelet = session.world.kubelets().get(session.current_node() as usize);
+fn log(hosts: &Hosts<'_>, container: &Container, tail: Option<&str>) -> String {
+    let kubelet = hosts.world.kubelets().get(hosts.current_node() as usize);
     let (Some(kubelet), Some(uid)) = (kubelet, Uid::parse(&container.pod.uid)) else { return String::new() };
     let tail = tail.and_then(|count| count.parse().ok()).unwrap_or(usize::MAX);
-    let lines = kubelet.end_of_logs(uid, &container.name, container.is_previous, session.world.now(), tail);
+    let lines = kubelet.end_of_logs(uid, &container.name, container.is_previous, hosts.world.now(), tail);
     lines.unwrap_or_default().into_iter().map(|(_, line)| line + "\n").collect()
 }
 
 /// Ends a container; its kubelet starts it again.
-fn stop(session: &mut Session, container: &Container) {
-    let node = session.current_node();
+fn stop(hosts: &mut Hosts<'_>, container: &Container) {
+    let node = hosts.current_node();
     let Some(uid) = Uid::parse(&container.pod.uid).filter(|_| !container.is_previous) else { return };
     let name = Some(container.name.as_str().into());
-    session.world.override_program(node, ProgramOverride { pod: uid, container: name, what: Override::Exits(KILLED) });
+    hosts.world.override_program(node, ProgramOverride { pod: uid, container: name, what: Override::Exits(KILLED) });
 }
 
 /// The pods on the current node.
-fn pods(session: &Session) -> Vec<(Pod, Value)> {
-    let kubelet = session.world.kubelets().get(session.current_node() as usize);
+fn pods(hosts: &Hosts<'_>) -> Vec<(Pod, Value)> {
+    let kubelet = hosts.world.kubelets().get(hosts.current_node() as usize);
     let here = kubelet.into_iter().flat_map(|kubelet| kubelet.pods_in_runtime()).map(|pod| json::to_json(&pod));
     let of = |object: Value| {
         let pod = Pod {
@@ -252,9 +252,9 @@ fn pods(session: &Session) -> Vec<(Pod, Value)> {
 }
 
 /// The containers on the current node, the newest first.
-fn containers(session: &Session) -> Vec<Container> {
+fn containers(hosts: &Hosts<'_>) -> Vec<Container> {
     let mut all = Vec::new();
-    for (pod, object) in pods(session) {
+    for (pod, object) in pods(hosts) {
         let lists = ["initContainerStatuses", "containerStatuses"];
         let statuses = lists.iter().flat_map(|list| object["status"][list].as_array().into_iter().flatten());
         for status in statuses {
@@ -294,8 +294,8 @@ fn containers(session: &Session) -> Vec<Container> {
     all
 }
 
-fn containers_table(session: &Session, line: &Line) -> String {
-    let now = clock(session);
+fn containers_table(hosts: &Hosts<'_>, line: &Line) -> String {
+    let now = clock(hosts);
     let newest = newest(line);
     // The newest ones are shown whatever their state is.
     let state = line.value(&["state", "s"]).filter(|_| newest.is_none());
@@ -308,7 +308,7 @@ fn containers_table(session: &Session, line: &Line) -> String {
             && fits(namespace.as_ref(), &container.pod.namespace)
             && line.value(&["pod", "p"]).is_none_or(|pod| container.pod.id().starts_with(pod))
     };
-    let found = containers(session).into_iter().filter(wanted).take(newest.unwrap_or(usize::MAX));
+    let found = containers(hosts).into_iter().filter(wanted).take(newest.unwrap_or(usize::MAX));
     let found: Vec<Container> = found.collect();
     if line.has(&["q", "quiet"]) {
         return found.iter().map(|container| format!("{}\n", container.id)).collect();
@@ -332,11 +332,11 @@ fn containers_table(session: &Session, line: &Line) -> String {
     aligned(&[heading].into_iter().chain(found.iter().map(row)).collect::<Vec<_>>(), WIDTH)
 }
 
-fn pods_table(session: &Session, line: &Line) -> String {
-    let now = clock(session);
+fn pods_table(hosts: &Hosts<'_>, line: &Line) -> String {
+    let now = clock(hosts);
     let (name, namespace) = (pattern(line, "name"), pattern(line, "namespace"));
     let state = |pod: &Pod| if pod.ready { "Ready" } else { "NotReady" };
-    let found = pods(session).into_iter().map(|(pod, _)| pod);
+    let found = pods(hosts).into_iter().map(|(pod, _)| pod);
     let found = found.filter(|pod| {
         fits(name.as_ref(), &pod.name)
             && fits(namespace.as_ref(), &pod.namespace)
@@ -355,10 +355,10 @@ fn pods_table(session: &Session, line: &Line) -> String {
     aligned(&[heading].into_iter().chain(found.map(row)).collect::<Vec<_>>(), WIDTH)
 }
 
-fn images_table(session: &Session, line: &Line) -> String {
-    let node = session.node_name(session.current_node());
+fn images_table(hosts: &Hosts<'_>, line: &Line) -> String {
+    let node = hosts.node_name(hosts.current_node());
     let quiet = line.has(&["q", "quiet"]);
-    let nodes = session.listed(Kind::Node);
+    let nodes = hosts.listed(Kind::Node);
     let own = nodes.iter().find(|object| object["metadata"]["name"] == *node);
     let images = own.and_then(|object| object["status"]["images"].as_array()).into_iter().flatten();
     let mut rows: Vec<Vec<String>> = images
@@ -426,8 +426,8 @@ fn size_text(bytes: f64) -> String {
 }
 
 /// [s since 1970]
-pub(super) fn clock(session: &Session) -> i64 {
-    json::unix(session.world.setup().wall(session.world.now())).div_euclid(1_000_000_000)
+pub(super) fn clock(hosts: &Hosts<'_>) -> i64 {
+    json::unix(hosts.world.setup().wall(hosts.world.now())).div_euclid(1_000_000_000)
 }
 
 /// [s since 1970]; 0 if it is no time.

@@ -4,7 +4,7 @@ use wavetank_engine::kernel::Instant;
 
 use super::super::node::Unit;
 use super::{Done, Line};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 const VALUED: [&str; 6] = ["S", "lines", "n", "since", "u", "unit"];
 /// Options without a value. Most are about the pager, and change nothing here.
@@ -13,7 +13,7 @@ const PLAIN: [&str; 13] =
 /// Lines before those that `--follow` waits for.
 const LAST_LINES: usize = 10;
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let line = Line::of(&separate(args), &VALUED, usize::MAX);
     let is_known = |name: &str| VALUED.contains(&name) || PLAIN.contains(&name);
     if let Some((name, _)) = line.options.iter().find(|(name, _)| !is_known(name)) {
@@ -29,8 +29,8 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
     };
     let since = line.value(&["since", "S"]).unwrap_or("today");
     let Some(ago) = seconds_ago(since) else { return Done::Missing(format!("journalctl --since {since}")) };
-    let since = Instant::from_nanos(session.world.now().as_nanos().saturating_sub(ago.saturating_mul(1_000_000_000)));
-    let mut lines = session.journal(session.current_node(), &units, since);
+    let since = Instant::from_nanos(hosts.world.now().as_nanos().saturating_sub(ago.saturating_mul(1_000_000_000)));
+    let mut lines = hosts.journal(hosts.current_node(), &units, since);
     let follows = line.has(&["f", "follow"]);
     let count = line.value(&["n", "lines"]).and_then(|count| count.parse().ok()).or(follows.then_some(LAST_LINES));
     lines.drain(..lines.len().saturating_sub(count.unwrap_or(usize::MAX)));

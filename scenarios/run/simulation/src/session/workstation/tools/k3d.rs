@@ -4,10 +4,10 @@
 //! new nodes, registries.
 
 use super::flags::K3D;
-use super::{Done, Rest};
-use crate::session::Session;
+use super::{Done, Power, Rest};
+use crate::session::workstation::hosts::Hosts;
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &Hosts<'_>, args: &[String]) -> Done {
     let line = match K3D.read(args) {
         Ok(line) => line,
         Err(done) => return done,
@@ -17,28 +17,24 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
     match (line.operand(0), line.operand(1)) {
         ("version", _) => Done::printed("k3d version v5.8.3\nk3s version v1.31.5-k3s1 (default)\n"),
         ("cluster", "create") => {
-            session.power(true);
             let context = ["config", "use-context", &format!("k3d-{name}")].map(str::to_owned).to_vec();
             let assumed = "wavetank: the nodes and add-ons are those of the simulated cluster, not those of k3s\n";
             let stdout = log(format!("Cluster '{name}' created successfully!")) + assumed;
-            Done::Started(Rest { calls: [(context, None)].into(), stdout })
+            hosts.power(true).then(Done::Started(Rest { calls: [(context, None)].into(), stdout }))
         }
         ("cluster", "start") => {
-            session.power(true);
-            Done::Started(Rest { stdout: log(format!("Started cluster '{name}'")), ..Rest::default() })
+            let stdout = log(format!("Started cluster '{name}'"));
+            hosts.power(true).then(Done::Started(Rest { stdout, ..Rest::default() }))
         }
         ("cluster", verb @ ("stop" | "delete")) => {
-            session.power(false);
-            Done::printed(log(match verb {
+            let stdout = log(match verb {
                 "stop" => format!("Stopped cluster '{name}'"),
                 _ => format!("Successfully deleted cluster {name}!"),
-            }))
+            });
+            hosts.power(false).then(Done::printed(stdout))
         }
-        ("node", verb @ ("start" | "stop")) if session.node_called(name).is_some() => {
-            let node = format!("node/{name}");
-            // As with docker, it is no error if the node is in that state already.
-            drop(if verb == "start" { session.restart(&node) } else { session.crash(&node, false) });
-            Done::printed("")
+        ("node", verb @ ("start" | "stop")) if hosts.node_called(name).is_some() => {
+            Power { nodes: vec![format!("node/{name}")], on: verb == "start" }.then(Done::printed(""))
         }
         (noun, verb) => Done::Missing(format!("k3d {noun} {verb}").trim_end().to_owned()),
     }

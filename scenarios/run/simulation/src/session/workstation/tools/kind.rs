@@ -10,41 +10,36 @@ use wavetank_engine::objects::{Kind, json};
 
 use super::flags::KIND;
 use super::{Done, Rest, text};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 const VERSION: &str = "v0.32.0";
 const KUBERNETES: &str = "v1.36.2";
 const IMAGE: &str = "kindest/node:v1.36.2";
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let line = match KIND.read(args) {
         Ok(line) => line,
         Err(done) => return done,
     };
     let name = line.value(&["name"]).unwrap_or("kind");
-    let nodes: Vec<String> = session.world().setup().nodes.iter().map(|node| node.name.to_string()).collect();
+    let nodes: Vec<String> = hosts.world.setup().nodes.iter().map(|node| node.name.to_string()).collect();
     match (line.operand(0), line.operand(1)) {
         ("create", "cluster") => {
-            session.power(true);
-            if let Some(station) = &mut session.workstation {
-                name.clone_into(&mut station.cluster);
-            }
-            create(name, nodes.len())
+            name.clone_into(&mut hosts.station.cluster);
+            hosts.power(true).then(create(name, nodes.len()))
         }
         ("delete", "cluster" | "clusters") => {
-            session.power(false);
-            Done::reported(format!("Deleting cluster {name:?} ...\nDeleted nodes: [\"{}\"]\n", nodes.join("\" \"")))
+            let stderr = format!("Deleting cluster {name:?} ...\nDeleted nodes: [\"{}\"]\n", nodes.join("\" \""));
+            hosts.power(false).then(Done::reported(stderr))
         }
-        ("get", "clusters") if session.is_off() => Done::reported("No kind clusters found.\n"),
-        ("get", "clusters") => Done::printed(
-            session.workstation.as_ref().map_or("kind", |station| station.cluster.as_str()).to_owned() + "\n",
-        ),
-        ("get", "nodes") if session.is_off() => Done::reported(format!("No kind nodes found for cluster {name:?}.\n")),
+        ("get", "clusters") if hosts.is_off() => Done::reported("No kind clusters found.\n"),
+        ("get", "clusters") => Done::printed(format!("{}\n", hosts.station.cluster)),
+        ("get", "nodes") if hosts.is_off() => Done::reported(format!("No kind nodes found for cluster {name:?}.\n")),
         ("get", "nodes") => Done::printed(nodes.join("\n") + "\n"),
         ("get", "kubeconfig") => Done::Kubectl(["config", "view", "--raw", "--minify"].map(str::to_owned).to_vec()),
         ("export", "kubeconfig") => Done::After(use_context(name, format!("Set kubectl context to \"kind-{name}\"\n"))),
-        ("export", "logs") if session.is_off() => Done::failed(format!("ERROR: unknown cluster {name:?}\n"), 1),
-        ("export", "logs") => export_logs(session, name, line.operand(2)),
+        ("export", "logs") if hosts.is_off() => Done::failed(format!("ERROR: unknown cluster {name:?}\n"), 1),
+        ("export", "logs") => export_logs(hosts, name, line.operand(2)),
         ("load", "docker-image" | "image-archive") => Done::reported(String::new()),
         ("version", _) => Done::printed(version() + "\n"),
         (verb, what) => Done::Missing(format!("kind {verb} {what}").trim_end().to_owned()),
@@ -56,23 +51,19 @@ fn version() -> String {
 }
 
 /// Writes the logs of all containers to a folder, as containerd keeps them on the nodes.
-fn export_logs(session: &Session, cluster: &str, folder: &str) -> Done {
+fn export_logs(hosts: &Hosts<'_>, cluster: &str, folder: &str) -> Done {
     let folder = match folder {
-        "" => format!(
-            "/tmp/{}",
-            session.world().setup().rng("kind", "folder", "", session.world().handled()).below(1 << 32)
-        ),
+        "" => format!("/tmp/{}", hosts.world.setup().rng("kind", "folder", "", hosts.world.handled()).below(1 << 32)),
         folder => folder.to_owned(),
     };
     let mut files = vec![(format!("{folder}/kind-version.txt"), version())];
-    let nodes = session.world().setup().nodes.iter();
+    let nodes = hosts.world.setup().nodes.iter();
     files.extend(nodes.map(|node| (format!("{folder}/{}/kubernetes-version.txt", node.name), KUBERNETES.to_owned())));
-    let now = session.world().now();
-    for pod in session.world().objects(Kind::Pod) {
+    let now = hosts.world.now();
+    for pod in hosts.world.objects(Kind::Pod) {
         let shown = json::to_json(&pod);
         let node = text(&shown, "/spec/nodeName");
-        let Some(kubelet) = session.node_called(node).and_then(|node| session.world().kubelets().get(node as usize))
-        else {
+        let Some(kubelet) = hosts.node_called(node).and_then(|node| hosts.world.kubelets().get(node as usize)) else {
             continue;
         };
         let (meta, uid) = (pod.meta(), kubelet.uid_of(&pod));

@@ -13,12 +13,12 @@ use serde_json::{Value, json};
 use super::flags::MINIKUBE;
 use super::table::boxed;
 use super::{Done, Line, Rest, remote};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 const VERSION: &str = "v1.38.1";
 const KUBERNETES: &str = "v1.36.2";
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let line = match args.first().is_some_and(|verb| verb == "kubectl") {
         true => Line::of(args, &[], 1),
         false => match MINIKUBE.read(args) {
@@ -33,32 +33,32 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
         {
             Done::Missing(format!("minikube {verb} -o {}", line.value(&["output"]).unwrap_or_default()))
         }
-        ("start", _) => start(session, &profile),
+        ("start", _) => start(hosts, &profile),
         ("status", _) => match line.value(&["format"]) {
-            Some(format) => formatted_status(session, &profile, format, line.value(&["node"])),
-            None => status(session, &profile),
+            Some(format) => formatted_status(hosts, &profile, format, line.value(&["node"])),
+            None => status(hosts, &profile),
         },
         ("ip", _) => {
-            let node = line.value(&["node"]).and_then(|name| session.node_called(name)).unwrap_or(0);
-            Done::printed(format!("{}\n", session.world.setup().node_ip(node)))
+            let node = line.value(&["node"]).and_then(|name| hosts.node_called(name)).unwrap_or(0);
+            Done::printed(format!("{}\n", hosts.world.setup().node_ip(node)))
         }
         ("kubectl", _) => Done::Kubectl([&line.operands[1..], &line.rest].concat()),
         ("ssh", _) => {
-            let node = line.value(&["node"]).and_then(|name| session.node_called(name)).unwrap_or(0);
-            remote::enter(session, node, &[&line.operands[1..], &line.rest].concat())
+            let node = line.value(&["node"]).and_then(|name| hosts.node_called(name)).unwrap_or(0);
+            remote::enter(hosts, node, &[&line.operands[1..], &line.rest].concat())
         }
-        ("service", "list") => service::list(session, &line),
-        ("service", name) => service::open(session, name, &line),
-        ("addons", verb) => add_ons::run(session, verb, &line, &profile),
+        ("service", "list") => service::list(hosts, &line),
+        ("service", name) => service::open(hosts, name, &line),
+        ("addons", verb) => add_ons::run(hosts, verb, &line, &profile),
         ("node", "list") => {
-            let nodes = (0..).zip(&session.world.setup().nodes);
+            let nodes = (0..).zip(&hosts.world.setup().nodes);
             Done::printed(
                 nodes
-                    .map(|(n, node)| format!("{}\t{}\n", node.name, session.world.setup().node_ip(n)))
+                    .map(|(n, node)| format!("{}\t{}\n", node.name, hosts.world.setup().node_ip(n)))
                     .collect::<String>(),
             )
         }
-        ("profile", "list") => Done::printed(profiles(session, &profile)),
+        ("profile", "list") => Done::printed(profiles(hosts, &profile)),
         ("profile", "") => Done::printed(format!("{profile}\n")),
         ("profile", name) => Done::printed(format!("✅  minikube profile was successfully set to {name}\n")),
         ("update-context", _) => Done::printed(format!(
@@ -67,41 +67,41 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
         ("version", _) if line.has(&["short"]) => Done::printed(format!("{VERSION}\n")),
         ("version", _) => Done::printed(format!("minikube version: {VERSION}\n")),
         ("stop", _) => {
-            let count = session.world.setup().nodes.len();
+            let count = hosts.world.setup().nodes.len();
             let nodes = if count == 1 { "node" } else { "nodes" };
             // The control plane is the last one.
-            let names = (0..count as u32).rev().map(|node| session.node_name(node));
+            let names = (0..count as u32).rev().map(|node| hosts.node_name(node));
             let stopping: String = names
                 .map(|name| format!("✋  Stopping node \"{name}\"  ...\n🛑  Powering off \"{name}\" via SSH ...\n"))
                 .collect();
-            session.power(false);
-            Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n"))
+            hosts.power(false).then(Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n")))
         }
         ("delete", _) => {
             let names: Vec<String> =
-                (0..session.world.setup().nodes.len() as u32).map(|node| session.node_name(node)).collect();
+                (0..hosts.world.setup().nodes.len() as u32).map(|node| hosts.node_name(node)).collect();
             let containers: String =
                 names.iter().map(|name| format!("🔥  Deleting container \"{name}\" ...\n")).collect();
             let folders: String =
                 names.iter().map(|name| format!("🔥  Removing /root/.minikube/machines/{name} ...\n")).collect();
-            session.power(false);
-            if let Some(station) = &mut session.workstation {
-                station.initialised = false;
-            }
-            Done::printed(format!(
+            hosts.station.initialised = false;
+            hosts.power(false).then(Done::printed(format!(
                 "🔥  Deleting \"{profile}\" in docker ...\n{containers}{folders}💀  Removed all traces of the \"{profile}\" \
                  cluster.\n"
-            ))
+            )))
         }
         (verb, what) => Done::Missing(format!("minikube {verb} {what}").trim_end().to_owned()),
     }
 }
 
 /// The first start reports the creation of the cluster, later ones find it.
-fn start(session: &mut Session, profile: &str) -> Done {
-    let new = session.workstation.as_mut().is_some_and(|station| !std::mem::replace(&mut station.initialised, true));
-    session.power(true);
-    let (runtime, version) = session.runtime();
+fn start(hosts: &mut Hosts<'_>, profile: &str) -> Done {
+    let new = !std::mem::replace(&mut hosts.station.initialised, true);
+    let profile = profile.to_owned();
+    Done::Switches(hosts.power(true), Box::new(move |hosts| report_start(hosts, &profile, new)))
+}
+
+fn report_start(hosts: &Hosts<'_>, profile: &str, new: bool) -> Done {
+    let (runtime, version) = hosts.runtime();
     let (selected, made) = match new {
         true => (
             "Automatically selected the docker driver",
@@ -123,13 +123,13 @@ fn start(session: &mut Session, profile: &str) -> Done {
     Done::Started(Rest { stdout, ..Rest::default() })
 }
 
-fn status(session: &Session, profile: &str) -> Done {
-    let setup = session.world.setup();
+fn status(hosts: &Hosts<'_>, profile: &str) -> Done {
+    let setup = hosts.world.setup();
     let state = |running: bool| if running { "Running" } else { "Stopped" };
-    let on = !session.is_off();
+    let on = !hosts.is_off();
     let mut text = String::new();
     for node in 0..setup.nodes.len() as u32 {
-        let name = session.node_name(node);
+        let name = hosts.node_name(node);
         let name = if node == 0 { profile } else { &name };
         let kind = if node < setup.control_planes().max(1) { "Control Plane" } else { "Worker" };
         text.push_str(&format!("{name}\ntype: {kind}\nhost: {0}\nkubelet: {0}\n", state(on)));
@@ -146,12 +146,12 @@ fn status(session: &Session, profile: &str) -> Done {
 }
 
 /// `--format`: a template for the status of one node.
-fn formatted_status(session: &Session, profile: &str, format: &str, node: Option<&str>) -> Done {
-    let on = !session.is_off();
+fn formatted_status(hosts: &Hosts<'_>, profile: &str, format: &str, node: Option<&str>) -> Done {
+    let on = !hosts.is_off();
     let state = if on { "Running" } else { "Stopped" };
-    let (node, setup) = (node.and_then(|name| session.node_called(name)).unwrap_or(0), session.world.setup());
+    let (node, setup) = (node.and_then(|name| hosts.node_called(name)).unwrap_or(0), hosts.world.setup());
     let worker = node >= setup.control_planes().max(1);
-    let name = if node == 0 { profile.to_owned() } else { session.node_name(node) };
+    let name = if node == 0 { profile.to_owned() } else { hosts.node_name(node) };
     let (server, config) = match worker {
         true => ("Irrelevant", "Irrelevant"),
         false => (state, if on { "Configured" } else { "Stopped" }),
@@ -171,10 +171,10 @@ fn template(text: &str, value: &Value) -> Result<String, String> {
     GoTemplate::parse(text)?.print(value)
 }
 
-fn profiles(session: &Session, profile: &str) -> String {
-    let setup = session.world.setup();
-    let (runtime, _) = session.runtime();
-    let status = if session.is_off() { "Stopped" } else { "OK" };
+fn profiles(hosts: &Hosts<'_>, profile: &str) -> String {
+    let setup = hosts.world.setup();
+    let (runtime, _) = hosts.runtime();
+    let status = if hosts.is_off() { "Stopped" } else { "OK" };
     let headings =
         ["Profile", "Driver", "Runtime", "IP", "Version", "Status", "Nodes", "Active Profile", "Active Kubecontext"];
     let address = setup.node_ip(0).to_string();

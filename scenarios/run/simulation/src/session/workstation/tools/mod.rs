@@ -19,9 +19,12 @@ mod table;
 use std::collections::VecDeque;
 
 use serde_json::Value;
-use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::container::Reply;
+use wavetank_engine::objects::Kind;
+use wavetank_engine::process::Process;
 
-use super::super::Session;
+use super::NODE_SHELL;
+use super::hosts::Hosts;
 use super::node::Unit;
 
 /// What becomes of a call.
@@ -42,6 +45,37 @@ pub(super) enum Done {
     Follows(String, Vec<Unit>),
     /// This part of the program is not simulated: its name, such as `kubeadm reset`.
     Missing(String),
+    /// Nodes are switched on or off for it first. The session does that, as it keeps track of a script's faults.
+    Switches(Power, Continuation),
+}
+
+/// What the session does for a call, after the machine has done its part.
+pub(super) enum Next {
+    Reply(Reply),
+    /// Starts kubectl with these arguments in its place.
+    Kubectl(Vec<String>),
+    /// Makes its calls of kubectl.
+    Continue(Rest),
+    /// Continues it when [`Hosts::take_started`] returns it, which may be at once.
+    AwaitApiServer,
+    Switch(Power, Continuation),
+}
+
+/// The part of a program that reads the cluster after a change.
+type Continuation = Box<dyn FnOnce(&Hosts<'_>) -> Done>;
+
+/// Nodes to switch on or off.
+#[must_use]
+pub(super) struct Power {
+    /// As scripts name them: `node/worker-1`.
+    pub nodes: Vec<String>,
+    pub on: bool,
+}
+
+impl Power {
+    fn then(self, done: Done) -> Done {
+        Done::Switches(self, Box::new(|_| done))
+    }
 }
 
 /// What a program still does after a call of kubectl, whose output is left out.
@@ -118,21 +152,21 @@ impl Line {
 }
 
 /// Carries out a call; `None` if the program is none of these.
-pub(super) fn call(session: &mut Session, name: &str, args: &[String], cwd: &str) -> Option<Done> {
+pub(super) fn call(hosts: &mut Hosts<'_>, name: &str, args: &[String], cwd: &str) -> Option<Done> {
     Some(match name {
-        "crictl" => crictl::run(session, args),
-        "docker" => remote::docker(session, args)?,
-        "journalctl" => journalctl::run(session, args),
+        "crictl" => crictl::run(hosts, args),
+        "docker" => remote::docker(hosts, args)?,
+        "journalctl" => journalctl::run(hosts, args),
         "kubelet" if args == ["--version"] => Done::printed(format!("Kubernetes {}\n", kubeadm::VERSION)),
-        "k3d" => k3d::run(session, args),
-        "kustomize" => kustomize::run(&session.workstation.as_ref()?.machine.files().seen_from(cwd), args),
-        "kind" => kind::run(session, args),
-        "kubeadm" => kubeadm::run(session, args),
-        "minikube" => minikube::run(session, args),
-        "scp" => remote::scp(session, args, cwd),
-        "service" => systemctl::run(session, &args.iter().rev().cloned().collect::<Vec<_>>()),
-        "ssh" => remote::ssh(session, args),
-        "systemctl" => systemctl::run(session, args),
+        "k3d" => k3d::run(hosts, args),
+        "kustomize" => kustomize::run(&hosts.station.machine.files().seen_from(cwd), args),
+        "kind" => kind::run(hosts, args),
+        "kubeadm" => kubeadm::run(hosts, args),
+        "minikube" => minikube::run(hosts, args),
+        "scp" => remote::scp(hosts, args, cwd),
+        "service" => systemctl::run(hosts, &args.iter().rev().cloned().collect::<Vec<_>>()),
+        "ssh" => remote::ssh(hosts, args),
+        "systemctl" => systemctl::run(hosts, args),
         _ => return None,
     })
 }
@@ -142,29 +176,61 @@ fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-impl Session {
-    /// The node on which commands about nodes are typed.
-    pub(super) fn current_node(&self) -> u32 {
-        self.workstation.as_ref().map_or(0, |station| station.node)
+impl Hosts<'_> {
+    /// Does the part of a call's result that concerns only the machine.
+    pub(super) fn conclude(&mut self, request: u64, done: Done, cwd: &str) -> Next {
+        let reply = match done {
+            Done::Kubectl(words) => return Next::Kubectl(words),
+            Done::After(rest) => return Next::Continue(rest),
+            Done::Switches(power, then) => return Next::Switch(power, then),
+            Done::Started(rest) => {
+                self.station.starting.push((request, rest));
+                return Next::AwaitApiServer;
+            }
+            Done::Ended { stdout, stderr, code } => {
+                Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code }
+            }
+            Done::Wrote { stdout, stderr, files } => {
+                for (path, text) in files {
+                    self.save_in((self.current_node(), cwd), &path, text.into_bytes());
+                }
+                Reply::Program { stdout: stdout.into_bytes(), stderr: stderr.into_bytes(), code: 0 }
+            }
+            Done::Follows(stdout, units) => {
+                self.follow_journal(self.current_node(), (request, units));
+                Reply::Printed { stdout: stdout.into_bytes(), stderr: Vec::new() }
+            }
+            Done::Shell(node, command) => {
+                let argv = match command {
+                    Some(command) => vec!["bash".to_owned(), "-c".to_owned(), command],
+                    None => NODE_SHELL.map(str::to_owned).to_vec(),
+                };
+                Reply::Becomes { argv, env: vec![("HOSTNAME".to_owned(), self.node_name(node))] }
+            }
+            Done::Missing(name) => {
+                self.note_missing(request, &name);
+                let stderr = format!("{name}: this is not simulated\n").into_bytes();
+                Reply::Program { stdout: Vec::new(), stderr, code: 127 }
+            }
+        };
+        Next::Reply(reply)
     }
 
-    pub(super) fn current_node_name(&self) -> String {
-        self.node_name(self.current_node())
+    /// Takes the programs that have switched the cluster on, once its API server answers.
+    pub(super) fn take_started(&mut self) -> Vec<(u64, Rest)> {
+        if self.station.starting.is_empty() || !self.api_answers() {
+            return Vec::new();
+        }
+        std::mem::take(&mut self.station.starting)
     }
 
-    pub(super) fn node_name(&self, number: u32) -> String {
-        self.world.setup().nodes.get(number as usize).map(|node| node.name.to_string()).unwrap_or_default()
-    }
-
-    /// The node with a name, an address, or the name of its machine.
-    pub(super) fn node_called(&self, name: &str) -> Option<u32> {
-        let setup = self.world.setup();
-        let is = |number: u32, node: &str| node == name || setup.node_ip(number).to_string() == name;
-        (0..).zip(&setup.nodes).find(|(number, node)| is(*number, &node.name)).map(|(number, _)| number)
-    }
-
-    pub(super) fn listed(&self, kind: Kind) -> Vec<Value> {
-        self.world.objects(kind).iter().map(|object| json::to_json(object)).collect()
+    /// Whether an API server runs and has read the stored objects, or there is none.
+    fn api_answers(&self) -> bool {
+        let mut servers = (0..).zip(self.world.apiservers());
+        self.world.setup().only_etcd
+            || servers.any(|(number, server)| {
+                self.world.is_running(Process::ApiServer(number)) && server.cache().known(Kind::Node)
+            })
     }
 
     /// Whether all nodes are without power.
@@ -172,16 +238,13 @@ impl Session {
         self.world.powerless().count() == self.world.setup().nodes.len()
     }
 
-    /// Switches all nodes off, or on again.
-    fn power(&mut self, on: bool) {
+    /// The switch of all nodes: off, or on again. A cluster of which any node has power counts as on.
+    fn power(&self, on: bool) -> Power {
         if on != self.is_off() {
-            return;
+            return Power { nodes: Vec::new(), on };
         }
-        let names: Vec<String> = self.world.setup().nodes.iter().map(|node| format!("node/{}", node.name)).collect();
-        for name in names {
-            let done = if on { self.restart(&name) } else { self.crash(&name, false) };
-            drop(done);
-        }
+        let nodes = self.world.setup().nodes.iter().map(|node| format!("node/{}", node.name)).collect();
+        Power { nodes, on }
     }
 
     /// `containerd` and its version, as nodes report them.

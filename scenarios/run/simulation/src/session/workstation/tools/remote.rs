@@ -3,7 +3,7 @@
 //! Hosts that are no nodes are not simulated.
 
 use super::{Done, Line};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 /// Options of ssh that take a value.
 const VALUED: [&str; 21] =
@@ -45,23 +45,23 @@ fn unknown_option(args: &[String]) -> Option<char> {
 }
 
 /// `ssh [OPTIONS] [USER@]NODE [COMMAND]`
-pub(super) fn ssh(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn ssh(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     if let Some(letter) = unknown_option(args) {
         return Done::failed(format!("unknown option -- {letter}\n{USAGE}"), 255);
     }
     let line = Line::of(args, &VALUED, 1);
     let host = line.operand(0);
-    let Some(node) = session.node_called(host.rsplit('@').next().unwrap_or(host)) else {
+    let Some(node) = hosts.node_called(host.rsplit('@').next().unwrap_or(host)) else {
         return Done::Missing(format!("ssh {host}").trim_end().to_owned());
     };
-    enter(session, node, &[&line.operands[1..], &line.rest].concat())
+    enter(hosts, node, &[&line.operands[1..], &line.rest].concat())
 }
 
 /// `docker exec [-it] NODE COMMAND`
-pub(super) fn docker(session: &mut Session, args: &[String]) -> Option<Done> {
+pub(super) fn docker(hosts: &mut Hosts<'_>, args: &[String]) -> Option<Done> {
     let (verb, args) = args.split_first()?;
     let line = Line::of(args, &["e", "env", "u", "user", "w", "workdir"], 1);
-    let node = session.node_called(line.operand(0)).filter(|_| verb == "exec")?;
+    let node = hosts.node_called(line.operand(0)).filter(|_| verb == "exec")?;
     const KNOWN: &str = "detach detach-keys env env-file interactive privileged tty user workdir";
     let own = args.iter().take_while(|arg| *arg != line.operand(0)).filter_map(|arg| arg.strip_prefix("--"));
     let mut names = own.map(|arg| arg.split('=').next().unwrap_or(arg));
@@ -74,45 +74,45 @@ pub(super) fn docker(session: &mut Session, args: &[String]) -> Option<Done> {
     let shell = matches!(words, [word] if word.rsplit('/').next().is_some_and(|name| matches!(name, "bash" | "sh")));
     // Unlike ssh, docker passes the words as they are.
     let quoted: Vec<String> = words.iter().map(|word| format!("'{}'", word.replace('\'', "'\\''"))).collect();
-    Some(enter(session, node, if shell { &[] } else { &quoted }))
+    Some(enter(hosts, node, if shell { &[] } else { &quoted }))
 }
 
 /// Goes to a node and carries out a command there, or opens a shell if there is none.
-pub(super) fn enter(session: &mut Session, node: u32, command: &[String]) -> Done {
-    if let Some(refusal) = reach(session, node) {
+pub(super) fn enter(hosts: &mut Hosts<'_>, node: u32, command: &[String]) -> Done {
+    if let Some(refusal) = reach(hosts, node) {
         return refusal;
     }
     Done::Shell(node, (!command.is_empty()).then(|| command.join(" ")))
 }
 
 /// Gives a node its files, or says that it has no power.
-fn reach(session: &mut Session, node: u32) -> Option<Done> {
-    session.open_node(node);
-    let refusal = format!("ssh: connect to host {} port 22: No route to host\n", session.node_name(node));
-    session.world.powerless().any(|other| other == node).then(|| Done::failed(refusal, 255))
+fn reach(hosts: &mut Hosts<'_>, node: u32) -> Option<Done> {
+    hosts.open_node(node);
+    let refusal = format!("ssh: connect to host {} port 22: No route to host\n", hosts.node_name(node));
+    hosts.world.powerless().any(|other| other == node).then(|| Done::failed(refusal, 255))
 }
 
 /// `scp [NODE:]FILE [NODE:]PATH`
-pub(super) fn scp(session: &mut Session, args: &[String], cwd: &str) -> Done {
+pub(super) fn scp(hosts: &mut Hosts<'_>, args: &[String], cwd: &str) -> Done {
     let line = Line::of(args, &VALUED, usize::MAX);
     let place = |word: &String| match word.split_once(':') {
-        Some((host, path)) => Some((session.node_called(host.rsplit('@').next()?)?, "/root", path.to_owned())),
-        None => Some((session.current_node(), cwd, word.clone())),
+        Some((host, path)) => Some((hosts.node_called(host.rsplit('@').next()?)?, "/root", path.to_owned())),
+        None => Some((hosts.current_node(), cwd, word.clone())),
     };
     let places: Option<Vec<_>> = line.operands.iter().map(place).collect();
     let Some([(from, here, source), (to, there, target)]) = places.as_deref().filter(|_| !line.has(&["r"])) else {
         return Done::Missing("scp".to_owned());
     };
-    if let Some(refusal) = reach(session, *from).or_else(|| reach(session, *to)) {
+    if let Some(refusal) = reach(hosts, *from).or_else(|| reach(hosts, *to)) {
         return refusal;
     }
-    let Some(content) = session.files_of(*from, here).and_then(|files| files.read(source).ok()) else {
+    let Ok(content) = hosts.files_of(*from, here).read(source) else {
         return Done::failed(format!("scp: {source}: No such file or directory\n"), 1);
     };
-    let is_folder = target.is_empty() || session.files_of(*to, there).is_some_and(|files| files.is_directory(target));
+    let is_folder = target.is_empty() || hosts.files_of(*to, there).is_directory(target);
     let folder = if target.is_empty() { *there } else { target.as_str() };
     let target =
         if is_folder { format!("{folder}/{}", source.rsplit('/').next().unwrap_or(source)) } else { target.clone() };
-    session.save_in((*to, there), &target, content);
+    hosts.save_in((*to, there), &target, content);
     Done::printed("")
 }

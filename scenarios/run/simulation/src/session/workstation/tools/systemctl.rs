@@ -9,16 +9,16 @@ use wavetank_engine::kernel::Instant;
 use super::super::node::{State, Unit};
 use super::table::aligned;
 use super::{Done, Line};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 /// Exit code for a service that does not run.
 const INACTIVE: i32 = 3;
 /// Lines of the journal below a status.
 const LAST_LINES: usize = 10;
 
-pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let (line, node) =
-        (Line::of(args, &["n", "lines", "p", "property", "state", "t", "type"], usize::MAX), session.current_node());
+        (Line::of(args, &["n", "lines", "p", "property", "state", "t", "type"], usize::MAX), hosts.current_node());
     let (verb, names) =
         line.operands.split_first().map_or(("list-units", &[][..]), |(verb, rest)| (verb.as_str(), rest));
     if let Some(name) = names.iter().find(|name| Unit::named(name).is_none()) {
@@ -27,16 +27,16 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
     let units: Vec<Unit> = names.iter().filter_map(|name| Unit::named(name)).collect();
     let (mut stdout, mut stderr, mut code) = (String::new(), String::new(), 0);
     match verb {
-        "daemon-reload" | "daemon-reexec" => session.reload_units(node),
-        "list-units" => return Done::printed(list(session, node, line.has(&["a", "all"]))),
-        _ if units.is_empty() || session.world.powerless().any(|other| other == node) => {
+        "daemon-reload" | "daemon-reexec" => hosts.reload_units(node),
+        "list-units" => return Done::printed(list(hosts, node, line.has(&["a", "all"]))),
+        _ if units.is_empty() || hosts.world.powerless().any(|other| other == node) => {
             return Done::Missing(format!("systemctl {verb}"));
         }
         _ => {}
     }
     let (mut any_active, mut any_enabled) = (false, false);
     for unit in units {
-        let Some(status) = session.service_status(node, unit) else { return Done::Missing("systemctl".to_owned()) };
+        let Some(status) = hosts.service_status(node, unit) else { return Done::Missing("systemctl".to_owned()) };
         if status.is_outdated && matches!(verb, "start" | "stop" | "restart" | "status") {
             stderr += "Warning: The unit file, source configuration file or drop-ins of kubelet.service changed on disk. \
                        Run 'systemctl daemon-reload' to reload units.\n";
@@ -44,8 +44,8 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
         let is_now = line.has(&["now"]);
         match verb {
             "start" | "stop" | "restart" => {}
-            "enable" | "disable" => stderr += &enable(session, node, unit, verb == "enable"),
-            "status" => stdout += &self::status(session, node, unit),
+            "enable" | "disable" => stderr += &enable(hosts, node, unit, verb == "enable"),
+            "status" => stdout += &self::status(hosts, node, unit),
             "is-active" => stdout.extend([words(status.state).0, "\n"]),
             "is-enabled" => stdout += if status.is_enabled { "enabled\n" } else { "disabled\n" },
             "cat" => {
@@ -55,10 +55,10 @@ pub(super) fn run(session: &mut Session, args: &[String]) -> Done {
             _ => return Done::Missing(format!("systemctl {verb}")),
         }
         if matches!(verb, "stop" | "restart") || verb == "disable" && is_now {
-            session.stop_service(node, unit);
+            hosts.stop_service(node, unit);
         }
         if matches!(verb, "start" | "restart") || verb == "enable" && is_now {
-            session.start_service(node, unit);
+            hosts.start_service(node, unit);
         }
         any_active |= status.state == State::Running;
         any_enabled |= status.is_enabled;
@@ -83,26 +83,26 @@ fn words(state: State) -> (&'static str, &'static str) {
     }
 }
 
-fn enable(session: &mut Session, node: u32, unit: Unit, on: bool) -> String {
+fn enable(hosts: &mut Hosts<'_>, node: u32, unit: Unit, on: bool) -> String {
     let (name, links) = (unit.name(), "/etc/systemd/system/multi-user.target.wants");
-    match session.enable_service(node, unit, on) {
+    match hosts.enable_service(node, unit, on) {
         true if on => format!("Created symlink {links}/{name}.service → /usr/lib/systemd/system/{name}.service.\n"),
         true => format!("Removed \"{links}/{name}.service\".\n"),
         false => String::new(),
     }
 }
 
-fn list(session: &Session, node: u32, all: bool) -> String {
+fn list(hosts: &Hosts<'_>, node: u32, all: bool) -> String {
     let mut rows = vec![["UNIT", "LOAD", "ACTIVE", "SUB", "DESCRIPTION"].map(str::to_owned).to_vec()];
-    for unit in Unit::ALL.into_iter().filter(|unit| all || session.service_state(node, *unit) != State::Stopped) {
-        let ((active, sub), name) = (words(session.service_state(node, unit)), format!("{}.service", unit.name()));
+    for unit in Unit::ALL.into_iter().filter(|unit| all || hosts.service_state(node, *unit) != State::Stopped) {
+        let ((active, sub), name) = (words(hosts.service_state(node, unit)), format!("{}.service", unit.name()));
         rows.push([&name, "loaded", active, sub, unit.description()].map(str::to_owned).to_vec());
     }
     aligned(&rows, 0)
 }
 
-fn status(session: &mut Session, node: u32, unit: Unit) -> String {
-    let Some(status) = session.service_status(node, unit) else { return String::new() };
+fn status(hosts: &mut Hosts<'_>, node: u32, unit: Unit) -> String {
+    let Some(status) = hosts.service_status(node, unit) else { return String::new() };
     let (name, pid, (active, sub)) = (unit.name(), unit.pid(), words(status.state));
     let sign = if status.state == State::Stopped { '○' } else { '●' };
     let mut out = format!("{sign} {name}.service - {}\n", unit.description());
@@ -120,7 +120,7 @@ fn status(session: &mut Session, node: u32, unit: Unit) -> String {
         }
     }
     let result = if matches!(status.state, State::Restarting(_)) { " (Result: exit-code)" } else { "" };
-    let (since, ago) = (session.formatted(status.since, "%a %F %T UTC"), session.world.now().since(status.since));
+    let (since, ago) = (hosts.formatted(status.since, "%a %F %T UTC"), hosts.world.now().since(status.since));
     row("Active:", format!("{active} ({sub}){result} since {since}; {} ago", span(ago.as_nanos() / 1_000_000_000)));
     match status.state {
         State::Running => {
@@ -133,7 +133,7 @@ fn status(session: &mut Session, node: u32, unit: Unit) -> String {
         }
         State::Stopped => {}
     }
-    let lines = session.journal(node, &[unit], Instant::START);
+    let lines = hosts.journal(node, &[unit], Instant::START);
     out + "\n" + lines[lines.len().saturating_sub(LAST_LINES)..].concat().as_str()
 }
 

@@ -6,7 +6,7 @@ use wavetank_engine::objects::Kind;
 
 use super::super::table::boxed;
 use super::super::{Done, Line, Rest, text};
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 /// Add-ons with their maintainers.
 const ALL: [(&str, &str); 6] = [
@@ -20,12 +20,12 @@ const ALL: [(&str, &str); 6] = [
 const OWNERS: &str =
     "You can view the list of minikube maintainers at: https://github.com/kubernetes/minikube/blob/master/OWNERS";
 
-pub(super) fn run(session: &Session, verb: &str, line: &Line, profile: &str) -> Done {
+pub(super) fn run(hosts: &Hosts<'_>, verb: &str, line: &Line, profile: &str) -> Done {
     let name = line.operand(2);
     match verb {
-        "list" => Done::printed(list(session, profile)),
-        "enable" => enable(session, name),
-        "disable" => disable(session, name),
+        "list" => Done::printed(list(hosts, profile)),
+        "enable" => enable(hosts, name),
+        "disable" => disable(hosts, name),
         _ => Done::Missing(format!("minikube addons {verb}").trim_end().to_owned()),
     }
 }
@@ -39,19 +39,19 @@ fn deployment(name: &str) -> Option<(&'static str, &'static str)> {
     }
 }
 
-fn is_enabled(session: &Session, name: &str) -> bool {
+fn is_enabled(hosts: &Hosts<'_>, name: &str) -> bool {
     let Some((namespace, name)) = deployment(name) else {
         let is_standard = |class: &serde_json::Value| text(class, "/metadata/name") == "standard";
         return name == "storage-provisioner"
-            || name == "default-storageclass" && session.listed(Kind::StorageClass).iter().any(is_standard);
+            || name == "default-storageclass" && hosts.listed(Kind::StorageClass).iter().any(is_standard);
     };
     let is = |object: &serde_json::Value| {
         text(object, "/metadata/name") == name && text(object, "/metadata/namespace") == namespace
     };
-    session.listed(Kind::Deployment).iter().any(is)
+    hosts.listed(Kind::Deployment).iter().any(is)
 }
 
-fn enable(session: &Session, name: &str) -> Done {
+fn enable(hosts: &Hosts<'_>, name: &str) -> Done {
     let Some((_, maintainer)) = ALL.iter().find(|(known, _)| *known == name) else {
         return Done::Missing(format!("minikube addons enable {name}"));
     };
@@ -59,10 +59,10 @@ fn enable(session: &Session, name: &str) -> Done {
         "💡  {name} is an addon maintained by {maintainer}. For any concerns contact minikube on GitHub.\n{OWNERS}\n"
     );
     let done = format!("🌟  The '{name}' addon is enabled\n");
-    if is_enabled(session, name) {
+    if is_enabled(hosts, name) {
         return Done::printed(format!("{tip}{done}"));
     }
-    let objects = bootstrap::add_on(session.world().setup(), name);
+    let objects = bootstrap::add_on(hosts.world.setup(), name);
     let Some(mut objects) = objects.filter(|objects| !objects.is_empty()) else {
         return Done::Missing(format!("minikube addons enable {name}"));
     };
@@ -88,9 +88,9 @@ fn images(object: &serde_json::Value) -> Vec<String> {
     containers.filter_map(|container| container["image"].as_str().map(str::to_owned)).collect()
 }
 
-fn disable(session: &Session, name: &str) -> Done {
+fn disable(hosts: &Hosts<'_>, name: &str) -> Done {
     let stdout = format!("🌑  \"The '{name}' addon is disabled\n");
-    match deployment(name).filter(|_| is_enabled(session, name)) {
+    match deployment(name).filter(|_| is_enabled(hosts, name)) {
         Some((namespace, deployment)) => {
             let words = ["delete", "deployment", deployment, "-n", namespace].map(str::to_owned).to_vec();
             // An APIService without its server would hold up the deletion of namespaces. It may not be written yet.
@@ -104,9 +104,9 @@ fn disable(session: &Session, name: &str) -> Done {
     }
 }
 
-fn list(session: &Session, profile: &str) -> String {
+fn list(hosts: &Hosts<'_>, profile: &str) -> String {
     let row = |(name, maintainer): &(&str, &str)| {
-        let status = if is_enabled(session, name) { "enabled ✅" } else { "disabled" };
+        let status = if is_enabled(hosts, name) { "enabled ✅" } else { "disabled" };
         [*name, profile, status, *maintainer].map(str::to_owned).to_vec()
     };
     boxed(&["ADDON NAME", "PROFILE", "STATUS", "MAINTAINER"], &ALL.iter().map(row).collect::<Vec<_>>())

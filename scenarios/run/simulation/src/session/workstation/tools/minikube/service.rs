@@ -6,16 +6,16 @@ use wavetank_engine::objects::Kind;
 use super::super::table::boxed;
 use super::super::{Done, Line, text};
 use super::template;
-use crate::session::Session;
+use crate::session::workstation::hosts::Hosts;
 
 const HEADINGS: [&str; 4] = ["NAMESPACE", "NAME", "TARGET PORT", "URL"];
 /// Exit code for a Service that does not exist – minikube: ExSvcNotFound
 const NOT_FOUND: i32 = 115;
 
 /// Names of the ports, and the URLs at which they are reached, as `--format` wants them.
-fn addresses(session: &Session, service: &Value, line: &Line) -> Result<(Vec<String>, Vec<String>), Done> {
+fn addresses(hosts: &Hosts<'_>, service: &Value, line: &Line) -> Result<(Vec<String>, Vec<String>), Done> {
     let format = line.value(&["format"]).unwrap_or("http://{{.IP}}:{{.Port}}");
-    let address = session.world().setup().node_ip(0);
+    let address = hosts.world.setup().node_ip(0);
     let ports = service["spec"]["ports"].as_array().into_iter().flatten();
     let (mut names, mut urls) = (Vec::new(), Vec::new());
     for port in ports {
@@ -38,9 +38,9 @@ fn addresses(session: &Session, service: &Value, line: &Line) -> Result<(Vec<Str
     Ok((names, urls))
 }
 
-pub(super) fn open(session: &Session, name: &str, line: &Line) -> Done {
+pub(super) fn open(hosts: &Hosts<'_>, name: &str, line: &Line) -> Done {
     let namespace = line.value(&["namespace"]).unwrap_or("default");
-    let services = session.listed(Kind::Service);
+    let services = hosts.listed(Kind::Service);
     let is =
         |service: &&Value| text(service, "/metadata/name") == name && text(service, "/metadata/namespace") == namespace;
     let Some(service) = services.iter().find(is) else {
@@ -53,7 +53,7 @@ pub(super) fn open(session: &Session, name: &str, line: &Line) -> Done {
             NOT_FOUND,
         );
     };
-    let (names, urls) = match addresses(session, service, line) {
+    let (names, urls) = match addresses(hosts, service, line) {
         Ok(found) => found,
         Err(done) => return done,
     };
@@ -76,14 +76,14 @@ pub(super) fn open(session: &Session, name: &str, line: &Line) -> Done {
     Done::printed(format!("{table}🎉  Opening service {namespace}/{name} in default browser...\n"))
 }
 
-pub(super) fn list(session: &Session, line: &Line) -> Done {
+pub(super) fn list(hosts: &Hosts<'_>, line: &Line) -> Done {
     let mut rows = Vec::new();
-    for service in session.listed(Kind::Service) {
+    for service in hosts.listed(Kind::Service) {
         let namespace = text(&service, "/metadata/namespace");
         if line.value(&["namespace"]).is_some_and(|wanted| wanted != namespace) {
             continue;
         }
-        let (names, urls) = match addresses(session, &service, line) {
+        let (names, urls) = match addresses(hosts, &service, line) {
             Ok(found) => found,
             Err(done) => return done,
         };

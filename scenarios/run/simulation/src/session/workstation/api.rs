@@ -1,0 +1,198 @@
+//! The public methods of [`Session`] for the learner's machine. They forward to its parts, and find nothing while the
+//! machine or the terminal is not open.
+
+use wavetank_engine::client::Agent;
+use wavetank_engine::container::Prompt;
+use wavetank_engine::kernel::out::RecordId;
+
+use super::machine::absolute;
+use super::typed::{Terminal, Transcript, terminal_of};
+use super::{Awaited, Desk, NODE_SHELL, TerminalId, Workstation};
+use crate::session::process::{Program, Running};
+use crate::session::{ProcessId, Session};
+
+/// The keys that interrupt a program and that end its input.
+const CONTROL_C: &str = "\x03";
+const CONTROL_D: &str = "\x04";
+
+impl Session {
+    /// Sets up the machine, unless there is one.
+    pub fn open_workstation(&mut self, desk: impl FnOnce() -> Desk) {
+        if self.workstation.is_some() {
+            return;
+        }
+        let station = Workstation::new(desk(), &self.world, self.files(), &self.kubeconfigs);
+        self.workstation = Some(Box::new(station));
+        self.expect_hosts().open_node(0);
+        self.open_terminal(None);
+    }
+
+    /// Opens a terminal; its shell knows what that of `like` knows.
+    pub fn open_terminal(&mut self, like: Option<TerminalId>) -> Option<TerminalId> {
+        let terminal = self.workstation.as_mut()?.open_terminal(like, self.world.now())?;
+        self.run_workstation();
+        Some(terminal)
+    }
+
+    /// Types a command at a terminal. It is done when a shell asks for the next one: its exit is then in
+    /// [`Session::poll`].
+    pub fn type_command(&mut self, at: TerminalId, text: &str) -> ProcessId {
+        let process = ProcessId(self.processes.len() as u32 + 1);
+        self.processes.insert(process, Running::new(Program::Typed(at), Agent::Script, RecordId(0)));
+        if let Some(mut commands) = self.typed_commands() {
+            commands.begin(at, process, text);
+        }
+        self.run_workstation();
+        process
+    }
+
+    /// The shell that asks for a command at a terminal: the machine's, or one in a container.
+    pub fn prompt(&self, at: TerminalId) -> Option<Prompt> {
+        self.terminal(at)?.prompt()
+    }
+
+    /// Whether a program in a container has the terminal.
+    pub fn is_remote(&self, at: TerminalId) -> bool {
+        self.terminal(at).is_some_and(|terminal| terminal.is_remote())
+    }
+
+    /// Whether the shell at a terminal was opened on a node.
+    pub fn is_on_node(&self, at: TerminalId) -> bool {
+        self.running_at(at).iter().any(|words| *words == NODE_SHELL)
+    }
+
+    /// The node on which the shell at a terminal was opened.
+    pub fn node_at(&self, at: TerminalId) -> Option<u32> {
+        self.terminal(at)?.node()
+    }
+
+    /// Takes the last line of a terminal although it has no end, such as a question before an answer.
+    pub fn take_unfinished_line(&mut self, at: TerminalId) -> String {
+        let terminal = self.workstation.as_mut().and_then(|station| station.terminals.get_mut(at.0));
+        terminal.map(Terminal::take_unfinished_line).unwrap_or_default()
+    }
+
+    /// Whether `exit` has ended the shell of a terminal.
+    pub fn is_closed(&self, at: TerminalId) -> bool {
+        self.terminal(at).is_some_and(|terminal| terminal.is_closed())
+    }
+
+    /// What waits for input at a terminal that is no command.
+    pub fn awaited(&self, at: TerminalId) -> Option<Awaited> {
+        self.terminal(at)?.awaited()
+    }
+
+    /// Gives up a command that is not complete, as quotes or loops in it are not closed.
+    pub fn give_up_command(&mut self, command: ProcessId) {
+        let Some(at) = terminal_of(&self.processes, command) else { return };
+        if let Some(terminal) = self.workstation.as_mut().and_then(|station| station.terminals.get_mut(at.0)) {
+            terminal.command = None;
+        }
+        self.interrupt_terminal(at);
+
+        let mut transcript = Transcript { now: self.now(), processes: &mut self.processes, output: &mut self.output };
+        transcript.print(command, true, b"bash: syntax error: unexpected end of file\n");
+        transcript.finish(command, 2);
+    }
+
+    /// Takes a program in a container that reads what is typed for one that asks for its next command, as database
+    /// clients do.
+    pub fn accept_program(&mut self, command: ProcessId) {
+        if let Some(mut commands) = self.typed_commands() {
+            commands.accept_program(command);
+        }
+    }
+
+    /// The words of the programs that run at a terminal, without its shell.
+    pub fn running_at(&self, at: TerminalId) -> Vec<Vec<String>> {
+        self.terminal(at).map(|terminal| terminal.running()).unwrap_or_default()
+    }
+
+    /// Types input for a program at a terminal.
+    pub fn type_input(&mut self, at: TerminalId, text: &str) {
+        if let Some(station) = &mut self.workstation {
+            station.type_input(at, text);
+        }
+        self.run_workstation();
+    }
+
+    /// Presses Ctrl-C at a terminal.
+    pub fn interrupt_terminal(&mut self, at: TerminalId) {
+        self.type_input(at, CONTROL_C);
+    }
+
+    /// Presses Ctrl-D at a terminal: the program that reads there finds the end of its input.
+    pub fn end_input(&mut self, at: TerminalId) {
+        self.type_input(at, CONTROL_D);
+    }
+
+    /// Takes the names of programs that a command has called and that are not there.
+    pub fn take_missing(&mut self, command: ProcessId) -> Vec<String> {
+        self.workstation.as_mut().map(|station| station.take_missing(command)).unwrap_or_default()
+    }
+
+    /// Takes the latest client that an installer's etcd would have refused for lack of TLS.
+    pub fn take_without_tls(&mut self) -> Option<&'static str> {
+        self.workstation.as_mut()?.without_tls.take()
+    }
+
+    /// Lets commands that are typed without `ssh` be those of a node; at first that is node 0.
+    pub fn work_on_node(&mut self, node: u32) {
+        if let Some(mut hosts) = self.hosts() {
+            hosts.set_default_node(node);
+        }
+    }
+
+    /// Whether a path exists, seen from the directory of a terminal's shell.
+    pub fn has_file(&self, at: TerminalId, path: &str) -> bool {
+        self.terminal(at).is_some_and(|terminal| terminal.has_file(path))
+    }
+
+    /// The text of a file, seen from the directory of a terminal's shell.
+    pub fn read_file(&self, at: TerminalId, path: &str) -> Option<String> {
+        self.terminal(at)?.read_file(path)
+    }
+
+    /// Writes a file, seen from the directory of a terminal's shell.
+    pub fn save_file(&mut self, at: TerminalId, path: &str, content: Vec<u8>) {
+        if let Some((node, cwd)) = self.terminal(at).and_then(|terminal| terminal.directory()) {
+            self.expect_hosts().save_in((node, &cwd), path, content);
+        }
+    }
+
+    /// Removes a file or folder of the learner's machine; the path is absolute.
+    pub fn remove_file(&mut self, path: &str) {
+        if let Some(station) = &mut self.workstation {
+            station.machine.files_mut().root_mut().remove(path);
+        }
+    }
+
+    /// The names in a folder, seen from the directory of a terminal's shell; those of folders end with a slash.
+    pub fn list_folder(&self, at: TerminalId, path: &str) -> Vec<String> {
+        self.terminal(at).and_then(|terminal| terminal.list_folder(path)).unwrap_or_default()
+    }
+
+    /// The machine and the directory of a terminal's shell, as a prompt shows them.
+    pub fn place_of_shell(&self, at: TerminalId) -> Option<String> {
+        self.terminal(at)?.place_of_shell()
+    }
+
+    /// Copies a file of the project, named by its path below the folder in which terminals start.
+    pub fn copy_project_file(&mut self, at: TerminalId, from: &str, to: &str) {
+        if let Some(content) = self.terminal(at).and_then(|terminal| terminal.project_file(from)) {
+            self.save_file(at, to, content);
+        }
+    }
+
+    /// The text that is saved for a URL.
+    pub fn saved_page(&self, url: &str) -> Option<String> {
+        self.workstation.as_ref()?.web.text(url).ok()
+    }
+
+    /// Makes a path lead to a folder of the project.
+    pub fn link_project_folder(&mut self, at: TerminalId, from: &str, to: &str) {
+        if let Some((_, cwd)) = self.terminal(at).and_then(|terminal| terminal.directory()) {
+            self.expect_hosts().station.link_project_folder(from, &absolute(&cwd, to));
+        }
+    }
+}

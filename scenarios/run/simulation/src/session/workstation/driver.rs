@@ -1,0 +1,279 @@
+//! The session's side of the learner's machine: it lends its fields to the machine's parts, and does what needs the
+//! whole session. That is to start, wake and stop clients, to send requests to the API server, and to begin the faults
+//! of nodes without power.
+
+use etcdctl::Tool;
+use kubectl::SavedFile;
+use wavetank_engine::container::{NetError, Reply, Request};
+
+use super::clients::{Caller, Client, ClientIo, from_environment, lacks_certificate};
+use super::hosts::Hosts;
+use super::network::{Network, Route};
+use super::terminal::TerminalView;
+use super::tools::{self, Done, Next, Rest};
+use super::typed::{Transcript, TypedCommands, terminal_of};
+use super::{TerminalId, plugins};
+use crate::files::decode;
+use crate::session::callers::HttpClient;
+use crate::session::process::Asked;
+use crate::session::saved::SavedFiles;
+use crate::session::{ProcessId, Session};
+
+const IS_OPEN: &str = "the learner's machine is open while it has terminals and programs";
+
+/// What a program is started with, besides its name and arguments.
+struct Invocation {
+    stdin: Option<Vec<u8>>,
+    env: Vec<(String, String)>,
+    cwd: String,
+}
+
+// What the parts borrow.
+impl Session {
+    /// `None` until the machine is opened.
+    pub(in crate::session) fn hosts(&mut self) -> Option<Hosts<'_>> {
+        let station = self.workstation.as_mut()?;
+        Some(Hosts { station, world: &mut self.world, etcd_files: &mut self.machine })
+    }
+
+    /// For work that comes from a terminal or a program of the machine.
+    pub(super) fn expect_hosts(&mut self) -> Hosts<'_> {
+        self.hosts().expect(IS_OPEN)
+    }
+
+    /// With the node and the directory of a client; `None` if it was not called on the learner's machine.
+    pub(in crate::session) fn hosts_of_client(&mut self, process: ProcessId) -> Option<(Hosts<'_>, u32, String)> {
+        let (node, cwd) = self.clients.get(&process)?.directory()?;
+        Some((self.expect_hosts(), node, cwd))
+    }
+
+    fn network(&mut self) -> Network<'_> {
+        let station = self.workstation.as_mut().expect(IS_OPEN);
+        let hosts = Hosts { station, world: &mut self.world, etcd_files: &mut self.machine };
+        Network { hosts, processes: &self.processes, next_request: &mut self.next_request }
+    }
+
+    pub(super) fn terminal(&self, at: TerminalId) -> Option<TerminalView<'_>> {
+        TerminalView::new(self.workstation.as_ref()?, &self.world, &self.clients, at)
+    }
+
+    pub(super) fn typed_commands(&mut self) -> Option<TypedCommands<'_>> {
+        let transcript = Transcript { now: self.now(), processes: &mut self.processes, output: &mut self.output };
+        let station = self.workstation.as_mut()?;
+        Some(TypedCommands { station, world: &mut self.world, clients: &self.clients, transcript })
+    }
+
+    pub(in crate::session) fn client_io(&mut self) -> ClientIo<'_> {
+        ClientIo {
+            clients: &mut self.clients,
+            processes: &mut self.processes,
+            world: &mut self.world,
+            station: self.workstation.as_deref_mut(),
+            kubeconfigs: &self.kubeconfigs,
+            user_files: &self.folder.files,
+        }
+    }
+}
+
+// What they ask for.
+impl Session {
+    /// Lets the machine's programs run until all of them wait, and carries out what they ask for.
+    pub(in crate::session) fn run_workstation(&mut self) {
+        loop {
+            let Some(mut hosts) = self.hosts() else { return };
+            let requests = hosts.run_programs();
+            if requests.is_empty() && !hosts.station.ready {
+                break;
+            }
+            for (id, request) in requests {
+                self.expect_hosts().note_caller(id);
+                self.carry_out_request(Caller::Program(id), request);
+            }
+        }
+
+        for process in self.client_io().abandoned() {
+            self.clients.remove(&process);
+            self.kill(process);
+        }
+        self.typed_commands().expect(IS_OPEN).read_terminals();
+    }
+
+    /// Starts the clients that programs in containers have called.
+    pub(in crate::session) fn serve_containers(&mut self) {
+        for (place, id, request) in self.world.take_client_requests() {
+            self.carry_out_request(Caller::Container(place, id), request);
+        }
+    }
+
+    /// Hands over the replies that have arrived from the cluster, and continues what waits for its API server.
+    pub(in crate::session) fn take_network_replies(&mut self) {
+        self.answer_from_pods();
+        if self.workstation.is_some() {
+            self.continue_starts();
+            self.network().pass_replies();
+        }
+    }
+
+    /// Replies to a request of the machine's programs.
+    pub(in crate::session) fn reply_to_machine(&mut self, request: u64, reply: Reply) {
+        self.workstation.as_mut().expect(IS_OPEN).answer(request, reply);
+    }
+
+    /// Writes the files of a client where it was called.
+    pub(in crate::session) fn save_for_client(&mut self, process: ProcessId, files: &[SavedFile]) {
+        let Some((mut hosts, node, cwd)) = self.hosts_of_client(process) else { return };
+        for file in files {
+            if let Some(content) = &file.content {
+                hosts.save_in((node, &cwd), &file.path, content.to_vec());
+            }
+        }
+    }
+
+    /// A process has ended, which may be a client.
+    pub(in crate::session) fn client_ended(&mut self, process: ProcessId) {
+        if let Some((request, rest)) = self.client_io().pass_exit(process) {
+            self.continue_with(request, rest);
+        }
+    }
+
+    /// Ends a command that was typed and that the script gives up.
+    pub(in crate::session) fn interrupt_typed(&mut self, command: ProcessId) {
+        let Some(at) = terminal_of(&self.processes, command) else { return };
+        if let Some(terminal) = self.workstation.as_mut().and_then(|station| station.terminals.get_mut(at.0)) {
+            terminal.forget_command();
+        }
+
+        self.interrupt_terminal(at);
+        if let Some(running) = self.processes.get_mut(&command) {
+            running.interrupt();
+        }
+    }
+
+    /// Carries out what a program of the machine or of a container asks for.
+    fn carry_out_request(&mut self, caller: Caller, request: Request) {
+        match request {
+            Request::Program { argv, stdin, env, cwd } => {
+                let (path, args) = argv.split_first().map_or(("", &[][..]), |(path, args)| (path, args));
+                let name = path.rsplit('/').next().unwrap_or(path);
+                let invocation = Invocation { stdin, env, cwd };
+
+                if let Caller::Program(id) = caller
+                    && let Some(done) = tools::call(&mut self.expect_hosts(), name, args, &invocation.cwd)
+                {
+                    self.finish_tool(id, done, invocation);
+                } else {
+                    self.start_client(caller, name, args, invocation);
+                }
+            }
+            Request::Input { program, data } => {
+                let caller = match caller {
+                    Caller::Container(place, _) => Caller::Container(place, program),
+                    Caller::Program(_) => Caller::Program(program),
+                };
+                if let Some((process, at)) = self.client_io().pass_input(caller, data) {
+                    self.carry_out(process, Asked { timer: Some(at), ..Asked::default() });
+                }
+            }
+            request => {
+                if let Caller::Program(id) = caller {
+                    let route = self.network().route(id, request);
+                    self.follow_route(id, route);
+                }
+            }
+        }
+    }
+
+    /// Starts a client, or replies that there is no such program.
+    fn start_client(&mut self, caller: Caller, name: &str, args: &[String], invocation: Invocation) {
+        let Invocation { stdin, env, cwd } = invocation;
+        let stdin = stdin.map(|bytes| decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
+
+        let process = match name {
+            "kubectl" | "k" => {
+                let files = self.client_io().files_of(caller, &cwd);
+                if let Some(reply) = files.as_ref().and_then(|files| plugins::call(files, &env, args)) {
+                    return self.client_io().reply_to(caller, reply);
+                }
+
+                let mut words = from_environment(&env, args);
+                words.extend_from_slice(args);
+                // It reads the files of its machine.
+                let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
+                self.client_io().set_up_kubectl(process, caller, files);
+                process
+            }
+            "etcdctl" => {
+                if lacks_certificate(args, &env)
+                    && let Some(mut hosts) = self.hosts()
+                {
+                    hosts.note_without_tls("etcdctl");
+                }
+                self.start_etcdctl(Tool::Etcdctl, args.to_vec(), stdin, env)
+            }
+            "etcdutl" => self.start_etcdctl(Tool::Etcdutl, args.to_vec(), stdin, env),
+            _ => {
+                if let Caller::Program(id) = caller {
+                    self.expect_hosts().note_missing(id, name);
+                }
+                return self.client_io().reply_to(caller, Reply::Failed(NetError::NotFound));
+            }
+        };
+        self.client_io().add(process, caller, cwd);
+    }
+
+    /// Replies to the caller of a program for clusters, or goes on as it says.
+    fn finish_tool(&mut self, request: u64, done: Done, invocation: Invocation) {
+        match self.expect_hosts().conclude(request, done, &invocation.cwd) {
+            Next::Reply(reply) => self.reply_to_machine(request, reply),
+            Next::Kubectl(args) => self.start_client(Caller::Program(request), "kubectl", &args, invocation),
+            Next::Continue(rest) => self.continue_with(request, rest),
+            Next::AwaitApiServer => self.continue_starts(),
+            Next::Switch(power, then) => {
+                for node in &power.nodes {
+                    // As with docker, it is no error if the node is in that state already.
+                    drop(if power.on { self.restart(node) } else { self.crash(node, false) });
+                }
+                let done = then(&self.expect_hosts());
+                self.finish_tool(request, done, invocation);
+            }
+        }
+    }
+
+    /// Makes the next call of kubectl for another program, or prints what that says at its end.
+    fn continue_with(&mut self, request: u64, mut rest: Rest) {
+        let Some((words, stdin)) = rest.calls.pop_front() else {
+            let reply = Reply::Program { stdout: rest.stdout.into_bytes(), stderr: Vec::new(), code: 0 };
+            return self.reply_to_machine(request, reply);
+        };
+
+        let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
+        self.clients.insert(process, Client::of_tool(request, rest));
+    }
+
+    fn continue_starts(&mut self) {
+        for (request, rest) in self.expect_hosts().take_started() {
+            self.continue_with(request, rest);
+        }
+    }
+
+    fn follow_route(&mut self, id: u64, route: Route) {
+        match route {
+            Route::Reply(reply) => self.reply_to_machine(id, reply),
+            Route::Ignored => {}
+            Route::SentToCluster => {
+                self.serve_http();
+                self.take_network_replies();
+            }
+            Route::SentToPod => self.take_network_replies(),
+            Route::ApiServer { http, proxied } => {
+                // `kubectl proxy` adds the credentials of the administrator.
+                self.ask_http(HttpClient::Machine { id, proxied }, &http, proxied.then(String::new));
+            }
+            Route::Listener { process, listener, http } => {
+                self.connected(process, http.port);
+                let route = self.network().forward(id, &listener, http);
+                self.follow_route(id, route);
+            }
+        }
+    }
+}

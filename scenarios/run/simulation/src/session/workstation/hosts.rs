@@ -1,0 +1,114 @@
+//! The learner's machine and the nodes, with the parts of a session that their programs change.
+//!
+//! `node` adds systemd, the journal and static pods to [`Hosts`], and `tools` are functions over it. None of them can
+//! start a client or let time pass: a tool that needs that returns a [`Done`](super::tools::Done).
+
+use serde_json::Value;
+use wavetank_engine::World;
+use wavetank_engine::container::Request;
+use wavetank_engine::container::files::{Files, Node};
+use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::setup::Setup;
+use wavetank_engine::shortcut::Shortcut;
+
+use super::machine::{absolute, clock};
+use super::{TERMINAL, Workstation};
+use crate::session::Machine;
+
+pub(in crate::session) struct Hosts<'a> {
+    pub(super) station: &'a mut Workstation,
+    pub(super) world: &'a mut World,
+    /// The content of etcd's snapshots and data directories, which the files of nodes only name.
+    pub(super) etcd_files: &'a mut Machine,
+}
+
+impl Hosts<'_> {
+    /// Runs the machine's programs until all of them wait, and returns their requests.
+    pub(super) fn run_programs(&mut self) -> Vec<(u64, Request)> {
+        let now = self.world.now();
+        self.station.ready = false;
+        self.station.look = self.station.look.filter(|at| *at > now);
+
+        let requests = self.station.machine.run(now);
+        for overrun in self.station.machine.take_overruns().iter().filter(|overrun| overrun.exceeded.is_budget()) {
+            self.world.report_shortcut(Shortcut::Budget.taken(TERMINAL.to_owned()).subject(overrun.to_string()));
+        }
+
+        self.follow_node_files();
+        requests
+    }
+
+    /// Notes the node of the program that has made a request.
+    pub(super) fn note_caller(&mut self, request: u64) {
+        let caller = self.station.machine.caller(request);
+        let node = caller.and_then(|caller| self.node_called(caller.hostname.as_ref()?));
+        self.station.node = node.unwrap_or(self.station.default_node);
+    }
+
+    /// Notes that a request has called a program that is not there.
+    pub(super) fn note_missing(&mut self, request: u64, name: &str) {
+        let terminals = &self.station.terminals;
+        let shell = self.station.machine.awaits_reply(request);
+        let own = terminals.iter().find(|terminal| Some(terminal.shell) == shell);
+        let latest = || terminals.iter().rev().find_map(|terminal| terminal.command);
+        let command = own.and_then(|terminal| terminal.command.or(terminal.last)).or_else(latest);
+
+        self.station.missing.push((command, name.to_owned()));
+        self.world.report_shortcut(Shortcut::MissingProgram.taken(TERMINAL.to_owned()).subject(name));
+    }
+
+    /// Notes that a client has reached etcd without TLS, which an installer's etcd refuses.
+    pub(super) fn note_without_tls(&mut self, client: &'static str) {
+        if self.world.setup().like.is_some() {
+            self.station.without_tls = Some(client);
+        }
+    }
+
+    /// The node on which commands about nodes are typed.
+    pub(super) fn current_node(&self) -> u32 {
+        self.station.node
+    }
+
+    pub(super) fn current_node_name(&self) -> String {
+        self.node_name(self.current_node())
+    }
+
+    pub(super) fn node_name(&self, number: u32) -> String {
+        node_name(self.world.setup(), number)
+    }
+
+    pub(super) fn node_called(&self, name: &str) -> Option<u32> {
+        node_called(self.world.setup(), name)
+    }
+
+    pub(super) fn listed(&self, kind: Kind) -> Vec<Value> {
+        self.world.objects(kind).iter().map(|object| json::to_json(object)).collect()
+    }
+
+    pub(super) fn files_of(&self, node: u32, cwd: &str) -> Files {
+        self.station.files_of(self.world.setup(), node, cwd)
+    }
+
+    /// Writes a file, seen from a directory of a node.
+    pub(super) fn save_in(&mut self, (node, cwd): (u32, &str), path: &str, content: Vec<u8>) {
+        self.put_on_node(node, &absolute(cwd, path), Node::file(content, 0o644));
+    }
+
+    /// Writes a file of a node; the path is absolute.
+    pub(super) fn put_on_node(&mut self, node: u32, path: &str, mut file: Node) {
+        file.modified = clock(self.world.setup().wall(self.world.now()));
+        let name = self.node_name(node);
+        self.station.machine.files_mut().tree_of_machine(&name, path).put(path, file);
+    }
+}
+
+/// Empty if there is no such node: a cluster without nodes has a terminal too.
+pub(super) fn node_name(setup: &Setup, number: u32) -> String {
+    setup.nodes.get(number as usize).map(|node| node.name.to_string()).unwrap_or_default()
+}
+
+/// The node with a name, an address, or the name of its machine.
+pub(super) fn node_called(setup: &Setup, name: &str) -> Option<u32> {
+    let is = |number: u32, node: &str| node == name || setup.node_ip(number).to_string() == name;
+    (0..).zip(&setup.nodes).find(|(number, node)| is(*number, &node.name)).map(|(number, _)| number)
+}
