@@ -3,6 +3,7 @@
 mod circles;
 mod dependencies;
 mod machine;
+mod modules;
 mod sources;
 
 use std::fs;
