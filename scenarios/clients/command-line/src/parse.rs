@@ -1,97 +1,8 @@
 //! Splits a command line that no shell runs into words and stages.
-//!
-//! [`parse`] and its tree are there for programs that use the library: nothing is run from them.
 
-/// Commands that run one after the other.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct List(pub Vec<Item>);
+mod deprecated;
 
-/// A pipeline and the condition under which it runs.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Item {
-    pub condition: Condition,
-    pub pipeline: Vec<Command>,
-    pub background: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Condition {
-    Always,
-    /// `&&`
-    IfSuccess,
-    /// `||`
-    IfFailure,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct Command {
-    pub kind: Kind,
-    pub redirects: Vec<Redirect>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub enum Kind {
-    Simple(Simple),
-    Group(List),
-    For { name: String, words: Vec<Word>, body: List },
-    While { until: bool, condition: List, body: List },
-    If { branches: Vec<(List, List)>, otherwise: Option<List> },
-}
-
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Simple {
-    pub assignments: Vec<(String, Word)>,
-    pub words: Vec<Word>,
-}
-
-/// A redirection of a stream.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Redirect {
-    pub stream: u8,
-    pub target: Target,
-    pub word: Word,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub enum Target {
-    Read(String),
-    Write(String),
-    Append(String),
-    /// To the target of the other stream, as in `2>&1`.
-    Merge,
-    Discard,
-}
-
-/// A word before expansion.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Word(pub Vec<Piece>);
-
-impl Word {
-    /// Whether it contains a command substitution.
-    pub fn substitutes(&self) -> bool {
-        self.0.iter().any(|piece| matches!(piece, Piece::Command(..)))
-    }
-}
-
-/// A part of a word. The flag says whether it is quoted.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Piece {
-    Text(String, bool),
-    Variable(String, bool),
-    Command(List, bool),
-    Arithmetic(String),
-}
-
-/// Parses a line; the error names the position.
-#[deprecated(note = "`Shell::run` no longer uses this tree, and understands more")]
-pub fn parse(text: &str) -> Result<List, String> {
-    let mut parser = Parser::new(text, false);
-    let list = parser.list(&[])?;
-    match parser.peek() {
-        None => Ok(list),
-        Some(c) => Err(format!("syntax error near `{c}`")),
-    }
-}
+pub use self::deprecated::*;
 
 /// Why a line cannot be split into words.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,437 +17,109 @@ const OPERATORS: [&str; 9] = ["||", "&&", "$(", "|", ";", ">", "<", "&", "`"];
 
 /// Splits a line that no shell executes: quotes and backslashes work as in a shell, other signs stand for themselves.
 pub fn split(text: &str) -> Result<Vec<String>, SplitError> {
-    let mut parser = Parser::new(text, true);
+    let mut scanner = Scanner { rest: text };
     let mut words = Vec::new();
     loop {
-        while parser.take("\\\n") || parser.peek().is_some_and(char::is_whitespace) {
-            parser.at += usize::from(parser.peek().is_some_and(char::is_whitespace));
-        }
-        if let Some(operator) = parser.operator() {
+        scanner.skip_blanks();
+        if let Some(operator) = scanner.operator() {
             return Err(SplitError::Operator(operator));
         }
-        let word = parser
-            .word()
-            .map_err(|why| SplitError::Syntax(why.strip_prefix("syntax error: ").map(str::to_owned).unwrap_or(why)))?;
-        let Some(Word(pieces)) = word else { return Ok(words) };
-        words.push(
-            pieces.iter().map(|piece| if let Piece::Text(text, _) = piece { text.as_str() } else { "" }).collect(),
-        );
+        if scanner.rest.is_empty() {
+            return Ok(words);
+        }
+        words.push(scanner.word()?);
     }
 }
 
 /// Splits at each `|` outside of quotes: the commands of a pipeline as written.
 pub fn stages(text: &str) -> Vec<String> {
-    let mut parser = Parser::new(text, true);
-    let (mut stages, mut begin) = (Vec::new(), 0);
-    while let Some(c) = parser.peek() {
-        let end = parser.at;
-        if c == '|' {
-            stages.push(parser.characters[begin..end].iter().collect());
-            begin = end + 1;
-        }
-        match parser.word() {
-            Ok(Some(_)) => {}
-            Ok(None) => parser.at += 1,
-            // The last command has an open quote.
-            Err(_) => break,
+    let mut scanner = Scanner { rest: text };
+    let mut stages = Vec::new();
+    let mut begin = 0;
+
+    // All that follows an open quote belongs to the last command.
+    while scanner.word().is_ok() {
+        let end = text.len() - scanner.rest.len();
+        match scanner.take() {
+            Some('|') => {
+                stages.push(text[begin..end].to_owned());
+                begin = end + 1;
+            }
+            Some(_) => {}
+            None => break,
         }
     }
-    stages.push(parser.characters[begin..].iter().collect());
+
+    stages.push(text[begin..].to_owned());
     stages
 }
 
-struct Parser {
-    characters: Vec<char>,
-    at: usize,
-    depth: usize,
-    /// Only quotes and backslashes have a meaning in words.
-    plain: bool,
+struct Scanner<'a> {
+    rest: &'a str,
 }
 
-/// Most levels of nesting; a deeper line is refused.
-const MAX_DEPTH: usize = 32;
-/// Maximum number of parentheses in `$((…))`.
-const MAX_PARENTHESES: usize = 200;
-
-impl Parser {
-    fn new(text: &str, plain: bool) -> Self {
-        Parser { characters: text.chars().collect(), at: 0, depth: 0, plain }
+impl Scanner<'_> {
+    fn take(&mut self) -> Option<char> {
+        let first = self.rest.chars().next()?;
+        self.rest = &self.rest[first.len_utf8()..];
+        Some(first)
     }
 
-    fn peek(&self) -> Option<char> {
-        self.characters.get(self.at).copied()
-    }
-
-    fn ahead(&self, text: &str) -> bool {
-        text.chars().enumerate().all(|(i, c)| self.characters.get(self.at + i) == Some(&c))
-    }
-
-    fn take(&mut self, text: &str) -> bool {
-        let found = self.ahead(text);
-        self.at += if found { text.chars().count() } else { 0 };
-        found
-    }
-
-    fn blanks(&mut self) {
-        while self.peek().is_some_and(|c| c == ' ' || c == '\t') || self.ahead("\\\n") {
-            self.at += if self.ahead("\\\n") { 2 } else { 1 };
-        }
-        if self.peek() == Some('#') && (self.at == 0 || self.characters[self.at - 1].is_whitespace()) {
-            while self.peek().is_some_and(|c| c != '\n') {
-                self.at += 1;
-            }
+    fn skip_blanks(&mut self) {
+        self.rest = self.rest.trim_start();
+        while let Some(next_line) = self.rest.strip_prefix("\\\n") {
+            self.rest = next_line.trim_start();
         }
     }
 
-    fn separators(&mut self) {
-        loop {
-            self.blanks();
-            if self.ahead(";;") || !self.peek().is_some_and(|c| c == ';' || c == '\n') {
-                return;
-            }
-            self.at += 1;
-        }
-    }
-
-    /// Consumes the reserved word if it comes next.
-    fn take_reserved_word(&mut self, word: &str) -> bool {
-        let end = self.characters.get(self.at + word.chars().count());
-        let whole = end.is_none_or(|c| c.is_whitespace() || ";&|()<>".contains(*c));
-        whole && self.take(word)
-    }
-
-    fn at_reserved_word(&mut self, words: &[&str]) -> bool {
-        let at = self.at;
-        let found = words.iter().any(|word| self.take_reserved_word(word));
-        self.at = at;
-        found
-    }
-
-    fn expect(&mut self, word: &str) -> Result<(), String> {
-        self.separators();
-        if self.take_reserved_word(word) { Ok(()) } else { Err(format!("syntax error: `{word}` is missing")) }
-    }
-
-    /// Parses commands up to one of the reserved words, a closing parenthesis or brace, or the end.
-    fn list(&mut self, end: &[&str]) -> Result<List, String> {
-        self.depth += 1;
-        if self.depth > MAX_DEPTH {
-            return Err("syntax error: nested too deeply".into());
-        }
-        let mut items = Vec::new();
-        let mut condition = Condition::Always;
-        loop {
-            self.separators();
-            if self.peek().is_none_or(|c| c == ')' || c == '}') || self.at_reserved_word(end) {
-                break;
-            }
-            let mut item = Item { condition, pipeline: self.pipeline()?, background: false };
-            self.blanks();
-            condition = if self.take("&&") {
-                Condition::IfSuccess
-            } else if self.take("||") {
-                Condition::IfFailure
-            } else {
-                item.background = self.take("&");
-                Condition::Always
-            };
-            items.push(item);
-        }
-        self.depth -= 1;
-        Ok(List(items))
-    }
-
-    fn pipeline(&mut self) -> Result<Vec<Command>, String> {
-        let mut commands = vec![self.command()?];
-        loop {
-            self.blanks();
-            if self.ahead("||") || !self.take("|") {
-                return Ok(commands);
-            }
-            self.separators();
-            commands.push(self.command()?);
-        }
-    }
-
-    fn command(&mut self) -> Result<Command, String> {
-        self.blanks();
-        let kind = if self.take("(") {
-            let list = self.list(&[])?;
-            self.closing(')')?;
-            Kind::Group(list)
-        } else if self.take_reserved_word("{") {
-            let list = self.list(&[])?;
-            self.closing('}')?;
-            Kind::Group(list)
-        } else if self.take_reserved_word("for") {
-            self.for_loop()?
-        } else if self.take_reserved_word("while") {
-            self.while_loop(false)?
-        } else if self.take_reserved_word("until") {
-            self.while_loop(true)?
-        } else if self.take_reserved_word("if") {
-            self.if_statement()?
-        } else {
-            return self.simple();
-        };
-        let mut redirects = Vec::new();
-        while let Some(redirect) = self.redirect()? {
-            redirects.push(redirect);
-        }
-        Ok(Command { kind, redirects })
-    }
-
-    fn closing(&mut self, c: char) -> Result<(), String> {
-        self.separators();
-        if self.peek() != Some(c) {
-            return Err(format!("syntax error: `{c}` is missing"));
-        }
-        self.at += 1;
-        Ok(())
-    }
-
-    fn for_loop(&mut self) -> Result<Kind, String> {
-        self.blanks();
-        let name = self.name();
-        self.expect("in")?;
-        let mut words = Vec::new();
-        loop {
-            self.blanks();
-            match self.word()? {
-                Some(word) => words.push(word),
-                None => break,
-            }
-        }
-        self.expect("do")?;
-        let body = self.list(&["done"])?;
-        self.expect("done")?;
-        Ok(Kind::For { name, words, body })
-    }
-
-    fn while_loop(&mut self, until: bool) -> Result<Kind, String> {
-        let condition = self.list(&["do"])?;
-        self.expect("do")?;
-        let body = self.list(&["done"])?;
-        self.expect("done")?;
-        Ok(Kind::While { until, condition, body })
-    }
-
-    fn if_statement(&mut self) -> Result<Kind, String> {
-        let mut branches = Vec::new();
-        let mut otherwise = None;
-        loop {
-            let condition = self.list(&["then"])?;
-            self.expect("then")?;
-            branches.push((condition, self.list(&["elif", "else", "fi"])?));
-            self.separators();
-            if self.take_reserved_word("elif") {
-                continue;
-            }
-            if self.take_reserved_word("else") {
-                otherwise = Some(self.list(&["fi"])?);
-            }
-            self.expect("fi")?;
-            return Ok(Kind::If { branches, otherwise });
-        }
-    }
-
-    fn simple(&mut self) -> Result<Command, String> {
-        let (mut simple, mut redirects) = (Simple::default(), Vec::new());
-        loop {
-            self.blanks();
-            if let Some(redirect) = self.redirect()? {
-                redirects.push(redirect);
-                continue;
-            }
-            if simple.words.is_empty()
-                && let Some(name) = self.assignment()
-            {
-                simple.assignments.push((name, self.word()?.unwrap_or_default()));
-                continue;
-            }
-            match self.word()? {
-                Some(word) => simple.words.push(word),
-                None => break,
-            }
-        }
-        if simple == Simple::default() && redirects.is_empty() {
-            let found = self.peek().map_or("the end".to_string(), |c| format!("`{c}`"));
-            return Err(format!("syntax error near {found}"));
-        }
-        Ok(Command { kind: Kind::Simple(simple), redirects })
-    }
-
-    /// Parses the `NAME=` of an assignment.
-    fn assignment(&mut self) -> Option<String> {
-        let at = self.at;
-        let name = self.name();
-        if name.is_empty() || name.starts_with(|c: char| c.is_ascii_digit()) || !self.take("=") {
-            self.at = at;
-            return None;
-        }
-        Some(name)
-    }
-
-    fn name(&mut self) -> String {
-        let mut name = String::new();
-        while let Some(c) = self.peek().filter(|c| c.is_ascii_alphanumeric() || *c == '_') {
-            name.push(c);
-            self.at += 1;
-        }
-        name
-    }
-
-    fn redirect(&mut self) -> Result<Option<Redirect>, String> {
-        self.blanks();
-        for (sign, stream, target) in [
-            ("2>&1", 2, Target::Merge),
-            (">&2", 1, Target::Merge),
-            ("1>&2", 1, Target::Merge),
-            ("2>>", 2, Target::Append(String::new())),
-            ("2>", 2, Target::Write(String::new())),
-            (">>", 1, Target::Append(String::new())),
-            ("1>", 1, Target::Write(String::new())),
-            (">", 1, Target::Write(String::new())),
-            ("<", 0, Target::Read(String::new())),
-        ] {
-            if !self.take(sign) {
-                continue;
-            }
-            self.blanks();
-            let word = match target {
-                Target::Merge => Word::default(),
-                _ => self.word()?.ok_or("syntax error: a redirection needs a file")?,
-            };
-            return Ok(Some(Redirect { stream, target, word }));
-        }
-        Ok(None)
-    }
-
-    /// The operator that stands here in a line of plain words.
     fn operator(&self) -> Option<&'static str> {
-        OPERATORS.into_iter().find(|operator| self.ahead(operator))
+        OPERATORS.into_iter().find(|operator| self.rest.starts_with(operator))
     }
 
-    /// Parses a word, if one begins here.
-    fn word(&mut self) -> Result<Option<Word>, String> {
-        let (mut pieces, mut plain, mut begun) = (Vec::new(), String::new(), false);
-        while let Some(c) = self.peek() {
-            let ends = if self.plain { self.operator().is_some() } else { ";&|()<>".contains(c) };
-            if c.is_whitespace() || ends {
-                break;
-            }
-            begun = true;
-            self.at += 1;
-            match c {
-                '\'' => {
-                    flush(&mut pieces, &mut plain, false);
-                    let mut text = String::new();
-                    loop {
-                        let c = self.peek().ok_or("syntax error: a quote ' is not closed")?;
-                        self.at += 1;
-                        if c == '\'' {
-                            break;
-                        }
-                        text.push(c);
-                    }
-                    pieces.push(Piece::Text(text, true));
-                }
-                '"' => {
-                    flush(&mut pieces, &mut plain, false);
-                    self.quoted(&mut pieces)?;
-                }
-                '\\' => {
-                    flush(&mut pieces, &mut plain, false);
-                    match self.peek() {
-                        Some('\n') => {}
-                        Some(c) => pieces.push(Piece::Text(c.to_string(), true)),
-                        None if self.plain => return Err("syntax error: the line ends in a backslash".into()),
-                        None => break,
-                    }
-                    self.at += 1;
-                }
-                '$' if !self.plain => match self.dollar(false)? {
-                    Some(piece) => {
-                        flush(&mut pieces, &mut plain, false);
-                        pieces.push(piece);
-                    }
-                    None => plain.push('$'),
+    /// Takes the text up to the next blank or operator, and removes its quotes.
+    fn word(&mut self) -> Result<String, SplitError> {
+        let mut word = String::new();
+        while !self.rest.starts_with(char::is_whitespace) && self.operator().is_none() {
+            match self.take() {
+                Some('\'') => self.single_quoted(&mut word)?,
+                Some('"') => self.double_quoted(&mut word)?,
+                Some('\\') => match self.take() {
+                    Some('\n') => {}
+                    Some(escaped) => word.push(escaped),
+                    None => return Err(SplitError::Syntax("the line ends in a backslash".into())),
                 },
-                c => plain.push(c),
+                Some(plain) => word.push(plain),
+                None => break,
             }
         }
-        flush(&mut pieces, &mut plain, false);
-        Ok(begun.then_some(Word(pieces)))
+        Ok(word)
     }
 
-    fn quoted(&mut self, pieces: &mut Vec<Piece>) -> Result<(), String> {
-        let mut text = String::new();
-        loop {
-            let c = self.peek().ok_or("syntax error: a quote \" is not closed")?;
-            self.at += 1;
-            match c {
-                '"' => break,
-                '\\' => match self.peek() {
-                    Some(c @ ('"' | '\\' | '$' | '`')) => {
-                        text.push(c);
-                        self.at += 1;
-                    }
-                    Some('\n') => self.at += 1,
-                    _ => text.push('\\'),
-                },
-                '$' if !self.plain => match self.dollar(true)? {
-                    Some(piece) => {
-                        flush(pieces, &mut text, true);
-                        pieces.push(piece);
-                    }
-                    None => text.push('$'),
-                },
-                c => text.push(c),
-            }
-        }
-        pieces.push(Piece::Text(text, true));
+    fn single_quoted(&mut self, word: &mut String) -> Result<(), SplitError> {
+        let (quoted, rest) = self.rest.split_once('\'').ok_or_else(|| not_closed('\''))?;
+        word.push_str(quoted);
+        self.rest = rest;
         Ok(())
     }
 
-    /// Parses what follows a dollar sign; `None` if the dollar sign is literal.
-    fn dollar(&mut self, quoted: bool) -> Result<Option<Piece>, String> {
-        if self.take("((") {
-            let mut text = String::new();
-            while !self.ahead("))") {
-                text.push(self.peek().ok_or("syntax error: `))` is missing")?);
-                self.at += 1;
+    fn double_quoted(&mut self, word: &mut String) -> Result<(), SplitError> {
+        let mut next = || self.take().ok_or_else(|| not_closed('"'));
+        loop {
+            match next()? {
+                '"' => return Ok(()),
+                '\\' => match next()? {
+                    '\n' => {}
+                    escaped @ ('"' | '\\' | '$' | '`') => word.push(escaped),
+                    other => word.extend(['\\', other]),
+                },
+                plain => word.push(plain),
             }
-            self.take("))");
-            if text.matches('(').count() > MAX_PARENTHESES {
-                return Err("syntax error: nested too deeply".into());
-            }
-            return Ok(Some(Piece::Arithmetic(text)));
         }
-        if self.take("(") {
-            let list = self.list(&[])?;
-            self.closing(')')?;
-            return Ok(Some(Piece::Command(list, quoted)));
-        }
-        if self.take("{") {
-            let name = self.name();
-            if !self.take("}") {
-                return Err(format!("only ${{{name}}} is understood, without what follows"));
-            }
-            return Ok(Some(Piece::Variable(name, quoted)));
-        }
-        if self.take("?") {
-            return Ok(Some(Piece::Variable("?".into(), quoted)));
-        }
-        let name = self.name();
-        Ok((!name.is_empty()).then_some(Piece::Variable(name, quoted)))
     }
 }
 
-fn flush(pieces: &mut Vec<Piece>, text: &mut String, quoted: bool) {
-    if !text.is_empty() {
-        pieces.push(Piece::Text(std::mem::take(text), quoted));
-    }
+fn not_closed(quote: char) -> SplitError {
+    SplitError::Syntax(format!("a quote {quote} is not closed"))
 }
 
 #[cfg(test)]
