@@ -6,6 +6,7 @@
 //! Left out: patches that already hold directives; conflict detection (`--overwrite=false`).
 
 use kernel::sort::SharedSort;
+use objects::patch::PatchType;
 use objects::patch::schema::{Field, Type, field, of_kind as kind};
 use serde_json::{Map, Value, json};
 
@@ -41,22 +42,12 @@ pub(crate) fn without_nulls(value: &Value) -> Value {
 
 /// JSON merge patch (RFC 7396).
 pub(crate) fn merge_json(target: &mut Value, patch: &Value) {
-    let Value::Object(patch) = patch else {
-        *target = patch.clone();
-        return;
+    // The API server refuses a patch that is no object. By the RFC it replaces the target.
+    *target = if patch.is_object() {
+        objects::patch::apply("", PatchType::Merge, target, patch).expect("any object is a merge patch")
+    } else {
+        patch.clone()
     };
-    if !target.is_object() {
-        *target = json!({});
-    }
-    if let Value::Object(target) = target {
-        for (key, value) in patch {
-            if value.is_null() {
-                target.remove(key);
-            } else {
-                merge_json(target.entry(key.clone()).or_insert(Value::Null), value);
-            }
-        }
-    }
 }
 
 /// The kinds of differences to include.
