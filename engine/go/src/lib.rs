@@ -3,6 +3,7 @@
 //!
 //! Modules are named after the Go packages whose functions they have.
 
+pub mod humanize;
 pub mod pflag;
 pub mod strconv;
 pub mod time;

@@ -1,5 +1,6 @@
 //! One story as a film: a frame for each step, and a last one that sums them up.
 
+use go::humanize::counted_with_commas;
 use kernel::sort::SharedSort;
 use protocol::process::Process;
 
@@ -12,7 +13,7 @@ use super::selection::{NoStory, Selection};
 use super::shape::{Align, Form, Layer, Paint, Rect, Shape, Style};
 use super::step::{Act, Place, Step};
 use super::svg::{Document, LAST, STEP, TRAVEL};
-use super::words::{self, counted};
+use super::words;
 use super::{motion, scene};
 use crate::canvas::{self, Gif, Scene};
 use crate::duration::{SECOND, decimal, short};
@@ -94,7 +95,11 @@ impl Film {
     /// What the film shows, for readers who do not see it.
     pub fn description(&self) -> String {
         let last = self.sentences.last().map_or("", String::as_str);
-        format!("The components of a cluster, in {}. {}. {last}", counted(self.sentences.len(), "frame"), self.title)
+        format!(
+            "The components of a cluster, in {}. {}. {last}",
+            counted_with_commas(self.sentences.len(), "frame"),
+            self.title
+        )
     }
 
     /// All frames as an animated SVG file. Where animation is off, it shows the last frame.
@@ -208,7 +213,8 @@ fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, journal: &Journa
         count(|act| matches!(act, Act::Write { .. }), "write"),
         count(|act| matches!(act, Act::Watch { .. } | Act::Pod { is_news: true, .. }), "watch event"),
     ];
-    let messages = messages.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun));
+    let messages =
+        messages.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted_with_commas(count, noun));
     let mut text =
         listed(messages.collect()).map_or(String::new(), |list| format!("All through the API server: {list}. "));
     if shown.iter().any(|step| matches!(step.act, Act::Etcd(..))) {
@@ -231,7 +237,7 @@ fn summary(shown: &[&Step], during: &[Step], cluster: &Cluster, journal: &Journa
     };
     match during.iter().map(Step::count).sum::<usize>() - shown.len() {
         0 => text,
-        others => format!("{text} Not shown: {}.", counted(others, "other step")),
+        others => format!("{text} Not shown: {}.", counted_with_commas(others, "other step")),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Draws frames: the cluster after a step, the step itself, the legend.
 
+use go::humanize::counted_with_commas;
 use indexmap::IndexSet;
 use objects::Kind;
 use protocol::client::Agent;
@@ -10,7 +11,7 @@ use super::layout::{Format, LINE, Layout};
 use super::pen::Pen;
 use super::shape::{Layer, Paint, Rect, Shape, Style};
 use super::step::{Place, Step};
-use super::words::{counted, quoted};
+use super::words::quoted;
 use super::{control_plane, motion, nodes};
 use crate::meanings::PodState;
 
@@ -155,10 +156,13 @@ impl Frame<'_> {
         let faults = self.cluster.faults.iter().filter(|(_, fault)| fault.hits.is_empty());
         let mut notes: Vec<String> = faults.take(3).map(|(name, _)| format!("Fault: {}", quoted(name))).collect();
         if self.cluster.system_pods > 0 {
-            notes.push(format!("Not drawn: {}", counted(self.cluster.system_pods, "ready system pod")));
+            notes.push(format!("Not drawn: {}", counted_with_commas(self.cluster.system_pods, "ready system pod")));
         }
         if let Some(group) = self.cluster.group(Home::Elsewhere) {
-            notes.push(format!("Not drawn: {} on nodes without a machine", counted(group.pods.len(), "pod")));
+            notes.push(format!(
+                "Not drawn: {} on nodes without a machine",
+                counted_with_commas(group.pods.len(), "pod")
+            ));
         }
         if self.stage.lacks_pods {
             notes.push("Not drawn: pods that have not changed since the start".to_owned());

@@ -1,5 +1,6 @@
 //! Draws nodes and their pods: with names while these fit, then as dots, then as shares of a bar.
 
+use go::humanize::counted_with_commas;
 use objects::Key;
 use protocol::client::Agent;
 use protocol::process::Process;
@@ -10,7 +11,6 @@ use super::frame::Frame;
 use super::layout::{GAP, ROW, parts};
 use super::pen::{Pen, TAG};
 use super::shape::{Align, Form, Layer, Paint, Rect, Stroke, Style, number_of};
-use super::words::counted;
 use crate::from_trace::pods::owner;
 use crate::meanings::PodState;
 
@@ -93,7 +93,11 @@ pub(super) fn pods(pen: &mut Pen<'_>, frame: &Frame<'_>, room: Rect, home: Home)
     let first = room.cell(0, (1, rows), GAP);
     match subject.and_then(|key| Some((key, frame.cluster.pod(key).filter(|pod| pod.home == home)?))) {
         Some((key, pod)) => chip(pen, first, key, Some(pod.state).filter(|_| !is_off), true),
-        None => pen.write(first.grown(-3), Style::PLAIN.painted(Paint::Muted), &[&counted(group.pods.len(), "pod")]),
+        None => pen.write(
+            first.grown(-3),
+            Style::PLAIN.painted(Paint::Muted),
+            &[&counted_with_commas(group.pods.len(), "pod")],
+        ),
     }
     let rest = Rect::new(room.x + 3, room.y + ROW + 2, room.width - 6, room.height - ROW - 2);
     let across = (rest.width + DOTS - DOT) / DOTS;
@@ -181,7 +185,7 @@ fn tiles(pen: &mut Pen<'_>, frame: &Frame<'_>, rect: Rect) {
         }
     }
     pen.component(rect, false);
-    let short = format!("{}, {}", counted(existing, "node"), counted(pods, "pod"));
+    let short = format!("{}, {}", counted_with_commas(existing, "node"), counted_with_commas(pods, "pod"));
     let tile = if each == 1 { "a tile for each node".to_owned() } else { format!("a tile for {each} nodes") };
     pen.write(heading, Style::HEADING, &[&short]);
     let brief = format!("{each} per tile");
@@ -189,7 +193,12 @@ fn tiles(pen: &mut Pen<'_>, frame: &Frame<'_>, rect: Rect) {
     let hint = pen.fitting(&[&tile, if each > 1 { &brief } else { "" }, ""], free, Style::PLAIN);
     pen.write(heading, Style::PLAIN.painted(Paint::Muted).aligned(Align::End), &[&hint]);
     if failing > 0 {
-        pen.tag(rect, rect.bottom() + 2, Paint::Fault, &[&format!("{} with a fault", counted(failing, "node"))]);
+        pen.tag(
+            rect,
+            rect.bottom() + 2,
+            Paint::Fault,
+            &[&format!("{} with a fault", counted_with_commas(failing, "node"))],
+        );
     }
     // In steps, so that one more pod does not change all tiles.
     let full = sums.iter().map(|sum| sum.0.iter().sum::<usize>()).max().unwrap_or(0).max(4).next_power_of_two();

@@ -1,6 +1,7 @@
 //! The sentence of a step, and the label of its message.
 
 use etcd::EtcdNote;
+use go::humanize::counted_with_commas;
 use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::process::{Ending, Process};
@@ -66,7 +67,7 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
             let fit = fitting.map(|(fitting, all)| {
                 format!(
                     ": {fitting} of {} {}",
-                    counted(all as usize, "node"),
+                    counted_with_commas(all as usize, "node"),
                     if fitting == 1 { "fits" } else { "fit" }
                 )
             });
@@ -89,7 +90,7 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
         Act::Traffic(passing) if passing.step == TrafficStep::Lost => {
             format!(
                 "the loss of requests to {object} ends, after {}",
-                counted(passing.lost.iter().sum::<u64>() as usize, "lost request")
+                counted_with_commas(passing.lost.iter().sum::<u64>() as usize, "lost request")
             )
         }
         Act::Traffic(_) => format!("requests of users to {object} are lost"),
@@ -99,7 +100,9 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
         Act::Ends(process, how) => format!("{} {}", name(process.agent()), ending(*process, *how)),
         Act::Leads(process) => format!("{} gets the leader's lease and begins to work", name(process.agent())),
         Act::Etcd(member, note) => format!("etcd-{member} {}", etcd(*member, *note)),
-        Act::Folded(count) => format!("{} are folded into this one, because the run is long", counted(*count, "step")),
+        Act::Folded(count) => {
+            format!("{} are folded into this one, because the run is long", counted_with_commas(*count, "step"))
+        }
     };
     let text = one_line(text.trim_end_matches(['.', ' ']));
     // Names such as kubectl keep their spelling.
@@ -179,7 +182,7 @@ fn news(effect: &Effect, object: &str) -> String {
         Effect::Deleted => "is gone",
         Effect::Status => "has a new status",
         Effect::Replicas(replicas) => {
-            return format!("{object} should have {}", counted(*replicas as usize, "replica"));
+            return format!("{object} should have {}", counted_with_commas(*replicas as usize, "replica"));
         }
         Effect::Bound(node) => return format!("{object} belongs on {node}"),
         Effect::Pod(PodState::Ready) | Effect::NodeReady(true) => "is ready",
@@ -332,16 +335,6 @@ pub(super) fn controller(agent: Agent, roster: &Roster) -> String {
         _ => return agent.name().trim_end_matches("-controller").replace('-', " "),
     };
     name.to_owned()
-}
-
-/// `1 node`, `1,200 nodes`.
-pub(super) fn counted(count: usize, noun: &str) -> String {
-    let number = match count {
-        ..1_000 => count.to_string(),
-        1_000..1_000_000 => format!("{},{:03}", count / 1_000, count % 1_000),
-        _ => format!("{},{:03},{:03}", count / 1_000_000, count / 1_000 % 1_000, count % 1_000),
-    };
-    format!("{number} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// The beginning of a user's text.

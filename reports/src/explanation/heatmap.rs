@@ -5,7 +5,9 @@
 //! The colour of a cell shows its share of the largest possible contribution. The number is exact, so the chart can
 //! also be printed in greyscale. Plugins that score every node 0 are listed in a line instead of a column.
 
-use super::model::{Explanation, Score, counted, instant};
+use go::humanize::counted;
+
+use super::model::{Explanation, Score, instant};
 use crate::canvas::{self, Anchor, Area, Scene, Text};
 use crate::error::ReportError;
 use crate::font::{self, Fonts, Weight};
@@ -179,7 +181,7 @@ impl Plan<'_> {
         self.key(most);
         let more = why.fitting.saturating_sub(why.scores.len() as u32);
         if more > 0 {
-            let words = format!("{} that fit, with no higher score", counted(more, "more node", "more nodes"));
+            let words = format!("{} that fit, with no higher score", counted(more, "more node"));
             self.line(&words, 0.0, self.quiet(0.86));
         }
         match why.always_zero() {
@@ -304,8 +306,8 @@ impl Plan<'_> {
         if why.rejected.is_empty() {
             return;
         }
-        let count = why.rejected.iter().map(|sort| sort.count).sum();
-        self.line(&format!("{} rejected", counted(count, "node", "nodes")), 0.0, self.bold(1.05));
+        let count: u32 = why.rejected.iter().map(|sort| sort.count).sum();
+        self.line(&format!("{} rejected", counted(count, "node")), 0.0, self.bold(1.05));
         for sort in &why.rejected {
             self.y += self.size(0.25);
             let (top, words) = (self.y, format!("{}: {}", sort.plugin, sort.reasons.join(", ")));
@@ -354,7 +356,7 @@ impl Plan<'_> {
             let lines = self.wrapped(&words, room, self.plain(0.95));
             lines.iter().take(NAME_ROWS).for_each(|line| self.line(line, self.size(1.4), self.plain(0.95)));
             for run in why.candidates.iter().filter(|run| run.node != *node).take(NAME_ROWS) {
-                let victims = counted(run.victims, "victim", "victims");
+                let victims = counted(run.victims, "victim");
                 let words = format!(
                     "not {}: {victims}, highest priority {}, {} protected by a budget",
                     run.node, run.highest, run.violations
@@ -365,7 +367,7 @@ impl Plan<'_> {
             self.line("Preemption does not help", 0.0, self.bold(1.05));
         }
         for sort in &why.in_vain {
-            let words = format!("no help on {}: {}", counted(sort.count, "node", "nodes"), sort.reasons.join(", "));
+            let words = format!("no help on {}: {}", counted(sort.count, "node"), sort.reasons.join(", "));
             self.line(&words, self.size(1.4), self.quiet(0.86));
         }
     }

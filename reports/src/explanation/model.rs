@@ -1,5 +1,6 @@
 //! One attempt of the scheduler to place a pod.
 
+use go::humanize::counted;
 use serde::{Deserialize, Serialize};
 
 /// One scheduling attempt. In large clusters only some nodes of each category are listed, together with their total
@@ -150,7 +151,7 @@ impl Explanation {
             (None, Some(node)) => {
                 format!(
                     "no node; nominated to {node} once {} gone",
-                    counted(self.victims.len() as u32, "pod is", "pods are")
+                    counted(self.victims.len(), "pod") + if self.victims.len() == 1 { " is" } else { " are" }
                 )
             }
             (None, None) => "no node".to_owned(),
@@ -160,15 +161,10 @@ impl Explanation {
     /// How many nodes were evaluated and are feasible.
     pub fn reach(&self) -> String {
         if self.scheduler.is_empty() {
-            return format!("{} examined", counted(self.evaluated, "node", "nodes"));
+            return format!("{} examined", counted(self.evaluated, "node"));
         }
-        format!("{}: {} examined, {} fit", counted(self.nodes, "node", "nodes"), self.evaluated, self.fitting)
+        format!("{}: {} examined, {} fit", counted(self.nodes, "node"), self.evaluated, self.fitting)
     }
-}
-
-/// `1 node`, `3 nodes`.
-pub(super) fn counted(number: u32, one: &str, many: &str) -> String {
-    format!("{number} {}", if number == 1 { one } else { many })
 }
 
 /// An instant as `12.345678s`, negative before the script's zero.

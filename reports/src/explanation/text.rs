@@ -1,6 +1,8 @@
 //! An explanation as text, for a terminal or a transcript.
 
-use super::model::{Explanation, Rejected, counted, instant};
+use go::humanize::counted;
+
+use super::model::{Explanation, Rejected, instant};
 use crate::table::{Align, Table};
 
 /// Limit on the node names in a line; the others are counted.
@@ -94,7 +96,7 @@ fn scores(why: &Explanation) -> String {
     let mut out = table.to_string();
     let more = why.fitting.saturating_sub(why.scores.len() as u32);
     if more > 0 {
-        out += &format!("and {} that fit, with no higher score\n", counted(more, "other node", "other nodes"));
+        out += &format!("and {} that fit, with no higher score\n", counted(more, "other node"));
     }
     match why.always_zero() {
         always_zero if always_zero.is_empty() => out,
@@ -127,7 +129,7 @@ fn preemption(why: &Explanation) -> String {
         out += &table.to_string();
     }
     for sort in &why.in_vain {
-        let (count, which) = (counted(sort.count, "node", "nodes"), named(&sort.nodes, sort.count));
+        let (count, which) = (counted(sort.count, "node"), named(&sort.nodes, sort.count));
         out += &format!("preemption does not help on {count} ({which}): {}\n", sort.reasons.join(", "));
     }
     out

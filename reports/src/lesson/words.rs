@@ -1,10 +1,10 @@
 //! Numbers, durations and lists as they stand in sentences.
 
+use go::humanize::with_commas;
 use objects::Kind;
 
 use crate::duration::{HOUR, MILLISECOND, MINUTE, SECOND, decimal};
 use crate::series::amounts;
-use crate::timeline::thousands;
 
 /// `80 ms`, `3.0 s`, `47 s`, `5 min 50 s`, `2 h 5 min`. Number and unit are never wrapped apart, see [`units`].
 pub(super) fn time(length: u64) -> String {
@@ -54,8 +54,8 @@ pub(super) fn count(number: usize, noun: &str) -> String {
         _ => "s",
     };
     match noun.strip_suffix("cy").filter(|_| number != 1) {
-        Some(stem) => format!("{} {stem}cies", thousands(number as u64)),
-        None => format!("{} {noun}{ending}", thousands(number as u64)),
+        Some(stem) => format!("{} {stem}cies", with_commas(number as u64)),
+        None => format!("{} {noun}{ending}", with_commas(number as u64)),
     }
 }
 
@@ -77,7 +77,7 @@ pub(super) fn list<T: AsRef<str>>(names: &[T]) -> String {
         [only] => only.to_owned(),
         [first, second] => format!("{first} and {second}"),
         [first, second, third] => format!("{first}, {second} and {third}"),
-        [first, second, ..] => format!("{first}, {second} and {} more", thousands(names.len() as u64 - 2)),
+        [first, second, ..] => format!("{first}, {second} and {} more", with_commas(names.len() as u64 - 2)),
     }
 }
 

@@ -90,7 +90,7 @@ impl Amounts {
     /// The label of a tick, with its unit.
     pub fn label(&self, value: u64) -> String {
         match self.unit {
-            Unit::Count => crate::timeline::thousands(value),
+            Unit::Count => go::humanize::with_commas(value),
             Unit::Bytes => bytes(value),
             Unit::Duration if value == 0 => "0".to_owned(),
             Unit::Duration => spaced(&duration::short(value)),

@@ -2,9 +2,10 @@
 //!
 //! Glyphs that would touch are stacked. If all rows are occupied, they are merged into one with a count, failures last.
 
+use go::humanize::with_commas;
 use kernel::sort::SharedSort;
 
-use super::labels::{LabelRow, label_beside, thousands};
+use super::labels::{LabelRow, label_beside};
 use super::lanes::Style;
 use super::layout::{Plan, Room};
 use super::model::{Lane, Tick, TickKind};
@@ -146,7 +147,7 @@ impl Glyphs {
     /// Describes the content of a strip.
     pub fn note(&self) -> Option<String> {
         match self {
-            Glyphs::Strip { count, .. } => Some(format!("{} moments", thousands(*count as u64))),
+            Glyphs::Strip { count, .. } => Some(format!("{} moments", with_commas(*count as u64))),
             Glyphs::Single { .. } => None,
         }
     }

@@ -67,26 +67,3 @@ fn claim(plan: &Plan<'_>, text: &Text) -> Area {
         _ => Area::new(area.left - 6.0, area.top, area.right + 1.0, area.bottom),
     }
 }
-
-/// A number with thousands separators: `112,500`.
-pub(crate) fn thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let mut out = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn thousands_stand_apart() {
-        assert_eq!([0, 999, 1_000, 112_500, 1_234_567].map(thousands).join(" "), "0 999 1,000 112,500 1,234,567");
-    }
-}

@@ -29,7 +29,6 @@ pub(crate) mod scale;
 mod strip;
 
 pub(crate) use describe::{fault, list};
-pub(crate) use labels::thousands;
 pub use model::{
     Band, Lane, LaneGroup, Mark, PodBar, PodGroups, PodState, Segment, Span, SpanKind, Tick, TickKind, Timeline,
 };

@@ -7,9 +7,9 @@
 
 use std::collections::BTreeMap;
 
+use go::humanize::with_commas;
 use kernel::sort::SharedSort;
 
-use super::labels::thousands;
 use super::layout::{Plan, Room, widest_clear};
 use super::model::{PodBar, PodGroups, PodState, Segment, Timeline};
 use super::strip::{Series, Strip};
@@ -216,7 +216,7 @@ fn count(pods: &[PodBar], members: &[usize]) -> usize {
 
 fn title(name: &str, count: usize, how: PodGroups) -> String {
     let noun = if count == 1 { "pod" } else { "pods" };
-    let count = thousands(count as u64);
+    let count = with_commas(count as u64);
     match how {
         PodGroups::Ungrouped => format!("{count} {noun}"),
         _ => format!("{name} · {count} {noun}"),
@@ -375,7 +375,7 @@ fn scale(plan: &mut Plan<'_>, (top, bottom): (f64, f64), peak: u64) {
     let size = plan.text(STATE_SIZE);
     for (y, amount, baseline) in [(top, peak, top + size * font::CAPITAL), (bottom, 0, bottom)] {
         plan.scene.line((plan.left - 5.0, y), (plan.left, y), 1.0, plan.theme.line);
-        let (content, x, anchor, weight) = (thousands(amount), plan.left - 9.0, Anchor::End, Weight::Regular);
+        let (content, x, anchor, weight) = (with_commas(amount), plan.left - 9.0, Anchor::End, Weight::Regular);
         plan.scene.text(Text { content, x, baseline, anchor, size, weight, color: plan.theme.muted });
     }
 }

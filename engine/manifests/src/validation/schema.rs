@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 
+use go::humanize::counted;
 use serde_json::Value;
 
 use super::field::{ErrorType, FieldError};
@@ -141,11 +142,6 @@ fn check_text(schema: &Schema, text: &str, path: &str, errors: &mut Vec<FieldErr
     if text_formats::named(&schema.format).is_some_and(|fits| !fits(text)) {
         say(ErrorType::TypeInvalid, format!("{path} in body must be of type {}: {}", schema.format, quote(text)));
     }
-}
-
-/// `1 item`, `2 items`
-fn counted(count: u64, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
 }
 
 fn check_number(schema: &Schema, value: &Value, path: &str, errors: &mut Vec<FieldError>) {

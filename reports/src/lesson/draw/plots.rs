@@ -1,12 +1,13 @@
 //! Draws a plot: stacked areas and lines, with their labels where they have room.
 
+use go::humanize::with_commas;
+
 use super::Plan;
 use crate::canvas::{Anchor, Area};
 use crate::lesson::Period;
 use crate::lesson::model::{Curve, Plot, Steps, Stroke, cropped, value_at};
 use crate::series::Unit;
 use crate::series::amounts::Amounts;
-use crate::timeline::thousands;
 
 /// Length of a dash, and of the gap after it. [px]
 const DASH: (f64, f64) = (8.0, 5.0);
@@ -160,7 +161,7 @@ impl Plan<'_> {
         for ((left, right, value), (at, _)) in plateaus.into_iter().zip(&steps) {
             let middle =
                 if plot.height > 1.0 { field.bottom - self.size * 0.6 } else { (field.top + field.bottom) / 2.0 };
-            let labels = [format!("{}{unit}", thousands(value)), thousands(value)];
+            let labels = [format!("{}{unit}", with_commas(value)), with_commas(value)];
             let fits = |label: &&String| {
                 left + self.width(label) + self.size * 0.9 <= right
                     && field.is_free(&self.area(label, left + 6.0, middle))

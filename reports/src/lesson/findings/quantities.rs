@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use go::humanize::with_commas;
 use kernel::sort::SharedSort;
 
 use super::{Finding, Topic, cause, outages};
@@ -10,7 +11,6 @@ use crate::lesson::facts::{Facts, Outage, Part, Rescale};
 use crate::lesson::words::{count, size, time, times};
 use crate::lesson::{Period, overlap, within};
 use crate::series::Line;
-use crate::timeline::thousands;
 
 /// A database that stays smaller than this is no topic. [bytes]
 const LARGE: u64 = 32 << 20;
@@ -77,7 +77,7 @@ fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
         [(_, lost)] => format!("{} lost within {}{after}", count(*lost as usize, "request"), time(last - since)),
         several => {
             let each: Vec<String> =
-                several.iter().take(4).map(|(name, lost)| format!("{name} {}", thousands(*lost))).collect();
+                several.iter().take(4).map(|(name, lost)| format!("{name} {}", with_commas(*lost))).collect();
             format!("Requests lost{after}: {}", each.join(", "))
         }
     };

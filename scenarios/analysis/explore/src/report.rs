@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
+use simulation::number::counted;
 
 use super::shrink::moment;
 use super::{Broken, Search, Smallest, Stopped};
@@ -22,13 +23,9 @@ pub struct Finding {
 /// Maximum number of kinds of errors that are listed.
 const MAX_ERRORS: usize = 5;
 
-fn times(count: u64, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
-}
-
 /// The result for people. `flags` are those that the command needs to repeat a run.
 pub fn text(search: &Search, findings: &[Finding], flags: &str) -> String {
-    let mut out = format!("{}: ", times(search.attempts, "attempt"));
+    let mut out = format!("{}: ", counted(search.attempts, "attempt"));
     out += &match findings.len() {
         0 if search.crashed.is_some() => "the simulator crashed\n".to_owned(),
         0 => "every expectation held\n".to_owned(),
@@ -37,7 +34,7 @@ pub fn text(search: &Search, findings: &[Finding], flags: &str) -> String {
     };
     for stopped in search.stopped.iter().take(MAX_ERRORS) {
         let Stopped { message, place, attempts, first } = stopped;
-        out += &format!("{} ended early, first attempt {first}: {message}   {place}\n", times(*attempts, "attempt"));
+        out += &format!("{} ended early, first attempt {first}: {message}   {place}\n", counted(*attempts, "attempt"));
     }
     for finding in findings {
         out += &format!("\n{}", one(finding, search.attempts, flags));
@@ -53,7 +50,7 @@ fn one(finding: &Finding, attempts: u64, flags: &str) -> String {
     let often = if broken.attempts == attempts { "all".to_owned() } else { broken.attempts.to_string() };
     out += &format!(
         "  broke in {often} of {}, first in attempt {first} at {}",
-        times(attempts, "attempt"),
+        counted(attempts, "attempt"),
         moment(failure.at)
     );
     out += &format!("{}\n", failure.message.strip_prefix(expected.as_str()).unwrap_or_default());
@@ -64,8 +61,8 @@ fn one(finding: &Finding, attempts: u64, flags: &str) -> String {
     if let Some(file) = smallest_file {
         out += &format!("  smallest      {}\n", run(file));
     }
-    let lines = times(smallest.text.lines().count() as u64, "line");
-    out += &format!("\n  {lines}, after trying {}:\n\n", times(smallest.scripts.into(), "script"));
+    let lines = counted(smallest.text.lines().count(), "line");
+    out += &format!("\n  {lines}, after trying {}:\n\n", counted(smallest.scripts, "script"));
     let indented = smallest.text.lines().map(|line| format!("    {line}").trim_end().to_owned() + "\n");
     out += &indented.collect::<String>();
     out

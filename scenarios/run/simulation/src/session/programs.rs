@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use go::humanize::counted;
 use wavetank_engine::World;
 use wavetank_engine::kubelet::health::Outcome;
 use wavetank_engine::kubelet::probes::ProbeKind;
@@ -243,7 +244,7 @@ impl Session {
             Some(ProbeKind::Readiness) => "readiness ",
             Some(ProbeKind::Liveness) => "liveness ",
         };
-        let said = format!("{of}probes of {}: {AS_ANNOTATED}", counted(pods.len()));
+        let said = format!("{of}probes of {}: {AS_ANNOTATED}", counted(pods.len(), "pod"));
         self.note(&said);
         Some(said)
     }
@@ -290,10 +291,6 @@ impl Session {
                 ProgramOverride { pod: *pod, container: container.clone(), what: word.clone() },
             );
         }
-        Ok(counted(placed.len()))
+        Ok(counted(placed.len(), "pod"))
     }
-}
-
-fn counted(pods: usize) -> String {
-    if pods == 1 { "1 pod".to_owned() } else { format!("{pods} pods") }
 }
