@@ -5,5 +5,6 @@
 
 pub mod humanize;
 pub mod pflag;
+pub mod shellescape;
 pub mod strconv;
 pub mod time;

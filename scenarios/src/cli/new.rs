@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
+use go::shellescape;
 use simulation::hints::closest;
 use wavetank_scripts::{ALL, EXERCISES, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
 
@@ -171,8 +172,7 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
 fn shell_word(path: &Path) -> String {
     let text = path.display().to_string();
     let text = if text.starts_with('-') { format!("./{text}") } else { text };
-    let plain = |c: char| c.is_alphanumeric() || "-_./\\:+,@%=".contains(c);
-    if text.chars().all(plain) { text } else { format!("'{}'", text.replace('\'', "'\\''")) }
+    shellescape::quote_unless(&text, |c| c.is_alphanumeric() || "-_./\\:+,@%=".contains(c))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
+use go::shellescape;
 use https::Server;
 use https::access::Access;
 use real_time::{Live, Recording, Setting, Speed};
@@ -270,6 +271,5 @@ fn export(variables: &[(&str, OsString)]) -> String {
 /// A path as it is typed in a shell.
 fn shell_word(path: &Path) -> String {
     let text = path.display().to_string();
-    let plain = |c: char| c.is_alphanumeric() || "/._-+:@%,".contains(c);
-    if text.chars().all(plain) { text } else { format!("'{}'", text.replace('\'', "'\\''")) }
+    shellescape::quote_unless(&text, |c| c.is_alphanumeric() || "/._-+:@%,".contains(c))
 }

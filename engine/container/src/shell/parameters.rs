@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use go::shellescape;
+
 use super::Dialect;
 use super::state::State;
 use super::syntax::{Reference, Subscript, View};
@@ -145,7 +147,7 @@ impl State {
             View::Lower { all: true } | View::Transform('L') => values.map(|text| text.to_lowercase()),
             View::Upper { all: false } | View::Transform('u') => values.map(|text| first(text, str::to_uppercase)),
             View::Lower { all: false } => values.map(|text| first(text, str::to_lowercase)),
-            View::Transform('Q') => values.map(|text| format!("'{}'", text.replace('\'', "'\\''"))),
+            View::Transform('Q') => values.map(shellescape::quote),
             View::Transform('E') => values.map(crate::escapes::ansi_c),
             View::Transform(_) => values,
         }

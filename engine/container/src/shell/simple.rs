@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use go::shellescape;
+
 use super::control::Frame;
 use super::expand::Goal;
 use super::failure::Failure;
@@ -322,7 +324,7 @@ pub(super) fn quoted(word: &str) -> String {
     if !word.is_empty() && word.chars().all(plain) && word != "=" {
         return word.to_owned();
     }
-    format!("'{}'", word.replace('\'', "'\\''"))
+    shellescape::quote(word)
 }
 
 /// The files that a pattern fits, sorted.

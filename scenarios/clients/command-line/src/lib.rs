@@ -12,11 +12,10 @@ pub use tools::filter;
 
 /// A word as a POSIX shell reads it.
 pub fn quoted(word: &str) -> String {
-    let plain = |letter: char| letter.is_ascii_alphanumeric() || "_./:=,@%+-".contains(letter);
-    match !word.is_empty() && word.chars().all(plain) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
+    if word.is_empty() {
+        return "''".to_owned();
     }
+    go::shellescape::quote_unless(word, |c| c.is_ascii_alphanumeric() || "_./:=,@%+-".contains(c))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! Models: jq 1.7 src/builtin.c (`f_format`).
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use go::shellescape;
 
 use super::functions::text_of;
 use super::value::{ValR, Value};
@@ -46,7 +47,7 @@ pub(super) fn uri(value: &Value) -> Value {
 
 pub(super) fn shell(value: &Value) -> ValR {
     let word = |item: &Value| match item {
-        Value::Text(text) => Ok(format!("'{}'", text.replace('\'', "'\\''"))),
+        Value::Text(text) => Ok(shellescape::quote(text)),
         Value::Array(_) | Value::Object(_) | Value::Deep => Err(item.unfit("can not be escaped for shell")),
         other => Ok(other.to_string()),
     };

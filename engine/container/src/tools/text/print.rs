@@ -2,6 +2,8 @@
 //!
 //! Models: busybox coreutils/echo.c, printf.c, seq.c; coreutils src/printf.c, src/seq.c.
 
+use go::shellescape;
+
 use crate::budget::{MEMORY, SLICE};
 use crate::files::Device;
 use crate::tools::filter::LONG;
@@ -125,11 +127,7 @@ fn integer(text: &str, errors: &mut Vec<String>) -> i64 {
 /// A word as a shell would have to read it.
 fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', "'\\''"))
-    }
+    if !text.is_empty() && text.chars().all(plain) { text.to_owned() } else { shellescape::quote(text) }
 }
 
 /// Prints numbers as long as there is a reader.

@@ -1,5 +1,6 @@
 //! The environment that a page prepares for its reader, and its checks: files and scripts that readers do not see.
 
+use go::shellescape;
 use page::{Command, Directive};
 use simulation::assumptions::Guess;
 use simulation::session::workstation::TerminalId;
@@ -80,8 +81,8 @@ fn quoted(path: &str) -> String {
         Some(rest) if rest.is_empty() || rest.starts_with('/') => ("~/", rest.trim_start_matches('/')),
         _ => ("", path),
     };
-    let is_plain = rest.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
-    if is_plain { format!("{home}{rest}") } else { format!("{home}'{}'", rest.replace('\'', "'\\''")) }
+    let rest = shellescape::quote_unless(rest, |c| c.is_ascii_alphanumeric() || "/._-".contains(c));
+    format!("{home}{rest}")
 }
 
 /// A new terminal in the reader's home folder. It has none of the reader's variables.
