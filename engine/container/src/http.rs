@@ -2,6 +2,8 @@
 //!
 //! Models: RFC 9112. Left out: trailers, `Expect`, folded headers.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use crate::{HttpReply, HttpRequest};
 
 /// Longest start line with its headers. [bytes]
@@ -94,6 +96,12 @@ pub(crate) fn reply(bytes: &[u8], ended: bool, to_head: bool) -> Result<HttpRepl
         body => body?.ok_or(Unread::Incomplete)?,
     };
     Ok(HttpReply { status, headers, body, ..HttpReply::default() })
+}
+
+/// A text as a part of a URL: only the unreserved characters of RFC 3986 stay as they are.
+pub(crate) fn percent_encoded(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 fn value<'a>(headers: &'a [(String, String)], name: &str) -> Option<&'a str> {

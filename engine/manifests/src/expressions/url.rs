@@ -9,6 +9,7 @@ use std::sync::Arc;
 use cel::common::types::{STRING_TYPE, Type};
 use cel::objects::{Key, Map};
 use cel::{DeclarationError, Env, ExecutionError, Value};
+use percent_encoding::{percent_decode_str, percent_encode_byte};
 
 use super::library::{Outcome, cel_type, failed, function, method, on_values, own, text};
 
@@ -104,7 +105,9 @@ impl Url {
         }
         let path = unescaped(&self.path, false).unwrap_or_default();
         path.iter()
-            .map(|byte| if plain(*byte) { char::from(*byte).to_string() } else { format!("%{byte:02X}") })
+            .map(
+                |byte| if plain(*byte) { char::from(*byte).to_string() } else { percent_encode_byte(*byte).to_owned() },
+            )
             .collect()
     }
 }
@@ -148,26 +151,16 @@ fn check_host(host: &str) -> Result<(), String> {
 
 /// Replaces `%20`, and in a query `+`.
 fn unescaped(text: &str, query: bool) -> Result<Vec<u8>, String> {
-    let (bytes, mut result, mut place) = (text.as_bytes(), Vec::new(), 0);
-    while let Some(byte) = bytes.get(place) {
-        let digits = bytes.get(place + 1..place + 3).and_then(|digits| std::str::from_utf8(digits).ok());
-        match byte {
-            b'%' => {
-                let hex = digits.filter(|digits| digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
-                let value = hex.and_then(|digits| u8::from_str_radix(digits, 16).ok());
-                let wrong = || {
-                    let end = text.len().min(place + 3);
-                    format!("invalid URL escape {:?}", String::from_utf8_lossy(&bytes[place..end]))
-                };
-                result.push(value.ok_or_else(wrong)?);
-                place += 2;
-            }
-            b'+' if query => result.push(b' '),
-            other => result.push(*other),
+    // Go refuses a `%` without two digits, which the decoder would keep.
+    for (at, _) in text.match_indices('%') {
+        let escape = &text.as_bytes()[at..text.len().min(at + 3)];
+        if escape.len() < 3 || !escape[1..].iter().all(u8::is_ascii_hexdigit) {
+            return Err(format!("invalid URL escape {:?}", String::from_utf8_lossy(escape)));
         }
-        place += 1;
     }
-    Ok(result)
+
+    let text = if query { &text.replace('+', " ") } else { text };
+    Ok(percent_decode_str(text).collect())
 }
 
 /// The parameters with all their values. Malformed ones are left out.

@@ -7,6 +7,7 @@ use go::shellescape;
 
 use super::functions::text_of;
 use super::value::{ValR, Value};
+use crate::http::percent_encoded;
 
 /// The cells of a row, each as `shown` has strings.
 fn row(value: &Value, name: &str, between: &str, shown: fn(&str) -> String) -> ValR {
@@ -38,11 +39,7 @@ pub(super) fn html(value: &Value) -> Value {
 }
 
 pub(super) fn uri(value: &Value) -> Value {
-    let byte = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => char::from(byte).to_string(),
-        byte => format!("%{byte:02X}"),
-    };
-    Value::from(text_of(value).bytes().map(byte).collect::<String>())
+    Value::from(percent_encoded(&text_of(value)))
 }
 
 pub(super) fn shell(value: &Value) -> ValR {

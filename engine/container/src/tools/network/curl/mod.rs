@@ -10,7 +10,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use super::url::Url;
 use super::wget::{location, trust};
 use super::{is_address, lookup, own_address, reason};
-use crate::http::HEADLESS;
+use crate::http::{HEADLESS, percent_encoded};
 use crate::tools::options::{Options, Spec};
 use crate::tools::replay::{Replay, Stop};
 use crate::tools::system::duration;
@@ -150,7 +150,7 @@ fn body(replay: &mut Replay<'_, '_>, options: &Options) -> Result<Option<(Vec<u8
             ("data-urlencode", _) => {
                 let (name, text) = value.split_once('=').map_or(("", value), |(name, text)| (name, text));
                 let prefix = if name.is_empty() { String::new() } else { format!("{name}=") };
-                format!("{prefix}{}", encoded(text)).into_bytes()
+                format!("{prefix}{}", percent_encoded(text)).into_bytes()
             }
             _ => continue,
         };
@@ -169,11 +169,6 @@ fn body(replay: &mut Replay<'_, '_>, options: &Options) -> Result<Option<(Vec<u8
         }
     }
     Ok(body.map(|body| (body, kind)))
-}
-
-fn encoded(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
-    text.bytes().map(|byte| if plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
 }
 
 fn transfer(
