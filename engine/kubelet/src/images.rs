@@ -1,4 +1,4 @@
-//! The images on a node, the queue of pulls, and their back-off.
+//! The images on a node, and the queue of pulls.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/images/{image_manager,puller,helpers}.go. The content of registries follows
 //! from the setup and from names: an image whose name marks it as missing does not exist, one marked as slow takes a
@@ -278,34 +278,6 @@ fn slow(image: &str) -> bool {
     image.split(['/', ':']).any(|part| part == "slow")
 }
 
-/// The back-off of a pod's pulls of an image: 10 s doubling to 300 s from the last failure.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct PullBackoff {
-    failures: u32,
-    last: Instant,
-    until: Instant,
-}
-
-impl PullBackoff {
-    pub(super) fn failed(&mut self, now: Instant) {
-        if now.since(self.last) > FORGOTTEN {
-            self.failures = 0;
-        }
-        self.last = now;
-        let seconds = 10u64.saturating_mul(1 << self.failures.min(5)).min(300);
-        self.failures += 1;
-        self.until = now + Duration::from_secs(seconds);
-    }
-
-    pub(super) fn waits(&self, now: Instant) -> bool {
-        now < self.until
-    }
-}
-
-/// The back-off is reset this long after the last failure: twice the longest wait. Kubernetes:
-/// client-go/util/flowcontrol, hasExpired.
-const FORGOTTEN: Duration = Duration::from_secs(600);
-
 /// Whether an image is an official one, or has a publisher that is named after it: `nginxinc/nginx-unprivileged`.
 /// `bitnami/nginx` has other files, although the table takes it for `nginx`.
 pub(crate) fn is_from_its_makers(image: &str) -> bool {
@@ -387,22 +359,6 @@ mod tests {
         for bad in ["nginx:", "nginx image", "-a", "nginx:a b"] {
             assert!(invalid(bad).is_some_and(|why| why.ends_with("invalid reference format")), "{bad}");
         }
-    }
-
-    #[test]
-    fn back_off_doubles_to_five_minutes() {
-        let mut backoff = PullBackoff::default();
-        let mut waits = Vec::new();
-        for _ in 0..7 {
-            backoff.failed(Instant::START);
-            waits.push(backoff.until.as_nanos() / 1_000_000_000);
-        }
-        assert_eq!(waits, [10, 20, 40, 80, 160, 300, 300]);
-        let mut kept = backoff;
-        kept.failed(Instant::START + Duration::from_secs(600));
-        assert_eq!(kept.until.as_nanos() / 1_000_000_000, 900, "not yet");
-        backoff.failed(Instant::START + Duration::from_secs(601));
-        assert_eq!(backoff.until.as_nanos() / 1_000_000_000, 611, "ten minutes without a failure are forgiven");
     }
 
     #[test]

@@ -39,7 +39,7 @@ impl PodWorker {
             self.event(EventType::Warning, "ErrImageNeverPull", why.clone(), n, ctx);
             return self.refuse_image(n, "ErrImageNeverPull", why, ctx);
         }
-        if self.pulling.failed.get(&image).is_some_and(|failed| failed.backoff.waits(ctx.out.now())) {
+        if self.pulling.failed.get(&image).is_some_and(|failed| failed.backoff.waits_since_step(&(), ctx.out.now())) {
             return self.wait_for_image(n, ctx);
         }
         self.event(EventType::Normal, "Pulling", format!("Pulling image \"{image}\""), n, ctx);
@@ -157,7 +157,7 @@ impl PodWorker {
         self.event(EventType::Warning, "Failed", format!("Failed to pull image \"{image}\": {error}"), n, ctx);
         self.event(EventType::Warning, "Failed", "Error: ErrImagePull".to_owned(), n, ctx);
         let failed = self.pulling.failed.entry(image.clone()).or_default();
-        failed.backoff.failed(ctx.out.now());
+        failed.backoff.step((), ctx.out.now(), ctx.out.now());
         failed.error = error.to_owned().into();
         self.container_mut(n).run = Run::Waiting { reason: "ErrImagePull".into(), message: error.to_owned().into() };
         self.report_now(ctx);

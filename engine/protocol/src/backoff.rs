@@ -191,6 +191,16 @@ mod tests {
     }
 
     #[test]
+    fn the_wait_of_a_pull_doubles_to_five_minutes_and_is_forgotten_after_ten() {
+        let mut backoff = Backoff::image_pull();
+        let waits = [0, 0, 0, 0, 0, 0, 0, 600, 1201].map(|now| {
+            backoff.step("i", at(now), at(now));
+            backoff.get(&"i")
+        });
+        assert_eq!(waits, [10, 20, 40, 80, 160, 300, 300, 300, 10].map(Duration::from_secs));
+    }
+
+    #[test]
     fn an_item_is_forgotten_only_when_told() {
         let mut backoff = ItemBackoff::new(Duration::from_millis(5), Duration::from_secs(1000));
         let waits: Vec<u64> = (0..100).map(|_| backoff.failed("k").as_nanos() / 1_000_000).collect();

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 
 use super::{Container, EphemeralContainer, ObjectsRead, Resize, Run, Shared};
-use crate::images::PullBackoff;
 use crate::pod_of;
 use kernel::Instant;
 use objects::{Name, Object, ObjectMeta, Pod, Text, Uid};
+use protocol::backoff::Backoff;
 use protocol::process::Process;
 
 #[derive(Clone, Debug)]
@@ -232,10 +232,17 @@ pub(crate) struct Pulling {
     pub(crate) again: bool,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Failed {
-    pub(crate) backoff: PullBackoff,
+    /// One for each image, without a key, so that pods whose pulls succeed carry none.
+    pub(crate) backoff: Backoff<()>,
     pub(crate) error: Text,
+}
+
+impl Default for Failed {
+    fn default() -> Self {
+        Failed { backoff: Backoff::image_pull(), error: Text::default() }
+    }
 }
 
 impl Pulling {
