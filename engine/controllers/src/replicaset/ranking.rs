@@ -233,6 +233,7 @@ pub fn available(ready_since: Option<Instant>, min_ready: Duration, now: Instant
 
 /// Time until the next ready pod becomes available. The ReplicaSet must be enqueued then, as no event does it. `None`
 /// if all are available. Kubernetes: FindMinNextPodAvailabilityCheck.
+#[deprecated(note = "the controller does not use it, and checks a nanosecond later")]
 pub fn next_availability_check(
     ready_since: impl IntoIterator<Item = Instant>,
     min_ready: Duration,
@@ -353,9 +354,6 @@ mod tests {
         let pods = pods.map(|ready_since| CountedPod { fully_labeled: true, ready_since });
         let numbers = count(pods, 2, Duration::from_secs(5), at(16));
         assert_eq!((numbers.replicas, numbers.ready, numbers.available, numbers.terminating), (3, 2, 1, 2));
-        let next = |now| next_availability_check([at(10), at(14)], Duration::from_secs(5), at(now));
-        assert_eq!(next(12), Some(Duration::from_secs(3)));
-        assert_eq!((next(15), next(19)), (Some(Duration::from_secs(4)), None));
     }
 
     #[test]

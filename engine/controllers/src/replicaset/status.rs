@@ -95,9 +95,26 @@ fn count(inputs: &Inputs, now: Instant) -> StatusNumbers {
 
 /// Time until the next ready pod is available.
 fn next_check(inputs: &Inputs, now: Instant) -> Option<Duration> {
-    let min_ready = min_ready(&inputs.set.spec);
     let ready = inputs.pods.iter().filter_map(|object| ready_since(object.as_pod()?));
-    let waits = ready.map(|since| since + min_ready).filter(|at| *at >= now).map(|at| at.since(now));
+    shortest_wait(ready, min_ready(&inputs.set.spec), now)
+}
+
+fn shortest_wait(ready_since: impl Iterator<Item = Instant>, min_ready: Duration, now: Instant) -> Option<Duration> {
+    let waits = ready_since.map(|since| since + min_ready).filter(|at| *at >= now).map(|at| at.since(now));
     // A pod is available only after the time has passed, not at that very instant.
     waits.min().map(|wait| wait + Duration::from_nanos(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_check_is_just_after_the_next_pod_becomes_available() {
+        let at = |seconds| Instant::START + Duration::from_secs(seconds);
+        let wait = |now| shortest_wait([at(10), at(14)].into_iter(), Duration::from_secs(5), at(now));
+        let just_after = |seconds| Some(Duration::from_secs(seconds) + Duration::from_nanos(1));
+
+        assert_eq!([12, 15, 17, 20].map(wait), [just_after(3), just_after(0), just_after(2), None]);
+    }
 }
