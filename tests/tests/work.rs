@@ -287,3 +287,42 @@ fn a_controller_of_the_script_costs_as_much_as_it_does() {
     });
     all_right(std::iter::once(made));
 }
+
+/// The allocations for reading a page, and for writing an output below each of its commands.
+fn page_allocations(text: &str) -> u64 {
+    let outputs: Vec<(usize, String)> = (0..text.lines().count()).map(|number| (number, "a b\n".into())).collect();
+    let work = measure(|| {
+        // A page with invalid directives is only read.
+        if let Ok(page) = page::Page::parse(text) {
+            std::hint::black_box(page::update(&page, &outputs));
+        }
+    });
+    work.count_total
+}
+
+#[test]
+fn pages_that_never_close_what_they_open_take_linear_work() {
+    let lines = [
+        "```sh\n",
+        "> ```sh\n\n",
+        "echo '\n",
+        "cat <<EOF\n",
+        "for i in\n",
+        "ls ((((((((((((\n",
+        "<!-- wavetank\n",
+        "$ ls \\\n",
+        "ls\nname: web\n",
+        "alias a=b\na b\n# c\nd e\n",
+    ];
+    for line in lines {
+        for start in ["", "```sh\n"] {
+            let allocations = |count| page_allocations(&format!("{start}{}", line.repeat(count)));
+            // Regular expressions are compiled at their first use.
+            allocations(10);
+
+            let short = allocations(1_000);
+            let long = allocations(10_000);
+            assert!(long <= GROWTH * short, "{start:?}, then {line:?}: {short} allocations grow to {long}");
+        }
+    }
+}

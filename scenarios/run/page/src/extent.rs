@@ -159,3 +159,20 @@ fn ends_with_backslash(text: &str) -> bool {
 fn strip_blank(text: &str) -> &str {
     text.strip_prefix(' ').unwrap_or(text)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// This search allocates nothing, so the test that counts allocations for long pages does not see it.
+    #[test]
+    fn the_search_for_the_end_of_a_document_stops_with_the_budget() {
+        let mut lines = vec!["text"; 1_000];
+        lines.push("EOF");
+        let mut extents = Extents { budget: 1_500 };
+
+        assert_eq!(extents.command("cat <<EOF", &lines, false).more, lines.len());
+        assert!(!extents.command("cat <<EOF", &lines, false).complete);
+        assert_eq!(extents.budget, 0);
+    }
+}

@@ -191,28 +191,6 @@ fn wrong_directives_are_refused_with_their_lines() {
 }
 
 #[test]
-fn long_pages_of_open_ends_take_no_longer_than_others() {
-    let lines = [
-        "```sh\n",
-        "> ```sh\n\n",
-        "echo '\n",
-        "cat <<EOF\n",
-        "for i in\n",
-        "ls ((((((((((((\n",
-        "<!-- wavetank\n",
-        "$ ls \\\n",
-        "ls\nname: web\n",
-        "alias a=b\na b\n# c\nd e\n",
-    ];
-    for line in lines {
-        for page in [line.repeat(20_000), format!("```sh\n{}", line.repeat(20_000))] {
-            let outputs: Vec<(usize, String)> = (0..20_000).map(|number| (number, "a b\n".into())).collect();
-            Page::parse(&page).map(|page| crate::update(&page, &outputs)).ok();
-        }
-    }
-}
-
-#[test]
 fn a_number_too_large_for_a_file_descriptor_is_read() {
     let page = Page::parse("```sh\necho a 20260101120000>stamp\n```\n").unwrap();
     assert_eq!(page.commands().map(|command| &command.text).collect::<Vec<_>>(), ["echo a 20260101120000>stamp"]);
