@@ -228,6 +228,7 @@ impl ControllerManager {
     /// Whether the controller of a ReplicaSet, DaemonSet or Job still expects pods that it will never observe, because
     /// they were already being deleted when they arrived. The expectation expires after five minutes, but that alone
     /// doesn't enqueue the key.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn has_missed_pods(&self, kind: Kind, key: &Key) -> bool {
         match kind {
             Kind::ReplicaSet => self.controllers.replica_set.has_missed(key),

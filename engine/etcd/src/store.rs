@@ -203,6 +203,7 @@ impl<V: Value> Store<V> {
     }
 
     /// The database records of the changes from revision `from` on.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn records_from(&self, from: u64) -> impl Iterator<Item = Record> {
         self.events_from(from).map(record_of)
     }

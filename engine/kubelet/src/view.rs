@@ -27,6 +27,7 @@ impl Kubelet {
     }
 
     /// Whether a pod accepts connections on `port` at `now`.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn pod_listens_on(&self, uid: Uid, port: i32, now: Instant) -> bool {
         self.pods.get(&uid).is_some_and(|worker| worker.listens_on(port, now))
     }
@@ -145,11 +146,13 @@ impl Kubelet {
     }
 
     /// The next time at which a pod's memory usage exceeds `bytes`, if no container ends or starts before.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn pod_memory_crosses(&self, uid: Uid, bytes: i64, now: Instant) -> Option<Instant> {
         self.pods.get(&uid)?.memory_crosses(bytes, now)
     }
 
     /// The next time at which a pod's memory usage starts to change differently.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn pod_memory_turns(&self, uid: Uid, now: Instant) -> Option<Instant> {
         self.pods.get(&uid)?.memory_turns(now)
     }

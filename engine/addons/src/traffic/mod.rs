@@ -98,6 +98,7 @@ impl Traffic {
         &self.flows
     }
 
+    #[deprecated(note = "the simulator does not use it")]
     pub fn nodes_with_rules(&self) -> impl Iterator<Item = u32> {
         self.nodes.iter().filter(|(_, rules)| rules.tables.is_some()).map(|(node, _)| *node)
     }

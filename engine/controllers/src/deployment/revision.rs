@@ -46,6 +46,7 @@ pub fn max_revision<'a>(sets: impl IntoIterator<Item = &'a Annotations>) -> i64 
 }
 
 /// The second highest revision, which `rollout undo` restores.
+#[deprecated(note = "the simulator does not use it")]
 pub fn last_revision<'a>(sets: impl IntoIterator<Item = &'a Annotations>) -> i64 {
     let step = |(max, second): (i64, i64), revision| {
         if revision >= max { (revision, max) } else { (max, second.max(revision)) }
@@ -161,6 +162,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(deprecated, reason = "`last_revision` is released")]
     fn revisions_that_are_no_numbers_are_passed_over() {
         let sets = ["3", "x", "5", "4"].map(|text| annotations(&[(REVISION, text)]));
         assert_eq!((max_revision(&sets), last_revision(&sets)), (5, 4));

@@ -87,6 +87,7 @@ impl<P: Payload, S: Clone> Raft<P, S> {
     }
 
     /// The target of the running leadership transfer.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn transferring(&self) -> Option<u8> {
         self.transfer.map(|(to, _)| to)
     }

@@ -40,6 +40,7 @@ pub fn custom(
 }
 
 /// Validates an updated custom resource.
+#[deprecated(note = "use `CustomWrite::validate`, with `old` set")]
 pub fn custom_update(
     new: &ObjectMeta,
     old: &ObjectMeta,

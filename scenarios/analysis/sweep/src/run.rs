@@ -18,6 +18,7 @@ pub struct Task {
 }
 
 /// Panics are reported with their run, not when they happen. [`run`] sees to that by itself.
+#[deprecated(note = "`run` does this by itself")]
 pub fn collect_panics() {
     panics::install_hook();
 }

@@ -70,6 +70,7 @@ impl Stored {
     ///
     /// # Errors
     /// A sentence for the user, with the path.
+    #[deprecated(note = "use `Stored::open`")]
     pub fn open_out(out: Option<&Path>) -> Result<Self, String> {
         Self::read(trace_of(out, " with --out")?)
     }
