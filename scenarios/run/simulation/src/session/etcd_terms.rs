@@ -1,4 +1,5 @@
-//! Translates between etcdctl's requests, whose keys and values are bytes, and the engine's.
+//! Translates between etcdctl's requests, whose keys and values are bytes, and the engine's. The messages of real
+//! clients go through the same translation: `etcd_callers` puts them into etcdctl's terms.
 //!
 //! The engine stores the API server's objects as objects, not as bytes. A client that reads their keys gets them in the
 //! encoding of a real API server: protobuf for most built-in kinds, otherwise JSON.
@@ -105,20 +106,25 @@ pub(super) fn not_simulated() -> RpcError {
 
 pub(super) const NOT_TEXT: &str = "keys that are not UTF-8 text are not simulated";
 
-/// etcdctl's form of a reply.
-pub(super) fn reply(call: &EtcdCall, reply: etcd::Reply<EtcdValue>) -> Result<Reply, RpcError> {
+/// etcdctl's form of the reply to `call`.
+pub(super) fn reply(call: &EtcdCall, reply: &etcd::Reply<EtcdValue>) -> Reply {
+    match (call, plain_reply(reply)) {
+        (EtcdCall::LeaseKeepAlive { .. }, Reply::LeaseGrant { ttl, .. }) => Reply::LeaseKeepAlive { ttl },
+        (_, reply) => reply,
+    }
+}
+
+/// etcdctl's form of a reply, whatever the call: the engine answers the renewal of a lease like its grant.
+pub(super) fn plain_reply(reply: &etcd::Reply<EtcdValue>) -> Reply {
     use etcd::Reply as From;
-    Ok(match reply {
-        From::Range(reply) => Reply::Range(range_reply(&reply)),
-        From::Put(before) => Reply::Put(before.map(|kv| key_value(&kv))),
-        From::Delete(reply) => Reply::DeleteRange(delete_reply(&reply)),
+    match reply {
+        From::Range(reply) => Reply::Range(range_reply(reply)),
+        From::Put(before) => Reply::Put(before.as_deref().map(key_value)),
+        From::Delete(reply) => Reply::DeleteRange(delete_reply(reply)),
         From::Txn(reply) => {
             Reply::Txn { succeeded: reply.succeeded, responses: reply.replies.iter().filter_map(op_reply).collect() }
         }
-        From::Lease { id, ttl } => match call {
-            EtcdCall::LeaseKeepAlive { .. } => Reply::LeaseKeepAlive { ttl },
-            _ => Reply::LeaseGrant { id: id.0, ttl },
-        },
+        From::Lease { id, ttl } => Reply::LeaseGrant { id: id.0, ttl: *ttl },
         From::LeaseTimeToLive(lease) => Reply::LeaseTimeToLive {
             ttl: lease.ttl,
             granted_ttl: lease.granted_ttl,
@@ -126,16 +132,16 @@ pub(super) fn reply(call: &EtcdCall, reply: etcd::Reply<EtcdValue>) -> Result<Re
         },
         From::Leases(leases) => Reply::Leases(leases.iter().map(|id| id.0).collect()),
         From::Watch(_) => super::etcdctl::opened(),
-        From::Status(status) => Reply::Status(self::status(&status)),
+        From::Status(status) => Reply::Status(self::status(status)),
         From::Members(members) => Reply::Members(members.iter().map(member).collect()),
         From::MemberAdded(added, members) => {
-            Reply::MemberAdded { member: member(&added), members: members.iter().map(member).collect() }
+            Reply::MemberAdded { member: member(added), members: members.iter().map(member).collect() }
         }
         From::Alarms(alarms) => Reply::Alarms(alarms.iter().map(alarm).collect()),
-        From::HashKv(hash) => Reply::HashKv(hash_kv(hash)),
+        From::HashKv(hash) => Reply::HashKv(hash_kv(*hash)),
         From::Snapshot(_) => Reply::Snapshot { version: "3.6.0".into() },
         From::Compacted | From::LeaseRevoked | From::LeaderMoved | From::Defragmented { .. } => Reply::Done,
-    })
+    }
 }
 
 /// The header of the response to `call`.
@@ -166,7 +172,7 @@ pub(super) fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-pub(super) fn unsigned(number: i64) -> u64 {
+fn unsigned(number: i64) -> u64 {
     u64::try_from(number).unwrap_or(0)
 }
 
@@ -174,7 +180,7 @@ fn text(bytes: &[u8]) -> Option<Arc<str>> {
     std::str::from_utf8(bytes).ok().map(Arc::from)
 }
 
-pub(super) fn keys(keys: &Keys) -> Option<KeyRange> {
+fn keys(keys: &Keys) -> Option<KeyRange> {
     Some(match keys {
         Keys::One(key) => KeyRange::Key(text(key)?),
         Keys::Prefix(prefix) => KeyRange::Prefix(text(prefix)?),
@@ -183,7 +189,7 @@ pub(super) fn keys(keys: &Keys) -> Option<KeyRange> {
     })
 }
 
-pub(super) fn range(call: &RangeCall) -> Option<RangeRequest> {
+fn range(call: &RangeCall) -> Option<RangeRequest> {
     let sort = match call.sort {
         SortTarget::Key => etcd::SortTarget::Key,
         SortTarget::Version => etcd::SortTarget::Version,
@@ -212,7 +218,7 @@ pub(super) fn range(call: &RangeCall) -> Option<RangeRequest> {
     })
 }
 
-pub(super) fn put(call: &PutCall) -> Option<Put<EtcdValue>> {
+fn put(call: &PutCall) -> Option<Put<EtcdValue>> {
     Some(Put {
         key: text(&call.key)?,
         value: call.value.as_ref().map(|value| EtcdValue::Bytes(value.as_slice().into())),
@@ -222,11 +228,11 @@ pub(super) fn put(call: &PutCall) -> Option<Put<EtcdValue>> {
     })
 }
 
-pub(super) fn delete(call: &DeleteCall) -> Option<etcd::DeleteRange> {
+fn delete(call: &DeleteCall) -> Option<etcd::DeleteRange> {
     Some(etcd::DeleteRange { range: keys(&call.keys)?, prev_kv: call.prev_kv })
 }
 
-fn op(call: &OpCall) -> Option<etcd::Op<EtcdValue>> {
+pub(super) fn op(call: &OpCall) -> Option<etcd::Op<EtcdValue>> {
     Some(match call {
         OpCall::Range(call) => etcd::Op::Range(range(call)?),
         OpCall::Put(call) => etcd::Op::Put(put(call)?),
@@ -252,15 +258,8 @@ pub(super) fn compare(compare: &Compare) -> Option<etcd::Compare<EtcdValue>> {
     })
 }
 
-pub(super) fn key_value(kv: &etcd::KeyValue<EtcdValue>) -> KeyValue {
-    KeyValue {
-        key: kv.key.as_bytes().to_vec(),
-        create_revision: signed(kv.create_revision),
-        mod_revision: signed(kv.mod_revision),
-        version: signed(kv.version),
-        value: value(&kv.value),
-        lease: kv.lease.0,
-    }
+fn key_value(kv: &etcd::KeyValue<EtcdValue>) -> KeyValue {
+    KeyValue { value: value(&kv.value), ..key_only(kv) }
 }
 
 /// The bytes stored under a key.
@@ -284,11 +283,8 @@ fn encoded(object: &Object) -> Vec<u8> {
     protobuf.unwrap_or_else(|| format!("{shown}\n").into_bytes())
 }
 
-pub(super) fn range_reply(reply: &etcd::RangeReply<EtcdValue>) -> RangeReply {
-    let kv = |kv: &Arc<etcd::KeyValue<EtcdValue>>| match reply.keys_only {
-        true => KeyValue { value: Vec::new(), ..key_only(kv) },
-        false => key_value(kv),
-    };
+fn range_reply(reply: &etcd::RangeReply<EtcdValue>) -> RangeReply {
+    let kv = |kv: &Arc<etcd::KeyValue<EtcdValue>>| if reply.keys_only { key_only(kv) } else { key_value(kv) };
     RangeReply { kvs: reply.kvs.iter().map(kv).collect(), more: reply.more, count: signed(reply.count as u64) }
 }
 
@@ -303,14 +299,14 @@ fn key_only(kv: &etcd::KeyValue<EtcdValue>) -> KeyValue {
     }
 }
 
-pub(super) fn delete_reply(reply: &etcd::DeleteReply<EtcdValue>) -> DeleteReply {
+fn delete_reply(reply: &etcd::DeleteReply<EtcdValue>) -> DeleteReply {
     DeleteReply {
         deleted: signed(reply.deleted as u64),
         prev_kvs: reply.prev_kvs.iter().map(|kv| key_value(kv)).collect(),
     }
 }
 
-fn op_reply(reply: &etcd::Reply<EtcdValue>) -> Option<OpReply> {
+pub(super) fn op_reply(reply: &etcd::Reply<EtcdValue>) -> Option<OpReply> {
     Some(match reply {
         etcd::Reply::Range(reply) => OpReply::Range(range_reply(reply)),
         etcd::Reply::Put(before) => OpReply::Put(before.as_ref().map(|kv| key_value(kv))),
@@ -330,7 +326,7 @@ pub(super) fn watch_event(event: &etcd::KeyEvent<EtcdValue>) -> WatchEvent {
     }
 }
 
-pub(super) fn status(status: &etcd::Status) -> Status {
+fn status(status: &etcd::Status) -> Status {
     Status {
         version: VERSION.into(),
         storage_version: status.storage_version.into(),
@@ -346,7 +342,7 @@ pub(super) fn status(status: &etcd::Status) -> Status {
     }
 }
 
-pub(super) fn member(member: &etcd::MemberInfo) -> Member {
+fn member(member: &etcd::MemberInfo) -> Member {
     let urls = |urls: &str| urls.split(',').filter(|url| !url.is_empty()).map(str::to_owned).collect();
     Member {
         id: member.id,

@@ -137,7 +137,7 @@ impl Etcdctl {
                 if matches!(pending.request.call, EtcdCall::Watch(_)) {
                     self.streams.push((member, number));
                 }
-                terms::reply(&pending.request.call, reply).map(|reply| Response { header, reply })
+                Ok(Response { header, reply: terms::reply(&pending.request.call, &reply) })
             }
         };
         pending.outcome = Some(Outcome { at: now, result });

@@ -1,5 +1,8 @@
 //! From etcd's protobuf messages to the engine's requests, by way of the terms that the simulated etcdctl uses.
 //!
+//! Only what those terms cannot say goes to the engine directly: nested transactions, comparisons of leases, a lease
+//! with a chosen ID, a request for progress, and raising an alarm.
+//!
 //! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{key,watch}.go.
 
 use std::sync::Arc;
@@ -8,8 +11,11 @@ use etcd_api::messages::compare::{self, TargetUnion};
 use etcd_api::messages::watch_request::RequestUnion;
 use etcd_api::messages::{self as proto, alarm_request, range_request, request_op};
 use etcd_api::{Request, Status};
-use etcdctl::{Compare, CompareTarget, DeleteCall, Keys, PutCall, RangeCall, Relation, SortOrder, SortTarget};
-use wavetank_engine::etcd::{self, AlarmKind, AlarmMember, AlarmRequest, LeaseId, WatchRequest};
+use etcdctl::{
+    Compare, CompareTarget, DeleteCall, EtcdCall, Keys, OpCall, PutCall, RangeCall, Relation, SortOrder, SortTarget,
+    WatchCall,
+};
+use wavetank_engine::etcd::{self, AlarmKind, AlarmMember, AlarmRequest, LeaseId};
 use wavetank_engine::event::EtcdValue;
 
 use super::terms;
@@ -18,32 +24,38 @@ type To = etcd::Request<EtcdValue>;
 
 /// The engine's form of a request.
 pub fn translated(request: &Request) -> Result<To, Status> {
-    Ok(match request {
-        Request::Range(read) => To::Range(range(read)?),
-        Request::Put(write) => To::Put(put(write)?),
-        Request::DeleteRange(gone) => To::Delete(delete(gone)?),
-        Request::Txn(all) => To::Txn(Arc::new(txn(all)?)),
-        Request::Compact(compact) if compact.physical => To::CompactPhysical(terms::unsigned(compact.revision)),
-        Request::Compact(compact) => To::Compact(terms::unsigned(compact.revision)),
-        Request::Watch(watch) => self::watch(watch)?,
-        Request::LeaseGrant(grant) => To::LeaseGrant { id: LeaseId(grant.id), ttl: grant.ttl },
-        Request::LeaseRevoke(lease) => To::LeaseRevoke(LeaseId(lease.id)),
-        Request::LeaseKeepAlive(lease) => To::LeaseKeepAlive(LeaseId(lease.id)),
-        Request::LeaseTimeToLive(lease) => To::LeaseTimeToLive { id: LeaseId(lease.id), keys: lease.keys },
-        Request::LeaseLeases(_) => To::LeaseList,
-        Request::MemberList(list) => To::MemberList { serializable: !list.linearizable },
-        Request::MemberAdd(add) => To::MemberAdd { peer_urls: urls(&add.peer_ur_ls)?, learner: add.is_learner },
-        Request::MemberRemove(member) => To::MemberRemove(member.id),
-        Request::MemberUpdate(member) => To::MemberUpdate { id: member.id, peer_urls: urls(&member.peer_ur_ls)? },
-        Request::MemberPromote(member) => To::MemberPromote(member.id),
-        Request::Status(_) => To::Status,
-        Request::Alarm(request) => To::Alarm(alarm(request)),
-        Request::Defragment(_) => To::Defragment,
+    let call = match request {
+        Request::Txn(all) => return Ok(To::Txn(Arc::new(txn(all)?))),
+        Request::LeaseGrant(grant) => return Ok(To::LeaseGrant { id: LeaseId(grant.id), ttl: grant.ttl }),
+        Request::Alarm(request) => return Ok(To::Alarm(alarm(request))),
+        Request::Watch(request) => match &request.request_union {
+            Some(RequestUnion::CreateRequest(create)) => EtcdCall::Watch(watch(create)?),
+            // The caller handles the cancellation of a watch.
+            Some(RequestUnion::CancelRequest(_) | RequestUnion::ProgressRequest(_)) | None => {
+                return Ok(To::WatchProgress);
+            }
+        },
+        Request::Range(read) => EtcdCall::Range(range(read)),
+        Request::Put(write) => EtcdCall::Put(put(write)?),
+        Request::DeleteRange(gone) => EtcdCall::DeleteRange(delete(gone)),
+        Request::Compact(compact) => EtcdCall::Compact { revision: compact.revision, physical: compact.physical },
+        Request::LeaseRevoke(lease) => EtcdCall::LeaseRevoke { id: lease.id },
+        Request::LeaseKeepAlive(lease) => EtcdCall::LeaseKeepAlive { id: lease.id },
+        Request::LeaseTimeToLive(lease) => EtcdCall::LeaseTimeToLive { id: lease.id, keys: lease.keys },
+        Request::LeaseLeases(_) => EtcdCall::Leases,
+        Request::MemberList(list) => EtcdCall::MemberList { linearizable: list.linearizable },
+        Request::MemberAdd(add) => EtcdCall::MemberAdd { peer_urls: urls(&add.peer_ur_ls)?, learner: add.is_learner },
+        Request::MemberRemove(member) => EtcdCall::MemberRemove { id: member.id },
+        Request::MemberUpdate(member) => EtcdCall::MemberUpdate { id: member.id, peer_urls: urls(&member.peer_ur_ls)? },
+        Request::MemberPromote(member) => EtcdCall::MemberPromote { id: member.id },
+        Request::Status(_) => EtcdCall::Status,
+        Request::Defragment(_) => EtcdCall::Defragment,
         // The database has nothing besides the keys that the engine could hash.
-        Request::Hash(_) => To::HashKv(0),
-        Request::HashKv(hash) => To::HashKv(terms::unsigned(hash.revision)),
-        Request::MoveLeader(to) => To::MoveLeader(to.target_id),
-    })
+        Request::Hash(_) => EtcdCall::HashKv { revision: 0 },
+        Request::HashKv(hash) => EtcdCall::HashKv { revision: hash.revision },
+        Request::MoveLeader(to) => EtcdCall::MoveLeader { target: to.target_id },
+    };
+    terms::request(&call).ok_or_else(not_text)
 }
 
 /// A range in the form `[key, range_end)`, in which a zero byte means the end of all keys.
@@ -70,8 +82,8 @@ fn not_text() -> Status {
     Status::unimplemented(terms::NOT_TEXT)
 }
 
-fn range(read: &proto::RangeRequest) -> Result<etcd::RangeRequest, Status> {
-    let call = RangeCall {
+fn range(read: &proto::RangeRequest) -> RangeCall {
+    RangeCall {
         keys: keys(&read.key, &read.range_end),
         revision: read.revision,
         limit: read.limit,
@@ -94,27 +106,24 @@ fn range(read: &proto::RangeRequest) -> Result<etcd::RangeRequest, Status> {
         max_mod_revision: read.max_mod_revision,
         min_create_revision: read.min_create_revision,
         max_create_revision: read.max_create_revision,
-    };
-    terms::range(&call).ok_or_else(not_text)
+    }
 }
 
-fn put(write: &proto::PutRequest) -> Result<etcd::Put<EtcdValue>, Status> {
+fn put(write: &proto::PutRequest) -> Result<PutCall, Status> {
     if write.ignore_value && !write.value.is_empty() {
         return Err(Status::invalid_argument("etcdserver: value is provided"));
     }
-    let call = PutCall {
+    Ok(PutCall {
         key: write.key.clone(),
         value: (!write.ignore_value).then(|| write.value.clone()),
         lease: write.lease,
         ignore_lease: write.ignore_lease,
         prev_kv: write.prev_kv,
-    };
-    terms::put(&call).ok_or_else(not_text)
+    })
 }
 
-fn delete(gone: &proto::DeleteRangeRequest) -> Result<etcd::DeleteRange, Status> {
-    let call = DeleteCall { keys: keys(&gone.key, &gone.range_end), prev_kv: gone.prev_kv };
-    terms::delete(&call).ok_or_else(not_text)
+fn delete(gone: &proto::DeleteRangeRequest) -> DeleteCall {
+    DeleteCall { keys: keys(&gone.key, &gone.range_end), prev_kv: gone.prev_kv }
 }
 
 fn txn(all: &proto::TxnRequest) -> Result<etcd::Txn<EtcdValue>, Status> {
@@ -126,14 +135,15 @@ fn txn(all: &proto::TxnRequest) -> Result<etcd::Txn<EtcdValue>, Status> {
 }
 
 fn op(op: &proto::RequestOp) -> Result<etcd::Op<EtcdValue>, Status> {
-    Ok(match &op.request {
-        Some(request_op::Request::RequestRange(read)) => etcd::Op::Range(range(read)?),
-        Some(request_op::Request::RequestPut(write)) => etcd::Op::Put(put(write)?),
-        Some(request_op::Request::RequestDeleteRange(gone)) => etcd::Op::Delete(delete(gone)?),
-        Some(request_op::Request::RequestTxn(inner)) => etcd::Op::Txn(txn(inner)?),
+    let call = match &op.request {
+        Some(request_op::Request::RequestRange(read)) => OpCall::Range(range(read)),
+        Some(request_op::Request::RequestPut(write)) => OpCall::Put(put(write)?),
+        Some(request_op::Request::RequestDeleteRange(gone)) => OpCall::Delete(delete(gone)),
+        Some(request_op::Request::RequestTxn(inner)) => return Ok(etcd::Op::Txn(txn(inner)?)),
         // The text is etcd's for an operation that is missing.
         None => return Err(Status::invalid_argument("etcdserver: key not found")),
-    })
+    };
+    terms::op(&call).ok_or_else(not_text)
 }
 
 fn compare(given: &proto::Compare) -> Result<etcd::Compare<EtcdValue>, Status> {
@@ -173,23 +183,17 @@ fn compare(given: &proto::Compare) -> Result<etcd::Compare<EtcdValue>, Status> {
     Ok(compared)
 }
 
-fn watch(watch: &proto::WatchRequest) -> Result<To, Status> {
-    let create = match &watch.request_union {
-        Some(RequestUnion::CreateRequest(create)) => create,
-        // The caller handles the cancellation of a watch.
-        Some(RequestUnion::CancelRequest(_) | RequestUnion::ProgressRequest(_)) | None => return Ok(To::WatchProgress),
-    };
+fn watch(create: &proto::WatchCreateRequest) -> Result<WatchCall, Status> {
     if create.start_revision < 0 {
         return Err(Status::out_of_range(etcd::EtcdError::Compacted.to_string()));
     }
     let first = if create.key.is_empty() { &[0][..] } else { &create.key };
-    Ok(To::Watch(WatchRequest {
-        range: terms::keys(&keys(first, &create.range_end)).ok_or_else(not_text)?,
-        start_revision: terms::unsigned(create.start_revision),
+    Ok(WatchCall {
+        keys: keys(first, &create.range_end),
+        start_revision: create.start_revision,
         prev_kv: create.prev_kv,
         progress_notify: create.progress_notify,
-        require_leader: true,
-    }))
+    })
 }
 
 fn alarm(request: &proto::AlarmRequest) -> AlarmRequest {
@@ -207,15 +211,15 @@ fn alarm(request: &proto::AlarmRequest) -> AlarmRequest {
 }
 
 /// Peer URLs, which need a scheme and a port.
-fn urls(urls: &[String]) -> Result<Arc<str>, Status> {
+fn urls(urls: &[String]) -> Result<Vec<String>, Status> {
     let valid = |url: &String| {
         let place = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://"));
         place.and_then(|place| place.rsplit_once(':')).is_some_and(|(_, port)| port.parse::<u16>().is_ok())
     };
-    match !urls.is_empty() && urls.iter().all(valid) {
-        true => Ok(urls.join(",").into()),
-        false => Err(Status::invalid_argument("etcdserver: given member URLs are invalid")),
+    if urls.is_empty() || !urls.iter().all(valid) {
+        return Err(Status::invalid_argument("etcdserver: given member URLs are invalid"));
     }
+    Ok(urls.to_vec())
 }
 
 #[cfg(test)]

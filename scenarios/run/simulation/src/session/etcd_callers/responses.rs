@@ -11,7 +11,8 @@ use etcd_api::messages::{
     ResponseHeader, ResponseOp, StatusResponse, TxnResponse, WatchRequest, WatchResponse, event, response_op,
 };
 use etcd_api::{Answer, Code, Protobuf as _, Request, Status};
-use wavetank_engine::etcd::{self, EtcdError, Reply, WatchReply};
+use etcdctl::{OpReply, Reply};
+use wavetank_engine::etcd::{self, EtcdError, WatchReply};
 use wavetank_engine::event::EtcdValue;
 
 use super::terms;
@@ -44,64 +45,66 @@ pub fn failure(request: &Request, error: EtcdError, header: ResponseHeader) -> A
 }
 
 /// The encoded response to a request that is no watch.
-pub fn response(request: &Request, reply: &Reply<EtcdValue>, header: ResponseHeader) -> Vec<u8> {
-    let of_cluster = || Some(ResponseHeader { revision: 0, ..header });
+pub fn response(request: &Request, reply: &etcd::Reply<EtcdValue>, header: ResponseHeader) -> Vec<u8> {
+    let of_cluster = Some(ResponseHeader { revision: 0, ..header });
     let header = Some(header);
-    match reply {
-        Reply::Range(reply) => range(reply, header).encode_to_vec(),
-        Reply::Put(before) => put(before.as_deref(), header).encode_to_vec(),
-        Reply::Delete(reply) => delete(reply, header).encode_to_vec(),
-        Reply::Txn(reply) => txn(reply, header).encode_to_vec(),
-        Reply::Lease { id, ttl } if matches!(request, Request::LeaseKeepAlive(_)) => {
-            LeaseKeepAliveResponse { header, id: id.0, ttl: *ttl }.encode_to_vec()
+
+    // etcdctl's terms have no nested transactions.
+    if let etcd::Reply::Txn(reply) = reply {
+        return txn(reply, header).encode_to_vec();
+    }
+
+    match (terms::plain_reply(reply), request) {
+        (Reply::Range(reply), _) => range(reply, header).encode_to_vec(),
+        (Reply::Put(before), _) => put(before, header).encode_to_vec(),
+        (Reply::DeleteRange(reply), _) => delete(reply, header).encode_to_vec(),
+        (Reply::LeaseGrant { id, ttl }, Request::LeaseKeepAlive(_)) => {
+            LeaseKeepAliveResponse { header, id, ttl }.encode_to_vec()
         }
-        Reply::Lease { id, ttl } => {
-            LeaseGrantResponse { header, id: id.0, ttl: *ttl, error: String::new() }.encode_to_vec()
+        (Reply::LeaseGrant { id, ttl }, _) => {
+            LeaseGrantResponse { header, id, ttl, error: String::new() }.encode_to_vec()
         }
-        Reply::LeaseTimeToLive(lease) => LeaseTimeToLiveResponse {
-            header,
-            id: lease.id.0,
-            ttl: lease.ttl,
-            granted_ttl: lease.granted_ttl,
-            keys: lease.keys.iter().map(|key| key.as_bytes().to_vec()).collect(),
+        (Reply::LeaseTimeToLive { ttl, granted_ttl, keys }, Request::LeaseTimeToLive(lease)) => {
+            LeaseTimeToLiveResponse { header, id: lease.id, ttl, granted_ttl, keys }.encode_to_vec()
         }
-        .encode_to_vec(),
-        Reply::Leases(leases) => {
-            let leases = leases.iter().map(|id| LeaseStatus { id: id.0 }).collect();
+        (Reply::Leases(ids), _) => {
+            let leases = ids.into_iter().map(|id| LeaseStatus { id }).collect();
             LeaseLeasesResponse { header, leases }.encode_to_vec()
         }
-        Reply::Status(reply) => status(terms::status(reply), header).encode_to_vec(),
-        Reply::Members(members) => {
-            let members = members.iter().map(member).collect();
-            MemberListResponse { header: of_cluster(), members }.encode_to_vec()
+        (Reply::Status(reply), _) => status(reply, header).encode_to_vec(),
+        (Reply::Members(members), _) => {
+            let members = members.into_iter().map(member).collect();
+            MemberListResponse { header: of_cluster, members }.encode_to_vec()
         }
-        Reply::MemberAdded(added, members) => {
-            let members = members.iter().map(member).collect();
-            MemberAddResponse { header: of_cluster(), member: Some(member(added)), members }.encode_to_vec()
+        (Reply::MemberAdded { member: added, members }, _) => {
+            let members = members.into_iter().map(member).collect();
+            MemberAddResponse { header: of_cluster, member: Some(member(added)), members }.encode_to_vec()
         }
-        Reply::Alarms(alarms) => AlarmResponse { header, alarms: alarms.iter().map(alarm).collect() }.encode_to_vec(),
-        Reply::HashKv(hash) if matches!(request, Request::Hash(_)) => {
-            HashResponse { header, hash: hash.hash }.encode_to_vec()
+        (Reply::Alarms(alarms), _) => {
+            AlarmResponse { header, alarms: alarms.iter().map(alarm).collect() }.encode_to_vec()
         }
-        Reply::HashKv(hash) => {
-            let etcdctl::HashKv { hash, hash_revision, compact_revision } = terms::hash_kv(*hash);
+        (Reply::HashKv(hash), Request::Hash(_)) => HashResponse { header, hash: hash.hash }.encode_to_vec(),
+        (Reply::HashKv(etcdctl::HashKv { hash, hash_revision, compact_revision }), _) => {
             HashKvResponse { header, hash, compact_revision, hash_revision }.encode_to_vec()
         }
-        Reply::Compacted
-        | Reply::LeaseRevoked
-        | Reply::LeaderMoved
-        | Reply::Defragmented { .. }
-        | Reply::Snapshot(_)
-        | Reply::Watch(_) => CompactionResponse { header }.encode_to_vec(),
+        // All responses that have only a header are encoded alike.
+        (Reply::Done | Reply::Snapshot { .. } | Reply::Watching, _) => CompactionResponse { header }.encode_to_vec(),
+        (reply @ (Reply::Txn { .. } | Reply::LeaseKeepAlive { .. } | Reply::LeaseTimeToLive { .. }), _) => {
+            unreachable!("{reply:?} does not answer {request:?}")
+        }
     }
 }
 
 /// A response of a watch; `None` if all its events are filtered out.
-pub fn watch_response(request: &Request, reply: &Reply<EtcdValue>, header: ResponseHeader) -> Option<WatchResponse> {
+pub fn watch_response(
+    request: &Request,
+    reply: &etcd::Reply<EtcdValue>,
+    header: ResponseHeader,
+) -> Option<WatchResponse> {
     let mut response = WatchResponse { header: Some(header), ..WatchResponse::default() };
     match reply {
-        Reply::Watch(WatchReply::Created) => response.created = true,
-        Reply::Watch(WatchReply::Events { events, .. }) => {
+        etcd::Reply::Watch(WatchReply::Created) => response.created = true,
+        etcd::Reply::Watch(WatchReply::Events { events, .. }) => {
             let Request::Watch(WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) }) = request
             else {
                 return None;
@@ -118,10 +121,10 @@ pub fn watch_response(request: &Request, reply: &Reply<EtcdValue>, header: Respo
                 return None;
             }
         }
-        Reply::Watch(WatchReply::Compacted { compact_revision }) => {
+        etcd::Reply::Watch(WatchReply::Compacted { compact_revision }) => {
             (response.canceled, response.compact_revision) = (true, terms::signed(*compact_revision));
         }
-        Reply::Watch(WatchReply::Canceled) => response.canceled = true,
+        etcd::Reply::Watch(WatchReply::Canceled) => response.canceled = true,
         _ => {}
     }
     Some(response)
@@ -138,32 +141,36 @@ fn key_value(kv: etcdctl::KeyValue) -> KeyValue {
     KeyValue { key, create_revision, mod_revision, version, value, lease }
 }
 
-fn range(reply: &etcd::RangeReply<EtcdValue>, header: Option<ResponseHeader>) -> RangeResponse {
-    let etcdctl::RangeReply { kvs, more, count } = terms::range_reply(reply);
+fn range(reply: etcdctl::RangeReply, header: Option<ResponseHeader>) -> RangeResponse {
+    let etcdctl::RangeReply { kvs, more, count } = reply;
     RangeResponse { header, kvs: kvs.into_iter().map(key_value).collect(), more, count }
 }
 
-fn put(before: Option<&etcd::KeyValue<EtcdValue>>, header: Option<ResponseHeader>) -> PutResponse {
-    PutResponse { header, prev_kv: before.map(|kv| key_value(terms::key_value(kv))) }
+fn put(before: Option<etcdctl::KeyValue>, header: Option<ResponseHeader>) -> PutResponse {
+    PutResponse { header, prev_kv: before.map(key_value) }
 }
 
-fn delete(reply: &etcd::DeleteReply<EtcdValue>, header: Option<ResponseHeader>) -> DeleteRangeResponse {
-    let etcdctl::DeleteReply { deleted, prev_kvs } = terms::delete_reply(reply);
+fn delete(reply: etcdctl::DeleteReply, header: Option<ResponseHeader>) -> DeleteRangeResponse {
+    let etcdctl::DeleteReply { deleted, prev_kvs } = reply;
     DeleteRangeResponse { header, deleted, prev_kvs: prev_kvs.into_iter().map(key_value).collect() }
 }
 
 fn txn(reply: &etcd::TxnReply<EtcdValue>, header: Option<ResponseHeader>) -> TxnResponse {
     // The headers inside have only the revision.
     let inner = header.map(|header| ResponseHeader { revision: header.revision, ..ResponseHeader::default() });
-    let op = |reply: &Reply<EtcdValue>| match reply {
-        Reply::Range(reply) => Some(response_op::Response::ResponseRange(range(reply, inner))),
-        Reply::Put(before) => Some(response_op::Response::ResponsePut(put(before.as_deref(), inner))),
-        Reply::Delete(reply) => Some(response_op::Response::ResponseDeleteRange(delete(reply, inner))),
-        Reply::Txn(reply) => Some(response_op::Response::ResponseTxn(txn(reply, inner))),
-        _ => None,
-    };
-    let responses = reply.replies.iter().map(|reply| ResponseOp { response: op(reply) }).collect();
+    let responses = reply.replies.iter().map(|reply| ResponseOp { response: op(reply, inner) }).collect();
     TxnResponse { header, succeeded: reply.succeeded, responses }
+}
+
+fn op(reply: &etcd::Reply<EtcdValue>, header: Option<ResponseHeader>) -> Option<response_op::Response> {
+    if let etcd::Reply::Txn(reply) = reply {
+        return Some(response_op::Response::ResponseTxn(txn(reply, header)));
+    }
+    Some(match terms::op_reply(reply)? {
+        OpReply::Range(reply) => response_op::Response::ResponseRange(range(reply, header)),
+        OpReply::Put(before) => response_op::Response::ResponsePut(put(before, header)),
+        OpReply::Delete(reply) => response_op::Response::ResponseDeleteRange(delete(reply, header)),
+    })
 }
 
 fn status(status: etcdctl::Status, header: Option<ResponseHeader>) -> StatusResponse {
@@ -184,15 +191,15 @@ fn status(status: etcdctl::Status, header: Option<ResponseHeader>) -> StatusResp
     }
 }
 
-fn member(member: &etcd::MemberInfo) -> Member {
-    let etcdctl::Member { id, name, peer_urls, client_urls, is_learner } = terms::member(member);
+fn member(member: etcdctl::Member) -> Member {
+    let etcdctl::Member { id, name, peer_urls, client_urls, is_learner } = member;
     Member { id, name, peer_ur_ls: peer_urls, client_ur_ls: client_urls, is_learner }
 }
 
-fn alarm(alarm: &etcd::AlarmMember) -> AlarmMember {
-    let kind = match alarm.kind {
-        etcd::AlarmKind::NoSpace => AlarmType::Nospace,
-        etcd::AlarmKind::Corrupt => AlarmType::Corrupt,
+fn alarm(alarm: &etcdctl::Alarm) -> AlarmMember {
+    let kind = match alarm.alarm {
+        etcdctl::AlarmType::NoSpace => AlarmType::Nospace,
+        etcdctl::AlarmType::Corrupt => AlarmType::Corrupt,
     };
-    AlarmMember { member_id: alarm.member_id, alarm: kind.into() }
+    AlarmMember { member_id: alarm.member, alarm: kind.into() }
 }
