@@ -51,24 +51,47 @@ pub(crate) fn message(start: &str, headers: &[(String, String)], body: &[u8]) ->
 /// There is none yet, or there will be none.
 pub(crate) fn request(bytes: &[u8]) -> Result<Arrived, Unread> {
     let mut rest = bytes.trim_ascii_start();
-    let start = line(&mut rest)?;
-    let [method, path, version] = start.split(' ').collect::<Vec<_>>()[..] else { return Err(Unread::Malformed) };
-    let is_path = path.starts_with('/') || path == "*" || path.contains("://");
-    if !matches!(version, "HTTP/1.0" | "HTTP/1.1") || !is_path || !method.bytes().all(|it| it.is_ascii_alphabetic()) {
-        return Err(Unread::Malformed);
-    }
-    let headers = headers(&mut rest)?;
-    let host = value(&headers, "Host").or((version == "HTTP/1.0").then_some("")).ok_or(Unread::Malformed)?;
+    let RequestHead { method, path, is_http_1_0, headers } = request_head(&mut rest)?;
+
+    let host = value(&headers, "Host").or(is_http_1_0.then_some("")).ok_or(Unread::Malformed)?;
     let host = host.split(':').next().unwrap_or_default().to_owned();
     let body = body(&mut rest, &headers)?.unwrap_or_default();
     let connection = value(&headers, "Connection").unwrap_or_default().to_ascii_lowercase();
-    let last = connection == "close" || version == "HTTP/1.0" && connection != "keep-alive";
+    let last = connection == "close" || is_http_1_0 && connection != "keep-alive";
     let path = path
         .split_once("://")
         .filter(|_| !path.starts_with('/'))
         .map_or(path, |(_, place)| place.find('/').map_or("/", |at| &place[at..]));
     let request = HttpRequest { method: method.into(), host, path: path.into(), headers, body, ..Default::default() };
     Ok(Arrived { request, length: bytes.len() - rest.len(), last })
+}
+
+struct RequestHead<'a> {
+    method: &'a str,
+    path: &'a str,
+    is_http_1_0: bool,
+    headers: Headers,
+}
+
+/// Takes the start line and the headers of a request.
+fn request_head<'a>(rest: &mut &'a [u8]) -> Result<RequestHead<'a>, Unread> {
+    let bytes = &rest[..rest.len().min(LONGEST_HEAD)];
+    let lines = bytes.split(|byte| *byte == b'\n').take_while(|line| !matches!(line, [] | [b'\r']));
+    let mut room = vec![httparse::EMPTY_HEADER; lines.count()];
+    let mut head = httparse::Request::new(&mut room);
+    let status = head.parse(bytes);
+
+    // A server answers a wrong start line when that has ended, without waiting for the headers.
+    let method = head.method.filter(|method| method.bytes().all(|byte| byte.is_ascii_alphabetic()));
+    let path = head.path.filter(|path| path.starts_with('/') || *path == "*" || path.contains("://"));
+    let may_go_on = status.is_ok() && method.is_some() && path.is_some() || !bytes.contains(&b'\n');
+    let (Ok(httparse::Status::Complete(length)), Some(method), Some(path)) = (status, method, path) else {
+        return Err(if may_go_on && rest.len() <= LONGEST_HEAD { Unread::Incomplete } else { Unread::Malformed });
+    };
+
+    *rest = &rest[length..];
+    let headers = head.headers.iter().map(|it| (it.name.to_owned(), String::from_utf8_lossy(it.value).into_owned()));
+    Ok(RequestHead { method, path, is_http_1_0: head.version == Some(0), headers: headers.collect() })
 }
 
 /// The reply in what a server has sent. `ended`: it sends no more; `to_head`: the request's method was `HEAD`.
@@ -85,7 +108,7 @@ pub(crate) fn reply(bytes: &[u8], ended: bool, to_head: bool) -> Result<HttpRepl
     }
     let mut rest = bytes;
     let status = line(&mut rest)?.split(' ').nth(1).and_then(|code| code.parse().ok()).ok_or(Unread::Malformed)?;
-    let headers = match headers(&mut rest) {
+    let headers = match reply_headers(&mut rest) {
         // Clients accept a reply that ends before the empty line.
         Err(Unread::Incomplete) if ended => return reply(&[bytes, b"\n"].concat(), ended, to_head),
         headers => headers?,
@@ -117,7 +140,8 @@ fn line(rest: &mut &[u8]) -> Result<String, Unread> {
     Ok(line)
 }
 
-fn headers(rest: &mut &[u8]) -> Result<Headers, Unread> {
+/// Takes any line with a colon for a header. Servers made of `echo` and `nc` send heads that httparse would refuse.
+fn reply_headers(rest: &mut &[u8]) -> Result<Headers, Unread> {
     let (mut all, before) = (Vec::new(), rest.len());
     loop {
         let line = line(rest)?;
@@ -166,12 +190,21 @@ mod tests {
         assert!((0..chunked.len()).all(|end| read(&chunked[..end]) == Err(Unread::Incomplete)));
         for wrong in [
             "hello\n",
+            "GET index.html HTTP/1.0\n",
+            "GET / HTTP/1.0\nSent by: x\n\n",
             "GET / HTTP/1.1\n\n",
             "GET / HTTP/1.0\n:client: x\n\n",
             "GET / HTTP/1.0\nContent-Length: -1\n\n",
         ] {
             assert_eq!(read(wrong), Err(Unread::Malformed), "{wrong}");
         }
+    }
+
+    #[test]
+    fn replies_that_break_the_grammar_are_read() {
+        let read = |text: &str| reply(text.as_bytes(), true, false).map(|it| (it.status, it.headers));
+        assert_eq!(read("HTTP/2 200\n\n"), Ok((200, Vec::new())));
+        assert_eq!(read("HTTP/1.1 200 OK\n Served by : a\n\n"), Ok((200, vec![(" Served by ".into(), "a".into())])));
     }
 
     #[test]
