@@ -1,4 +1,11 @@
-//! The closed enum of all events, nested per component. Start reading here and at the match in `world.rs`.
+//! Everything that can happen in a cluster, as one closed enum.
+//!
+//! A run is a queue of [`Event`]s, ordered by virtual time. The world takes the earliest and passes it to its
+//! [receiver](Event::receiver). That component changes its own state and fills an [`Effects`] with messages and timers,
+//! which become the next events. In the queue, each is wrapped in a [`Queued`] that remembers its cause.
+//!
+//! A component has one variant here, which holds an enum of its own events. Read `World::dispatch` in the engine's
+//! `world.rs` next: it is the match over this enum.
 
 use crate::api_clients::ApiClientsEvent;
 use crate::api_server::ApiServerEvent;
@@ -23,36 +30,48 @@ use kernel::{Duration, Endpoint};
 
 pub use crate::api_server::EtcdValue;
 
-/// An event for a component. Large content is boxed.
+/// A message that arrives, or a timer that fires.
+///
+/// Replicas and nodes are numbered from 0: a `u8` selects a replica, a `u32` a node. Large content is boxed, because
+/// the queue moves every event several times.
 #[derive(Clone, Debug)]
 pub enum Event {
+    /// To a member of etcd.
     Etcd(u8, EtcdEvent<EtcdValue>),
+    /// To a kube-apiserver.
     ApiServer(u8, ApiServerEvent),
+    /// To a kube-controller-manager, which runs all built-in controllers.
     ControllerManager(u8, ControllerManagerEvent),
+    /// To a kube-scheduler.
     Scheduler(u8, SchedulerEvent),
+    /// To the kubelet of a node.
     Kubelet(u32, KubeletEvent),
-    /// To a custom controller.
+    /// To a custom controller, such as one written in a script.
     Custom(u8, CustomEvent),
+    /// To the metrics server.
     MetricsServer(MetricsEvent),
-    /// An image pull of a node, handled by the registry model, which schedules the reply.
+
+    /// A node pulls an image. This is never queued: the world asks the registry at once, and queues its reply.
     Registry(Box<PullRequest>),
-    /// The machine of the n-th node has finished its shutdown, in this boot.
+    /// The machine of a node has finished its shutdown. The second number is the boot in which that began.
     PowerOff(u32, u32),
     /// To the provider of the machines.
     Machine(MachineOrder),
-    /// To the kube-proxy of the n-th node.
+
+    /// To the kube-proxy of a node.
     Proxy(u32, ProxyEvent),
-    /// To the traffic generator.
+    /// To the traffic generator, which sends the requests of users to Services.
     Traffic(TrafficEvent),
     /// To or from containers whose programs are simulated.
     Inside(Box<InsideEvent>),
     /// To the pods that are clients of the API.
     ApiClients(ApiClientsEvent),
-    /// A client has waited as long as a response with 429 has asked, and sends its request again.
+    /// A client that got `429 Too Many Requests` has waited long enough, and sends its request again.
     Retry(Box<Request>),
+
     /// The supervisor restarts a process.
     Restart(Process),
-    /// From a kubelet: the state of the container in which a process runs.
+    /// A kubelet reports the state of the container in which a process of the cluster runs.
     Component(Process, ContainerStep),
     /// A process that was stalled for lack of CPU continues.
     CpuFree(Process),
@@ -60,61 +79,41 @@ pub enum Event {
     DropWatches(Endpoint),
     /// A client has received nothing from an API server for a while.
     Silence {
+        /// The client that waits.
         client: Endpoint,
+        /// The number of the silent API server.
         server: u8,
     },
-    /// To a client outside the cluster, which reads it from its mailbox.
+
+    /// From an API server to a client outside the cluster, such as kubectl, which reads it from its mailbox.
     Outside(Delivery),
-    /// An etcd member's response to a client outside the cluster, with the number of the request.
+    /// From an etcd member to a client outside the cluster, such as etcdctl, with the number of its request.
     Operator(u64, Box<Response<EtcdValue>>),
-    /// The run relies on something that is not simulated. The world notes it without queueing it.
+
+    /// The run relies on something that is not simulated. This is never queued, so reporting it changes no run.
     Shortcut(Box<Taken>),
 }
 
-/// The [`Out`] of every component.
+/// An event in the queue.
+#[derive(Clone, Debug)]
+pub struct Queued {
+    /// What happens.
+    pub event: Event,
+    /// The trace record that has led to it.
+    pub cause: RecordId,
+    /// The run of the receiving process for which it is meant, or [`ANY_INCARNATION`]. A restarted process must not get
+    /// the timers and replies of its predecessor.
+    pub incarnation: u32,
+}
+
+/// Marks an event that stays valid when its receiver restarts.
+pub const ANY_INCARNATION: u32 = u32::MAX;
+
+/// What a component asks for while it handles an event: messages, timers and trace records.
 pub type Effects = Out<Event, Note>;
 
 impl Event {
-    /// The event that carries `delivery` to a client.
-    pub fn delivery(to: Endpoint, delivery: Delivery) -> Event {
-        match to {
-            Endpoint::ControllerManager(n) => Event::ControllerManager(n, ControllerManagerEvent::Delivery(delivery)),
-            Endpoint::Scheduler(n) => Event::Scheduler(n, SchedulerEvent::Delivery(delivery)),
-            Endpoint::Kubelet(node) => Event::Kubelet(node, KubeletEvent::Delivery(delivery)),
-            Endpoint::Proxy(node) => Event::Proxy(node, ProxyEvent::Delivery(delivery)),
-            Endpoint::Custom(number) => Event::Custom(number, CustomEvent::Delivery(delivery)),
-            Endpoint::Outside | Endpoint::ApiServer(_) | Endpoint::Etcd(_) => Event::Outside(delivery),
-        }
-    }
-
-    /// Whether it carries a reply of the API server.
-    pub fn is_reply(&self) -> bool {
-        self.reply_number().is_some()
-    }
-
-    /// The delivery of the API server that it carries.
-    pub fn delivered(&self) -> Option<&Delivery> {
-        match self {
-            Event::ControllerManager(_, ControllerManagerEvent::Delivery(delivery))
-            | Event::Scheduler(_, SchedulerEvent::Delivery(delivery))
-            | Event::Kubelet(_, KubeletEvent::Delivery(delivery))
-            | Event::Proxy(_, ProxyEvent::Delivery(delivery))
-            | Event::Custom(_, CustomEvent::Delivery(delivery))
-            | Event::Outside(delivery) => Some(delivery),
-            _ => None,
-        }
-    }
-
-    /// The number of the request if it carries a reply of the API server.
-    pub fn reply_number(&self) -> Option<u64> {
-        if let Delivery::Reply(reply) = self.delivered()? { Some(reply.number) } else { None }
-    }
-
-    /// The number of the watch whose events it carries.
-    pub fn watch_number(&self) -> Option<u64> {
-        if let Delivery::Watch { number, .. } = self.delivered()? { Some(*number) } else { None }
-    }
-
+    /// The endpoint that handles the event. Its clock and CPU apply, and it is the sender of what follows.
     #[inline]
     pub fn receiver(&self) -> Endpoint {
         match self {
@@ -126,6 +125,8 @@ impl Event {
             Event::Proxy(node, _) => Endpoint::Proxy(*node),
             Event::Custom(number, _) => Endpoint::Custom(*number),
             Event::Retry(request) => request.from,
+
+            // No process of the cluster handles these, so no crash or hang holds them up.
             Event::MetricsServer(_)
             | Event::ApiClients(_)
             | Event::Registry(_)
@@ -143,6 +144,61 @@ impl Event {
             | Event::Operator(..) => Endpoint::Outside,
         }
     }
+
+    /// Wraps a message of an API server in the event that its client understands.
+    pub fn delivery(to: Endpoint, delivery: Delivery) -> Event {
+        match to {
+            Endpoint::ControllerManager(number) => {
+                Event::ControllerManager(number, ControllerManagerEvent::Delivery(delivery))
+            }
+            Endpoint::Scheduler(number) => Event::Scheduler(number, SchedulerEvent::Delivery(delivery)),
+            Endpoint::Kubelet(node) => Event::Kubelet(node, KubeletEvent::Delivery(delivery)),
+            Endpoint::Proxy(node) => Event::Proxy(node, ProxyEvent::Delivery(delivery)),
+            Endpoint::Custom(number) => Event::Custom(number, CustomEvent::Delivery(delivery)),
+            Endpoint::Outside | Endpoint::ApiServer(_) | Endpoint::Etcd(_) => Event::Outside(delivery),
+        }
+    }
+
+    /// The message of an API server that it carries: the reverse of [`Event::delivery`].
+    pub fn delivered(&self) -> Option<&Delivery> {
+        match self {
+            Event::ControllerManager(_, ControllerManagerEvent::Delivery(delivery))
+            | Event::Scheduler(_, SchedulerEvent::Delivery(delivery))
+            | Event::Kubelet(_, KubeletEvent::Delivery(delivery))
+            | Event::Proxy(_, ProxyEvent::Delivery(delivery))
+            | Event::Custom(_, CustomEvent::Delivery(delivery))
+            | Event::Outside(delivery) => Some(delivery),
+            _ => None,
+        }
+    }
+
+    /// Whether it carries a reply of the API server.
+    pub fn is_reply(&self) -> bool {
+        self.reply_number().is_some()
+    }
+
+    /// The number of the request whose reply it carries.
+    pub fn reply_number(&self) -> Option<u64> {
+        match self.delivered()? {
+            Delivery::Reply(reply) => Some(reply.number),
+            _ => None,
+        }
+    }
+
+    /// The number of the watch whose events it carries.
+    pub fn watch_number(&self) -> Option<u64> {
+        match self.delivered()? {
+            Delivery::Watch { number, .. } => Some(*number),
+            _ => None,
+        }
+    }
+}
+
+impl Queued {
+    /// An event that stays valid when its receiver restarts.
+    pub fn to_any(event: Event, cause: RecordId) -> Self {
+        Queued { event, cause, incarnation: ANY_INCARNATION }
+    }
 }
 
 impl Taken {
@@ -152,29 +208,11 @@ impl Taken {
     }
 }
 
-/// An event in the queue, with the trace record that caused it.
-#[derive(Clone, Debug)]
-pub struct Queued {
-    pub event: Event,
-    pub cause: RecordId,
-    /// The incarnation of the receiver for which it is meant, or [`ANY_INCARNATION`].
-    pub incarnation: u32,
-}
-
-/// For any incarnation of the process.
-pub const ANY_INCARNATION: u32 = u32::MAX;
-
-impl Queued {
-    /// An event for any incarnation of the process.
-    pub fn to_any(event: Event, cause: RecordId) -> Self {
-        Queued { event, cause, incarnation: ANY_INCARNATION }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #[test]
-    fn events_stay_small() {
-        assert!(size_of::<super::Queued>() <= 64, "{}", size_of::<super::Queued>());
+    fn a_queued_event_fits_a_cache_line() {
+        let size = size_of::<super::Queued>();
+        assert!(size <= 64, "{size} bytes: box the content of the largest variant");
     }
 }
