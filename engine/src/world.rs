@@ -5,6 +5,7 @@
 
 mod actions;
 mod active_faults;
+#[path = "packet_path/affinity.rs"]
 mod affinity;
 mod api_access;
 mod api_clients;
@@ -19,13 +20,17 @@ mod custom;
 mod etcd_link;
 mod extensions;
 pub mod faults;
+#[path = "packet_path/flows.rs"]
 mod flows;
 mod hanging;
+#[path = "packet_path/ingress.rs"]
 mod ingress;
 mod inside;
 mod machines;
 mod metrics;
+#[path = "packet_path/dns_records.rs"]
 mod names;
+#[path = "packet_path/connections.rs"]
 mod network;
 mod operators;
 mod processes;
@@ -36,6 +41,7 @@ mod start_problems;
 mod stored;
 mod traffic;
 mod watches;
+#[path = "packet_path/mod.rs"]
 mod way;
 mod webhooks;
 mod work;

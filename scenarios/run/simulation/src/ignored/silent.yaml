@@ -21,9 +21,9 @@ kinds:
 - {read_in: controllers/src/endpoints/mod.rs, names: Endpoints}
 - {read_in: controllers/src/revisions.rs, names: ControllerRevision}
 - {read_in: controllers/src/resource_claims.rs, names: ResourceClaimTemplate}
-- {read_in: src/world/network.rs, names: Service EndpointSlice IPAddress}
+- {read_in: src/packet_path/connections.rs, names: Service EndpointSlice IPAddress}
 - {read_in: apiserver/src/flow_control/configuration.rs, names: FlowSchema PriorityLevelConfiguration}
-- {read_in: src/world/way/policies.rs, names: NetworkPolicy}
+- {read_in: src/packet_path/policies.rs, names: NetworkPolicy}
 - {read_in: apiserver/src/rbac.rs, names: Role RoleBinding ClusterRole ClusterRoleBinding}
 - read_in: apiserver/src/admission/mod.rs apiserver/src/admission/priority.rs apiserver/src/admission/limit_ranger.rs
   names: LimitRange PriorityClass StorageClass IngressClass RuntimeClass
@@ -237,7 +237,7 @@ fields:
     paths: >-
       externalTrafficPolicy internalTrafficPolicy ports.{name,port} sessionAffinity
       sessionAffinityConfig.clientIP.timeoutSeconds
-  - {read_in: src/world/network.rs, paths: externalIPs ports.nodePort}
+  - {read_in: src/packet_path/connections.rs, paths: externalIPs ports.nodePort}
   - {read_in: controllers/src/service.rs, paths: loadBalancerClass loadBalancerIP}
   - read_in: controllers/src/endpoints/slices.rs controllers/src/endpoints/pods.rs controllers/src/endpoints/membership.rs
     paths: ports.{appProtocol,protocol,targetPort} publishNotReadyAddresses selector trafficDistribution
@@ -329,6 +329,6 @@ fields:
 
 - of: Ingress
   rows:
-  - read_in: src/world/ingress.rs
+  - read_in: src/packet_path/ingress.rs
     paths: >-
       rules.{host,http.paths.{path,pathType}} {defaultBackend,rules.http.paths.backend}.service.{name,port.{name,number}}

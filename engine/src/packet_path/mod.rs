@@ -8,11 +8,15 @@
 //! without packets.
 
 mod addresses;
+#[path = "load_balancers.rs"]
 mod balancers;
 mod checks;
 mod conntrack;
+#[path = "dns_lookups.rs"]
 mod lookups;
+#[path = "dns_servers.rs"]
 mod name_servers;
+#[path = "dns_caches.rs"]
 mod node_caches;
 mod policies;
 mod queues;
