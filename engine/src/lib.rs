@@ -11,6 +11,8 @@
 pub mod bootstrap;
 mod exports;
 pub mod faults;
+mod packet_path;
+mod store;
 pub mod world;
 
 #[cfg(test)]

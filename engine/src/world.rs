@@ -5,8 +5,6 @@
 
 mod actions;
 mod active_faults;
-#[path = "packet_path/affinity.rs"]
-mod affinity;
 mod api_access;
 mod api_clients;
 mod api_services;
@@ -20,19 +18,12 @@ mod custom;
 mod etcd_link;
 mod extensions;
 pub mod faults;
-#[path = "packet_path/flows.rs"]
-mod flows;
 mod hanging;
-#[path = "packet_path/ingress.rs"]
-mod ingress;
 mod inside;
 mod machines;
 mod metrics;
-#[path = "packet_path/dns_records.rs"]
-mod names;
-#[path = "packet_path/connections.rs"]
-mod network;
 mod operators;
+mod packets;
 mod processes;
 mod renewals;
 mod saved;
@@ -41,8 +32,6 @@ mod start_problems;
 mod stored;
 mod traffic;
 mod watches;
-#[path = "packet_path/mod.rs"]
-mod way;
 mod webhooks;
 mod work;
 
@@ -51,7 +40,7 @@ pub use self::certificates::CERTIFICATE_LIFETIME;
 pub use self::operators::{EtcdMail, InvalidPlace};
 pub use self::start_problems::{StartEffect, StartProblem};
 pub use self::stored::HistoryEntry;
-pub use self::way::{Clients, Lookups};
+pub use crate::packet_path::{Clients, Lookups};
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -92,8 +81,7 @@ pub struct World {
     metrics_server: Option<Box<MetricsServer>>,
     proxies: traffic::Proxies,
     traffic: Option<Box<Traffic>>,
-    way: Option<Box<way::Way>>,
-    network_checks: way::Checks,
+    packets: packets::Packets,
     outside: Option<Box<inside::Outside>>,
     processes: Processes,
     hanging: hanging::Hanging,
@@ -143,7 +131,6 @@ impl World {
             now: Instant::START,
             queue: Queue::new(setup.shuffle_ties),
             network: Network::default(),
-            network_checks: way::Checks::default(),
             trace: Trace::new(setup.trace),
             etcd: (0..setup.etcd_members).map(member).collect(),
             apiservers: (0..setup.api_servers).map(ApiServer::new).collect(),
@@ -157,7 +144,7 @@ impl World {
             metrics_server: setup.metrics_server.map(|every| Box::new(MetricsServer::new(every))),
             proxies: traffic::Proxies::default(),
             traffic: None,
-            way: None,
+            packets: packets::Packets::new(),
             outside: None,
             processes: Processes::default(),
             hanging: hanging::Hanging::new(),
@@ -247,7 +234,7 @@ impl World {
             kubelet.follow(first.precedents());
         }
         self.kubelets.push(kubelet);
-        self.network_joins(number);
+        self.ask_packet_path(|_, cluster, out| cluster.node_joins(number, out));
         self.now_at(Event::Kubelet(number, KubeletEvent::Start), cause);
         self.proxy_joins(number);
         Some(number)
@@ -494,15 +481,17 @@ impl World {
     #[inline(never)]
     fn pass_to_kubelet(&mut self, node: u32, event: KubeletEvent, cause: RecordId) {
         let mut out = self.out_of(Endpoint::Kubelet(node), self.now, cause);
-        if self.setup.network.shares_addresses() {
-            self.provide_addresses(node, &event, &mut out);
+        if self.setup.network.shares_addresses() && (node as usize) < self.kubelets.len() {
+            self.with_packet_path(&mut out, |path, cluster, out| path.provide_addresses(node, &event, cluster, out));
         }
         if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
-            let started = way::started_in(&event);
+            let started = crate::packet_path::started_in(&event);
             kubelet.handle(event, &self.setup, &mut out);
             self.kubelet_watches += kubelet.take_opened_watches();
             if let Some(pod) = started {
-                self.container_has_started(node, pod, &mut out);
+                self.with_packet_path(&mut out, |path, cluster, out| {
+                    path.container_has_started(node, pod, cluster, out)
+                });
             }
         }
         self.apply(Endpoint::Kubelet(node), out);

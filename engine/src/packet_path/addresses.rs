@@ -8,11 +8,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::World;
+use super::{Cluster, Notice, Out, PacketPath};
 use kernel::{Duration, Instant};
 use kubelet::KubeletEvent;
 use objects::{Key, Kind, Name};
-use protocol::event::Effects;
 use protocol::kubelet::PodEvent;
 
 /// Least time between two searches for addresses that are no longer needed.
@@ -43,38 +42,42 @@ impl Addresses {
     }
 }
 
-impl World {
+impl PacketPath {
     /// Tells a kubelet what it needs to know of shared addresses for an event.
-    pub(in crate::world) fn provide_addresses(&mut self, node: u32, event: &KubeletEvent, out: &mut Effects) {
-        if node as usize >= self.kubelets.len() {
-            return;
-        }
-        match (event, self.setup.network.node_ranges, self.setup.network.subnet_addresses) {
+    pub fn provide_addresses(&mut self, node: u32, event: &KubeletEvent, cluster: &Cluster<'_>, out: &mut Out) {
+        let settings = &cluster.setup.network;
+        match (event, settings.node_ranges, settings.subnet_addresses) {
             // The kubelet of a deleted node does not register it again before it restarts.
-            (KubeletEvent::StatusCheck, Some(_), _) if !self.is_registered(node) => {}
+            (KubeletEvent::StatusCheck, Some(_), _) if !cluster.is_registered(node) => {}
             (KubeletEvent::Start | KubeletEvent::StatusCheck, Some(count), _) => {
-                let has_range = self.on_way(|world, way| world.take_range(&mut way.addresses, node, count));
-                self.kubelets[node as usize].set_range(has_range, &self.setup, out);
+                self.refresh(cluster, out);
+                let has_range = cluster.take_range(&mut self.addresses, node, count);
+                out.tell_kubelet(node, Notice::HasRange(has_range));
             }
             (KubeletEvent::Pod(_, _, PodEvent::SandboxReady), _, Some(size)) => {
-                let has_address = self.on_way(|world, way| world.take_address(&mut way.addresses, node, size));
-                self.kubelets[node as usize].set_subnet_is_empty(!has_address);
+                self.refresh(cluster, out);
+                let has_address = cluster.take_address(&mut self.addresses, node, size);
+                out.tell_kubelet(node, Notice::SubnetIsEmpty(!has_address));
             }
             _ => {}
         }
     }
+}
 
+impl Cluster<'_> {
     pub(super) fn is_registered(&self, node: u32) -> bool {
-        self.object(Kind::Node, &Key::new("", &self.setup.nodes[node as usize].name)).is_some()
+        self.store.object(Kind::Node, &Key::new("", &self.setup.nodes[node as usize].name)).is_some()
     }
 
     fn take_range(&self, Addresses { ranges, .. }: &mut Addresses, node: u32, count: u32) -> bool {
         if !ranges.contains_key(&node) && ranges.len() >= count as usize {
             ranges.retain(|other, since| self.now < *since + REGISTRATION || self.is_registered(*other));
         }
+
         if ranges.len() < count as usize {
             ranges.entry(node).or_insert(self.now);
         }
+
         ranges.contains_key(&node)
     }
 
@@ -87,17 +90,19 @@ impl World {
             all.held.push((self.zone_of(new).into(), 0));
             all.hold(new, wanted(in_use(new)), size);
         }
+
         let pods = in_use(node);
         // A node that is full by itself takes nothing more.
         let has = |all: &mut Addresses| all.hold(node, wanted(pods + 1), size) > pods.min(settings.pod_addresses - 1);
         if !has(all) && all.next_search <= self.now {
             all.next_search = self.now + SEARCH;
             for other in 0..all.held.len() as u32 {
-                let is_gone = !self.has_power(other) && !self.is_registered(other);
+                let is_gone = !self.health.has_power(other) && !self.is_registered(other);
                 let needed = if is_gone { 0 } else { wanted(in_use(other)) };
                 all.hold(other, needed.min(all.held[other as usize].1), size);
             }
         }
+
         has(all)
     }
 }

@@ -1,4 +1,4 @@
-//! What the network needs even while no packet is sent: the agents of its plugin, and memory for the name server.
+//! What the network needs even while no packet is sent: the agents of its plugin, and memory for the DNS server.
 //!
 //! They are looked at when a container starts, and twice a minute along with some kubelet's check of its status, so
 //! that they need no events of their own.
@@ -10,14 +10,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use k8s_openapi::api::apps::v1::DaemonSet;
 use k8s_openapi::api::core::v1::PodSpec;
 
-use super::name_servers::idle_memory;
-use super::name_service;
-use crate::World;
-use kernel::out::RecordId;
-use kernel::{Duration, Endpoint, Instant};
+use super::dns_servers::idle_memory;
+use super::{Cluster, Notice, Out, PacketPath, dns_service};
+use kernel::{Duration, Instant};
 use kubelet::KubeletEvent;
 use objects::{Key, Kind, Name, Object, Uid};
-use protocol::event::Effects;
 use protocol::kubelet::PodEvent;
 use protocol::pod_network::Plugin;
 use protocol::process::Process;
@@ -26,10 +23,10 @@ use protocol::shortcut::{Shortcut, object_name};
 const INTERVAL: Duration = Duration::from_secs(30);
 /// A shorter time without an agent is that of a join, a boot or a rollout.
 const PATIENCE: Duration = Duration::from_secs(60);
-const DNS: u16 = 53;
+const DNS_PORT: u16 = 53;
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::world) struct Checks {
+pub(super) struct Checks {
     next: Instant,
     /// The numbers of nodes and of the plugins' DaemonSets, and the last version of these; `None` if the cluster has
     /// never had a known plugin. All nodes are looked at only for a while after that has `changed`.
@@ -47,7 +44,7 @@ pub(in crate::world) struct Checks {
 
 /// The pod in which an event starts a container, or finds that one has run for a while.
 #[inline]
-pub(in crate::world) fn started_in(event: &KubeletEvent) -> Option<Uid> {
+pub(crate) fn started_in(event: &KubeletEvent) -> Option<Uid> {
     match event {
         KubeletEvent::Pod(pod, _, PodEvent::Started | PodEvent::Listening(..)) => Some((*pod).into()),
         _ => None,
@@ -64,63 +61,122 @@ fn is_plugin(object: &Object) -> bool {
     spec.is_some_and(has_agent)
 }
 
-impl World {
-    pub(in crate::world) fn container_has_started(&mut self, node: u32, pod: Uid, out: &mut Effects) {
-        if self.needs_plugin() {
-            self.kubelets[node as usize].note_agent(pod, self.now);
-        }
-        self.check_idle_memory(node, pod, out);
+impl PacketPath {
+    #[inline]
+    pub fn is_check_due(&self, now: Instant) -> bool {
+        self.checks.next <= now
     }
 
-    #[inline]
-    pub(in crate::world) fn check_network(&mut self, cause: RecordId) {
-        if self.network_checks.next <= self.now {
-            self.network_checks.next = self.now + INTERVAL;
-            self.network_checks.has_had_reflectors |= !self.reflectors().is_empty();
-            self.check_agents();
-            self.check_name_servers(cause);
+    /// The periodic check. [`PacketPath::check_idle_memory`] follows for each of [`Cluster::dns_pods`].
+    pub fn check_plugin(&mut self, cluster: &Cluster<'_>, out: &mut Out) {
+        self.checks.next = cluster.now + INTERVAL;
+        self.checks.has_had_reflectors |= !cluster.reflectors().is_empty();
+        self.check_agents(cluster, out);
+    }
+
+    pub fn container_has_started(&mut self, node: u32, pod: Uid, cluster: &Cluster<'_>, out: &mut Out) {
+        if cluster.needs_plugin() {
+            out.tell_kubelet(node, Notice::AgentMayRun(pod));
         }
+
+        self.check_idle_memory(node, pod, cluster, out);
     }
 
     /// A packet may be sent while the setting selects these route reflectors.
-    pub(super) fn check_reflectors(&mut self, reflectors: &[u32]) {
-        let Some(selector) = &self.setup.network.route_reflectors else { return };
-        let at_first = || self.setup.nodes.iter().any(|spec| selector.matches(&kubelet::own_labels(spec)));
-        let has_had = self.network_checks.has_had_reflectors || !reflectors.is_empty() || at_first();
-        self.network_checks.has_had_reflectors = has_had;
+    pub(super) fn check_reflectors(&mut self, reflectors: &[u32], cluster: &Cluster<'_>, out: &mut Out) {
+        let Some(selector) = &cluster.setup.network.route_reflectors else { return };
+        let at_first = || cluster.setup.nodes.iter().any(|spec| selector.matches(&kubelet::own_labels(spec)));
+        let has_had = self.checks.has_had_reflectors || !reflectors.is_empty() || at_first();
+        self.checks.has_had_reflectors = has_had;
         if !has_had {
-            self.report_shortcut(Shortcut::NoReflector.taken(String::new()));
-        }
-    }
-
-    fn check_name_servers(&mut self, cause: RecordId) {
-        if !self.has_name_servers() {
-            return;
-        }
-        for address in self.endpoints(&name_service(), None) {
-            let node = self.node_of(address);
-            let pod = self.kubelets.get(node as usize).and_then(|it| it.pod_addresses().find(|it| it.1 == address));
-            let Some((pod, _)) = pod else { continue };
-            let mut out = self.out_of(Endpoint::Kubelet(node), self.now, cause);
-            self.check_idle_memory(node, pod, &mut out);
-            self.apply(Endpoint::Kubelet(node), out);
+            out.report(Shortcut::NoReflector.taken(String::new()));
         }
     }
 
     /// Ends CoreDNS in a pod if the cluster's pods and Services alone take it beyond its memory limit.
-    fn check_idle_memory(&mut self, node: u32, pod: Uid, out: &mut Effects) {
-        let Some(limit) = self.kubelets[node as usize].limit_of_core_dns(pod, DNS) else { return };
+    pub fn check_idle_memory(&mut self, node: u32, pod: Uid, cluster: &Cluster<'_>, out: &mut Out) {
+        let Some(limit) = cluster.kubelets[node as usize].limit_of_core_dns(pod, DNS_PORT) else { return };
         // Each new object takes a revision, so they need not be counted often.
-        let revision = self.revision();
-        let most = self.network_checks.objects.and_then(|(count, then)| Some(count + revision.checked_sub(then)?));
+        let revision = cluster.store.revision();
+        let most = self.checks.objects.and_then(|(count, then)| Some(count + revision.checked_sub(then)?));
         if most.is_some_and(|most| idle_memory(most) <= limit) {
             return;
         }
-        let count = self.pods_and_services();
-        self.network_checks.objects = Some((count, revision));
-        if idle_memory(count) > limit && !self.has_done_with_less(limit) {
-            self.kubelets[node as usize].name_server_exceeds_memory(pod, DNS, &self.setup, out);
+
+        let count = cluster.pods_and_services();
+        self.checks.objects = Some((count, revision));
+        if idle_memory(count) > limit && !cluster.has_done_with_less(limit) {
+            out.tell_kubelet(node, Notice::DnsOutOfMemory { pod, port: DNS_PORT });
         }
+    }
+
+    /// Reports a node that lacks the agent of a plugin which the cluster has or had, unless the result is simulated.
+    fn check_agents(&mut self, cluster: &Cluster<'_>, out: &mut Out) {
+        let mut sets = cluster.store.objects(Kind::DaemonSet);
+        sets.retain(|set| is_plugin(set));
+        if self.checks.saved.is_none() && !cluster.setup.objects.is_empty() {
+            self.checks.saved = Some(cluster.saved_agents().into());
+        }
+
+        let saved = self.checks.saved.clone().unwrap_or_default();
+        let had_agents = saved.values().any(|had| *had);
+        if !had_agents {
+            // Providers keep DaemonSets for plugins that are switched off.
+            sets.retain(|set| {
+                !cluster.setup.objects.iter().any(|it| it.kind() == Kind::DaemonSet && it.key() == set.key())
+            });
+        }
+
+        if sets.is_empty() && !had_agents && self.checks.seen.is_none() {
+            return;
+        }
+
+        let version = sets.iter().map(|set| set.meta().resource_version).max().unwrap_or_default();
+        let state = Some((cluster.kubelets.len(), sets.len(), version));
+        let before = std::mem::take(&mut self.checks.lacking);
+        if std::mem::replace(&mut self.checks.seen, state) != state {
+            self.checks.changed = cluster.now;
+        }
+
+        // The pods of a deleted DaemonSet end later, which then changes nothing else.
+        let nodes: BTreeSet<u32> = if self.checks.changed + PATIENCE.times(2) < cluster.now {
+            before.keys().copied().collect()
+        } else {
+            (0..cluster.kubelets.len() as u32).collect()
+        };
+        for node in nodes {
+            let kubelet = &cluster.kubelets[node as usize];
+            let name = &cluster.setup.nodes[node as usize].name;
+            if had_agents && saved.get(name) == Some(&false)
+                || kubelet.knows_plugin()
+                || kubelet.runs_agent(cluster.now)
+            {
+                continue;
+            }
+            let is_up = cluster.health.is_running(Process::Kubelet(node)) && cluster.is_registered(node);
+            let since = before.get(&node).copied().filter(|_| is_up).unwrap_or(cluster.now);
+            self.checks.lacking.insert(node, since);
+            if since + PATIENCE <= cluster.now {
+                let node = object_name(Kind::Node, &Key::new("", name));
+                out.report(Shortcut::PluginAgent.taken(node).subject(""));
+            }
+        }
+    }
+}
+
+impl Cluster<'_> {
+    /// The ready pods of the cluster's DNS, each with its node.
+    pub fn dns_pods(&self) -> Vec<(u32, Uid)> {
+        if !self.has_dns_servers() {
+            return Vec::new();
+        }
+
+        let pod_with = |address| {
+            let node = self.node_of(address);
+            let (pod, _) = self.kubelets.get(node as usize)?.pod_addresses().find(|(_, own)| *own == address)?;
+            Some((node, pod))
+        };
+        self.endpoints(&dns_service(), None).into_iter().filter_map(pod_with).collect()
     }
 
     /// Whether the saved cluster shows that CoreDNS needs less than is estimated, and no more than this limit.
@@ -134,50 +190,6 @@ impl World {
         limits.any(|saved| saved <= limit && saved < idle_memory(count))
     }
 
-    /// Reports a node that lacks the agent of a plugin which the cluster has or had, unless the result is simulated.
-    fn check_agents(&mut self) {
-        let mut sets = self.objects(Kind::DaemonSet);
-        sets.retain(|set| is_plugin(set));
-        if self.network_checks.saved.is_none() && !self.setup.objects.is_empty() {
-            self.network_checks.saved = Some(self.saved_agents().into());
-        }
-        let saved = self.network_checks.saved.clone().unwrap_or_default();
-        let had_agents = saved.values().any(|had| *had);
-        if !had_agents {
-            // Providers keep DaemonSets for plugins that are switched off.
-            sets.retain(|set| {
-                !self.setup.objects.iter().any(|it| it.kind() == Kind::DaemonSet && it.key() == set.key())
-            });
-        }
-        if sets.is_empty() && !had_agents && self.network_checks.seen.is_none() {
-            return;
-        }
-        let version = sets.iter().map(|set| set.meta().resource_version).max().unwrap_or_default();
-        let state = Some((self.kubelets.len(), sets.len(), version));
-        let before = std::mem::take(&mut self.network_checks.lacking);
-        if std::mem::replace(&mut self.network_checks.seen, state) != state {
-            self.network_checks.changed = self.now;
-        }
-        // The pods of a deleted DaemonSet end later, which then changes nothing else.
-        let nodes: BTreeSet<u32> = match self.network_checks.changed + PATIENCE.times(2) < self.now {
-            true => before.keys().copied().collect(),
-            false => (0..self.kubelets.len() as u32).collect(),
-        };
-        for node in nodes {
-            let (kubelet, name) = (&self.kubelets[node as usize], &self.setup.nodes[node as usize].name);
-            if had_agents && saved.get(name) == Some(&false) || kubelet.knows_plugin() || kubelet.runs_agent(self.now) {
-                continue;
-            }
-            let is_up = self.is_running(Process::Kubelet(node)) && self.is_registered(node);
-            let since = before.get(&node).copied().filter(|_| is_up).unwrap_or(self.now);
-            self.network_checks.lacking.insert(node, since);
-            if since + PATIENCE <= self.now {
-                let node = object_name(Kind::Node, &Key::new("", name));
-                self.report_shortcut(Shortcut::PluginAgent.taken(node).subject(""));
-            }
-        }
-    }
-
     /// Whether each node of a saved cluster had a pod with an agent.
     fn saved_agents(&self) -> BTreeMap<Name, bool> {
         let mut nodes = BTreeMap::new();
@@ -188,6 +200,7 @@ impl World {
                 *nodes.entry(node).or_insert(false) |= has_agent(&pod.spec.api);
             }
         }
+
         nodes
     }
 }

@@ -6,8 +6,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Way;
-use crate::World;
+use super::{Cluster, PacketPath};
 use addons::traffic::Obstacle;
 use container::Protocol;
 use kernel::{Duration, Instant};
@@ -42,6 +41,7 @@ impl Table {
         while let Some((_, count)) = self.ends.pop_front_if(|(end, _)| *end <= now) {
             self.used -= count;
         }
+
         let has_room = self.used < self.max;
         if has_room && stays {
             self.used += 1;
@@ -51,6 +51,7 @@ impl Table {
                 None => self.ends.push_back((end, 1)),
             }
         }
+
         has_room
     }
 }
@@ -61,20 +62,25 @@ impl Conntrack {
     }
 }
 
-impl World {
+impl PacketPath {
     /// Clients open up to so many connections in a second.
-    pub(super) fn expect_connections(&self, way: &mut Way, per_second: u64) {
-        way.conntrack.is_counting |= per_second * (TIME_WAIT + 5) > self.setup.network.conntrack_max.unwrap_or(MIN);
+    pub(super) fn expect_connections(&mut self, per_second: u64, cluster: &Cluster<'_>) {
+        self.conntrack.is_counting |= per_second * (TIME_WAIT + 5) > cluster.setup.network.conntrack_max.unwrap_or(MIN);
     }
 
     /// A first packet passes a node.
-    pub(in crate::world) fn track(&self, way: &mut Way, node: Option<u32>, protocol: Protocol) -> Result<(), Obstacle> {
-        let Some(node) = node.filter(|_| way.conntrack.is_counting) else { return Ok(()) };
-        let table = way.conntrack.tables.entry(node).or_insert_with(|| {
-            let max =
-                self.setup.network.conntrack_max.unwrap_or((self.cores(node) / MILLI / 1_000 * PER_CORE).max(MIN));
+    pub(super) fn track(
+        &mut self,
+        node: Option<u32>,
+        protocol: Protocol,
+        cluster: &Cluster<'_>,
+    ) -> Result<(), Obstacle> {
+        let Some(node) = node.filter(|_| self.conntrack.is_counting) else { return Ok(()) };
+        let table = self.conntrack.tables.entry(node).or_insert_with(|| {
+            let cores = cluster.setup.cores(node) / MILLI / 1_000;
+            let max = cluster.setup.network.conntrack_max.unwrap_or((cores * PER_CORE).max(MIN));
             Table { max, used: 0, ends: VecDeque::new() }
         });
-        if table.admits(protocol == Protocol::Tcp, self.now) { Ok(()) } else { Err(Obstacle::Conntrack) }
+        if table.admits(protocol == Protocol::Tcp, cluster.now) { Ok(()) } else { Err(Obstacle::Conntrack) }
     }
 }

@@ -1,4 +1,4 @@
-//! NodeLocal DNSCache: its pod takes the queries of its node. It asks the cluster's name server for the names of the
+//! NodeLocal DNSCache: its pod takes the queries of its node. It asks the cluster's DNS server for the names of the
 //! cluster that it does not have, and the node's own for all others.
 //!
 //! Models: kubernetes v1.36.2 cluster/addons/dns/nodelocaldns/nodelocaldns.yaml. Left out: its CPU and memory; an
@@ -8,8 +8,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::DaemonSet;
 
-use super::Way;
-use crate::World;
+use super::{Cluster, PacketPath};
 use kernel::{Duration, Instant};
 use kubelet::name_server::NodeCache;
 use objects::Kind;
@@ -22,9 +21,9 @@ const CAPACITY: usize = 9_984;
 
 /// By node: the start of the container, and until when it has each name.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NodeCaches(BTreeMap<u32, (Instant, BTreeMap<String, Instant>)>);
+pub(super) struct DnsCaches(BTreeMap<u32, (Instant, BTreeMap<String, Instant>)>);
 
-impl NodeCaches {
+impl DnsCaches {
     /// Whether the cache of a node, which runs since `began`, has a name.
     pub fn has(&self, (node, began): (u32, Instant), name: &str, now: Instant) -> bool {
         let names = self.0.get(&node).filter(|(own, _)| *own == began);
@@ -36,20 +35,23 @@ impl NodeCaches {
         if std::mem::replace(own, began) != began || names.len() >= 2 * CAPACITY {
             names.clear();
         }
+
         names.insert(name.to_owned(), now + if exists { SUCCESS } else { DENIAL });
     }
 }
 
-impl World {
-    pub(super) fn has_node_caches(&self) -> bool {
-        let sets = self.objects_in(Kind::DaemonSet, "kube-system");
+impl PacketPath {
+    /// The cache that takes the queries of a node.
+    pub(super) fn node_cache(&self, node: u32, cluster: &Cluster<'_>) -> Option<NodeCache> {
+        cluster.kubelets.get(node as usize).filter(|_| self.api.has_dns_caches)?.node_cache()
+    }
+}
+
+impl Cluster<'_> {
+    pub(super) fn has_dns_caches(&self) -> bool {
+        let sets = self.store.objects_in(Kind::DaemonSet, "kube-system");
         let pods = sets.iter().filter_map(|set| set.as_resource::<DaemonSet>()?.api.spec.as_ref());
         let mut containers = pods.filter_map(|spec| spec.template.spec.as_ref()).flat_map(|spec| &spec.containers);
         containers.any(|container| container.image.as_deref().is_some_and(is_node_cache))
-    }
-
-    /// The cache that takes the queries of a node.
-    pub(super) fn node_cache(&self, way: &Way, node: u32) -> Option<NodeCache> {
-        self.kubelets.get(node as usize).filter(|_| way.api.has_node_caches)?.node_cache()
     }
 }

@@ -1,4 +1,4 @@
-//! The records of the cluster's name server, and the lookups of programs in containers.
+//! The records of the cluster's DNS server, and the lookups of programs in containers.
 //!
 //! Models: github.com/coredns/coredns plugin/kubernetes (the names of Services and pods). Left out: names outside the
 //! cluster, which do not exist; the CNAME record in an answer with the addresses of an `externalName`.
@@ -9,8 +9,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 
-use super::World;
-use super::way::{NameService, Question, Sender, name_service};
+use super::{Cluster, DnsService, Out, PacketPath, Question, Sender, dns_service};
 use container::{Address, NetError, Protocol};
 use kernel::Duration;
 use kubelet::inside::resolver::{CLUSTER, NODE_CACHE, Resolver};
@@ -25,86 +24,97 @@ const MOST_ALIASES: u8 = 8;
 /// Longer than any lookup.
 const FOREVER: Duration = Duration::from_secs(86_400);
 
-/// The name server that has answered, and its records.
+/// The DNS server that has answered, and its records.
 type Answer = (String, Vec<Address>);
 
-/// What a name server knows.
+/// What a DNS server knows.
 pub(super) struct Zone<'a> {
-    pub world: &'a World,
+    pub cluster: &'a Cluster<'a>,
     /// The Services and EndpointSlices that it has instead of the stored ones.
     pub old: Option<&'a Tables>,
 }
 
-impl World {
+impl PacketPath {
     /// The records of a name, which is completed as the pod's `/etc/resolv.conf` says, and the time that they take
-    /// beyond a healthy exchange. `server`: the name server that is asked instead of the pod's own.
+    /// beyond a healthy exchange. `server`: the DNS server that is asked instead of the pod's own.
     pub(super) fn resolve(
         &mut self,
         (place, id): (&Place, u64),
         name: &str,
         record: &str,
         server: Option<&str>,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
     ) -> (Duration, Result<Answer, NetError>) {
         let failed = |error| (Duration::ZERO, Err(error));
-        let object = self.kubelets.get(place.node as usize).and_then(|kubelet| kubelet.pod_at(place));
+        let object = cluster.kubelets.get(place.node as usize).and_then(|kubelet| kubelet.pod_at(place));
         let Some(pod) = object.as_ref().and_then(|object| object.as_pod()) else { return failed(NetError::NoServer) };
         let resolver = Resolver::of(&pod.spec.api, &pod.meta.namespace);
         let server = match server {
-            Some(server) if server.parse::<Ipv4Addr>().is_err() => match self.resolve((place, id), server, "A", None) {
-                (_, Ok((_, records))) => records.into_iter().next().map(|record| record.data),
-                failure => return failure,
-            },
+            Some(server) if server.parse::<Ipv4Addr>().is_err() => {
+                match self.resolve((place, id), server, "A", None, cluster, out) {
+                    (_, Ok((_, records))) => records.into_iter().next().map(|record| record.data),
+                    failure => return failure,
+                }
+            }
             Some(server) => Some(server.to_owned()),
             None => resolver.servers.first().cloned(),
         };
         let Some(server) = server else { return failed(NetError::NoServer) };
-        let Some(service) = self.name_service_at(place.node, &server) else { return failed(NetError::NotFound) };
-        let (timeout, attempts) = (resolver.timeout(), resolver.attempts());
+        let Some(service) = cluster.dns_service_at(place.node, &server) else { return failed(NetError::NotFound) };
+        let timeout = resolver.timeout();
+        let attempts = resolver.attempts();
         let question = Question { names: resolver.candidates(name), queries: 2, timeout, attempts };
         let from = (Sender::Pod(place.node, place.pod), place.node, &service);
-        let mut rng = self.setup.rng("container", "lookup", &place.pod.to_string(), id << 16 ^ u64::from(place.run));
-        let (took, records) = self.on_way(|world, way| {
-            world.ask(way, from, (&question, FOREVER), &mut rng, |zone, name| zone.records(name, record, 0))
-        });
+        let mut rng = cluster.setup.rng("container", "lookup", &place.pod.to_string(), id << 16 ^ u64::from(place.run));
+
+        self.refresh(cluster, out);
+        let find = |zone: &Zone<'_>, name: &str| zone.records(name, record, 0);
+        let (took, records) = self.ask(from, (&question, FOREVER), &mut rng, find, cluster, out);
+
         // Tools wait for an answer also if their queries are refused.
         let least = if records == Err(NetError::NoServer) { timeout } else { Duration::ZERO };
         (took.max(least), records.map(|records| (server, records)))
     }
+}
 
-    /// Where the queries of a node to an address go; `None` if it is not one of the cluster's name server.
-    fn name_service_at(&self, node: u32, server: &str) -> Option<NameService> {
-        let (key, address) = (name_service(), server.parse().ok()?);
+impl Cluster<'_> {
+    /// Where the queries of a node to an address go; `None` if it is not one of the cluster's DNS server.
+    fn dns_service_at(&self, node: u32, server: &str) -> Option<DnsService> {
+        let key = dns_service();
+        let address = server.parse().ok()?;
         let is_cache = server == NODE_CACHE && self.kubelets.get(node as usize)?.node_cache().is_some();
         if server == CLUSTER || is_cache || self.service_with_address(address).is_some_and(|it| it.key() == key) {
-            return Some(self.name_service_of(&self.rules_for(node, true, (&key, Protocol::Udp, 53), false)));
+            return Some(self.dns_service_of(&self.rules_for(node, true, (&key, Protocol::Udp, 53), false)));
         }
+
         let is_instance = self.endpoints(&key, None).contains(&address);
-        is_instance.then(|| NameService::Pods(vec![(self.node_of(address), address, 53)]))
+        is_instance.then(|| DnsService::Pods(vec![(self.node_of(address), address, 53)]))
     }
 
-    /// The records that the cluster's name server has for a full name, asked from outside of the cluster.
+    /// The records that the cluster's DNS server has for a full name, asked from outside of the cluster.
     pub fn resolve_outside(&self, name: &str, record: &str) -> Option<Vec<Address>> {
-        Zone { world: self, old: None }.records(name.trim_end_matches('.'), record, 0)
+        Zone { cluster: self, old: None }.records(name.trim_end_matches('.'), record, 0)
     }
 
-    /// Whether the cluster's name server has an address.
-    pub fn is_name_server(&self, address: &str) -> bool {
-        address == CLUSTER && self.stored(Kind::Service, &name_service()).is_some()
+    /// Whether the cluster's DNS server has an address.
+    pub fn is_dns_server(&self, address: &str) -> bool {
+        address == CLUSTER && self.store.object(Kind::Service, &dns_service()).is_some()
     }
 
     /// The ready endpoints of a Service, or those with a hostname.
-    pub(super) fn endpoints(&self, service: &Key, host: Option<&str>) -> Vec<Ipv4Addr> {
-        Zone { world: self, old: None }.endpoints(service, host)
+    pub fn endpoints(&self, service: &Key, host: Option<&str>) -> Vec<Ipv4Addr> {
+        Zone { cluster: self, old: None }.endpoints(service, host)
     }
 }
 
 impl Zone<'_> {
     fn service(&self, key: &Key) -> Option<Arc<Object>> {
-        self.old.map_or_else(|| self.world.stored(Kind::Service, key), |old| old.services.get(key).cloned())
+        self.old.map_or_else(|| self.cluster.store.object(Kind::Service, key), |old| old.services.get(key).cloned())
     }
 
     fn slices_of(&self, service: &Key) -> Vec<Arc<Object>> {
-        let Some(old) = self.old else { return self.world.slices_of(service) };
+        let Some(old) = self.old else { return self.cluster.slices_of(service) };
         let own = |slice: &&Arc<Object>| slice.meta().labels.get(objects::labels::SERVICE_NAME) == Some(&service.name);
         old.slices.in_namespace(&service.namespace).filter(own).cloned().collect()
     }
@@ -122,6 +132,7 @@ impl Zone<'_> {
             let names = Some(self.names_of(address.parse().ok()?)).filter(|names| !names.is_empty())?;
             return Some(if record == "PTR" { names.into_iter().map(of).collect() } else { Vec::new() });
         }
+
         let rest = full.strip_suffix(DOMAIN)?.strip_suffix('.')?;
         let labels: Vec<&str> = rest.split('.').collect();
         if let ("SRV", [asked @ .., service, namespace, "svc"]) = (record, labels.as_slice())
@@ -131,6 +142,7 @@ impl Zone<'_> {
             let weight = (100 / servers.len()).max(1);
             return Some(servers.into_iter().map(|(port, name)| of(format!("0 {weight} {port} {name}"))).collect());
         }
+
         match labels.as_slice() {
             [dashed, _, "pod"] => {
                 let address: Ipv4Addr = dashed.replace('-', ".").parse().ok()?;
@@ -186,20 +198,22 @@ impl Zone<'_> {
             let ports = spec.ports.iter().flatten().filter(|it| fits(it.name.as_deref(), it.protocol.as_deref()));
             found.extend(ports.map(|port| (port.port, domain_of(key))));
         }
+
         (!found.is_empty()).then_some(found)
     }
 
     /// The names of an address: that of its Service, or those that it has as an endpoint.
     fn names_of(&self, address: Ipv4Addr) -> Vec<String> {
-        if let Some(service) = self.world.service_with_address(address) {
+        if let Some(service) = self.cluster.service_with_address(address) {
             return vec![domain_of(&service.key())];
         }
+
         let name = |object: &Arc<Object>| {
             let (_, host) = ready(&object.as_resource::<EndpointSlice>()?.api).find(|(own, _)| *own == address)?;
             let service = object.meta().labels.get(objects::labels::SERVICE_NAME)?;
             Some(format!("{host}.{}", domain_of(&Key::new(&object.meta().namespace, service))))
         };
-        self.world.objects(Kind::EndpointSlice).iter().filter_map(name).collect()
+        self.cluster.store.objects(Kind::EndpointSlice).iter().filter_map(name).collect()
     }
 
     /// The ready endpoints of a Service, or those with a hostname.
@@ -210,6 +224,7 @@ impl Zone<'_> {
             let named = ready(&slice.api).filter(|(_, own)| host.is_none_or(|host| own == host));
             found.extend(named.map(|(address, _)| address));
         }
+
         found
     }
 }

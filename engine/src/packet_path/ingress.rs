@@ -7,7 +7,7 @@
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::networking::v1::{HTTPIngressPath, Ingress, IngressBackend};
 
-use super::World;
+use super::Cluster;
 use container::HttpRequest;
 use objects::{Key, Kind, Object, Resource};
 
@@ -19,14 +19,14 @@ const MAX_HOPS: usize = 16;
 /// How well a rule fits: with a host of its own, exactly, the length of its path.
 type Fit = (bool, bool, usize);
 
-impl World {
+impl Cluster<'_> {
     /// The request as it goes to the Service that an Ingress names; `None` if no Ingress fits.
     pub(super) fn behind_ingress(&self, request: &HttpRequest) -> Option<HttpRequest> {
         let named = request.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("host"));
         let host = named.map_or(request.host.as_str(), |(_, value)| value.as_str());
         let host = host.split(':').next().unwrap_or_default().to_ascii_lowercase();
         let path = request.path.split('?').next().unwrap_or_default();
-        let ingresses = self.objects(Kind::Ingress);
+        let ingresses = self.store.objects(Kind::Ingress);
         let mut best: Option<(Fit, &Resource<Ingress>, &IngressBackend, &str)> = None;
         for ingress in ingresses.iter().filter_map(|object| object.as_resource::<Ingress>()) {
             for (fit, backend, rule) in candidates(ingress, &host, path) {
@@ -35,6 +35,7 @@ impl World {
                 }
             }
         }
+
         let (_, ingress, backend, rule) = best?;
         let service = backend.service.as_ref()?;
         let namespace = &ingress.meta.namespace;
@@ -53,14 +54,16 @@ impl World {
         if let Some(target) = ingress.meta.annotation(REWRITE) {
             forward.path = rewritten(target, rule, &request.path);
         }
+
         for (name, value) in [("X-Forwarded-Host", host.as_str()), ("X-Forwarded-Proto", scheme(request))] {
             forward.headers.push((name.to_owned(), value.to_owned()));
         }
+
         Some(forward)
     }
 
     fn port_named(&self, service: &Key, name: &str) -> Option<i32> {
-        let object = self.stored(Kind::Service, service)?;
+        let object = self.store.object(Kind::Service, service)?;
         let spec = object.as_resource::<Service>()?.api.spec.as_ref()?;
         spec.ports.iter().flatten().find(|port| port.name.as_deref() == Some(name)).map(|port| port.port)
     }

@@ -1,11 +1,11 @@
 //! The load balancer of a Service: the nodes to which it sends, by its list of targets and its health checks.
 //!
 //! With `externalTrafficPolicy: Cluster` a node is healthy while its kube-proxy answers; with `Local` only if its rules
-//! also have a ready pod on the node. If none is healthy, all get requests, as with the balancers of Google and AWS.
+//! also have a ready pod on the node. If none is healthy, all get requests, as at Google and AWS.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cloud-provider/controllers/service/controller.go
 //! (stableNodeSetPredicates), pkg/proxy/healthcheck/{proxy_health,service_health}.go. Left out: the time that a cloud
-//! takes to change its list, balancers that send to pods.
+//! takes to change its list, load balancers that send to pods.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -13,7 +13,7 @@ use std::net::Ipv4Addr;
 use k8s_openapi::api::core::v1::Service;
 
 use super::rules::slices;
-use crate::World;
+use super::{Cluster, nodes_are_cut};
 use kernel::Instant;
 use objects::{Key, Kind, Node, Object};
 use protocol::distribution::Distribution;
@@ -35,31 +35,32 @@ impl LoadBalancer {
     }
 }
 
-impl World {
+impl Cluster<'_> {
     /// Whether a Service has a load balancer, and if so whether its policy is `Local`.
-    pub(super) fn balancer_is_local(&self, service: &Key) -> Option<bool> {
-        let object = self.object(Kind::Service, service)?;
+    pub(super) fn load_balancer_is_local(&self, service: &Key) -> Option<bool> {
+        let object = self.store.object(Kind::Service, service)?;
         let spec = object.as_resource::<Service>()?.api.spec.as_ref()?;
         (spec.type_.as_deref() == Some("LoadBalancer"))
             .then(|| spec.external_traffic_policy.as_deref() == Some("Local"))
     }
 
-    /// Whether an address is that of a Service's balancer, and none of its targets leads to a pod.
-    pub(in crate::world) fn balancer_drops(&self, service: &Object, address: Ipv4Addr) -> bool {
+    /// Whether an address is that of a Service's load balancer, and none of its targets leads to a pod.
+    pub(super) fn load_balancer_drops(&self, service: &Object, address: Ipv4Addr) -> bool {
         let balancer = service.as_resource::<Service>().and_then(|it| it.api.status.as_ref()?.load_balancer.as_ref());
         let mut ingress = balancer.into_iter().flat_map(|balancer| balancer.ingress.iter().flatten());
-        let (key, is_its) = (service.key(), ingress.any(|it| it.ip == Some(address.to_string())));
-        let Some(is_local) = self.balancer_is_local(&key).filter(|_| is_its) else { return false };
+        let key = service.key();
+        let is_its = ingress.any(|it| it.ip == Some(address.to_string()));
+        let Some(is_local) = self.load_balancer_is_local(&key).filter(|_| is_its) else { return false };
         let tables = self.stored_tables(&key);
         let with_pods = ready_on(&tables, &key);
         let serves = |node: u32| !is_local || with_pods.contains(&*self.setup.nodes[node as usize].name);
-        !self.targets().into_iter().any(|node| self.has_power(node) && serves(node))
+        !self.targets().into_iter().any(|node| self.health.has_power(node) && serves(node))
     }
 
     fn targets(&self) -> Vec<u32> {
         // `minikube tunnel` is a route to the node, whatever its labels are.
         let is_tunnel = self.setup.like == Some(Distribution::Minikube);
-        let nodes = self.objects(Kind::Node);
+        let nodes = self.store.objects(Kind::Node);
         let listed = nodes.iter().filter_map(|object| object.as_node()).filter(|node| is_tunnel || is_target(node));
         let listed: BTreeSet<&str> = listed.map(|node| &*node.meta.name).collect();
         (0..).zip(&self.setup.nodes).filter(|(_, spec)| listed.contains(&*spec.name)).map(|(node, _)| node).collect()
@@ -85,16 +86,17 @@ impl World {
             let failed = before.get(&node).map_or(settings.health_check_failures, |count| count.saturating_add(1));
             balancer.targets.insert(node, if is_healthy { 0 } else { failed });
         }
+
         balancer.next_check = self.now + settings.health_check_interval;
         let healthy = balancer.targets.iter().filter(|(_, failed)| **failed < settings.health_check_failures);
         let healthy: Vec<u32> = healthy.map(|(node, _)| *node).collect();
         if healthy.is_empty() { balancer.targets.keys().copied().collect() } else { healthy }
     }
 
-    /// Whether a node is cut off from all others and from the control plane, and so from the balancer too.
+    /// Whether a node is cut off from all others and from the control plane, and so from the load balancer too.
     fn is_isolated(&self, node: u32) -> bool {
         let mut others = (0..self.kubelets.len() as u32).filter(|other| *other != node).peekable();
-        others.peek().is_some() && others.all(|other| self.nodes_are_cut(node, other)) && !self.reaches_api(node)
+        others.peek().is_some() && others.all(|other| nodes_are_cut(self.links, node, other)) && !self.reaches_api(node)
     }
 }
 

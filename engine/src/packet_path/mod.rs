@@ -1,46 +1,62 @@
-//! The way of a packet to a pod, for `traffic`, programs in containers, lookups and the calls of webhooks alike.
+//! The path of a packet to a pod, for `traffic`, programs in containers, DNS lookups and calls of webhooks alike.
 //!
-//! In the order in which a packet meets them: `lookups` (its name; `node_caches` and `name_servers` answer),
-//! `balancers` (the node, if it comes from outside), `rules` (the endpoint), in [`World::deliver`] `conntrack`,
-//! `routes` (links and the pod network) and `policies`, and `queues` in the pod. `streams` sends the requests of
-//! `traffic` this way; the module `network` beside this one does so for the others. A kubelet's probes do not leave
-//! their node, which no policy closes. `addresses` has those for which nodes compete, and `checks` what goes on
-//! without packets.
+//! It is a component like the others: a handler of [`PacketPath`] changes only that state, reads the rest through a
+//! [`Cluster`], and asks for all other changes in an [`Out`]. Steps without state are methods of [`Cluster`].
+//!
+//! Packets enter through `streams` (those of `traffic`), `programs` with `flows` and `ingress`, or directly through
+//! `connections`. Then they meet, in this order:
+//!
+//! 1. `dns_lookups`, which `dns_caches` and `dns_servers` answer from `dns_records`;
+//! 2. `load_balancers`, which choose the node if they come from outside;
+//! 3. `rules` and `affinity`, which choose the endpoint of a Service;
+//! 4. `conntrack`, `routes` and `policies`, in [`PacketPath::deliver`];
+//! 5. `queues` in the pod.
+//!
+//! A kubelet's probes do not leave their node, which no policy closes. `addresses` has those for which nodes compete,
+//! and `checks` what goes on without packets.
 
 mod addresses;
-#[path = "load_balancers.rs"]
-mod balancers;
+mod affinity;
 mod checks;
+mod cluster;
+mod connections;
 mod conntrack;
-#[path = "dns_lookups.rs"]
-mod lookups;
-#[path = "dns_servers.rs"]
-mod name_servers;
-#[path = "dns_caches.rs"]
-mod node_caches;
+mod dns_caches;
+mod dns_lookups;
+mod dns_records;
+mod dns_servers;
+mod flows;
+mod ingress;
+mod load_balancers;
+mod out;
 mod policies;
+mod programs;
 mod queues;
 mod routes;
 mod rules;
 mod streams;
+mod unsimulated;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-pub(super) use self::checks::{Checks, started_in};
-pub(super) use self::lookups::{NameService, Question};
-pub(super) use self::rules::Routed;
+pub(crate) use self::checks::started_in;
+pub(crate) use self::cluster::{Cluster, Health};
+pub(crate) use self::connections::Peer;
+use self::dns_lookups::{DnsService, Question};
+pub(crate) use self::out::{Action, Notice, Out};
+pub(crate) use self::programs::DIAL_TIMEOUT;
+pub(crate) use self::routes::{is_cut_between, nodes_are_cut};
+use self::rules::Routed;
 pub use self::streams::{Clients, Lookups};
-use super::World;
 use addons::traffic::Obstacle;
 use container::Protocol;
 use objects::{Key, Kind, Object, Uid};
-use protocol::shortcut::Taken;
 
 /// Who sends a packet, as policies see it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Sender {
+pub(crate) enum Sender {
     /// A pod on its node.
     Pod(u32, Uid),
     /// A machine with this address: a node, or the control plane's.
@@ -53,7 +69,7 @@ pub(super) enum Sender {
 
 /// The first packet of a connection, or a datagram.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct FirstPacket {
+pub(crate) struct FirstPacket {
     pub sender: Sender,
     /// The node on which it is; `None` while it is on a machine beside them.
     pub node: Option<u32>,
@@ -62,32 +78,33 @@ pub(super) struct FirstPacket {
 
 /// What accepts a packet.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Receiver {
+struct Receiver {
     pub node: u32,
     pub pod: Uid,
     pub address: Ipv4Addr,
     pub port: u16,
 }
 
-/// The state of the way. It exists once a packet has been sent, or a fault concerns it.
+/// What the network remembers from one packet to the next.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Way {
+pub(crate) struct PacketPath {
     api: FromApi,
     /// Whether a node has ever lost its pod network.
-    pub is_disturbed: bool,
+    is_disturbed: bool,
     addresses: addresses::Addresses,
     conntrack: conntrack::Conntrack,
-    node_caches: node_caches::NodeCaches,
-    /// Whether a saved cluster has the Service of the name server but not its pods; `None` until that is needed.
-    lacks_saved_name_servers: Option<bool>,
-    name_servers: name_servers::NameServers,
+    dns_caches: dns_caches::DnsCaches,
+    /// Whether a saved cluster has the Service of the DNS server but not its pods; `None` until that is needed.
+    lacks_saved_dns_servers: Option<bool>,
+    dns_servers: dns_servers::DnsServers,
     streams: BTreeMap<u32, Box<streams::Stream>>,
     /// Whether a stream waits for its first request.
     has_new_streams: bool,
     /// Whether the requests of a stream need more than their nodes' rules, even while all is well.
     has_demanding_streams: bool,
-    /// Shortcuts that have not been reported yet.
-    taken: Vec<Taken>,
+    affinity: affinity::Affinity,
+    flows: flows::Flows,
+    checks: checks::Checks,
 }
 
 /// What follows from the stored objects, at one revision.
@@ -95,9 +112,9 @@ pub(super) struct Way {
 struct FromApi {
     revision: u64,
     has_policies: bool,
-    /// Whether pods answer lookups. Without them the cluster has a name server that always does.
-    has_name_servers: bool,
-    has_node_caches: bool,
+    /// Whether pods answer lookups. Without them the cluster has a DNS server that always does.
+    has_dns_servers: bool,
+    has_dns_caches: bool,
     /// The nodes that are route reflectors.
     reflectors: Vec<u32>,
     /// Whether policies let a sender reach a receiver.
@@ -108,55 +125,65 @@ struct FromApi {
     ports: BTreeMap<(u32, Ipv4Addr), u16>,
 }
 
-/// The Service of the cluster's name servers.
-pub(super) fn name_service() -> Key {
+/// The Service of the cluster's DNS servers.
+fn dns_service() -> Key {
     Key::new("kube-system", "kube-dns")
 }
 
-impl World {
-    /// Calls `work` with the state of the way, which is up to date.
-    pub(super) fn on_way<T>(&mut self, work: impl FnOnce(&mut World, &mut Way) -> T) -> T {
-        let mut way = self.way.take().unwrap_or_default();
-        if way.api.revision != self.revision() {
-            let is_lacking = *way.lacks_saved_name_servers.get_or_insert_with(|| self.lacks_saved_name_servers());
-            let has_name_servers = !is_lacking && self.has_name_servers();
-            way.api = FromApi {
-                revision: self.revision(),
-                has_policies: self.has_objects(Kind::NetworkPolicy),
-                has_name_servers,
-                has_node_caches: has_name_servers && self.has_node_caches(),
-                reflectors: self.reflectors(),
-                ..FromApi::default()
-            };
-            self.check_reflectors(&way.api.reflectors);
-            // Programs do not announce their connections, and can fill a small table.
-            way.conntrack.is_counting |= self.setup.network.conntrack_max.is_some();
+impl PacketPath {
+    /// Follows the stored objects. A handler calls this before the first step that reads [`FromApi`], so that a run
+    /// without packets never pays for it.
+    fn refresh(&mut self, cluster: &Cluster<'_>, out: &mut Out) {
+        let revision = cluster.store.revision();
+        if self.api.revision == revision {
+            return;
         }
-        let result = work(self, &mut way);
-        way.taken.drain(..).for_each(|taken| self.report_shortcut(taken));
-        self.way = Some(way);
-        result
-    }
 
-    fn has_name_servers(&self) -> bool {
-        self.setup.like.is_some() || self.object(Kind::Service, &name_service()).is_some()
-    }
+        let reflectors = cluster.reflectors();
+        self.check_reflectors(&reflectors, cluster, out);
 
-    /// So it is with a cloud's own name server, or with the dump of a few namespaces.
-    fn lacks_saved_name_servers(&self) -> bool {
-        let saved = |kind: Kind| self.setup.objects.iter().filter(move |object| object.kind() == kind);
-        let answers = |pod: &Arc<Object>| pod.meta().labels.get("k8s-app").is_some_and(|app| &**app == "kube-dns");
-        saved(Kind::Service).any(|service| service.key() == name_service()) && !saved(Kind::Pod).any(answers)
+        let is_lacking = *self.lacks_saved_dns_servers.get_or_insert_with(|| cluster.lacks_saved_dns_servers());
+        let has_dns_servers = !is_lacking && cluster.has_dns_servers();
+        self.api = FromApi {
+            revision,
+            has_policies: cluster.store.has_objects(Kind::NetworkPolicy),
+            has_dns_servers,
+            has_dns_caches: has_dns_servers && cluster.has_dns_caches(),
+            reflectors,
+            ..FromApi::default()
+        };
+
+        // Programs do not announce their connections, and can fill a small table.
+        self.conntrack.is_counting |= cluster.setup.network.conntrack_max.is_some();
     }
 
     /// Takes a packet from its node to a pod.
     ///
     /// # Errors
     /// What drops it.
-    pub(super) fn deliver(&self, way: &mut Way, packet: FirstPacket, to: Receiver) -> Result<(), Obstacle> {
-        self.track(way, packet.node, packet.protocol)?;
-        self.cross(way, packet.node, to.node, to.address)?;
-        self.track(way, Some(to.node).filter(|node| packet.node != Some(*node)), packet.protocol)?;
-        if self.policies_allow(way, packet, to) { Ok(()) } else { Err(Obstacle::Policy) }
+    fn deliver(
+        &mut self,
+        packet: FirstPacket,
+        to: Receiver,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> Result<(), Obstacle> {
+        self.track(packet.node, packet.protocol, cluster)?;
+        self.cross(packet.node, to.node, to.address, cluster)?;
+        self.track(Some(to.node).filter(|node| packet.node != Some(*node)), packet.protocol, cluster)?;
+        if self.policies_allow(packet, to, cluster, out) { Ok(()) } else { Err(Obstacle::Policy) }
+    }
+}
+
+impl Cluster<'_> {
+    fn has_dns_servers(&self) -> bool {
+        self.setup.like.is_some() || self.store.object(Kind::Service, &dns_service()).is_some()
+    }
+
+    /// So it is with a cloud's own DNS server, or with the dump of a few namespaces.
+    fn lacks_saved_dns_servers(&self) -> bool {
+        let saved = |kind: Kind| self.setup.objects.iter().filter(move |object| object.kind() == kind);
+        let answers = |pod: &Arc<Object>| pod.meta().labels.get("k8s-app").is_some_and(|app| &**app == "kube-dns");
+        saved(Kind::Service).any(|service| service.key() == dns_service()) && !saved(Kind::Pod).any(answers)
     }
 }

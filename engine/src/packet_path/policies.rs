@@ -13,8 +13,7 @@ use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer, Network
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::{FirstPacket, Receiver, Sender, Way};
-use crate::World;
+use super::{Cluster, FirstPacket, Out, PacketPath, Receiver, Sender};
 use container::Protocol;
 use objects::selector::Selector;
 use objects::{Key, Kind, Labels, Object, Uid};
@@ -22,8 +21,8 @@ use protocol::distribution::Distribution;
 use protocol::pod_network::Plugin;
 use protocol::shortcut::{Shortcut, object_name};
 
-/// The usual pods of a name server: their namespace, a label and their port. The first whose namespace exists counts.
-const NAME_SERVERS: [(&str, (&str, &str), u16); 2] = [
+/// The usual pods of a DNS server: their namespace, a label and their port. The first whose namespace exists counts.
+const DNS_SERVERS: [(&str, (&str, &str), u16); 2] = [
     ("openshift-dns", ("dns.operator.openshift.io/daemonset-dns", "default"), 5353),
     ("kube-system", ("k8s-app", "kube-dns"), 53),
 ];
@@ -61,105 +60,92 @@ impl<'a> End<'a> {
     }
 }
 
-impl World {
-    /// From now on NetworkPolicies are enforced whatever the network plugin is, unless the cluster's settings deny it.
-    pub fn enforce_policies(&mut self) {
-        Arc::make_mut(&mut self.setup).network.policies.get_or_insert(true);
-        self.way.iter_mut().for_each(|way| way.api.verdicts.clear());
-    }
-
-    /// Whether NetworkPolicies are enforced: as the settings say, or else by one of the cluster's network plugins.
-    pub fn enforces_policies(&self) -> bool {
-        let usual = !matches!(self.setup.like, Some(Distribution::Kubeadm | Distribution::Minikube));
-        self.setup.network.policies.or_else(|| self.plugin_enforces()).unwrap_or(usual)
-    }
-
-    /// `None` if the cluster has no plugin that is known.
-    fn plugin_enforces(&self) -> Option<bool> {
-        let sets = self.objects(Kind::DaemonSet);
-        let pods = sets.iter().filter_map(|set| set.as_resource::<DaemonSet>()?.api.spec.as_ref());
-        let containers = pods.filter_map(|spec| spec.template.spec.as_ref()).flat_map(|spec| &spec.containers);
-        let enforces = |container: &Container| match container.args.iter().flatten().any(|arg| arg == ENABLED) {
-            true => Some(true),
-            false => Plugin::of(container.image.as_deref()?).map(|plugin| plugin.enforces_policies),
-        };
-        containers.filter_map(enforces).max()
+impl PacketPath {
+    /// The setting for the enforcement of policies has changed.
+    pub fn forget_verdicts(&mut self) {
+        self.api.verdicts.clear();
     }
 
     /// Whether a packet to a pod passes the policies of both ends.
-    pub(super) fn policies_allow(&self, way: &mut Way, packet: FirstPacket, to: Receiver) -> bool {
-        if !way.api.has_policies {
+    pub(super) fn policies_allow(
+        &mut self,
+        packet: FirstPacket,
+        to: Receiver,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> bool {
+        if !self.api.has_policies {
             return true;
         }
+
         let key = (packet.sender, to, packet.protocol);
-        if let Some(known) = way.api.verdicts.get(&key) {
+        if let Some(known) = self.api.verdicts.get(&key) {
             return *known;
         }
-        let server = self.stored_pod(to.node, to.pod);
+
+        let server = cluster.stored_pod(to.node, to.pod);
         let name = server.as_ref().map(|pod| object_name(Kind::Pod, &pod.key())).unwrap_or_default();
         let end = End::of(server.as_ref(), Some(to.address));
-        let allows = self.allows(way, packet, (end, Some(to.node), to.port), &name);
-        way.api.verdicts.insert(key, allows);
+        let allows = cluster.allows(packet, (end, Some(to.node), to.port), &name, out);
+        self.api.verdicts.insert(key, allows);
         allows
     }
 
     /// Whether a packet to the API server passes the policies of its sender.
-    pub(in crate::world) fn policies_allow_api(&self, way: &mut Way, packet: FirstPacket) -> bool {
-        if !way.api.has_policies {
+    pub(super) fn policies_allow_api(&self, packet: FirstPacket, cluster: &Cluster<'_>, out: &mut Out) -> bool {
+        if !self.api.has_policies {
             return true;
         }
-        let (address, port) = self.setup.api_server_address();
+
+        let (address, port) = cluster.setup.api_server_address();
         // The policies of a saved cluster name the address and the port of its own.
-        let is_saved = !self.setup.objects.is_empty();
+        let is_saved = !cluster.setup.objects.is_empty();
         let end = End { address: (!is_saved).then_some(address), has_any_address: is_saved, ..End::default() };
         let is_open = |port: &u16| {
             let Sender::Pod(node, pod) = packet.sender else { return true };
-            let client = self.stored_pod(node, pod);
+            let client = cluster.stored_pod(node, pod);
             let from = End::of(client.as_ref(), None);
-            self.policy_against(&Connection { from, to: end, protocol: packet.protocol, port: *port }).is_none()
+            cluster.policy_against(&Connection { from, to: end, protocol: packet.protocol, port: *port }).is_none()
         };
         let port = if is_saved { [6443].into_iter().find(is_open).unwrap_or(443) } else { port };
-        self.allows(way, packet, (end, None, port), "the API server")
+        cluster.allows(packet, (end, None, port), "the API server", out)
     }
 
-    /// Whether a lookup that goes to no pod of the name server passes the policies of its sender. A rule for the usual
+    /// Whether a lookup that goes to no pod of the DNS server passes the policies of its sender. A rule for the usual
     /// pods allows it, and so does one for addresses.
-    pub(super) fn policies_allow_lookup(&self, way: &mut Way, packet: FirstPacket) -> bool {
-        if !way.api.has_policies {
+    pub(super) fn policies_allow_lookup(&self, packet: FirstPacket, cluster: &Cluster<'_>, out: &mut Out) -> bool {
+        if !self.api.has_policies {
             return true;
         }
-        let (namespace, labels, port) = self.usual_name_server();
+
+        let (namespace, labels, port) = cluster.usual_dns_server();
         let end = End { pod: Some((namespace, &labels)), has_any_address: true, ..End::default() };
-        self.allows(way, packet, (end, None, port), "the name server")
+        cluster.allows(packet, (end, None, port), "the name server", out)
     }
+}
 
-    /// The namespace, labels and port of the name server's pods.
-    fn usual_name_server(&self) -> (&'static str, Labels, u16) {
-        let exists = |(namespace, ..): &(&str, _, _)| self.object(Kind::Namespace, &Key::new("", namespace)).is_some();
-        let (namespace, (key, value), port) = NAME_SERVERS.into_iter().find(exists).unwrap_or(NAME_SERVERS[1]);
-        (namespace, [(key.into(), value.into())].into(), port)
-    }
-
+impl Cluster<'_> {
     /// An unknown client passes the rules for egress. Reports a policy that would stop it, or its lookup, if it were a
     /// pod without labels in this namespace.
-    pub(super) fn check_egress(&self, way: &mut Way, namespace: &str, to: (Receiver, Protocol), looks_up: bool) {
-        let ((to, protocol), none) = (to, Labels::default());
+    pub(super) fn check_egress(&self, namespace: &str, to: (Receiver, Protocol), looks_up: bool, out: &mut Out) {
+        let (to, protocol) = to;
+        let none = Labels::default();
         let from = End { pod: Some((namespace, &none)), ..End::default() };
         let server = self.stored_pod(to.node, to.pod);
         let request = Connection { from, to: End::of(server.as_ref(), Some(to.address)), protocol, port: to.port };
-        let (namespace, labels, port) = self.usual_name_server();
-        let name_server = End { pod: Some((namespace, &labels)), has_any_address: true, ..End::default() };
-        let lookup = Connection { from, to: name_server, protocol: Protocol::Udp, port };
+        let (namespace, labels, port) = self.usual_dns_server();
+        let dns_server = End { pod: Some((namespace, &labels)), has_any_address: true, ..End::default() };
+        let lookup = Connection { from, to: dns_server, protocol: Protocol::Udp, port };
         let name = server.as_ref().map(|pod| object_name(Kind::Pod, &pod.key())).unwrap_or_default();
         let of_lookup = || self.against(&lookup, "Egress").filter(|_| looks_up).map(|it| (it, "the name server"));
         let found = self.against(&request, "Egress").map(|policy| (policy, name.as_str())).or_else(of_lookup);
         if let Some((policy, name)) = found.filter(|_| self.enforces_policies()) {
-            way.taken.push(Shortcut::UnknownClient.taken(object_name(Kind::NetworkPolicy, &policy)).detail(name));
+            out.report(Shortcut::UnknownClient.taken(object_name(Kind::NetworkPolicy, &policy)).detail(name));
         }
     }
 
     /// `to`: the end with its node and port.
-    fn allows(&self, way: &mut Way, packet: FirstPacket, to: (End<'_>, Option<u32>, u16), name: &str) -> bool {
+    fn allows(&self, packet: FirstPacket, to: (End<'_>, Option<u32>, u16), name: &str, out: &mut Out) -> bool {
         let (to, node, port) = to;
         let (client, address) = match packet.sender {
             Sender::Pod(node, pod) => {
@@ -176,6 +162,7 @@ impl World {
         if address.is_some() && address == to.address || is_node(node, from) || is_node(own, to) {
             return true;
         }
+
         let connection = Connection { from, to, protocol: packet.protocol, port };
         let Some(policy) = self.policy_against(&connection) else { return true };
         let object = object_name(Kind::NetworkPolicy, &policy);
@@ -184,23 +171,53 @@ impl World {
         let may_pass = address.is_none() && self.policy_against(&Connection { from, ..connection }).is_none();
         let enforces = self.enforces_policies();
         if enforces && may_pass {
-            way.taken.push(Shortcut::UnknownClient.taken(object).detail(name));
+            out.report(Shortcut::UnknownClient.taken(object).detail(name));
         } else if !may_pass && self.setup.network.policies.is_none() {
             let client = client.as_ref().map_or("a client".to_owned(), |pod| object_name(Kind::Pod, &pod.key()));
             let detail = format!("{client} to reach {name}");
             if !enforces {
-                way.taken.push(Shortcut::NetworkPolicy.taken(object).detail(detail));
+                out.report(Shortcut::NetworkPolicy.taken(object).detail(detail));
             } else if !self.setup.objects.is_empty() && self.plugin_enforces().is_none() {
-                way.taken.push(Shortcut::UnknownPlugin.taken(object).subject("").detail(detail));
+                out.report(Shortcut::UnknownPlugin.taken(object).subject("").detail(detail));
             }
         }
+
         may_pass || !enforces
+    }
+
+    /// Whether NetworkPolicies are enforced: as the settings say, or else by one of the cluster's network plugins.
+    pub fn enforces_policies(&self) -> bool {
+        let usual = !matches!(self.setup.like, Some(Distribution::Kubeadm | Distribution::Minikube));
+        self.setup.network.policies.or_else(|| self.plugin_enforces()).unwrap_or(usual)
+    }
+
+    /// `None` if the cluster has no plugin that is known.
+    fn plugin_enforces(&self) -> Option<bool> {
+        let sets = self.store.objects(Kind::DaemonSet);
+        let pods = sets.iter().filter_map(|set| set.as_resource::<DaemonSet>()?.api.spec.as_ref());
+        let containers = pods.filter_map(|spec| spec.template.spec.as_ref()).flat_map(|spec| &spec.containers);
+        let enforces = |container: &Container| {
+            if container.args.iter().flatten().any(|arg| arg == ENABLED) {
+                Some(true)
+            } else {
+                Plugin::of(container.image.as_deref()?).map(|plugin| plugin.enforces_policies)
+            }
+        };
+        containers.filter_map(enforces).max()
+    }
+
+    /// The namespace, labels and port of the DNS server's pods.
+    fn usual_dns_server(&self) -> (&'static str, Labels, u16) {
+        let exists =
+            |(namespace, ..): &(&str, _, _)| self.store.object(Kind::Namespace, &Key::new("", namespace)).is_some();
+        let (namespace, (key, value), port) = DNS_SERVERS.into_iter().find(exists).unwrap_or(DNS_SERVERS[1]);
+        (namespace, [(key.into(), value.into())].into(), port)
     }
 
     /// A pod of a node with the labels that the API has for it.
     fn stored_pod(&self, node: u32, pod: Uid) -> Option<Arc<Object>> {
         let known = self.pod_on(node, pod)?;
-        Some(self.object(Kind::Pod, &known.key()).filter(|stored| stored.meta().uid == pod).unwrap_or(known))
+        Some(self.store.object(Kind::Pod, &known.key()).filter(|stored| stored.meta().uid == pod).unwrap_or(known))
     }
 
     /// A policy that selects an end of the connection, if none of those for that end allows it.
@@ -217,7 +234,7 @@ impl World {
                 && any_or_empty(ports, |port| is_port(port, connection))
         };
         let mut first = None;
-        for object in self.objects_in(Kind::NetworkPolicy, namespace) {
+        for object in self.store.objects_in(Kind::NetworkPolicy, namespace) {
             let Some(spec) = object.as_resource::<NetworkPolicy>().and_then(|it| it.api.spec.as_ref()) else {
                 continue;
             };
@@ -225,15 +242,17 @@ impl World {
             if !applies || !selects(spec.pod_selector.as_ref(), labels) {
                 continue;
             }
-            let allowed = match egress {
-                true => spec.egress.iter().flatten().any(|rule| allows(&rule.to, &rule.ports)),
-                false => spec.ingress.iter().flatten().any(|rule| allows(&rule.from, &rule.ports)),
+            let allowed = if egress {
+                spec.egress.iter().flatten().any(|rule| allows(&rule.to, &rule.ports))
+            } else {
+                spec.ingress.iter().flatten().any(|rule| allows(&rule.from, &rule.ports))
             };
             if allowed {
                 return None;
             }
             first.get_or_insert(object.key());
         }
+
         first
     }
 
@@ -243,11 +262,12 @@ impl World {
             let Some(address) = end.address else { return end.has_any_address || block.cidr == "0.0.0.0/0" };
             return contains(&block.cidr, address) && !block.except.iter().flatten().any(|it| contains(it, address));
         }
+
         let Some((own, labels)) = end.pod else { return end.is_any_pod };
         let in_namespace = match &peer.namespace_selector {
             None => own == namespace,
             selector => {
-                let object = self.object(Kind::Namespace, &Key::new("", own));
+                let object = self.store.object(Kind::Namespace, &Key::new("", own));
                 object.is_some_and(|object| selects(selector.as_ref(), &object.meta().labels))
             }
         };
@@ -265,14 +285,15 @@ fn selects(selector: Option<&LabelSelector>, labels: &Labels) -> bool {
 }
 
 fn is_port(rule: &NetworkPolicyPort, connection: &Connection<'_>) -> bool {
-    let (protocol, port) = (connection.protocol, i32::from(connection.port));
+    let protocol = connection.protocol;
+    let port = i32::from(connection.port);
     let mut named = connection.to.containers.iter().flat_map(|container| container.ports.iter().flatten());
     protocol.is(rule.protocol.as_deref())
         && match &rule.port {
             None => true,
             Some(IntOrString::Int(first)) => (*first..=rule.end_port.unwrap_or(*first)).contains(&port),
             Some(IntOrString::String(name)) => {
-                // The ports of a name server without pods have their usual names.
+                // The ports of a DNS server without pods have their usual names.
                 named.any(|it| it.name.as_ref() == Some(name) && it.container_port == port)
                     || connection.to.containers.is_empty() && name == "dns" && protocol == Protocol::Udp
             }

@@ -4,36 +4,38 @@
 //! as a few requests beside a stream make no difference to it.
 
 use super::rules::target_port;
-use crate::World;
+use super::{Cluster, PacketPath};
 use container::tls::HANDSHAKE;
 use container::{HttpReply, HttpRequest, Reply};
 use kernel::Duration;
 use objects::Uid;
 use protocol::inside::{Caller, InsideEvent};
 
-impl World {
+impl PacketPath {
     /// The time that a request to a port of a pod waits for a worker; `None` if it is rejected.
-    pub(in crate::world) fn wait_in_pod(&self, node: u32, pod: Uid, port: u16) -> Option<Duration> {
+    pub fn wait_in_pod(&self, node: u32, pod: Uid, port: u16, cluster: &Cluster<'_>) -> Option<Duration> {
         let queue = || {
-            let traffic = self.traffic.as_ref()?;
-            let address = self.kubelets.get(node as usize)?.address_of(pod)?;
-            let (flow, wait) = traffic.queue_of(pod, address, self.now)?;
-            let (service, name) = self.way.as_ref()?.streams.get(&flow)?.port();
-            (target_port(&self.stored_tables(service), service, name, address) == Some(port)).then_some(wait)
+            let traffic = cluster.traffic?;
+            let address = cluster.kubelets.get(node as usize)?.address_of(pod)?;
+            let (flow, wait) = traffic.queue_of(pod, address, cluster.now)?;
+            let (service, name) = self.streams.get(&flow)?.port();
+            (target_port(&cluster.stored_tables(service), service, name, address) == Some(port)).then_some(wait)
         };
         queue().unwrap_or(Some(Duration::ZERO))
     }
 
     /// What becomes of a request that has reached a pod, and after what time.
-    pub(in crate::world) fn arrival(
+    pub fn arrival(
         &self,
         (node, pod, port): (u32, Uid, u16),
         request: HttpRequest,
         from: Caller,
+        cluster: &Cluster<'_>,
     ) -> (Duration, InsideEvent) {
-        if let Some(wait) = self.wait_in_pod(node, pod, port) {
+        if let Some(wait) = self.wait_in_pod(node, pod, port, cluster) {
             return (wait, InsideEvent::Arrive { node, pod, port, request, from });
         }
+
         let headers = Vec::from_iter(request.tls.then(|| (HANDSHAKE.to_owned(), String::new())));
         let reply = HttpReply { status: 503, headers, body: b"Service Unavailable\n".into(), ..HttpReply::default() };
         (Duration::ZERO, InsideEvent::Answer(from, Reply::Http(reply)))

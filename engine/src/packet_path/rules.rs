@@ -9,7 +9,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 
-use crate::World;
+use super::Cluster;
 use addons::proxy::route::{self, Door, Place, Resolved, Route};
 use container::Protocol;
 use objects::{Key, Kind, Object};
@@ -18,7 +18,7 @@ use protocol::proxy::Tables;
 
 /// The rules for a port of a Service.
 #[derive(Clone, Debug)]
-pub(in crate::world) struct Routed {
+pub(super) struct Routed {
     pub resolved: Resolved,
     tables: Arc<Tables>,
     service: Key,
@@ -33,7 +33,7 @@ impl Routed {
     }
 }
 
-impl World {
+impl Cluster<'_> {
     /// The rules that a node builds from these tables for a port of a Service.
     pub(super) fn routed(
         &self,
@@ -59,8 +59,8 @@ impl World {
     ///
     /// A connection for which there is no endpoint yet sees the write that a working kube-proxy is about to make. A
     /// script calls a Service within milliseconds of its creation, which is faster than a user types.
-    pub(in crate::world) fn rules_for(&self, node: u32, own: bool, to: (&Key, Protocol, i32), outside: bool) -> Routed {
-        let Some(proxy) = self.proxies.all.get(&node).filter(|_| own) else {
+    pub(super) fn rules_for(&self, node: u32, own: bool, to: (&Key, Protocol, i32), outside: bool) -> Routed {
+        let Some(proxy) = self.proxies.get(&node).filter(|_| own) else {
             return self.routed(node, Arc::new(self.stored_tables(to.0)), to, outside);
         };
         let written = self.written_tables(node);
@@ -68,6 +68,7 @@ impl World {
         if matches!(routed.resolved.route, Route::To(_)) || !self.proxy_works(node) {
             return routed;
         }
+
         proxy.known().map_or(routed, |tables| self.routed(node, Arc::new(tables), to, outside))
     }
 
@@ -78,23 +79,23 @@ impl World {
     }
 
     pub(super) fn written_tables(&self, node: u32) -> Option<&Arc<Tables>> {
-        self.traffic.as_ref()?.tables_of(node)
+        self.traffic?.tables_of(node)
     }
 
     pub(super) fn proxy_works(&self, node: u32) -> bool {
-        self.is_running(Process::Proxy(node)) && !self.is_hanging(Process::Proxy(node))
+        self.health.is_running(Process::Proxy(node)) && !self.health.is_hanging(Process::Proxy(node))
     }
 
     /// A Service and its EndpointSlices, as they are stored.
     pub(super) fn stored_tables(&self, service: &Key) -> Tables {
         let mut tables = Tables::default();
-        self.object(Kind::Service, service).into_iter().for_each(|object| drop(tables.services.insert(object)));
+        self.store.object(Kind::Service, service).into_iter().for_each(|object| drop(tables.services.insert(object)));
         self.slices_of(service).into_iter().for_each(|slice| drop(tables.slices.insert(slice)));
         tables
     }
 
     /// The Service that has a cluster IP in the rules of a node, although it may have been deleted.
-    pub(in crate::world) fn service_in_rules(&self, node: u32, address: Ipv4Addr) -> Option<Arc<Object>> {
+    pub(super) fn service_in_rules(&self, node: u32, address: Ipv4Addr) -> Option<Arc<Object>> {
         let text = address.to_string();
         let has = |object: &&Arc<Object>| {
             let spec = object.as_resource::<Service>().and_then(|service| service.api.spec.as_ref());

@@ -1,22 +1,23 @@
-//! The clients of `traffic`: who and where they are, the names that they look up, and the way of their requests.
+//! The clients of `traffic`: who and where they are, the names that they look up, and the path of their requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PodSpec, Service};
 
-use super::balancers::LoadBalancer;
-use super::name_servers::QUERY;
-use super::{FirstPacket, NameService, Question, Receiver, Sender, Way, name_service, rules};
-use crate::World;
-use crate::world::names::{DOMAIN, Zone, domain_of};
-use addons::traffic::{Attempt, Delays, FlowSpec, Obstacle, Path, Stopped, Traffic, TrafficEvent};
+use super::dns_records::{DOMAIN, Zone, domain_of};
+use super::dns_servers::QUERY;
+use super::load_balancers::LoadBalancer;
+use super::{
+    Action, Cluster, DnsService, FirstPacket, Out, PacketPath, Question, Receiver, Sender, dns_service, rules,
+};
+use crate::store::Store;
+use addons::traffic::{Attempt, Delays, FlowSpec, Obstacle, Path, Stopped, Traffic};
 use container::Protocol;
-use kernel::{Duration, Instant};
+use kernel::{Duration, Instant, Network};
 use kubelet::inside::resolver::{CLUSTER, NODE_CACHE, OF_NODES, Resolver};
 use objects::selector::Selector;
 use objects::{Key, Kind, Name, Pod};
-use protocol::event::Effects;
 
 /// The clients of a stream of requests.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -41,7 +42,7 @@ pub struct Lookups {
 }
 
 impl Lookups {
-    /// CPU time of a query in a name server.
+    /// CPU time of a query in a DNS server.
     pub const QUERY: Duration = QUERY;
 }
 
@@ -51,12 +52,12 @@ pub(super) struct Stream {
     clients: Clients,
     /// The name of the Service's port, and its protocol.
     port: (String, Protocol),
-    is_for_name_server: bool,
+    is_for_dns_server: bool,
     /// The clients by node: the running pods, or one of which nothing is known.
     on_node: BTreeMap<u32, Vec<Client>>,
     /// Where the queries of each node go, with the version of its rules.
-    name_services: BTreeMap<u32, ((u64, u64), NameService)>,
-    balancer: Option<LoadBalancer>,
+    dns_services: BTreeMap<u32, ((u64, u64), DnsService)>,
+    load_balancer: Option<LoadBalancer>,
     /// Number of tries up to the last second.
     tries: u64,
 }
@@ -76,14 +77,14 @@ impl Stream {
     fn is_demanding(&self) -> bool {
         self.has_other_name()
             || self.clients.pods.is_some()
-            || self.balancer.as_ref().is_some_and(|balancer| !balancer.has_targets())
+            || self.load_balancer.as_ref().is_some_and(|balancer| !balancer.has_targets())
     }
 }
 
 #[derive(Clone, Debug)]
 struct Client {
     sender: Sender,
-    /// `None` if it does not ask the cluster's name server.
+    /// `None` if it does not ask the cluster's DNS server.
     question: Option<Arc<Question>>,
     cached_until: Instant,
 }
@@ -93,27 +94,30 @@ fn is_outside(name: &str) -> bool {
     name.contains('.') && !name.ends_with(DOMAIN) && !name.ends_with(".svc")
 }
 
-/// The way, as the traffic generator uses it.
-#[expect(clippy::disallowed_types, reason = "it is no state: it lasts for one event")]
-struct Open<'a>(&'a World, std::cell::RefCell<&'a mut Way>);
+/// The path as the traffic generator uses it during one event.
+struct OpenPath<'a> {
+    cluster: &'a Cluster<'a>,
+    #[expect(clippy::disallowed_types, reason = "it is no state: it lasts for one event")]
+    borrowed: std::cell::RefCell<(&'a mut PacketPath, &'a mut Out)>,
+}
 
-impl Path for Open<'_> {
+impl Path for OpenPath<'_> {
     fn take(&self, attempt: &Attempt<'_>) -> Result<Delays, Stopped> {
-        let (world, mut way) = (self.0, self.1.borrow_mut());
-        let Some(mut stream) = way.streams.remove(&attempt.flow) else { return Ok(Delays::default()) };
-        let result = world.carry_attempt(&mut way, &mut stream, attempt);
-        way.streams.insert(attempt.flow, stream);
+        let (path, out) = &mut *self.borrowed.borrow_mut();
+        let Some(mut stream) = path.streams.remove(&attempt.flow) else { return Ok(Delays::default()) };
+        let result = path.carry_attempt(&mut stream, attempt, self.cluster, out);
+        path.streams.insert(attempt.flow, stream);
         result
     }
 }
 
-impl World {
-    /// Says who sends a stream that has just been started. With pods or a balancer, it must be one from all nodes.
-    pub fn describe_clients(&mut self, flow: u32, clients: Clients) {
-        let Some(spec) = self.traffic.as_ref().and_then(|it| Some(it.flows().get(flow as usize)?.spec.clone())) else {
+impl PacketPath {
+    /// Says who sends a stream that has just been started. With pods or a load balancer, it must be one from all nodes.
+    pub fn describe_clients(&mut self, flow: u32, clients: Clients, cluster: &Cluster<'_>) {
+        let Some(spec) = cluster.traffic.and_then(|it| Some(it.flows().get(flow as usize)?.spec.clone())) else {
             return;
         };
-        let object = self.object(Kind::Service, &spec.service);
+        let object = cluster.store.object(Kind::Service, &spec.service);
         let service = object.as_ref().and_then(|object| object.as_resource::<Service>());
         let port = service.and_then(|service| addons::proxy::route::port_of(service, spec.port.as_deref()));
         let is_udp = port.is_some_and(|port| Protocol::Udp.is(port.protocol.as_deref()));
@@ -122,94 +126,185 @@ impl World {
                 port.and_then(|port| port.name.clone()).unwrap_or_default(),
                 if is_udp { Protocol::Udp } else { Protocol::Tcp },
             ),
-            is_for_name_server: spec.service == name_service() && port.is_some_and(|port| port.port == 53),
+            is_for_dns_server: spec.service == dns_service() && port.is_some_and(|port| port.port == 53),
             spec,
             clients,
             on_node: BTreeMap::new(),
-            name_services: BTreeMap::new(),
-            balancer: None,
+            dns_services: BTreeMap::new(),
+            load_balancer: None,
             tries: 0,
         });
-        let way = self.way.get_or_insert_default();
-        way.streams.insert(flow, stream);
-        way.has_new_streams = true;
+        self.streams.insert(flow, stream);
+        self.has_new_streams = true;
     }
 
     /// Whether pods send a stream, so that a new node can get clients.
-    pub(in crate::world) fn has_sending_pods(&self) -> bool {
-        self.way.iter().flat_map(|way| way.streams.values()).any(|stream| stream.clients.pods.is_some())
+    pub fn has_sending_pods(&self) -> bool {
+        self.streams.values().any(|stream| stream.clients.pods.is_some())
     }
 
-    /// Passes an event to the traffic generator, with the way if something may be in it.
-    pub(in crate::world) fn send_traffic(&mut self, event: TrafficEvent, out: &mut Effects) {
-        let sends = matches!(event, TrafficEvent::Next(_) | TrafficEvent::Again(..))
-            || self.traffic.as_ref().is_some_and(|traffic| traffic.has_calls());
-        let is_new = sends && self.way.as_ref().is_some_and(|way| way.has_new_streams);
-        if is_new || matches!(event, TrafficEvent::Second) {
-            self.on_way(World::follow_streams);
-        }
-        if matches!(event, TrafficEvent::Second) {
-            self.on_way(World::measure_name_servers);
-        }
-        let Some(mut traffic) = self.traffic.take() else { return };
-        if sends && !self.is_way_clear() {
-            self.on_way(|world, way| world.handle_traffic(&mut traffic, event, Some(&Open(world, way.into())), out));
-            self.end_exceeding_name_servers(out);
-        } else {
-            self.handle_traffic(&mut traffic, event, None, out);
-        }
-        self.traffic = Some(traffic);
-    }
-
+    /// Whether a stream waits for its first request.
     #[inline]
-    fn is_way_clear(&self) -> bool {
-        self.way.as_ref().is_none_or(|way| {
-            !(way.has_demanding_streams || way.is_disturbed || way.conntrack.is_counting || way.api.has_policies)
-                && self.network.is_healthy()
-                && way.api.revision == self.revision()
-        })
+    pub fn has_new_streams(&self) -> bool {
+        self.has_new_streams
+    }
+
+    /// Whether nothing but its node's rules can stop or delay a request, so that the generator needs no [`Path`].
+    #[inline]
+    pub fn is_clear(&self, links: &Network, store: Store<'_>) -> bool {
+        let has_obstacles =
+            self.has_demanding_streams || self.is_disturbed || self.conntrack.is_counting || self.api.has_policies;
+        !has_obstacles && links.is_healthy() && self.api.revision == store.revision()
+    }
+
+    /// Carries the requests that the traffic generator makes in `send`.
+    pub fn carry_traffic(&mut self, send: impl FnOnce(&dyn Path), cluster: &Cluster<'_>, out: &mut Out) {
+        self.refresh(cluster, out);
+        send(&OpenPath { cluster, borrowed: (&mut *self, &mut *out).into() });
+        self.end_exceeding_dns_servers(out);
     }
 
     /// Follows what changes for the streams: every second, and before the first request of one.
-    fn follow_streams(&mut self, way: &mut Way) {
-        let flows = self.traffic.as_deref().map(Traffic::flows).unwrap_or_default();
-        let (mut peak, mut measured, mut running) = (0, 0, Vec::new());
-        way.has_new_streams = false;
+    pub fn follow_streams(&mut self, cluster: &Cluster<'_>, out: &mut Out) {
+        self.refresh(cluster, out);
+
+        let flows = cluster.traffic.map(Traffic::flows).unwrap_or_default();
+        let mut peak = 0;
+        let mut measured = 0;
+        let mut running = Vec::new();
+        self.has_new_streams = false;
         for (number, flow) in (0..).zip(flows).filter(|(_, flow)| !flow.stopped) {
-            let Some(stream) = way.streams.get_mut(&number) else { continue };
+            let Some(stream) = self.streams.get_mut(&number) else { continue };
             let tries = flow.tally.sent + flow.tally.retried;
             measured += tries - std::mem::replace(&mut stream.tries, tries);
             if flow.spec.keep_alive == 0 {
                 peak += 1_000_000_000 / flow.spec.every.as_nanos().max(1);
             }
-            way.has_new_streams |= flow.begun.is_none();
+            self.has_new_streams |= flow.begun.is_none();
             running.push((number, flow.begun.is_none()));
         }
+
         // The number of a single second scatters.
-        self.expect_connections(way, peak.max(measured * 3 / 4));
+        self.expect_connections(peak.max(measured * 3 / 4), cluster);
         for (number, is_new) in running {
-            let Some(stream) = way.streams.get_mut(&number) else { continue };
-            let nodes = if stream.clients.balanced { self.balance(stream, is_new) } else { self.find_pods(stream) };
+            let Some(stream) = self.streams.get_mut(&number) else { continue };
+            let nodes =
+                if stream.clients.balanced { cluster.balance(stream, is_new, out) } else { cluster.find_pods(stream) };
             if let Some(nodes) = nodes {
-                nodes.iter().for_each(|node| self.ensure_proxy(*node));
-                self.traffic.iter_mut().for_each(|traffic| traffic.send_from(number, nodes.as_slice().into()));
+                out.push(Action::SendFrom { flow: number, nodes: nodes.into() });
             }
         }
-        way.has_demanding_streams = way.api.has_name_servers
-            || self.setup.network.route_reflectors.is_some()
-            || way.streams.values().any(|stream| stream.is_demanding());
+
+        self.has_demanding_streams = self.api.has_dns_servers
+            || cluster.setup.network.route_reflectors.is_some()
+            || self.streams.values().any(|stream| stream.is_demanding());
     }
 
-    /// The nodes to which the load balancer of a stream sends, if it is time for its checks.
-    fn balance(&mut self, stream: &mut Stream, is_new: bool) -> Option<Vec<u32>> {
-        let Some(is_local) = self.balancer_is_local(&stream.spec.service) else {
-            return stream.balancer.take().map(|_| stream.spec.nodes.to_vec());
+    fn carry_attempt(
+        &mut self,
+        stream: &mut Stream,
+        attempt: &Attempt<'_>,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> Result<Delays, Stopped> {
+        if stream.load_balancer.as_ref().is_some_and(|balancer| !balancer.has_targets()) {
+            return Err(Obstacle::Balancer.into());
+        }
+
+        let (sender, lookup) = if attempt.spec.outside {
+            (Sender::Outside, Duration::ZERO)
+        } else {
+            self.look_up_for(stream, attempt, cluster, out)?
         };
-        let balancer = stream.balancer.get_or_insert_default();
+        let Some((node, pod, address)) = attempt.to else { return Ok(Delays { lookup, link: Duration::ZERO }) };
+        let port = || rules::target_port(attempt.tables?, &attempt.spec.service, &stream.port.0, address);
+        let needs_port = self.api.has_policies || stream.is_for_dns_server;
+        let port =
+            needs_port.then(|| *self.api.ports.entry((attempt.flow, address)).or_insert_with(|| port().unwrap_or(0)));
+        let to = Receiver { node, pod, address, port: port.unwrap_or(0) };
+        if sender == Sender::Unknown && self.api.has_policies && self.api.unknown_clients.insert((attempt.flow, to)) {
+            let looks_up = stream.clients.lookups.is_some();
+            cluster.check_egress(&attempt.spec.service.namespace, (to, stream.port.1), looks_up, out);
+        }
+
+        if attempt.is_new {
+            let packet = FirstPacket { sender, node: Some(attempt.node), protocol: stream.port.1 };
+            self.deliver(packet, to, cluster, out)?;
+        } else {
+            self.cross(Some(attempt.node), node, address, cluster)?;
+        }
+
+        let link = cluster.added_time(attempt.node, node, || cluster.rng_of(attempt, "link")).fraction(1, 2);
+        if stream.is_for_dns_server && cluster.pod_listens(node, pod) {
+            // These requests are queries, behind which lookups wait.
+            let each = attempt.spec.service_time.median().fraction(1, attempt.spec.concurrency.max(1).into());
+            let (wait, _) = self.query(to, 1, each, cluster, out).ok_or(Obstacle::Dns)?;
+            if wait >= attempt.spec.timeout {
+                return Err(Obstacle::Dns.into());
+            }
+        }
+
+        Ok(Delays { lookup, link })
+    }
+
+    /// The client of an attempt inside the cluster, and the time of its lookup.
+    fn look_up_for(
+        &mut self,
+        stream: &mut Stream,
+        attempt: &Attempt<'_>,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> Result<(Sender, Duration), Stopped> {
+        let Attempt { node, spec, .. } = *attempt;
+        let place = cluster.client_of(stream, attempt);
+        let cache = stream.clients.lookups.as_ref().map_or(Duration::ZERO, |lookups| lookups.cache);
+        let has_other_name = stream.has_other_name();
+        let clients = stream.on_node.entry(node).or_default();
+        let client = &mut clients[place];
+        let Some(question) = client.question.as_ref().filter(|_| attempt.is_new && client.cached_until <= cluster.now)
+        else {
+            return Ok((client.sender, Duration::ZERO));
+        };
+        let version = attempt.tables.map_or((0, 0), |tables| tables.version);
+        if stream.dns_services.get(&node).is_none_or(|(known, _)| *known != version) {
+            let tables = attempt.tables.cloned().unwrap_or_default();
+            let routed = cluster.routed(node, tables, (&dns_service(), Protocol::Udp, 53), false);
+            stream.dns_services.insert(node, (version, cluster.dns_service_of(&routed)));
+        }
+
+        // Otherwise most requests are sent without a lookup, so that none should fail at it.
+        let is_strict = self.has_demanding_streams;
+        let has_service = || !is_strict || cluster.store.object(Kind::Service, &spec.service).is_some();
+        let find = |zone: &Zone<'_>, name: &str| {
+            let exists = if has_other_name || zone.old.is_some() {
+                has_other_name && is_outside(name) || zone.records(name, "A", 0).is_some()
+            } else {
+                name.ends_with(DOMAIN) && question.names.last().is_some_and(|last| last == name) && has_service()
+            };
+            exists.then_some(())
+        };
+        let from = (client.sender, node, &stream.dns_services[&node].1);
+        let mut rng = cluster.rng_of(attempt, "lookup");
+        let (took, found) = self.ask(from, (question, spec.timeout), &mut rng, find, cluster, out);
+        found.map_err(|_| Stopped { by: Obstacle::Dns, after: Some(took) })?;
+        client.cached_until = cluster.now + cache;
+        Ok((client.sender, took))
+    }
+}
+
+impl Cluster<'_> {
+    /// The nodes to which the load balancer of a stream sends, if it is time for its checks.
+    fn balance(&self, stream: &mut Stream, is_new: bool, out: &mut Out) -> Option<Vec<u32>> {
+        let Some(is_local) = self.load_balancer_is_local(&stream.spec.service) else {
+            return stream.load_balancer.take().map(|_| stream.spec.nodes.to_vec());
+        };
+        let balancer = stream.load_balancer.get_or_insert_default();
         if !is_new && self.now < balancer.next_check {
             return None;
         }
-        (stream.spec.nodes.len()..self.kubelets.len()).for_each(|node| self.ensure_proxy(node as u32));
+
+        // Nodes that have joined since the stream began fail their checks until a kube-proxy has written their rules.
+        out.push(Action::EnsureProxies(stream.spec.nodes.len() as u32..self.kubelets.len() as u32));
         let nodes = self.check_targets(balancer, &stream.spec.service, is_local);
         // Without a target, requests are still sent, and lost.
         Some(if nodes.is_empty() { stream.spec.nodes.to_vec() } else { nodes })
@@ -221,11 +316,14 @@ impl World {
         let before = std::mem::take(&mut stream.on_node).into_values().flatten();
         let mut before: BTreeMap<Sender, Client> = before.map(|client| (client.sender, client)).collect();
         let numbers: BTreeMap<&Name, u32> = self.setup.nodes.iter().map(|node| &node.name).zip(0..).collect();
-        let (mut nodes, mut last) = (Vec::new(), None::<(Resolver, Option<Arc<Question>>)>);
-        for object in self.objects_in(Kind::Pod, namespace).iter().filter(|it| selector.matches(&it.meta().labels)) {
+        let mut nodes = Vec::new();
+        let mut last = None::<(Resolver, Option<Arc<Question>>)>;
+        let pods = self.store.objects_in(Kind::Pod, namespace);
+        for object in pods.iter().filter(|it| selector.matches(&it.meta().labels)) {
             let sends = |pod: &&Pod| stream.clients.only.as_ref().is_none_or(|only| pod.meta.name == *only);
             let Some(pod) = object.as_pod().filter(sends) else { continue };
-            let (uid, node) = (pod.meta.uid, pod.node.as_ref().and_then(|name| numbers.get(name)));
+            let uid = pod.meta.uid;
+            let node = pod.node.as_ref().and_then(|name| numbers.get(name));
             let Some(node) = node.copied().filter(|node| self.pod_listens(*node, uid)) else { continue };
             let sender = Sender::Pod(node, uid);
             let client = before.remove(&sender).unwrap_or_else(|| {
@@ -238,12 +336,14 @@ impl World {
             stream.on_node.entry(node).or_default().push(client);
             nodes.push(node);
         }
+
         Some(nodes)
     }
 
     /// The lookup of a client in a namespace, up to the name that has the answer.
     fn question(&self, stream: &Stream, resolver: &Resolver, namespace: &str) -> Option<Arc<Question>> {
-        let (lookups, server) = (stream.clients.lookups.as_ref()?, resolver.servers.first()?.as_str());
+        let lookups = stream.clients.lookups.as_ref()?;
+        let server = resolver.servers.first()?.as_str();
         let Key { namespace: own, name } = &stream.spec.service;
         let short = if **own == *namespace { name.to_string() } else { format!("{name}.{own}") };
         let name = lookups.name.as_ref().unwrap_or(&short);
@@ -251,51 +351,18 @@ impl World {
         match server {
             CLUSTER | NODE_CACHE if stream.has_other_name() => {}
             CLUSTER | NODE_CACHE => {
-                let zone = Zone { world: self, old: None };
+                let zone = Zone { cluster: self, old: None };
                 // The Service may be missing for a while.
                 let own = domain_of(&stream.spec.service);
                 let last = names.iter().position(|full| *full == own || zone.records(full, "A", 0).is_some());
                 names.truncate(last.map_or(names.len(), |last| last + 1));
             }
-            // The node's name server has no name of the cluster.
+            // The node's DNS server has no name of the cluster.
             OF_NODES if !stream.has_other_name() || !is_outside(name.trim_end_matches('.')) => names.clear(),
             _ => return None,
         }
-        Some(Arc::new(Question { names, queries: 2, timeout: resolver.timeout(), attempts: resolver.attempts() }))
-    }
 
-    fn carry_attempt(&self, way: &mut Way, stream: &mut Stream, attempt: &Attempt<'_>) -> Result<Delays, Stopped> {
-        if stream.balancer.as_ref().is_some_and(|balancer| !balancer.has_targets()) {
-            return Err(Obstacle::Balancer.into());
-        }
-        let (sender, lookup) = match attempt.spec.outside {
-            true => (Sender::Outside, Duration::ZERO),
-            false => self.look_up_for(way, stream, attempt)?,
-        };
-        let Some((node, pod, address)) = attempt.to else { return Ok(Delays { lookup, link: Duration::ZERO }) };
-        let port = || rules::target_port(attempt.tables?, &attempt.spec.service, &stream.port.0, address);
-        let needs_port = way.api.has_policies || stream.is_for_name_server;
-        let port =
-            needs_port.then(|| *way.api.ports.entry((attempt.flow, address)).or_insert_with(|| port().unwrap_or(0)));
-        let to = Receiver { node, pod, address, port: port.unwrap_or(0) };
-        if sender == Sender::Unknown && way.api.has_policies && way.api.unknown_clients.insert((attempt.flow, to)) {
-            let looks_up = stream.clients.lookups.is_some();
-            self.check_egress(way, &attempt.spec.service.namespace, (to, stream.port.1), looks_up);
-        }
-        match attempt.is_new {
-            true => self.deliver(way, FirstPacket { sender, node: Some(attempt.node), protocol: stream.port.1 }, to)?,
-            false => self.cross(way, Some(attempt.node), node, address)?,
-        }
-        let link = self.added_time(attempt.node, node, || self.rng_of(attempt, "link")).fraction(1, 2);
-        if stream.is_for_name_server && self.pod_listens(node, pod) {
-            // These requests are queries, behind which lookups wait.
-            let each = attempt.spec.service_time.median().fraction(1, attempt.spec.concurrency.max(1).into());
-            let (wait, _) = self.query(way, to, 1, each).ok_or(Obstacle::Dns)?;
-            if wait >= attempt.spec.timeout {
-                return Err(Obstacle::Dns.into());
-            }
-        }
-        Ok(Delays { lookup, link })
+        Some(Arc::new(Question { names, queries: 2, timeout: resolver.timeout(), attempts: resolver.attempts() }))
     }
 
     /// The place of an attempt's client among those of its node. A calling pod, or an unknown client, is added.
@@ -307,7 +374,8 @@ impl World {
             None => Some((attempt.number.0 % clients.len() as u64) as usize),
         });
         known.unwrap_or_else(|| {
-            let (object, unknown) = (attempt.caller.and_then(|pod| self.pod_on(node, pod)), PodSpec::default());
+            let object = attempt.caller.and_then(|pod| self.pod_on(node, pod));
+            let unknown = PodSpec::default();
             let pod = object.as_ref().and_then(|object| object.as_pod());
             let namespace = pod.map_or(&attempt.spec.service.namespace, |pod| &pod.meta.namespace);
             let resolver =
@@ -318,48 +386,6 @@ impl World {
             clients.push(Client { sender, question, cached_until: Instant::START });
             clients.len() - 1
         })
-    }
-
-    /// The client of an attempt inside the cluster, and the time of its lookup.
-    fn look_up_for(
-        &self,
-        way: &mut Way,
-        stream: &mut Stream,
-        attempt: &Attempt<'_>,
-    ) -> Result<(Sender, Duration), Stopped> {
-        let Attempt { node, spec, .. } = *attempt;
-        let place = self.client_of(stream, attempt);
-        let cache = stream.clients.lookups.as_ref().map_or(Duration::ZERO, |lookups| lookups.cache);
-        let has_other_name = stream.has_other_name();
-        let clients = stream.on_node.entry(node).or_default();
-        let client = &mut clients[place];
-        let Some(question) = client.question.as_ref().filter(|_| attempt.is_new && client.cached_until <= self.now)
-        else {
-            return Ok((client.sender, Duration::ZERO));
-        };
-        let version = attempt.tables.map_or((0, 0), |tables| tables.version);
-        if stream.name_services.get(&node).is_none_or(|(known, _)| *known != version) {
-            let tables = attempt.tables.cloned().unwrap_or_default();
-            let routed = self.routed(node, tables, (&name_service(), Protocol::Udp, 53), false);
-            stream.name_services.insert(node, (version, self.name_service_of(&routed)));
-        }
-        // Otherwise most requests are sent without a lookup, so that none should fail at it.
-        let is_strict = way.has_demanding_streams;
-        let has_service = || !is_strict || self.object(Kind::Service, &spec.service).is_some();
-        let find = |zone: &Zone<'_>, name: &str| {
-            let exists = match has_other_name || zone.old.is_some() {
-                true => has_other_name && is_outside(name) || zone.records(name, "A", 0).is_some(),
-                false => {
-                    name.ends_with(DOMAIN) && question.names.last().is_some_and(|last| last == name) && has_service()
-                }
-            };
-            exists.then_some(())
-        };
-        let (from, mut rng) = ((client.sender, node, &stream.name_services[&node].1), self.rng_of(attempt, "lookup"));
-        let (took, found) = self.ask(way, from, (question, spec.timeout), &mut rng, find);
-        found.map_err(|_| Stopped { by: Obstacle::Dns, after: Some(took) })?;
-        client.cached_until = self.now + cache;
-        Ok((client.sender, took))
     }
 
     fn rng_of(&self, attempt: &Attempt<'_>, purpose: &str) -> kernel::Rng {

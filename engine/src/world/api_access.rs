@@ -64,10 +64,6 @@ impl World {
         self.now_at(Event::Inside(Box::new(InsideEvent::Answer(from, reply))), RecordId(0));
     }
 
-    pub(super) fn pass_to_api(&mut self, from: Caller, request: HttpRequest, address: Ipv4Addr) {
-        self.outside.get_or_insert_default().api_requests.push(ApiRequest { from, request, address });
-    }
-
     /// Whether an API server runs and does not hang.
     pub fn has_answering_api_server(&self) -> bool {
         (0..).zip(&self.apiservers).any(|(number, _)| self.api_server_answers(number))

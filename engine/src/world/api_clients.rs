@@ -11,8 +11,7 @@ use std::sync::Arc;
 
 use super::World;
 use super::balancer::SILENCE;
-use super::network::DIAL_TIMEOUT;
-use super::way::{FirstPacket, Sender};
+use crate::packet_path::{DIAL_TIMEOUT, FirstPacket, Sender, is_cut_between};
 use apiserver::ApiServerEvent;
 use container::Protocol;
 use kernel::out::RecordId;
@@ -219,7 +218,7 @@ impl World {
     }
 
     fn is_cut_from_api(&self, node: u32) -> bool {
-        let is_cut = |server| self.is_cut_between(Endpoint::Kubelet(node), Endpoint::ApiServer(server));
+        let is_cut = |server| is_cut_between(&self.network, Endpoint::Kubelet(node), Endpoint::ApiServer(server));
         !self.network.is_healthy() && (0..self.setup.api_servers).all(is_cut)
     }
 
@@ -228,8 +227,9 @@ impl World {
         let client = self.api_clients.get(usize::from(group)).and_then(|all| all.clients.get(&own));
         let Some(&Client { node, pod, number, silent, .. }) = client else { return false };
         let packet = FirstPacket { sender: Sender::Pod(node, pod), node: Some(node), protocol: Protocol::Tcp };
-        let passes =
-            !self.is_cut_from_api(node) && (!self.has_objects(Kind::NetworkPolicy) || self.may_reach_api(packet));
+        let passes = !self.is_cut_from_api(node)
+            && (!self.store().has_objects(Kind::NetworkPolicy)
+                || self.ask_packet_path(|path, cluster, out| path.may_reach_api(packet, cluster, out)));
         let since = silent.unwrap_or(self.now);
         if let Some(client) = self.api_clients[usize::from(group)].clients.get_mut(&own) {
             (client.sent, client.silent) = (since, (!passes).then_some(since));
@@ -245,7 +245,7 @@ impl World {
     }
 
     fn pods_of_workload(&self, workload: &(Kind, Key)) -> Vec<Arc<Object>> {
-        let mut pods = self.objects_in(Kind::Pod, &workload.1.namespace);
+        let mut pods = self.store().objects_in(Kind::Pod, &workload.1.namespace);
         // Pods of one controller have the same owners.
         let mut known: BTreeMap<Uid, bool> = BTreeMap::new();
         pods.retain(|pod| match pod.meta().controller() {

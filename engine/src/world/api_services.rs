@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use super::World;
-use super::network::Peer;
+use crate::packet_path::Peer;
 use apiserver::{ApiServerEvent, Remote};
 use container::NetError;
 use kernel::Endpoint;
@@ -36,7 +36,9 @@ impl World {
     }
 
     fn discovery_error(&mut self, server: u8, id: u64, Remote { address, port, .. }: &Remote) -> Option<String> {
-        let is_lost = match self.opened_by_api(server, id, *address, *port) {
+        let peer =
+            self.ask_packet_path(|path, cluster, out| path.opened_by_api(server, id, *address, *port, cluster, out));
+        let is_lost = match peer {
             Ok(Peer::Pod { node, .. }) => {
                 let (own, other) = (Endpoint::ApiServer(server), Endpoint::Kubelet(node));
                 self.link_is_cut(own, other) || self.link_is_cut(other, own)

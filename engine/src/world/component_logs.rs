@@ -147,7 +147,7 @@ impl World {
                 klog(now, ('I', "leaderelection.go:272", &lease("kube-controller-manager"))),
             ),
             (What::Etcd(EtcdNote::Leader { member, term }), Agent::Etcd(n)) => {
-                let id = |n: u8| self.latest().map_or(0, |member| member.store().members().id(n));
+                let id = |n: u8| self.store().latest().map_or(0, |member| member.store().members().id(n));
                 let text = format!("raft.node: {:x} elected leader {:x} at term {term}", id(n), id(*member));
                 (Process::Etcd(n), etcd(now, "raft/node.go:370", &text, ""))
             }

@@ -28,6 +28,6 @@ impl World {
 
     /// Whether every regular container of a pod on the n-th node accepts connections.
     pub fn pod_listens(&self, node: u32, pod: Uid) -> bool {
-        self.kubelets.get(node as usize).is_some_and(|kubelet| kubelet.pod_listens(pod, self.now))
+        self.view().pod_listens(node, pod)
     }
 }

@@ -225,7 +225,7 @@ impl World {
             Fault::ShutDown(node) if !begins && self.boot_after_shutdown(node) => {}
             Fault::NoPower(node) | Fault::ShutDown(node) if !begins => self.up_again(Process::Kubelet(node)),
             Fault::NoPower(_) => {}
-            Fault::PodNetwork(_) => self.way.get_or_insert_default().is_disturbed = true,
+            Fault::PodNetwork(_) => self.packets.path_mut().pod_network_fails(),
             Fault::ShutDown(node) => {
                 self.supervise(Process::Kubelet(node), false);
                 self.shut_down(node);
@@ -398,7 +398,7 @@ impl World {
     /// Cuts a link in one direction.
     pub fn cut_link(&mut self, from: Endpoint, to: Endpoint) {
         self.network.cut(from, to);
-        self.link_to_api_changed(from, to);
+        self.ask_packet_path(|path, cluster, _| path.link_to_api_changed(from, to, cluster));
         if let (Endpoint::ApiServer(server), client) | (client, Endpoint::ApiServer(server)) = (from, to)
             && !matches!(client, Endpoint::Etcd(_))
         {
@@ -410,7 +410,7 @@ impl World {
     /// Restores a link: messages sent while it was cut are resent.
     pub fn mend_link(&mut self, from: Endpoint, to: Endpoint) {
         self.network.mend(from, to);
-        self.link_to_api_changed(from, to);
+        self.ask_packet_path(|path, cluster, _| path.link_to_api_changed(from, to, cluster));
         self.disturb_etcd(from, to);
         let held = std::mem::take(&mut self.held);
         for (sender, receiver, queued) in held {

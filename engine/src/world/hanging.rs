@@ -35,7 +35,7 @@ impl World {
             return false;
         }
         self.hanging.insert(process, Hung::default());
-        self.api_server_changed(process);
+        self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
         if let Process::ApiServer(server) = process {
             self.all_expect_silence(server);
         }
@@ -54,7 +54,7 @@ impl World {
     pub fn resume(&mut self, process: Process) -> bool {
         let Some(hung) = self.hanging.remove(&process) else { return false };
         self.container_of_hanging(process, false);
-        self.api_server_changed(process);
+        self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
         match process {
             Process::Etcd(_) => self.disturb_members(),
             Process::ApiServer(server) => self.balancer.hangs(server, None),

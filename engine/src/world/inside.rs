@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::World;
-use super::affinity::Affinity;
-use super::flows::Flows;
 use container::files::{Files, Node, Tree};
 use container::images::{Base, Image};
 use container::{HttpRequest, Reader, Reply, Request};
@@ -44,8 +42,6 @@ pub(super) struct Outside {
     pub(super) api_requests: Vec<super::ApiRequest>,
     /// What streamed commands have sent, by their numbers.
     sent: Vec<(u64, Part)>,
-    pub(super) affinity: Affinity,
-    pub(super) flows: Flows,
     pub(super) webhooks: super::webhooks::HostedWebhooks,
 }
 
@@ -126,7 +122,7 @@ impl World {
     /// Sends an HTTP request from outside the cluster to a port of a pod, as `kubectl port-forward` does. The reply is
     /// in [`World::take_reply`].
     pub fn request_pod(&mut self, node: u32, pod: Uid, port: u16, request: HttpRequest, number: u64) {
-        match self.arrival((node, pod, port), request, Caller::Outside(number)) {
+        match self.packets.path().arrival((node, pod, port), request, Caller::Outside(number), &self.view()) {
             (Duration::ZERO, event) => self.now_at(Event::Inside(Box::new(event)), RecordId(0)),
             (wait, event) => {
                 let queued = Queued::to_any(Event::Inside(Box::new(event)), RecordId(0));
@@ -144,8 +140,7 @@ impl World {
         match event {
             InsideEvent::Open(place) => self.open_container(&place, out),
             InsideEvent::Ask(place, id, request) => {
-                self.program_asks(&place, id, request, out);
-                self.end_exceeding_name_servers(out);
+                self.with_packet_path(out, |path, cluster, out| path.program_asks(&place, id, request, cluster, out));
             }
             InsideEvent::Answer(Caller::Outside(number), reply) => {
                 self.outside.get_or_insert_default().replies.insert(number, reply);
@@ -328,12 +323,6 @@ impl World {
             }
         }
         Arc::new(tree)
-    }
-
-    /// The time that a message between two nodes takes.
-    pub(super) fn between_nodes(&self, place: &Place, id: u64) -> Duration {
-        let link = self.setup.link(kernel::Endpoint::Kubelet(place.node), kernel::Endpoint::ApiServer(0));
-        self.setup.draw(link, "container", "request", &place.pod.to_string(), id)
     }
 }
 

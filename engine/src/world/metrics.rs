@@ -49,7 +49,7 @@ impl World {
     pub fn serves_metrics(&self) -> bool {
         let service = Key::new("kube-system", "metrics-server");
         let in_pod = self.setup.like.is_some() || !self.setup.installs_metrics_server;
-        self.metrics_server.is_some() && (!in_pod || !self.endpoints(&service, None).is_empty())
+        self.metrics_server.is_some() && (!in_pod || !self.view().endpoints(&service, None).is_empty())
     }
 
     pub(super) fn start_metrics_server(&mut self) {
@@ -150,7 +150,7 @@ impl World {
     pub(super) fn stored(&self, kind: Kind, key: &Key) -> Option<Arc<Object>> {
         let path = format!("{}{}/{}", kind.key_prefix(), key.namespace, key.name);
         let range = etcd::RangeRequest::new(etcd::KeyRange::Key(path.into()));
-        let reply = self.latest()?.store().range(&range).ok()?;
+        let reply = self.store().latest()?.store().range(&range).ok()?;
         reply.kvs.first()?.value.object().cloned()
     }
 }

@@ -61,7 +61,7 @@ impl World {
         let ended = self.is_running(kubelet).then(|| self.end(kubelet, Ending::Killed, RecordId(0)));
         let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return false };
         kubelet.lose_power();
-        self.network_loses_machine(node);
+        self.ask_packet_path(|path, cluster, out| path.machine_lost(node, cluster, out));
         self.components_lose_machine(node);
         self.machine_lost(node);
         self.traffic_loses_machine(node, ended);
@@ -111,7 +111,7 @@ impl World {
         }
         self.processes.start(process);
         self.read_certificate(process);
-        self.api_server_changed(process);
+        self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
         if let Process::ApiServer(server) = process {
             self.balancer.started(server, self.now);
         }
@@ -184,7 +184,7 @@ impl World {
             }
         }
         self.processes.end(process);
-        self.api_server_changed(process);
+        self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
         if !matches!(process, Process::Etcd(_) | Process::ApiServer(_)) {
             // The operating system closes the connections of a process that ends.
             self.balancer.gone(endpoint);

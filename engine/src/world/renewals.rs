@@ -59,7 +59,7 @@ impl World {
     #[inline(never)]
     fn calm_renewal(&mut self, node: u32, cause: RecordId) -> bool {
         let from = Endpoint::Kubelet(node);
-        let (free, wall) = (self.way_of_renewals_is_free(), self.now.moved(self.clock_of(from)));
+        let (free, wall) = (self.renewals_are_unhindered(), self.now.moved(self.clock_of(from)));
         let Some(kubelet) = self.kubelets.get_mut(node as usize).filter(|_| free) else { return false };
         let Some(request) = kubelet.renewal(self.now, wall) else { return false };
         self.kubelet_watches += kubelet.take_opened_watches();
@@ -69,10 +69,10 @@ impl World {
 
     /// Whether a request is a renewal with nothing in its way. `delay`: how long its client's rate limit holds it back.
     pub(super) fn is_short(&self, request: &Request, delay: Duration) -> bool {
-        renewal::renews(request) && delay == Duration::ZERO && self.way_of_renewals_is_free()
+        renewal::renews(request) && delay == Duration::ZERO && self.renewals_are_unhindered()
     }
 
-    fn way_of_renewals_is_free(&self) -> bool {
+    fn renewals_are_unhindered(&self) -> bool {
         let replicas = self.etcd.len().max(self.apiservers.len());
         let is_old = || self.etcd.first().is_some_and(|member| member.applied_index() >= self.setup.stepwise_entries);
         !self.setup.every_renewal

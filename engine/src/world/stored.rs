@@ -3,12 +3,8 @@
 use std::sync::Arc;
 
 use super::World;
-use etcd::{self, Member};
+use crate::store::Store;
 use objects::{Key, Kind, Object};
-use protocol::event::EtcdValue;
-
-/// Objects that are read together: few enough to stay in the processor's first cache.
-const BATCH: usize = 64;
 
 /// A version of an object.
 #[derive(Clone, Debug)]
@@ -21,48 +17,23 @@ pub struct HistoryEntry {
 }
 
 impl World {
+    #[inline]
+    pub(super) fn store(&self) -> Store<'_> {
+        Store::of(&self.etcd)
+    }
+
     /// All stored objects of a kind, in key order.
     pub fn objects(&self, kind: Kind) -> Vec<Arc<Object>> {
-        self.objects_below(kind.key_prefix())
+        self.store().objects(kind)
     }
 
     /// A stored object.
     pub fn object(&self, kind: Kind, key: &Key) -> Option<Arc<Object>> {
-        self.latest()?.store().get(&apiserver::key_in_etcd(kind, key))?.value.object().cloned()
-    }
-
-    /// The stored objects of a kind in a namespace.
-    pub(super) fn objects_in(&self, kind: Kind, namespace: &str) -> Vec<Arc<Object>> {
-        self.objects_below(format!("{}{namespace}/", kind.key_prefix()))
-    }
-
-    /// Whether an object of a kind is stored.
-    pub(super) fn has_objects(&self, kind: Kind) -> bool {
-        let range = etcd::KeyRange::Prefix(kind.key_prefix().into());
-        self.latest().is_some_and(|member| member.store().values(&range).next().is_some())
-    }
-
-    fn objects_below(&self, prefix: String) -> Vec<Arc<Object>> {
-        let Some(member) = self.latest() else { return Vec::new() };
-        let range = etcd::KeyRange::Prefix(prefix.into());
-        let mut stored = member.store().values(&range).filter_map(|value| value.object()).peekable();
-        let (mut all, mut batch) = (Vec::new(), Vec::with_capacity(BATCH));
-        while stored.peek().is_some() {
-            batch.extend(stored.by_ref().take(BATCH));
-            // Counting a reference waits for memory, one object at a time. Plain reads fetch many at once.
-            std::hint::black_box(batch.iter().map(|object| Arc::strong_count(object)).sum::<usize>());
-            all.extend(batch.drain(..).cloned());
-        }
-        all
-    }
-
-    /// The member with the highest revision: everything in its store is committed.
-    pub(super) fn latest(&self) -> Option<&Member<EtcdValue>> {
-        self.etcd.iter().rev().max_by_key(|member| member.applied_index())
+        self.store().object(kind, key)
     }
 
     pub fn keys(&self) -> Vec<Arc<str>> {
-        let Some(member) = self.latest() else { return Vec::new() };
+        let Some(member) = self.store().latest() else { return Vec::new() };
         let range = etcd::RangeRequest::new(etcd::KeyRange::Prefix("/".into()));
         member
             .store()
@@ -73,7 +44,7 @@ impl World {
 
     /// Every version of the objects of a kind written after `revision`, in the order of the writes.
     pub fn history(&self, kind: Kind, revision: u64) -> Vec<HistoryEntry> {
-        let Some(member) = self.latest() else { return Vec::new() };
+        let Some(member) = self.store().latest() else { return Vec::new() };
         let prefix = kind.key_prefix();
         let changes = member.store().events_from(revision + 1).filter(|event| event.key.starts_with(&prefix));
         changes
@@ -92,7 +63,7 @@ impl World {
     /// Everything written after `revision` of the kinds with these key prefixes ([`Kind::key_prefix`]), in the order of
     /// the writes; `None`: a deletion.
     pub fn changes(&self, revision: u64, prefixes: &[(Kind, String)]) -> Vec<(Kind, Key, Option<Arc<Object>>)> {
-        let Some(member) = self.latest() else { return Vec::new() };
+        let Some(member) = self.store().latest() else { return Vec::new() };
         let events = member.store().events_from(revision + 1);
         let read = events.filter_map(|event| {
             let (kind, name) =
@@ -108,6 +79,6 @@ impl World {
 
     /// etcd's revision; it changes with every write.
     pub fn revision(&self) -> u64 {
-        self.latest().map_or(0, |member| member.store().revision())
+        self.store().revision()
     }
 }

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use super::{Clients, World};
+use crate::packet_path::{PacketPath, nodes_are_cut};
 use addons::proxy::{Proxy, ProxyEvent};
 use addons::traffic::{Context, FlowSpec, Path, Traffic, TrafficEvent};
 use kernel::out::RecordId;
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Network};
 use protocol::curve::Curve;
 use protocol::event::{Effects, Event, Queued};
 use protocol::process::Process;
+use protocol::setup::Setup;
 
 /// The kube-proxies, and the caches that they share.
 #[derive(Clone, Debug, Default)]
@@ -98,7 +100,7 @@ impl World {
     /// Adds a kube-proxy to a node that joins later.
     pub(super) fn proxy_joins(&mut self, node: u32) {
         let has_calls = self.traffic.as_ref().is_some_and(|traffic| traffic.has_calls());
-        if self.setup.kube_proxy || has_calls || self.has_sending_pods() {
+        if self.setup.kube_proxy || has_calls || self.packets.path().has_sending_pods() {
             self.install_proxy(node, self.now + AFTER_BOOT);
         }
     }
@@ -150,16 +152,35 @@ impl World {
         }
     }
 
-    pub(super) fn handle_traffic(
-        &self,
-        traffic: &mut Traffic,
-        event: TrafficEvent,
-        path: Option<&dyn Path>,
-        out: &mut Effects,
-    ) {
-        let cut = |a: u32, b: u32| self.nodes_are_cut(a, b);
+    /// Passes an event to the traffic generator, with the packet path if something may stop its requests.
+    fn send_traffic(&mut self, event: TrafficEvent, effects: &mut Effects) {
+        let sends = matches!(event, TrafficEvent::Next(_) | TrafficEvent::Again(..))
+            || self.traffic.as_ref().is_some_and(|traffic| traffic.has_calls());
+        let is_second = matches!(event, TrafficEvent::Second);
+
+        if is_second || sends && self.packets.path().has_new_streams() {
+            self.with_packet_path(effects, PacketPath::follow_streams);
+        }
+        if is_second {
+            self.with_packet_path(effects, PacketPath::measure_dns_servers);
+        }
+
+        let Some(mut traffic) = self.traffic.take() else { return };
         let fault = self.faults.records().copied().max().unwrap_or_default();
-        traffic.handle(event, &Context { setup: &self.setup, cut: &cut, fault, path }, out);
+        let handle = |setup: &Setup, links: &Network, path: Option<&dyn Path>| {
+            let cut = |a, b| nodes_are_cut(links, a, b);
+            traffic.handle(event, &Context { setup, cut: &cut, fault, path }, effects);
+        };
+
+        if sends && !self.packets.path().is_clear(&self.network, self.store()) {
+            self.run_packet_handler(|path, cluster, out| {
+                path.carry_traffic(|open| handle(cluster.setup, cluster.links, Some(open)), cluster, out);
+            });
+            self.apply_packet_actions(effects);
+        } else {
+            handle(&self.setup, &self.network, None);
+        }
+        self.traffic = Some(traffic);
     }
 
     /// A machine lost power: its kube-proxy, its rules and the requests in its pods are lost.

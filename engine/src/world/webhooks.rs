@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use super::World;
-use super::network::Peer;
+use crate::packet_path::Peer;
 use apiserver::ApiServerEvent;
 use container::tls::{AUTHORITIES, HANDSHAKE};
 use container::{HttpRequest, NetError, Reply};
@@ -74,14 +74,16 @@ impl World {
         let own = Some(u32::from(server)).filter(|node| *node < self.setup.control_planes()).unwrap_or(0);
         let trip = self.webhook_trip(post.from, "there");
         let response = |status, body| Posted::Response { status, media: "application/json".to_owned(), body };
-        let (wait, why) = match self.opened_by_api(server, number, address, *port) {
+        let peer =
+            self.ask_packet_path(|path, cluster, out| path.opened_by_api(server, number, address, *port, cluster, out));
+        let (wait, why) = match peer {
             Ok(Peer::Pod { node, pod, port }) => {
                 let (server_end, node_end) = (Endpoint::ApiServer(server), Endpoint::Kubelet(node));
                 if self.link_is_cut(server_end, node_end) || self.link_is_cut(node_end, server_end) {
                     // The API server's own timer ends the call.
                     return;
                 }
-                let Some(wait) = self.wait_in_pod(node, pod, port) else {
+                let Some(wait) = self.packets.path().wait_in_pod(node, pod, port, &self.view()) else {
                     return self.posted(post.from, response(503, String::new()), trip, cause);
                 };
                 if let Some(body) = post.assumed {
@@ -142,9 +144,9 @@ impl World {
         self.posted(from, result, self.webhook_trip(from, "back"), cause);
     }
 
-    fn webhook_trip(&self, (server, number): (u8, u64), way: &str) -> Duration {
+    fn webhook_trip(&self, (server, number): (u8, u64), direction: &str) -> Duration {
         let link = self.setup.link(Endpoint::ApiServer(server), Endpoint::Kubelet(0));
-        self.setup.draw(link, "kube-apiserver", "webhook-trip", way, number << 8 | u64::from(server))
+        self.setup.draw(link, "kube-apiserver", "webhook-trip", direction, number << 8 | u64::from(server))
     }
 
     fn posted(&mut self, (server, number): (u8, u64), result: Posted, after: Duration, cause: RecordId) {

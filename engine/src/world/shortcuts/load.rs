@@ -3,14 +3,13 @@
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::Container;
 
-use super::connections::name_of;
 use crate::World;
 use addons::metrics_server::limit;
 use addons::traffic::{Flow, FlowSpec, Guess, PodLoad};
 use kernel::Duration;
 use objects::quantity::Quantity;
 use objects::selector::Selector;
-use objects::{Key, Kind, Object, Pod};
+use objects::{Key, Kind, Object, Pod, Uid};
 use protocol::request::{Request, Subresource};
 use protocol::shortcut::{Shortcut, object_name};
 use protocol::work::PERIOD;
@@ -44,12 +43,12 @@ impl World {
         if !(lasted.as_nanos() / 1_000_000_000).is_multiple_of(PODS_EVERY) && lasted > Duration::from_secs(2) {
             return;
         }
-        let addresses = self.endpoints(&spec.service, None);
+        let addresses = self.view().endpoints(&spec.service, None);
         let Some(address) = addresses.first().copied() else { return };
-        let node = self.node_of_pod(address);
+        let node = self.view().node_of_pod(address);
         if let Some(pod) = self.kubelets.get(node as usize).and_then(|kubelet| kubelet.pod_with_address(address, 0)) {
             self.check_reached(node, pod);
-            if let Some(pod) = self.pod_on(node, pod) {
+            if let Some(pod) = self.view().pod_on(node, pod) {
                 self.check_limit(&pod, spec, addresses.len());
             }
         }
@@ -83,7 +82,7 @@ impl World {
         if load.slowed.is_none() && load.waiting_unsized == 0 {
             return;
         }
-        let Some(pod) = self.pod_on(load.node, load.uid) else { return };
+        let Some(pod) = self.view().pod_on(load.node, load.uid) else { return };
         if let Some(guess) = load.slowed {
             let guess = match guess {
                 Guess::Demand => "it is assumed to be their part of the `demand`",
@@ -100,11 +99,12 @@ impl World {
     }
 
     /// A request whose CPU time is not known has reached a pod.
-    pub(super) fn check_served(&mut self, pod: &Object) {
+    pub(in crate::world) fn check_reached(&mut self, node: u32, pod: Uid) {
+        let Some(pod) = &self.view().pod_on(node, pod) else { return };
         if self.metrics_server.as_ref().is_none_or(|server| server.has_demand(pod.meta().uid)) {
             return;
         }
-        for object in self.objects_in(Kind::HorizontalPodAutoscaler, &pod.meta().namespace) {
+        for object in self.store().objects_in(Kind::HorizontalPodAutoscaler, &pod.meta().namespace) {
             let Some(scaler) = object.as_resource::<HorizontalPodAutoscaler>() else { continue };
             let target = &scaler.api.spec.scale_target_ref;
             if self.owners(pod).iter().any(|(kind, key)| kind.name() == target.kind && *key.name == *target.name) {
@@ -152,4 +152,8 @@ impl World {
             self.report_shortcut(Shortcut::Usage.taken(name_of(pod)).subject("").detail(detail));
         }
     }
+}
+
+fn name_of(object: &Object) -> String {
+    object_name(object.kind(), &object.key())
 }

@@ -1,10 +1,6 @@
 //! Collects the shortcuts that a run takes, and finds those that only the whole cluster shows. Nothing here changes a
-//! run.
-//!
-//! * `connections` – those of programs that use the network.
-//! * `load` – those of traffic and metrics.
+//! run. `load` has those of traffic and metrics.
 
-mod connections;
 mod load;
 
 use std::collections::{BTreeMap, BTreeSet};

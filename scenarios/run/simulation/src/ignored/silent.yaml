@@ -21,7 +21,8 @@ kinds:
 - {read_in: controllers/src/endpoints/mod.rs, names: Endpoints}
 - {read_in: controllers/src/revisions.rs, names: ControllerRevision}
 - {read_in: controllers/src/resource_claims.rs, names: ResourceClaimTemplate}
-- {read_in: src/packet_path/connections.rs, names: Service EndpointSlice IPAddress}
+- {read_in: src/packet_path/connections.rs, names: Service EndpointSlice}
+- {read_in: apiserver/src/registry/service.rs, names: IPAddress}
 - {read_in: apiserver/src/flow_control/configuration.rs, names: FlowSchema PriorityLevelConfiguration}
 - {read_in: src/packet_path/policies.rs, names: NetworkPolicy}
 - {read_in: apiserver/src/rbac.rs, names: Role RoleBinding ClusterRole ClusterRoleBinding}
