@@ -135,7 +135,7 @@ fn a_crash_between_two_requests_loses_nothing_but_memory() {
 }
 
 #[test]
-fn a_fork_in_the_middle_goes_the_same_way() {
+fn a_fork_in_the_middle_does_the_same() {
     let mut straight = cluster(Marks, |_| (), 1);
     create(&mut straight);
     while marks(&straight) == 0 {

@@ -113,7 +113,7 @@ fn a_critical_pod_pushes_out_as_many_as_it_must() {
 }
 
 #[test]
-fn each_profile_places_its_own_pods_its_own_way() {
+fn each_profile_places_its_own_pods_by_its_own_rules() {
     let configuration = SchedulerConfiguration::from_yaml(
         "
 apiVersion: kubescheduler.config.k8s.io/v1

@@ -3,11 +3,12 @@
 
 use super::replica_tests::{bound, cluster, deployment, run};
 use super::*;
+use kernel::Duration;
 use objects::Key;
 use objects::Kind;
 use objects::Object;
 use protocol::client::Agent;
-use protocol::request::{Answer, Body, ListOptions, Subresource, Verb};
+use protocol::request::{Answer, Body, ListOptions, Request, Subresource, Verb};
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -169,7 +169,7 @@ fn owners_and_namespaces_take_custom_resources_with_them_and_those_take_their_de
 }
 
 #[test]
-fn several_api_servers_agree_after_five_seconds_and_a_fork_goes_the_same_way() {
+fn several_api_servers_agree_after_five_seconds_and_a_fork_does_the_same() {
     let mut setup = small();
     setup.api_servers = 3;
     let mut cluster = Cluster::of(setup);

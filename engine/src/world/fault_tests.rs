@@ -5,7 +5,7 @@ use protocol::process::Ending;
 
 use super::*;
 use crate::faults::{DropWhen, Fault};
-use kernel::Trouble;
+use kernel::{Duration, Trouble};
 use objects::Kind;
 use objects::Object;
 use protocol::client::Agent;

@@ -2,7 +2,7 @@
 
 use super::tests::{SECOND, apply, cluster, ready, run};
 use super::*;
-use kernel::Trouble;
+use kernel::{Duration, Trouble};
 use objects::Kind;
 
 #[test]

@@ -1,11 +1,12 @@
 //! Tests of outages of etcd: errors that clients get, and recovery.
 
 use super::*;
+use kernel::Duration;
 use objects::Key;
 use objects::Kind;
 use protocol::client::Agent;
 use protocol::profiles;
-use protocol::request::{Body, ListOptions, Subresource, Verb};
+use protocol::request::{Body, ListOptions, Request, Subresource, Verb};
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::tests::{SECOND, apply_replicas, run};
 use super::*;
 use crate::faults::Fault;
-use kernel::Rng;
+use kernel::{Duration, Rng};
 use objects::{Key, Kind, Object, json as api_json};
 use protocol::process::Process;
 use protocol::profiles;

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::*;
+use kernel::Duration;
 use objects::Key;
 use objects::Kind;
 use objects::Object;
 use objects::{Lease, Pod};
 use protocol::client::Agent;
 use protocol::profiles;
-use protocol::request::{Body, Subresource, Verb};
+use protocol::request::{Body, Request, Subresource, Verb};
 use protocol::setup::SchedulerSpec;
 use scheduler::config::SchedulerConfiguration;
 use serde_json::json;

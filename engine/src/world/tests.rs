@@ -2,11 +2,12 @@
 
 use super::*;
 use etcd;
+use kernel::Duration;
 use objects::Key;
 use objects::Kind;
 use protocol::client::Agent;
 use protocol::profiles;
-use protocol::request::{Body, Subresource, Verb};
+use protocol::request::{Body, Request, Subresource, Verb};
 use protocol::trace::What;
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
@@ -199,7 +200,7 @@ fn the_supervisor_starts_what_lost_its_lease() {
 }
 
 #[test]
-fn a_fork_goes_its_own_way() {
+fn a_fork_is_independent() {
     let mut world = cluster();
     let mut fork = world.clone();
     apply(&mut fork);

@@ -1,0 +1,67 @@
+//! Clients outside the cluster, such as kubectl: their requests to the API server, and the mailbox for its replies.
+
+use super::{World, api_clients};
+use apiserver::ApiServerEvent;
+use kernel::out::RecordId;
+use kernel::{Duration, Endpoint, Instant};
+use protocol::event::{Effects, Event, Queued};
+use protocol::request::{Delivery, Request};
+use protocol::trace::Note;
+
+/// A message to a client outside the cluster.
+#[derive(Clone, Debug)]
+pub struct Mail {
+    /// Time of its arrival.
+    pub at: Instant,
+    /// A reply, or news of a watch.
+    pub delivery: Delivery,
+    /// The record that caused it.
+    pub cause: RecordId,
+}
+
+impl World {
+    /// Sends a request of a client outside the cluster.
+    pub fn send(&mut self, request: Request, cause: RecordId, delay: Duration) {
+        self.check_request(&request);
+        let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
+        let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
+        self.transmit(Endpoint::Outside, to, delay, Queued::to_any(event, cause));
+    }
+
+    /// Sends a health check (`/readyz`, `/livez`) from outside the cluster.
+    pub fn ask_health(&mut self, number: u64, path: &str, cause: RecordId) {
+        let event = Event::ApiServer(0, ApiServerEvent::Health { number, path: path.into() });
+        let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
+        self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, cause));
+    }
+
+    /// Closes a watch of a client outside the cluster.
+    pub fn unwatch(&mut self, number: u64) {
+        self.apiservers.iter_mut().for_each(|server| server.unwatch(Endpoint::Outside, number, self.now));
+    }
+
+    /// Takes the next message to a client outside the cluster.
+    pub fn receive(&mut self) -> Option<Mail> {
+        self.mailbox.pop_front()
+    }
+
+    /// Whether anything waits to be taken: by clients outside the cluster, or by the host of the run.
+    pub fn has_output(&self) -> bool {
+        !(self.mailbox.is_empty() && self.operators.is_empty() && self.messages.is_empty())
+            || self.shortcuts.has_new()
+            || self.outside.as_ref().is_some_and(|outside| outside.has_output())
+    }
+
+    /// Adds a record for a client outside the cluster.
+    pub fn note(&mut self, cause: RecordId, note: Note) -> RecordId {
+        self.trace.record(self.now, cause, note)
+    }
+
+    /// A message of an API server arrives outside. Pods that are clients of the API share this endpoint.
+    pub(super) fn deliver_outside(&mut self, delivery: Delivery, out: &mut Effects) {
+        match api_clients::number_of(&delivery) {
+            Some(number) => self.client_hears(number, delivery, out),
+            None => self.mailbox.push_back(Mail { at: self.now, delivery, cause: out.cause() }),
+        }
+    }
+}
