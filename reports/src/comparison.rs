@@ -211,7 +211,7 @@ impl Comparison {
             let top = y + height * (place as f64 / columns).floor();
             text(&mut scene, figure.title, left, top + size, 1.0, Weight::Bold, theme.ink);
             let values: Vec<Option<f64>> = self.variants.iter().map(figure.of).collect();
-            let most = values.iter().flatten().fold(0.0_f64, |most, value| most.max(*value));
+            let maximum = values.iter().flatten().fold(0.0_f64, |maximum, value| maximum.max(*value));
             let names =
                 self.variants.iter().map(|variant| theme.fonts.text_width(&variant.name, size * 0.88, Weight::Regular));
             let names = names.fold(0.0, f64::max).min(panel * 0.45);
@@ -222,7 +222,7 @@ impl Comparison {
                 let name = theme.fonts.shorten_middle(&variant.name, names, size * 0.88, Weight::Regular);
                 text(&mut scene, &name, left, baseline, 0.88, Weight::Regular, theme.muted);
                 let start = left + names + size * 0.6;
-                let length = value.filter(|_| most > 0.0).map_or(0.0, |value| room.max(0.0) * value / most);
+                let length = value.filter(|_| maximum > 0.0).map_or(0.0, |value| room.max(0.0) * value / maximum);
                 let area = Area::new(start, row_top + bar * 0.14, start + length.max(1.0), row_top + bar * 0.86);
                 scene.rectangle(area, COLORS[row % COLORS.len()]);
                 let words = number(*value, figure.unit);

@@ -59,10 +59,11 @@ impl Ranking {
         y += size;
 
         let bars = self.rows.iter().flat_map(|row| [&row.counts].into_iter().chain(&row.compared));
-        let most = bars.map(|counts| counts.iter().sum::<usize>()).max().unwrap_or(0).max(1);
+        let maximum = bars.map(|counts| counts.iter().sum::<usize>()).max().unwrap_or(0).max(1);
         // Room on the right for the numbers of the longest bar.
-        let digits = format!("{most} + ").repeat(self.parts.len());
-        let unit = (width - MARGIN - left - fonts.text_width(&digits, size, Weight::Regular)).max(size) / most as f64;
+        let digits = format!("{maximum} + ").repeat(self.parts.len());
+        let unit =
+            (width - MARGIN - left - fonts.text_width(&digits, size, Weight::Regular)).max(size) / maximum as f64;
         let bar = |scene: &mut Scene, counts: &[usize], top: f64, height: f64, size: f64, color: Color| {
             let mut x = left;
             for (count, (_, hue)) in counts.iter().zip(&self.parts).filter(|(count, _)| **count > 0) {

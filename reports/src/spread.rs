@@ -63,9 +63,9 @@ pub fn scene(chart: &Chart, theme: &Theme) -> Scene {
     let width = f64::from(theme.width.max(480));
     let scene = Scene::new(width, 0.0, theme.background, &font::one_line(&chart.title)).with_fonts(&theme.fonts);
     let rows = || chart.panels.iter().flat_map(|panel| &panel.rows);
-    let widest = |of: fn(&Row) -> &str, most: f64| {
+    let widest = |of: fn(&Row) -> &str, maximum: f64| {
         let widths = rows().map(|row| theme.fonts.text_width(of(row), theme.text(SIZE), Weight::Regular));
-        widths.fold(0.0, f64::max).min(most * width)
+        widths.fold(0.0, f64::max).min(maximum * width)
     };
     let left = MARGIN + widest(|row| &row.name, NAMES) + theme.font_size;
     let right = width - MARGIN - widest(|row| &row.label, NAMES / 2.0) - theme.font_size;

@@ -77,10 +77,10 @@ impl std::fmt::Display for Table {
     }
 }
 
-/// The text on one line, shortened to `most` characters with an ellipsis. A single long cell would widen every line.
-pub fn cut(text: &str, most: usize) -> String {
+/// The text on one line, shortened to `maximum` characters with an ellipsis. A single long cell would widen every line.
+pub fn cut(text: &str, maximum: usize) -> String {
     let mut characters = text.chars().map(|character| if character.is_control() { ' ' } else { character });
-    let mut cell: String = characters.by_ref().take(most).collect();
+    let mut cell: String = characters.by_ref().take(maximum).collect();
     if characters.next().is_some() {
         cell.pop();
         cell.push('…');

@@ -152,13 +152,13 @@ impl Browser {
     ///
     /// # Panics
     /// With the control that has no name.
-    pub fn check_names(&mut self, least: usize) {
+    pub fn check_names(&mut self, minimum: usize) {
         let tree = self.send("Accessibility.getFullAXTree", json!({}));
         let nodes = tree["nodes"].as_array().expect("nodes");
         let roles = ["button", "slider", "combobox", "searchbox", "textbox", "checkbox", "link", "image"];
         let controls = nodes.iter().filter(|node| roles.iter().any(|role| node["role"]["value"] == *role));
         let controls: Vec<&Value> = controls.filter(|node| node["ignored"] != true).collect();
-        assert!(controls.len() >= least, "{}", controls.len());
+        assert!(controls.len() >= minimum, "{}", controls.len());
         for control in controls {
             assert!(control["name"]["value"].as_str().is_some_and(|name| !name.is_empty()), "{control}");
         }

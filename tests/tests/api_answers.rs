@@ -48,7 +48,7 @@ fn report(what: &str, held: usize, left_out: usize, wrong: &[String]) {
 }
 
 #[test]
-fn mistakes_are_answered_as_the_real_cluster_answers_them() {
+fn errors_are_answered_as_the_real_cluster_answers_them() {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("api-answers-{}", std::process::id()));
     let (mut held, mut left_out, mut wrong) = (0, 0, Vec::new());
     let fresh = cluster(folder.clone());

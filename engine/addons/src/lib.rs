@@ -7,4 +7,4 @@ pub mod proxy;
 pub mod stand_in;
 pub mod traffic;
 
-pub use self::cpu::sharing::most_of as most_cpu_of;
+pub use self::cpu::sharing::max_cpu_of;

@@ -32,7 +32,7 @@ impl InFlight {
     /// `None` for a watch.
     fn deadline(&self) -> Option<Instant> {
         let time = match self.request.verb {
-            _ if self.waits => flow_control::PATIENCE,
+            _ if self.waits => flow_control::QUEUE_TIMEOUT,
             Verb::Watch => return None,
             verb if verb.mutating() => WRITE,
             _ => READ,

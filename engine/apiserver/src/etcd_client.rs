@@ -68,7 +68,7 @@ pub const HEALTH: u8 = COMPACTOR + 1;
 pub const READINESS: u8 = COMPACTOR + 2;
 const GROUPS: usize = Kind::ALL.len() + 3;
 /// Maximum number of groups, which are numbers of one byte.
-const MOST_GROUPS: usize = 250;
+const MAX_GROUPS: usize = 250;
 
 /// A message of the client to the API server.
 #[derive(Clone, Debug)]
@@ -160,7 +160,7 @@ impl EtcdClient {
 
     /// Adds a connection for a kind; false if it has one already, or if there are too many.
     pub fn add(&mut self, kind: Kind, setup: &Setup) -> bool {
-        if kind.definition().is_none() || self.defined.contains(&kind) || self.connections.len() >= MOST_GROUPS {
+        if kind.definition().is_none() || self.defined.contains(&kind) || self.connections.len() >= MAX_GROUPS {
             return false;
         }
         self.defined.push(kind);

@@ -21,7 +21,7 @@ use protocol::status::Status;
 use super::etcd_client::{HEALTH, READINESS};
 
 /// Timeout of etcd's response; Kubernetes: 2 s.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ETCD_TIMEOUT: Duration = Duration::from_secs(2);
 /// First ID of the checks' requests to etcd: below the API server's own requests, above those of clients.
 const PROBES: u64 = 1 << 58;
 
@@ -77,7 +77,7 @@ impl ApiServer {
         checking.asked = id;
         let range = RangeRequest::new(KeyRange::Key("/registry/health".into()));
         self.storage.client.ask(id, group, Request::Range(range), out);
-        out.after(PATIENCE, Event::ApiServer(self.me, ApiServerEvent::HealthTimeout(id)));
+        out.after(ETCD_TIMEOUT, Event::ApiServer(self.me, ApiServerEvent::HealthTimeout(id)));
     }
 
     /// Handles the result of a check: a response of etcd, or the timeout.

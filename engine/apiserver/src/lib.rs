@@ -150,7 +150,7 @@ pub struct ApiServer {
     calls: webhook_state::Calls,
     /// Kinds whose initial objects this process has created.
     initial: Vec<Kind>,
-    /// Mistakes in the programs of webhooks, for their author.
+    /// Errors in the programs of webhooks, for their author.
     messages: Vec<ScriptMessage>,
     shared: objects::sharing::SharedParts,
     /// Kept between events to save allocations; empty in between.
@@ -556,7 +556,7 @@ fn send_reply(flight: InFlight, result: Result<Answer, Status>, out: &mut Effect
 
 /// What can be read and set from outside, and what the steps share.
 impl ApiServer {
-    /// Takes the mistakes in webhooks' programs since the last call.
+    /// Takes the errors in webhooks' programs since the last call.
     pub fn take_messages(&mut self) -> Vec<ScriptMessage> {
         std::mem::take(&mut self.messages)
     }

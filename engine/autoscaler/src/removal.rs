@@ -39,7 +39,7 @@ const CONFLICT: Duration = Duration::from_millis(750);
 const EVICTION_DEADLINE: Duration = Duration::from_secs(120);
 const EVICTION_RETRY: Duration = Duration::from_secs(10);
 /// Kubernetes: `--max-graceful-termination-sec` [s], DefaultPodEvictionHeadroom.
-const MOST_GRACE: i64 = 600;
+const MAX_GRACE: i64 = 600;
 const HEADROOM: Duration = Duration::from_secs(30);
 /// Interval at which ending pods and machines are looked at; Kubernetes: `--node-monitor-period` for the latter.
 const POLL: Duration = Duration::from_secs(5);
@@ -226,7 +226,7 @@ impl Turn<'_> {
     fn evict(self, removal: &Removal) -> Ran {
         if let Some(key) = removal.keys().nth(self.answers.len()) {
             let pod = self.caches.pod(&key).and_then(|object| object.as_pod());
-            let grace = pod.map(|pod| grace(pod).min(MOST_GRACE));
+            let grace = pod.map(|pod| grace(pod).min(MAX_GRACE));
             let body = Body::Delete(DeleteOptions { grace, ..DeleteOptions::default() });
             return ask(Call { verb: Verb::Create, kind: Kind::Pod, subresource: Subresource::Eviction, key, body });
         }
@@ -257,7 +257,7 @@ impl Turn<'_> {
         if self.leaving().next().is_none() {
             return self.terminate(removal);
         }
-        if passed(removal.since, Duration::from_secs(MOST_GRACE as u64) + HEADROOM, self.now) {
+        if passed(removal.since, Duration::from_secs(MAX_GRACE as u64) + HEADROOM, self.now) {
             let error = format!("Failed to drain node /{}: pods remaining after timeout", self.node);
             return self.fail(removal, error);
         }

@@ -24,10 +24,10 @@ const DISABLED: &str = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
 /// Time for which a node that can't be removed is not looked at; Kubernetes: `--unremovable-node-recheck-timeout`.
 const RECHECK: Duration = Duration::from_secs(300);
 /// Removals at the same time; Kubernetes: `--max-scale-down-parallelism`, `--max-drain-parallelism`.
-const MOST_REMOVALS: usize = 10;
-const MOST_DRAINS: usize = 1;
+const MAX_REMOVALS: usize = 10;
+const MAX_DRAINS: usize = 1;
 /// Nodes that get or lose the taint [`CANDIDATE`] per scan; Kubernetes: `--max-bulk-soft-taint-count`.
-const MOST_TAINTS: usize = 10;
+const MAX_TAINTS: usize = 10;
 
 /// Nodes that may be removed if their pods fit elsewhere: those with few requests, in groups above their minimum.
 pub(crate) fn candidates<'a>(
@@ -113,8 +113,8 @@ fn begins(node: &Node, drains: bool, sizes: &mut [usize], settings: &Settings, m
     let time = if node.ready() { settings.scale_down_unneeded_time } else { settings.scale_down_unready_time };
     let draining = memory.removals().filter(|(_, removal)| removal.drain).count();
     let is_due = passed(*since, time, now)
-        && memory.removals().count() < MOST_REMOVALS
-        && (!drains || draining < MOST_DRAINS)
+        && memory.removals().count() < MAX_REMOVALS
+        && (!drains || draining < MAX_DRAINS)
         && sizes[group] > settings.groups[group].min;
     if is_due {
         sizes[group] -= 1;
@@ -125,7 +125,7 @@ fn begins(node: &Node, drains: bool, sizes: &mut [usize], settings: &Settings, m
 /// Number of unneeded nodes after which no more are looked for. Kubernetes: unneededNodesLimit.
 fn limit(known: usize, settings: &Settings) -> usize {
     let scans = settings.scale_down_unneeded_time.as_nanos() / settings.scan_interval.as_nanos().max(1);
-    (known + 2 * MOST_REMOVALS).min(MOST_REMOVALS * scans.max(1) as usize + MOST_REMOVALS)
+    (known + 2 * MAX_REMOVALS).min(MAX_REMOVALS * scans.max(1) as usize + MAX_REMOVALS)
 }
 
 /// Moves pods away from a node of the supposed cluster, which then has no such node. False if some pod fits nowhere:
@@ -154,7 +154,7 @@ pub(crate) fn taints(settings: &Settings, caches: Caches<'_>, memory: &Memory) -
     let wrong = nodes.filter(|node| {
         has_taint(node, CANDIDATE) != memory.unneeded.contains_key(&*node.meta.name) || has_taint(node, DELETED)
     });
-    wrong.take(MOST_TAINTS).map(|node| enqueue(&node.meta.name)).collect()
+    wrong.take(MAX_TAINTS).map(|node| enqueue(&node.meta.name)).collect()
 }
 
 fn enqueue(node: &Name) -> Logged {

@@ -55,7 +55,7 @@ struct Growth<'a> {
 /// Pods older than this belong to a wave that is over; Kubernetes: unschedulablePodTimeBuffer.
 pub(crate) const WAVE: Duration = Duration::from_secs(2);
 /// Maximum number of nodes that are added at once; Kubernetes: `--max-nodes-per-scaleup`.
-const MOST_NEW: usize = 1_000;
+const MAX_NEW: usize = 1_000;
 
 /// Grows a group if that helps. `sizes` are the present sizes of the groups.
 pub(crate) fn scale_up(
@@ -82,7 +82,7 @@ pub(crate) fn scale_up(
         let template = Template::of(group, settings, caches, memory);
         let suited = suited(&mut alike, cluster, &template, &limits.name);
         let suited: Vec<&Alike<'_>> = suited.into_iter().map(|place| &alike[place]).collect();
-        let room = (limits.max - size).min(MOST_NEW);
+        let room = (limits.max - size).min(MAX_NEW);
         let (nodes, pods) = packed(suited, cluster.clone(), &template, &limits.name, room);
         if nodes > 0 {
             growths.push(Growth { group, nodes, pods, capacity: template.capacity.clone() });
@@ -218,8 +218,8 @@ fn chosen<'a>(mut growths: Vec<Growth<'a>>, settings: &Settings, now: Instant) -
             Expander::LeastNodes => growth.nodes as f64,
             Expander::Priority => -f64::from(settings.groups[growth.group].priority),
         };
-        let least = growths.iter().map(value).min_by(f64::total_cmp)?;
-        growths.retain(|growth| value(growth) <= least);
+        let minimum = growths.iter().map(value).min_by(f64::total_cmp)?;
+        growths.retain(|growth| value(growth) <= minimum);
     }
     let drawn = hash_words(&[settings.seed, now.as_nanos()]) % growths.len().max(1) as u64;
     (!growths.is_empty()).then(|| growths.swap_remove(drawn as usize))

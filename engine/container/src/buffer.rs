@@ -34,11 +34,11 @@ impl Buffer {
         self.read += count.min(self.len());
     }
 
-    /// Takes at most `most` bytes, and none after a byte `until`.
-    pub fn take(&mut self, most: usize, until: Option<u8>) -> Vec<u8> {
+    /// Takes at most `maximum` bytes, and none after a byte `until`.
+    pub fn take(&mut self, maximum: usize, until: Option<u8>) -> Vec<u8> {
         let rest = &self.bytes[self.read..];
         let line = until.and_then(|until| rest.iter().position(|byte| *byte == until));
-        let data = rest[..line.map_or(rest.len(), |at| at + 1).min(most)].to_vec();
+        let data = rest[..line.map_or(rest.len(), |at| at + 1).min(maximum)].to_vec();
         self.read += data.len();
         data
     }

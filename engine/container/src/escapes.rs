@@ -12,7 +12,7 @@ pub(crate) fn ansi_c(text: &str) -> String {
         };
         rest = &after[c.len_utf8()..];
         let simple = "abefnrtvE".find(c).map(|at| b"\x07\x08\x1b\x0c\n\r\t\x0b\x1b"[at]);
-        let (radix, most, digits) = match c {
+        let (radix, maximum, digits) = match c {
             '0'..='7' => (8, 3, after),
             'x' => (16, 2, rest),
             'u' => (16, 4, rest),
@@ -26,7 +26,7 @@ pub(crate) fn ansi_c(text: &str) -> String {
                 continue;
             }
         };
-        let end = digits.chars().take(most).take_while(|c| c.is_digit(radix)).count();
+        let end = digits.chars().take(maximum).take_while(|c| c.is_digit(radix)).count();
         let Ok(value) = u32::from_str_radix(&digits[..end], radix) else {
             out.extend([b'\\', c as u8]);
             continue;

@@ -9,7 +9,7 @@ use crate::tools::{self, HostProgram};
 use crate::{Container, Environment, Errno, Program, Unlisted, shell};
 
 /// Most scripts that are each other's interpreter.
-const MOST_INTERPRETERS: usize = 4;
+const MAX_INTERPRETERS: usize = 4;
 
 /// A program with its arguments and path, ready to run.
 type Loaded = (Box<dyn Program>, Arc<[String]>, Arc<str>);
@@ -48,7 +48,7 @@ impl Container {
             }
             found => found?,
         };
-        for _ in 0..MOST_INTERPRETERS {
+        for _ in 0..MAX_INTERPRETERS {
             let place = self.files.existing(&path, true)?;
             let node = self.files.node(&place).ok_or(Errno::NotFound)?;
             let Kind::File(content) = &node.kind else { return Err(Errno::Denied) };

@@ -168,8 +168,8 @@ impl Streams {
         }
     }
 
-    /// Reads from anything but a file, at most `most` bytes and not beyond a byte `until`.
-    pub fn read(&mut self, id: OpenId, most: usize, until: Option<u8>) -> Read {
+    /// Reads from anything but a file, at most `maximum` bytes and not beyond a byte `until`.
+    pub fn read(&mut self, id: OpenId, maximum: usize, until: Option<u8>) -> Read {
         let (data, over) = match self.open.get(&id).map(|open| &open.target) {
             Some(Target::Reader(pipe)) => match self.pipes.get_mut(pipe) {
                 Some(pipe) => (&mut pipe.data, pipe.writers == 0),
@@ -182,13 +182,13 @@ impl Streams {
                 }
                 None => return Read::End,
             },
-            Some(Target::Socket(socket)) => return self.sockets.read(*socket, most, until),
+            Some(Target::Socket(socket)) => return self.sockets.read(*socket, maximum, until),
             _ => return Read::Failed(Errno::BadDescriptor),
         };
         if data.is_empty() {
             return if over { Read::End } else { Read::Empty };
         }
-        Read::Data(data.take(most, until))
+        Read::Data(data.take(maximum, until))
     }
 
     /// Writes to anything but a file, and returns how much of it; 0 if there is no space.

@@ -102,7 +102,7 @@ fn scaling_changes_one_replica_set_and_goes_both_ways() {
 
 #[test]
 fn a_rolling_update_keeps_its_promises_at_every_step() {
-    for (surge, unavailable, most, fewest) in [
+    for (surge, unavailable, maximum, fewest) in [
         (json!("25%"), json!("25%"), 13, 8),
         (json!(0), json!(1), 10, 9),
         (json!(3), json!(0), 13, 10),
@@ -115,7 +115,12 @@ fn a_rolling_update_keeps_its_promises_at_every_step() {
         rig.run(SECOND.times(30));
         let status = &rig.deployment("web").status;
         assert_eq!((status.available, status.updated, status.replicas), (10, 10, 10));
-        assert!(rig.fewest >= fewest && rig.most <= most, "{surge} {unavailable}: {} {}", rig.fewest, rig.most);
+        assert!(
+            rig.fewest >= fewest && rig.maximum <= maximum,
+            "{surge} {unavailable}: {} {}",
+            rig.fewest,
+            rig.maximum
+        );
         let sets = rig.sets();
         assert_eq!((sets.len(), sets[0].spec.replicas, sets[1].spec.replicas), (2, 0, 10));
         assert_eq!(sets[1].meta.annotation("deployment.kubernetes.io/revision"), Some("2"));
@@ -147,7 +152,7 @@ fn recreate_waits_for_the_last_old_pod() {
     rig.run(SECOND.times(2));
     assert_eq!((rig.pods().filter(|pod| pod.meta.deleting()).count(), rig.pods().count(), rig.sets().len()), (3, 3, 1));
     rig.run(SECOND.times(5));
-    assert_eq!((rig.most, rig.fewest, rig.sets().len()), (3, 0, 2));
+    assert_eq!((rig.maximum, rig.fewest, rig.sets().len()), (3, 0, 2));
     assert_eq!(rig.deployment("web").status.available, 3);
     assert_eq!(rig.deployment("web").spec.strategy, Strategy::Recreate);
 }
@@ -225,7 +230,7 @@ fn a_stale_cache_does_not_make_more_pods() {
     rig.watch_lag = Duration::from_millis(700);
     rig.create(deployment("web", 5, json!({})));
     rig.run(SECOND.times(20));
-    assert_eq!((rig.count("replicaset-controller create pods", "201"), rig.most), (5, 5));
+    assert_eq!((rig.count("replicaset-controller create pods", "201"), rig.maximum), (5, 5));
     assert_eq!(rig.deployment("web").status.available, 5);
 }
 

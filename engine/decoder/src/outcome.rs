@@ -5,7 +5,7 @@
 #[error("{0}")]
 pub struct DecodeError(pub String);
 
-/// A decoded object with the complaints of strict decoding.
+/// A decoded object with the errors of strict decoding.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Outcome<T> {
     /// The object without its unknown fields.

@@ -152,7 +152,7 @@ pub(super) struct Pending {
 }
 
 /// Silence after which a connection counts as lost. – constant; etcd: ConnReadTimeout, 5 s.
-pub(super) const CONNECTION_PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl<'a> Setup<'a> {
     pub(super) fn moment<V>(&self, out: &impl Effects<V>) -> Moment<'a> {
@@ -301,7 +301,7 @@ impl<V: Value> Member<V> {
         let now = out.now();
         let (last, since) = self.contacts.get(&from).copied().unwrap_or((now, now));
         // A member does not send anything while heartbeats are suspended, without being disconnected.
-        let gap = !self.raft.clock().resting() && now.since(last) > CONNECTION_PATIENCE;
+        let gap = !self.raft.clock().resting() && now.since(last) > CONNECTION_TIMEOUT;
         let since = if gap { now } else { since };
         self.contacts.insert(from, (now, since));
         self.disconnected.remove(&from);
@@ -458,7 +458,7 @@ impl<V: Value> Member<V> {
 
     /// Whether a message to this member fails: its process has ended, or the leader has received nothing for too long.
     fn unreachable(&self, peer: u8, now: Instant) -> bool {
-        let silent = |(last, _): &(Instant, Instant)| now.since(*last) > CONNECTION_PATIENCE;
+        let silent = |(last, _): &(Instant, Instant)| now.since(*last) > CONNECTION_TIMEOUT;
         self.disconnected.contains(&peer)
             || self.raft.is_leader() && !self.raft.clock().resting() && self.contacts.get(&peer).is_some_and(silent)
     }

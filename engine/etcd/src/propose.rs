@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::error::EtcdError;
 use super::event::{Client, Effects, EtcdEvent, EtcdNote, ProcessEvent};
-use super::member::{CONNECTION_PATIENCE, Member, Pending, Setup};
+use super::member::{CONNECTION_TIMEOUT, Member, Pending, Setup};
 use super::members::{AlarmKind, AlarmMember, AlarmRequest};
 use super::raft::leading::Dropped;
 use super::reads::Overdue;
@@ -139,8 +139,8 @@ impl<V: Value> Member<V> {
 
     #[inline]
     fn leader_wait_ends(&self, setup: Setup) -> Option<Instant> {
-        let patience = || setup.settings.pace.election_timeout().times(LEADERLESS);
-        (self.leader.is_none() && self.watchers.any_require_leader()).then(|| self.leader_since + patience())
+        let timeout = || setup.settings.pace.election_timeout().times(LEADERLESS);
+        (self.leader.is_none() && self.watchers.any_require_leader()).then(|| self.leader_since + timeout())
     }
 
     pub(super) fn tick(&mut self, setup: Setup, out: &mut impl Effects<V>) {
@@ -246,6 +246,6 @@ impl<V: Value> Member<V> {
             return Some(self.leader_since);
         }
         let (last, since) = self.contacts.get(&peer)?;
-        (now.since(*last) <= CONNECTION_PATIENCE).then_some(*since)
+        (now.since(*last) <= CONNECTION_TIMEOUT).then_some(*since)
     }
 }

@@ -48,12 +48,12 @@ impl<V: Value> Store<V> {
         RangeReply { kvs, more, count, keys_only: request.keys_only }
     }
 
-    /// The first `most` keys of the range, and the number of keys in it.
-    fn fetch(&self, request: &RangeRequest, most: usize) -> (Vec<Arc<KeyValue<V>>>, usize) {
+    /// The first `maximum` keys of the range, and the number of keys in it.
+    fn fetch(&self, request: &RangeRequest, maximum: usize) -> (Vec<Arc<KeyValue<V>>>, usize) {
         let at = if request.revision == 0 { u64::MAX } else { request.revision };
         if let KeyRange::Key(key) = &request.range {
             let found = self.get_at(key, at);
-            return (found.into_iter().take(most).cloned().collect(), usize::from(found.is_some()));
+            return (found.into_iter().take(maximum).cloned().collect(), usize::from(found.is_some()));
         }
         let mut found = self.keys.range(&request.range).filter_map(|(_, index)| index.at(at));
         if at < self.archive.last() {
@@ -61,9 +61,9 @@ impl<V: Value> Store<V> {
             let changed = self.archive.changed_since(at, &self.keys, |key| request.range.contains(key));
             let mut all: Vec<_> = found.chain(changed.into_values().flatten()).collect();
             all.sort_by_key(|kv| &kv.key);
-            return (all.iter().take(most).copied().cloned().collect(), all.len());
+            return (all.iter().take(maximum).copied().cloned().collect(), all.len());
         }
-        let kvs: Vec<_> = found.by_ref().take(most).cloned().collect();
+        let kvs: Vec<_> = found.by_ref().take(maximum).cloned().collect();
         let count = kvs.len() + found.count();
         (kvs, count)
     }

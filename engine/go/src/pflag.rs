@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_have_pflag_s_texts() {
+    fn errors_have_pflag_s_texts() {
         for (line, error) in [
             ("--foo", "unknown flag: --foo"),
             ("--=x", "bad flag syntax: --=x"),

@@ -14,8 +14,8 @@ pub fn parse_int(text: &str, base: u32, bits: u32) -> Result<i64, String> {
 pub fn parse_uint(text: &str, base: u32, bits: u32) -> Result<u64, String> {
     let syntax = || failed("ParseUint", text, SYNTAX);
     let value = magnitude(text, base).ok_or_else(syntax)?;
-    let most = u64::MAX >> (64 - bits.clamp(1, 64));
-    u64::try_from(value).ok().filter(|value| *value <= most).ok_or_else(|| failed("ParseUint", text, RANGE))
+    let maximum = u64::MAX >> (64 - bits.clamp(1, 64));
+    u64::try_from(value).ok().filter(|value| *value <= maximum).ok_or_else(|| failed("ParseUint", text, RANGE))
 }
 
 /// `Atoi`: decimal, 64 bits.

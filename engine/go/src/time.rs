@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_have_go_s_texts() {
+    fn errors_have_go_s_texts() {
         let error = |text| parse_duration(text).expect_err(text).to_string();
         for text in ["", "-", "s", ".", ".s", "9223372036854775808ns", "99999999999999999999s", "9999999999h"] {
             assert_eq!(error(text), format!("time: invalid duration \"{text}\""));

@@ -22,7 +22,7 @@ use protocol::kubelet::schedule::Schedule;
 use protocol::kubelet::schedule::seconds;
 
 /// The invalid annotations for a container: key, value, and the valid forms.
-fn mistakes(meta: &ObjectMeta, container: &str) -> Vec<String> {
+fn errors(meta: &ObjectMeta, container: &str) -> Vec<String> {
     let mut all = Vec::new();
     let mut check = |key: &str, understood: &dyn Fn(&str) -> bool, could_be: &str| {
         if let Some(text) = annotation_of(meta, key, container).filter(|text| !understood(text)) {
@@ -53,7 +53,7 @@ const OF_CONTAINERS: [&str; 8] = [ANNOTATION, STOP, LISTENS_AFTER, DRAINS, HEALT
 fn unknown(meta: &ObjectMeta, containers: &[&str]) -> Vec<String> {
     let ours = meta.annotations.keys().map(|key| &**key).filter(|key| key.starts_with(PREFIX));
     let of_containers: Vec<&str> = OF_CONTAINERS.into_iter().chain(ProbeKind::ALL.map(ProbeKind::annotation)).collect();
-    let mistake = |key: &str| {
+    let error = |key: &str| {
         let name = key.strip_prefix(PREFIX).unwrap_or_default();
         let (base, container) = name
             .split_once('.')
@@ -77,7 +77,7 @@ fn unknown(meta: &ObjectMeta, containers: &[&str]) -> Vec<String> {
             containers.join(", ")
         ))
     };
-    ours.filter_map(mistake).collect()
+    ours.filter_map(error).collect()
 }
 
 impl PodWorker {
@@ -93,8 +93,8 @@ impl PodWorker {
         } else {
             Vec::new()
         };
-        for mistake in unknown.into_iter().chain(mistakes(&self.pod().meta, &container.name)) {
-            self.event(EventType::Warning, "InvalidAnnotation", mistake, n, ctx);
+        for error in unknown.into_iter().chain(errors(&self.pod().meta, &container.name)) {
+            self.event(EventType::Warning, "InvalidAnnotation", error, n, ctx);
         }
     }
 }
@@ -132,11 +132,11 @@ mod tests {
         for (key, text) in [(HEALTH, "20s: fine"), ("wavetank.dev/stop.b", "soon"), (MEMORY, "50Mi..1Gi in 5s")] {
             meta.annotate(key, text);
         }
-        let found = mistakes(&meta, "a");
+        let found = errors(&meta, "a");
         assert!(
             matches!(&found[..], [one] if one.contains("wavetank.dev/health") && one.contains("\"20s: fine\"")),
             "{found:?}"
         );
-        assert_eq!(mistakes(&meta, "b").len(), 2);
+        assert_eq!(errors(&meta, "b").len(), 2);
     }
 }

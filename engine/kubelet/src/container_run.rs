@@ -136,8 +136,8 @@ impl PodWorker {
         ctx.after(ending.at.since(ctx.out.now()), self.uid, PodEvent::Ended(n as u16, number));
     }
 
-    /// Sends SIGTERM to the n-th container, and SIGKILL if it has not ended after `patience`.
-    pub(super) fn signal(&mut self, n: usize, patience: Duration, ctx: &mut Context<'_, '_>) {
+    /// Sends SIGTERM to the n-th container, and SIGKILL if it has not ended after `timeout`.
+    pub(super) fn signal(&mut self, n: usize, timeout: Duration, ctx: &mut Context<'_, '_>) {
         let now = ctx.out.now();
         let name = self.locate(n).1.name.clone();
         let is_run = self.locate(n).1.program.inside.as_deref().is_some_and(|inside| inside.decides);
@@ -145,7 +145,7 @@ impl PodWorker {
         self.container_mut(n).program.drains |= lingers.is_some();
         if is_run && program::stops(self.meta_of(n), &name).is_none() {
             self.container_mut(n).program.signalled = Some(now);
-            self.ends_by(n, Ending { at: now + patience, code: KILLED, oom: false }, ctx);
+            self.ends_by(n, Ending { at: now + timeout, code: KILLED, oom: false }, ctx);
             let takes = self.time_to_stop(n, ctx);
             self.stop_program(n, takes, ctx);
             return self.plan_all(n, ctx);
@@ -158,8 +158,8 @@ impl PodWorker {
             let code = if self.is_saved_task(ctx) { TERMINATED } else { 0 };
             (self.time_to_stop(n, ctx), code)
         });
-        let ending = match obeys > patience {
-            true => Ending { at: now + patience, code: KILLED, oom: false },
+        let ending = match obeys > timeout {
+            true => Ending { at: now + timeout, code: KILLED, oom: false },
             false => Ending { at: now + obeys, code, oom: false },
         };
         self.container_mut(n).program.signalled = Some(now);

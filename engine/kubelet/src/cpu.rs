@@ -53,14 +53,14 @@ impl PodWorker {
             busiest: self.reported.server.map_or(0, |n| usize::from(n).saturating_sub(self.init_containers.len())),
         };
         let (regular, server) = (self.init_containers.len()..self.first_ephemeral(), self.server_container());
-        let (mut of_pod, mut most) = (u64::MAX, 0);
+        let (mut of_pod, mut maximum) = (u64::MAX, 0);
         for (n, container) in self.containers().enumerate() {
             let Some((pod, spec)) = self.actuated(n) else { continue };
             let limit = allowed(Amounts::of(pod, spec).cpu_limit);
             let busy = if container.is_alive() { container.busy(cores, now) } else { 0 };
             cpu.busy += busy.min(limit);
-            if regular.contains(&n) && busy.min(limit) > most {
-                (most, cpu.busiest) = (busy.min(limit), n - regular.start);
+            if regular.contains(&n) && busy.min(limit) > maximum {
+                (maximum, cpu.busiest) = (busy.min(limit), n - regular.start);
             }
             if regular.contains(&n) || busy > 0 || n == server {
                 cpu.limit = cpu.limit.saturating_add(limit);

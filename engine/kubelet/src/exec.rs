@@ -6,7 +6,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (GetExec), server/server.go. Left out: input, terminals.
 
-use super::logs::MOST_LINES;
+use super::logs::MAX_LINES;
 use super::program;
 use super::state::PodWorker;
 use kernel::Duration;
@@ -50,7 +50,7 @@ impl PodWorker {
         }
         let (takes, code) = program::estimate(command).ok_or(NotExecuted::Unknown)?;
         let words: Vec<&str> = command.iter().map(String::as_str).collect();
-        let lines = program::printed(&words, takes, MOST_LINES).into_iter();
+        let lines = program::printed(&words, takes, MAX_LINES).into_iter();
         Ok(Executed { output: lines.map(|(_, line)| line + "\n").collect(), code, takes })
     }
 }

@@ -147,7 +147,7 @@ pub(super) fn at_once(setup: &Setup) -> usize {
     if setup.profile.kubelet.serialize_pulls {
         return 1;
     }
-    setup.kubelet.max_parallel_image_pulls.map_or(usize::MAX, |most| most.max(1) as usize)
+    setup.kubelet.max_parallel_image_pulls.map_or(usize::MAX, |maximum| maximum.max(1) as usize)
 }
 
 /// A pull of an image without faults.

@@ -20,7 +20,7 @@ use objects::ObjectMeta;
 pub const LOG: &str = "wavetank.dev/log";
 
 /// Maximum number of lines that an annotation or a prediction gives for a container.
-pub(super) const MOST_LINES: usize = 10_000;
+pub(super) const MAX_LINES: usize = 10_000;
 
 /// A line with the time of its output.
 pub type Line = (Instant, String);
@@ -85,9 +85,9 @@ fn lines(
     let mut lines = match annotation_of(meta, LOG, &spec.name) {
         Some(text) => annotated(text, limit),
         None if simulated => Vec::new(),
-        None => program::printed(&program::words(spec), limit, MOST_LINES),
+        None => program::printed(&program::words(spec), limit, MAX_LINES),
     };
-    lines.truncate(MOST_LINES);
+    lines.truncate(MAX_LINES);
     let mut lines: Vec<Line> =
         lines.into_iter().map(|(at, text)| (begun + at, text)).filter(|(at, _)| wanted(*at)).collect();
     lines.extend(printed.lines(wanted, tail).into_iter().map(|(at, line)| (at, line.to_owned())));
@@ -117,7 +117,7 @@ fn annotated(text: &str, limit: Duration) -> Vec<(Duration, String)> {
         let at = timed.and_then(|(time, text)| Some((seconds(time.trim())?, text.trim())));
         match (every, at) {
             (Some((every, text)), _) if every > Duration::ZERO => {
-                let times = (limit.as_nanos().saturating_sub(now.as_nanos()) / every.as_nanos()).min(MOST_LINES as u64);
+                let times = (limit.as_nanos().saturating_sub(now.as_nanos()) / every.as_nanos()).min(MAX_LINES as u64);
                 lines.extend((1..=times).map(|n| (now + every.times(n), text.to_owned())));
             }
             (_, Some((at, text))) => {

@@ -16,14 +16,14 @@ use protocol::event::Effects;
 use protocol::setup::Setup;
 
 /// Time without an answer after which the runtime counts as down; Kubernetes: maxWaitForContainerRuntime.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RUNTIME_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Kubelet {
     /// Stops the runtime, or starts it. After a start the kubelet needs [`KubeletEvent::RuntimeBack`].
     ///
     /// [`KubeletEvent::RuntimeBack`]: super::KubeletEvent::RuntimeBack
     pub fn set_runtime(&mut self, runs: bool, now: Instant) {
-        self.runtime_down = if runs { None } else { self.runtime_down.or(Some(now + PATIENCE)) };
+        self.runtime_down = if runs { None } else { self.runtime_down.or(Some(now + RUNTIME_TIMEOUT)) };
     }
 
     pub fn runtime_runs(&self) -> bool {

@@ -16,7 +16,7 @@ use protocol::kubelet::PodEvent;
 use protocol::trace::note::PodStep;
 
 /// Minimum time between SIGTERM and SIGKILL; Kubernetes: minimumGracePeriodInSeconds. [s]
-const LEAST_GRACE: u64 = 2;
+const MIN_GRACE: u64 = 2;
 /// Time to terminate a pod without running containers: from the recordings' simulated kubelets, not from upstream.
 const NOTHING_TO_STOP: Duration = Duration::from_millis(30);
 
@@ -58,7 +58,7 @@ impl PodWorker {
             };
             (stop.grace, stop.since) = (grace, ctx.out.now());
             if stop.step == StopStep::Signalled {
-                let (at, code) = (ctx.out.now() + Duration::from_secs(grace.max(LEAST_GRACE)), KILLED);
+                let (at, code) = (ctx.out.now() + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
                 self.ends_by(n, Ending { at, code, oom: false }, ctx);
             } else {
                 self.after_hook(n, ctx);
@@ -105,7 +105,7 @@ impl PodWorker {
         let before = self.locate(n).1.program.stop;
         if before.is_some_and(|stop| stop.step == StopStep::Signalled) {
             // It is being stopped already; the shorter grace period counts.
-            let (at, code) = (now + Duration::from_secs(grace.max(LEAST_GRACE)), KILLED);
+            let (at, code) = (now + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
             return self.ends_by(n, Ending { at, code, oom: false }, ctx);
         }
         let program = &mut self.container_mut(n).program;
@@ -162,7 +162,7 @@ impl PodWorker {
             return ctx.after(Duration::from_secs(left), self.uid, PodEvent::Turn(n as u16, number));
         }
         stop.step = StopStep::Signalled;
-        self.signal(n, Duration::from_secs(left.max(LEAST_GRACE)), ctx);
+        self.signal(n, Duration::from_secs(left.max(MIN_GRACE)), ctx);
     }
 
     /// The n-th container's wait for others is over.
@@ -174,7 +174,7 @@ impl PodWorker {
         if let Some(stop) = program.stop.as_mut().filter(|stop| stop.step == StopStep::Turn) {
             let left = stop.left(ctx.out.now());
             stop.step = StopStep::Signalled;
-            self.signal(n, Duration::from_secs(left.max(LEAST_GRACE)), ctx);
+            self.signal(n, Duration::from_secs(left.max(MIN_GRACE)), ctx);
         }
     }
 

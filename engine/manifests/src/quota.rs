@@ -260,13 +260,13 @@ fn together(spec: &PodSpec, of: &dyn Fn(&Container) -> Usage) -> Usage {
             sidecars = here.clone();
         }
         for (name, amount) in here {
-            let most = largest.get(&name).copied().filter(|most| *most >= amount).unwrap_or(amount);
-            largest.insert(name, most);
+            let maximum = largest.get(&name).copied().filter(|maximum| *maximum >= amount).unwrap_or(amount);
+            largest.insert(name, maximum);
         }
     }
     for (name, amount) in largest {
-        let most = total.get(&name).copied().filter(|most| *most >= amount).unwrap_or(amount);
-        total.insert(name, most);
+        let maximum = total.get(&name).copied().filter(|maximum| *maximum >= amount).unwrap_or(amount);
+        total.insert(name, maximum);
     }
     total
 }

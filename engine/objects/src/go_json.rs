@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn json_is_fine_and_mistakes_are_named() {
+    fn json_is_fine_and_errors_are_named() {
         for fine in ["{}", " [1, -2.5e3, \"a\\u00e9\", null, true] ", "0"] {
             assert_eq!(check(fine.as_bytes()), Ok(()), "{fine}");
         }

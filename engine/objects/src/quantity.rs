@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn each_mistake_has_its_text() {
+    fn each_error_has_its_text() {
         let wrong = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
         for text in ["", "1.1.M", "1+1.0M", "0.1am", "aoeu", "1 Gi", "1Gi5x", "ü"] {
             assert_eq!(canonical(text), wrong, "{text}");

@@ -139,13 +139,13 @@ pub fn zone(name: &str) -> Option<TimeZone> {
 }
 
 /// Parses a field: `*`, `1-5`, `*/15`, `mon,wed`.
-fn bits(field: &str, least: u32, most: u32, names: &[&str]) -> Result<u64, ScheduleError> {
+fn bits(field: &str, minimum: u32, maximum: u32, names: &[&str]) -> Result<u64, ScheduleError> {
     let mut bits = 0;
     for part in field.split(',').filter(|part| !part.is_empty()) {
         let (range, step) = part.split_once('/').map_or((part, None), |(range, step)| (range, Some(step)));
         let number = |text: &str| -> Result<u32, ScheduleError> {
             let named = names.iter().position(|name| name.eq_ignore_ascii_case(text));
-            let base = if least == 1 { 1 } else { 0 };
+            let base = if minimum == 1 { 1 } else { 0 };
             match named {
                 Some(place) => Ok(place as u32 + base),
                 None => match go::strconv::atoi(text) {
@@ -155,18 +155,18 @@ fn bits(field: &str, least: u32, most: u32, names: &[&str]) -> Result<u64, Sched
             }
         };
         let (from, to) = match range.split_once('-') {
-            _ if matches!(range, "*" | "?") => (least, most),
+            _ if matches!(range, "*" | "?") => (minimum, maximum),
             Some((from, to)) => (number(from)?, number(to)?),
-            None if step.is_some() => (number(range)?, most),
+            None if step.is_some() => (number(range)?, maximum),
             None => (number(range)?, number(range)?),
         };
         let step = step.map_or(Ok(1), number)?;
         let refused = |what: String| Err(ScheduleError(format!("{what}: {part}")));
-        if from < least {
-            return refused(format!("beginning of range ({from}) below minimum ({least})"));
+        if from < minimum {
+            return refused(format!("beginning of range ({from}) below minimum ({minimum})"));
         }
-        if to > most {
-            return refused(format!("end of range ({to}) above maximum ({most})"));
+        if to > maximum {
+            return refused(format!("end of range ({to}) above maximum ({maximum})"));
         }
         if from > to {
             return refused(format!("beginning of range ({from}) beyond end of range ({to})"));

@@ -180,7 +180,7 @@ impl Requirement {
         if !broken.is_empty() {
             errors.push(format!("key: Invalid value: {key:?}: {}", broken.join("; ")));
         }
-        if let Some(detail) = operator.complaint(values.len()) {
+        if let Some(detail) = operator.error_text(values.len()) {
             errors.push(format!("values: Invalid value: {}: {detail}", json_list(&values)));
         }
         let numeric = matches!(operator, Operator::GreaterThan | Operator::LessThan);
@@ -252,8 +252,8 @@ impl fmt::Display for Requirement {
 
 impl Operator {
     /// The error for a wrong number of values.
-    fn complaint(self, values: usize) -> Option<&'static str> {
-        let (fine, complaint) = match self {
+    fn error_text(self, values: usize) -> Option<&'static str> {
+        let (fine, error_text) = match self {
             Operator::In | Operator::NotIn => (values > 0, "for 'in', 'notin' operators, values set can't be empty"),
             Operator::Equals | Operator::DoubleEquals | Operator::NotEquals => {
                 (values == 1, "exact-match compatibility requires one single value")
@@ -265,7 +265,7 @@ impl Operator {
                 (values == 1, "for 'Gt', 'Lt' operators, exactly one value is required")
             }
         };
-        (!fine).then_some(complaint)
+        (!fine).then_some(error_text)
     }
 }
 
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_of_the_api_form_have_the_servers_texts() {
+    fn errors_of_the_api_form_have_the_servers_texts() {
         let error = |selector: &ApiSelector| Selector::from_api(Some(selector)).unwrap_err().0;
         assert_eq!(error(&expression("k", "Near", &[])), "\"Near\" is not a valid pod selector operator");
         assert_eq!(

@@ -70,10 +70,10 @@ pub fn default_class<'a>(classes: impl Iterator<Item = &'a ObjectMeta>) -> Optio
 /// Whether a volume matches a claim in size, class, mode and access modes.
 pub fn satisfies(volume: &Volume, claim: &Claim) -> bool {
     let (Some(offers), Some(wants)) = (&volume.api.spec, &claim.api.spec) else { return false };
-    let ways = offers.access_modes.as_deref().unwrap_or_default();
+    let modes = offers.access_modes.as_deref().unwrap_or_default();
     class(&volume.meta, offers.storage_class_name.as_deref()) == class(&claim.meta, wants.storage_class_name.as_deref())
         && mode(offers.volume_mode.as_ref()) == mode(wants.volume_mode.as_ref())
-        && wants.access_modes.iter().flatten().all(|way| ways.contains(way))
+        && wants.access_modes.iter().flatten().all(|wanted| modes.contains(wanted))
         && storage(offers.capacity.as_ref()) >= requested(&claim.api)
 }
 

@@ -14,8 +14,8 @@ impl Setup {
             return 0;
         }
         let schedulers = self.schedulers.iter().filter(|spec| runs_in_pod(&spec.process));
-        let most = [self.etcd_members, self.api_servers, self.controller_managers, schedulers.count() as u8];
-        most.into_iter().max().unwrap_or(1).into()
+        let maximum = [self.etcd_members, self.api_servers, self.controller_managers, schedulers.count() as u8];
+        maximum.into_iter().max().unwrap_or(1).into()
     }
 
     /// The internal IP address of the n-th node.

@@ -31,7 +31,7 @@ pub trait Scripts: Debug + Send + Sync {
     /// Runs a controller's reconcile over its log, as far as possible.
     fn reconcile(&self, controller: &str, run: Reconcile<'_>) -> Ran {
         let _ = run;
-        Ran { logged: Vec::new(), end: End::Failed(Mistake::unknown("controller", controller)), memory: None }
+        Ran { logged: Vec::new(), end: End::Failed(ScriptError::unknown("controller", controller)), memory: None }
     }
 
     /// The filter of a scheduler plugin: for each node `None`, or the reason for rejecting it. The result is as long as
@@ -39,31 +39,31 @@ pub trait Scripts: Debug + Send + Sync {
     ///
     /// # Errors
     /// The plugin failed: no node is feasible for this pod now.
-    fn filter(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<Option<Text>>, Mistake> {
+    fn filter(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<Option<Text>>, ScriptError> {
         let _ = (pod, nodes);
-        Err(Mistake::unknown("scheduler plugin", plugin))
+        Err(ScriptError::unknown("scheduler plugin", plugin))
     }
 
     /// The scores of a scheduler plugin for each node: 0 to 100. The result is as long as `nodes`.
     ///
     /// # Errors
     /// The plugin failed: no node is feasible for this pod now.
-    fn score(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<i64>, Mistake> {
+    fn score(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<i64>, ScriptError> {
         let _ = (pod, nodes);
-        Err(Mistake::unknown("scheduler plugin", plugin))
+        Err(ScriptError::unknown("scheduler plugin", plugin))
     }
 
     /// The response of an admission webhook to the `request` of an AdmissionReview: the review's `response`.
     ///
     /// # Errors
     /// The webhook failed; its failure policy applies.
-    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         let _ = request;
-        Err(Mistake::unknown("webhook", webhook))
+        Err(ScriptError::unknown("webhook", webhook))
     }
 }
 
-/// No scripts: every call returns the mistake that nothing is registered.
+/// No scripts: every call returns the error that nothing is registered.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoScripts;
 
@@ -71,7 +71,7 @@ impl Scripts for NoScripts {}
 
 /// Why a script function failed.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Mistake {
+pub struct ScriptError {
     /// The error, a clause without a full stop.
     pub message: Text,
     pub place: Place,
@@ -92,11 +92,11 @@ pub struct Place {
     pub column: u32,
 }
 
-impl Mistake {
-    /// The mistake that nothing is registered under this name.
+impl ScriptError {
+    /// The error that nothing is registered under this name.
     pub fn unknown(what: &str, name: &str) -> Self {
         let message = format!("there is no {what} `{name}`").into();
-        Mistake { message, place: Place::default(), hint: Text::default(), bug: true }
+        ScriptError { message, place: Place::default(), hint: Text::default(), bug: true }
     }
 
     /// One line for logs and events.
@@ -189,7 +189,7 @@ pub enum End {
     /// At its end.
     Done { again: Again },
     /// It failed; the key is requeued with back-off.
-    Failed(Mistake),
+    Failed(ScriptError),
 }
 
 /// Whether a key is requeued after a reconcile.
@@ -234,9 +234,9 @@ mod tests {
 
     #[test]
     fn without_scripts_everything_is_unknown() {
-        let mistake = NoScripts.admit("w", &Arc::new(Value::Null)).expect_err("there is none");
-        assert_eq!(&*mistake.line(), "there is no webhook `w`");
-        let placed = Mistake { place: Place { file: "a.rhai".into(), line: 3, column: 1 }, ..mistake };
+        let error = NoScripts.admit("w", &Arc::new(Value::Null)).expect_err("there is none");
+        assert_eq!(&*error.line(), "there is no webhook `w`");
+        let placed = ScriptError { place: Place { file: "a.rhai".into(), line: 3, column: 1 }, ..error };
         assert_eq!(&*placed.line(), "there is no webhook `w` (a.rhai:3)");
     }
 }

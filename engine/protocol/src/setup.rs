@@ -47,11 +47,11 @@ pub struct Setup {
     pub nodes: Vec<NodeSpec>,
     /// The latencies of all components.
     pub profile: Profile,
-    /// Number of API servers behind the load balancer: 1 to [`MOST_REPLICAS`].
+    /// Number of API servers behind the load balancer: 1 to [`MAX_REPLICAS`].
     pub api_servers: u8,
     /// Cores, memory and seats of each of them.
     pub api_server: ApiServerSize,
-    /// Number of controller managers, one of which leads: 1 to [`MOST_REPLICAS`].
+    /// Number of controller managers, one of which leads: 1 to [`MAX_REPLICAS`].
     pub controller_managers: u8,
     /// The scheduler processes; at least one.
     pub schedulers: Vec<SchedulerSpec>,
@@ -77,7 +77,7 @@ pub struct Setup {
     pub kubelet: KubeletConfiguration,
     /// Image sizes by name with tag, or by repository. [bytes]
     pub image_sizes: BTreeMap<Name, u64>,
-    /// Processes of custom controllers; at most [`MOST_REPLICAS`].
+    /// Processes of custom controllers; at most [`MAX_REPLICAS`].
     pub custom: Vec<CustomProcess>,
     pub scripts: Arc<dyn Scripts>,
     pub webhook_servers: Vec<WebhookServer>,
@@ -123,7 +123,7 @@ pub enum TraceLevel {
 }
 
 /// Maximum number of API servers, of controller managers, and of schedulers.
-pub const MOST_REPLICAS: u8 = 32;
+pub const MAX_REPLICAS: u8 = 32;
 
 /// Configuration of a scheduler process.
 #[derive(Clone, Debug)]

@@ -92,9 +92,9 @@ impl Scheduler {
             return;
         }
         let scheduler = &prebinding.binding.pod.terms().scheduler;
-        let patience =
+        let timeout =
             self.configuration.profile(scheduler).map(|(_, profile)| profile.args.volume_binding.bind_timeout);
-        prebinding.deadline = out.now() + patience.unwrap_or_default();
+        prebinding.deadline = out.now() + timeout.unwrap_or_default();
         self.schedule_check(uid, out);
     }
 

@@ -6,7 +6,7 @@ use protocol::client::{Informer, Store};
 use protocol::request::ListOptions;
 
 /// Number of pods of a namespace that are searched for a common label; with more, one is assumed.
-const MOST_COMPARED: usize = 64;
+const MAX_COMPARED: usize = 64;
 
 /// One informer per kind.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ impl Informers {
         let others = self.pods.store.in_namespace(&pod.meta.namespace).map(|other| other.meta());
         let mut others = others.filter(|other| other.uid != pod.meta.uid).enumerate();
         others.all(|(number, other)| {
-            number < MOST_COMPARED && labels.iter().all(|(key, value)| other.labels.get(key) != Some(value))
+            number < MAX_COMPARED && labels.iter().all(|(key, value)| other.labels.get(key) != Some(value))
         })
     }
 

@@ -284,8 +284,8 @@ fn pick(candidates: &[Victims]) -> Vec<u32> {
         let earliest = of_highest.map(|pod| pod.start()).min().unwrap_or(Instant::NEVER);
         (victims.violations, highest, sum(victims), victims.pods.len(), std::cmp::Reverse(earliest))
     };
-    let Some(least) = candidates.iter().map(impact).min() else { return Vec::new() };
-    candidates.iter().filter(|victims| impact(victims) == least).map(|victims| victims.node).collect()
+    let Some(minimum) = candidates.iter().map(impact).min() else { return Vec::new() };
+    candidates.iter().filter(|victims| impact(victims) == minimum).map(|victims| victims.node).collect()
 }
 
 /// The names of victims, `namespace/name`.

@@ -541,7 +541,7 @@ pub mod container {
 
 #[doc(hidden)]
 pub mod addons {
-    pub use addons::most_cpu_of;
+    pub use addons::max_cpu_of as most_cpu_of;
 
     pub mod metrics_server {
         pub use addons::metrics_server::{

@@ -478,15 +478,15 @@ pub mod protocol {
     #[doc(hidden)]
     pub mod scripted {
         pub use protocol::scripted::{
-            Again, Caches, End, Logged, Mistake, NoScripts, Place, Ran, Reconcile, Said, Scripts, SeenNode, SeenPod,
-            Standing,
+            Again, Caches, End, Logged, NoScripts, Place, Ran, Reconcile, Said, ScriptError, ScriptError as Mistake,
+            Scripts, SeenNode, SeenPod, Standing,
         };
     }
     /// The constant description of a cluster.
     pub mod setup {
         pub use protocol::setup::{
-            ApiCosts, KubeletTiming, MOST_REPLICAS, NodeSpec, Profile, ProxyTiming, Pull, SchedulerSpec,
-            ServiceNetwork, Setup, TraceLevel, node_of_address,
+            ApiCosts, KubeletTiming, MAX_REPLICAS, MAX_REPLICAS as MOST_REPLICAS, NodeSpec, Profile, ProxyTiming, Pull,
+            SchedulerSpec, ServiceNetwork, Setup, TraceLevel, node_of_address,
         };
     }
     #[doc(hidden)]

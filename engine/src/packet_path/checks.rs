@@ -22,7 +22,7 @@ use protocol::shortcut::{Shortcut, object_name};
 
 const INTERVAL: Duration = Duration::from_secs(30);
 /// A shorter time without an agent is that of a join, a boot or a rollout.
-const PATIENCE: Duration = Duration::from_secs(60);
+const AGENT_GRACE_PERIOD: Duration = Duration::from_secs(60);
 const DNS_PORT: u16 = 53;
 
 #[derive(Clone, Debug, Default)]
@@ -98,8 +98,8 @@ impl PacketPath {
         let Some(limit) = cluster.kubelets[node as usize].limit_of_core_dns(pod, DNS_PORT) else { return };
         // Each new object takes a revision, so they need not be counted often.
         let revision = cluster.store.revision();
-        let most = self.checks.objects.and_then(|(count, then)| Some(count + revision.checked_sub(then)?));
-        if most.is_some_and(|most| idle_memory(most) <= limit) {
+        let maximum = self.checks.objects.and_then(|(count, then)| Some(count + revision.checked_sub(then)?));
+        if maximum.is_some_and(|maximum| idle_memory(maximum) <= limit) {
             return;
         }
 
@@ -139,7 +139,7 @@ impl PacketPath {
         }
 
         // The pods of a deleted DaemonSet end later, which then changes nothing else.
-        let nodes: BTreeSet<u32> = if self.checks.changed + PATIENCE.times(2) < cluster.now {
+        let nodes: BTreeSet<u32> = if self.checks.changed + AGENT_GRACE_PERIOD.times(2) < cluster.now {
             before.keys().copied().collect()
         } else {
             (0..cluster.kubelets.len() as u32).collect()
@@ -156,7 +156,7 @@ impl PacketPath {
             let is_up = cluster.health.is_running(Process::Kubelet(node)) && cluster.is_registered(node);
             let since = before.get(&node).copied().filter(|_| is_up).unwrap_or(cluster.now);
             self.checks.lacking.insert(node, since);
-            if since + PATIENCE <= cluster.now {
+            if since + AGENT_GRACE_PERIOD <= cluster.now {
                 let node = object_name(Kind::Node, &Key::new("", name));
                 out.report(Shortcut::PluginAgent.taken(node).subject(""));
             }

@@ -46,11 +46,11 @@ enum Silence {
 
 impl PacketPath {
     /// Asks for names until `find` has an answer for one. Returns that, and the time beyond a healthy exchange. The
-    /// resolver repeats no query after its client's `patience`.
+    /// resolver repeats no query after its client's `timeout`.
     pub(super) fn ask<T>(
         &mut self,
         (sender, node, service): (Sender, u32, &DnsService),
-        (question, patience): (&Question, Duration),
+        (question, timeout): (&Question, Duration),
         rng: &mut Rng,
         find: impl Fn(&Zone<'_>, &str) -> Option<T>,
         cluster: &Cluster<'_>,
@@ -81,7 +81,7 @@ impl PacketPath {
                     Err(Silence::Lost) => took += question.timeout,
                     Err(Silence::Refused) => {}
                 }
-                if answer.is_some() || took >= patience {
+                if answer.is_some() || took >= timeout {
                     break;
                 }
             }

@@ -19,7 +19,7 @@ use protocol::proxy::Tables;
 
 pub(super) const DOMAIN: &str = "cluster.local";
 /// Maximum number of `externalName`s in a row. – CoreDNS: plugin/backend_lookup.go.
-const MOST_ALIASES: u8 = 8;
+const MAX_ALIASES: u8 = 8;
 
 /// Longer than any lookup.
 const FOREVER: Duration = Duration::from_secs(86_400);
@@ -73,8 +73,8 @@ impl PacketPath {
         let (took, records) = self.ask(from, (&question, FOREVER), &mut rng, find, cluster, out);
 
         // Tools wait for an answer also if their queries are refused.
-        let least = if records == Err(NetError::NoServer) { timeout } else { Duration::ZERO };
-        (took.max(least), records.map(|records| (server, records)))
+        let minimum = if records == Err(NetError::NoServer) { timeout } else { Duration::ZERO };
+        (took.max(minimum), records.map(|records| (server, records)))
     }
 }
 
@@ -156,7 +156,7 @@ impl Zone<'_> {
                 if let (Some(other), Some("ExternalName")) = (&spec.external_name, spec.type_.as_deref()) {
                     return Some(match record {
                         "CNAME" => vec![of(other.clone())],
-                        _ if aliases == MOST_ALIASES => Vec::new(),
+                        _ if aliases == MAX_ALIASES => Vec::new(),
                         _ => self.records(other.trim_end_matches('.'), record, aliases + 1).unwrap_or_default(),
                     });
                 }

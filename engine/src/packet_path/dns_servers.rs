@@ -94,13 +94,13 @@ pub(super) enum Data {
 }
 
 impl PacketPath {
-    /// Queries arrive at a pod; each takes at least `least`. Returns their wait and the pod's data, unless it drops
+    /// Queries arrive at a pod; each takes at least `minimum`. Returns their wait and the pod's data, unless it drops
     /// them.
     pub(super) fn query(
         &mut self,
         to: Receiver,
         count: u64,
-        least: Duration,
+        minimum: Duration,
         cluster: &Cluster<'_>,
         out: &mut Out,
     ) -> Option<(Duration, Data)> {
@@ -141,7 +141,7 @@ impl PacketPath {
         let limit = container.cpu_limit.filter(|limit| *limit > 0).map_or(MAX_CPU, |limit| limit as u64);
         server.capacity = limit.min(server.cores).clamp(1, MAX_CPU);
         server.taken += count;
-        let each = QUERY.fraction(1_000, server.capacity).max(least);
+        let each = QUERY.fraction(1_000, server.capacity).max(minimum);
         server.answers.push_back((now + wait + each.times(count), count as i64));
         server.waiting += count as i64;
         if let Some(limit) = container.memory_limit.filter(|limit| *limit > 0 && server.waiting > FEW) {
@@ -193,8 +193,7 @@ impl PacketPath {
             let cores = cluster.setup.cores(server.node);
             let demand = |pod: Uid| cluster.metrics_server.and_then(|it| it.cpu_demand(pod, now)).unwrap_or(0);
             let pods = cluster.kubelets[server.node as usize].cpu_by_pod(cores, now).map(|it| (it, demand(it.uid)));
-            server.cores =
-                if is_busy { addons::most_cpu_of(*pod, cores, &Vec::from_iter(pods)) } else { cores } / MILLI;
+            server.cores = if is_busy { addons::max_cpu_of(*pod, cores, &Vec::from_iter(pods)) } else { cores } / MILLI;
             out.push(Action::UseCpu { pod: *pod, cpu: if is_busy { used } else { 0 } });
         }
     }

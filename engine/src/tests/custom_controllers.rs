@@ -13,7 +13,7 @@ use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::process::Process;
 use protocol::request::{Body, Patch, Verb};
-use protocol::scripted::{Again, End, Logged, Mistake, Place, Ran, Reconcile, Scripts};
+use protocol::scripted::{Again, End, Logged, Place, Ran, Reconcile, ScriptError, Scripts};
 use protocol::trace::What;
 
 /// A reconcile that reads a ConfigMap, writes two marks one after the other, and counts its keys.
@@ -34,9 +34,9 @@ impl Scripts for Marks {
             .collect();
         let marked = |mark: &str| store.get(run.key).is_none_or(|object| object.meta().annotations.contains_key(mark));
         if answers.contains(&false) {
-            let mistake =
-                Mistake { message: "refused".into(), place: Place::default(), hint: Text::default(), bug: false };
-            return ran(Vec::new(), End::Failed(mistake));
+            let error =
+                ScriptError { message: "refused".into(), place: Place::default(), hint: Text::default(), bug: false };
+            return ran(Vec::new(), End::Failed(error));
         }
         if &*run.key.name != "target" || answers.is_empty() && marked("second") {
             return ran(Vec::new(), End::Done { again: Again::No });
@@ -62,8 +62,8 @@ struct Fails;
 
 impl Scripts for Fails {
     fn reconcile(&self, _: &str, run: Reconcile<'_>) -> Ran {
-        let mistake = Mistake { message: "no".into(), place: Place::default(), hint: Text::default(), bug: false };
-        let end = if &*run.key.name == "target" { End::Failed(mistake) } else { End::Done { again: Again::No } };
+        let error = ScriptError { message: "no".into(), place: Place::default(), hint: Text::default(), bug: false };
+        let end = if &*run.key.name == "target" { End::Failed(error) } else { End::Done { again: Again::No } };
         Ran { logged: Vec::new(), end, memory: None }
     }
 }

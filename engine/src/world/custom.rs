@@ -7,10 +7,10 @@ use controllers::custom::{CustomController, CustomEvent, CustomProcess, CustomSp
 use kernel::out::RecordId;
 use protocol::event::Event;
 use protocol::process::Process;
-use protocol::setup::MOST_REPLICAS;
+use protocol::setup::MAX_REPLICAS;
 
 /// Maximum number of script plugins in a profile.
-const MOST_PLUGINS: usize = 16;
+const MAX_PLUGINS: usize = 16;
 
 impl World {
     /// Adds a custom controller with this many replicas, which start now. The error is for the user: the name is taken,
@@ -20,9 +20,9 @@ impl World {
         if self.setup.custom.iter().any(|process| process.spec.name == spec.name) {
             return Err(format!("there is a controller `{}` already", spec.name));
         }
-        let most = usize::from(MOST_REPLICAS);
-        if self.custom.len() + usize::from(replicas) > most {
-            return Err(format!("there can be {most} processes of controllers at most"));
+        let maximum = usize::from(MAX_REPLICAS);
+        if self.custom.len() + usize::from(replicas) > maximum {
+            return Err(format!("there can be {maximum} processes of controllers at most"));
         }
         for replica in 0..replicas {
             let replica = if replicas == 1 { CustomProcess::ONLY } else { replica };
@@ -62,8 +62,8 @@ impl World {
                 if one.own.names.iter().any(|known| **known == *name) {
                     return Err(format!("the profile {} has a plugin `{name}` already", one.name));
                 }
-                if one.own.names.len() >= MOST_PLUGINS {
-                    return Err(format!("a profile has {MOST_PLUGINS} plugins of one's own at most"));
+                if one.own.names.len() >= MAX_PLUGINS {
+                    return Err(format!("a profile has {MAX_PLUGINS} plugins of one's own at most"));
                 }
                 one.add_own(&setup.scripts, name, filters, weight);
                 joined += 1;

@@ -14,7 +14,7 @@ use objects::{Key, Kind};
 use protocol::process::Process;
 use protocol::profiles;
 use protocol::request::{Answer, Body, DeleteOptions, Patch, Subresource, Verb};
-use protocol::scripted::{Mistake, Scripts};
+use protocol::scripted::{ScriptError, Scripts};
 use protocol::setup::Setup;
 use protocol::status::Status;
 use protocol::trace::What;
@@ -194,7 +194,7 @@ fn several_api_servers_agree_after_five_seconds_and_a_fork_does_the_same() {
 struct Two;
 
 impl Scripts for Two {
-    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         match webhook {
             "label.wavetank.dev" if request["object"]["metadata"]["labels"].is_object() => Ok(json!({"allowed": true,
                 "patch": [{"op": "add", "path": "/metadata/labels/seen", "value": "yes"}]})),
@@ -204,7 +204,7 @@ impl Scripts for Two {
                 json!({"allowed": false, "status": {"message": "nobody saw it", "code": 403, "reason": "Forbidden"}}),
             ),
             "rule.wavetank.dev" => Ok(json!({"allowed": true})),
-            other => Err(Mistake::unknown("webhook", other)),
+            other => Err(ScriptError::unknown("webhook", other)),
         }
     }
 }
@@ -320,7 +320,7 @@ fn pods_of_controllers_are_changed_as_well() {
 struct Seeing;
 
 impl Scripts for Seeing {
-    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         let metadata = &request["object"]["metadata"];
         assert!(request["uid"].as_str().is_some_and(|uid| uid.len() == 36 && metadata["uid"] != uid));
         let fields = ["name", "uid", "creationTimestamp"].into_iter().filter(|field| metadata[*field].is_string());
@@ -351,7 +351,7 @@ fn who_may_change_a_new_object_sees_it_as_it_was_sent() {
 struct Deciding;
 
 impl Scripts for Deciding {
-    fn admit(&self, _webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, _webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         let mut object = request["object"].clone();
         if object["metadata"]["name"].is_null() {
             object["metadata"]["name"] = json!("named");
@@ -387,7 +387,7 @@ fn what_the_registry_fills_in_a_webhook_may_decide_before() {
 struct Reading;
 
 impl Scripts for Reading {
-    fn admit(&self, _webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, _webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         let fields = ["/userInfo/groups/0", "/requestKind/kind", "/requestResource/resource", "/options/kind"];
         let missing: Vec<&str> = fields.into_iter().filter(|field| request.pointer(field).is_none()).collect();
         Ok(json!({"allowed": missing.is_empty(), "status": {"message": missing.join(", ")}}))

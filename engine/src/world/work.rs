@@ -44,8 +44,8 @@ impl World {
         let mut used = self.metrics_server.as_ref().map(|server| server.cpu_by_node()).unwrap_or_default();
         if let Some(traffic) = &self.traffic {
             for node in traffic.working_nodes() {
-                let most = used.entry(node).or_default();
-                *most = traffic.cpu_used(node).max(*most);
+                let maximum = used.entry(node).or_default();
+                *maximum = traffic.cpu_used(node).max(*maximum);
             }
         }
         used

@@ -158,11 +158,11 @@ impl Film {
         shapes
     }
 
-    fn scene_with(&self, frame: usize, way: Option<f64>) -> Scene {
+    fn scene_with(&self, frame: usize, progress: Option<f64>) -> Scene {
         let (width, height) = (f64::from(self.layout.width), f64::from(self.layout.height));
         let scene = Scene::new(width, height, self.theme.background, &self.title).with_fonts(&self.theme.fonts);
         let mut scene = Scene { pixel: self.pixel, ..scene.described(self.sentences[frame].clone()) };
-        self.shapes(frame).into_iter().for_each(|shape| scene::add(&mut scene, shape, way, &self.theme));
+        self.shapes(frame).into_iter().for_each(|shape| scene::add(&mut scene, shape, progress, &self.theme));
         scene
     }
 
@@ -191,12 +191,12 @@ fn surround(pen: &mut Pen<'_>, layout: &Layout, title: &str, sentence: &str, (nu
     pen.text(Layer::Text, (band.right() - margin, middle + 12), side, time);
     // A long sentence gets smaller letters and more lines.
     let width = band.width - 2 * margin - 92;
-    let most = |size: i32| ((band.height - 10) / (size + 5)) as usize;
+    let maximum = |size: i32| ((band.height - 10) / (size + 5)) as usize;
     let sized = |size| Style { size, ..Style::PLAIN };
     let sizes = if layout.is_narrow { [21, 20] } else { [25, 22] };
-    let fits = |size: &i32| pen.wrapped(sentence, width, sized(*size), usize::MAX).len() <= most(*size);
+    let fits = |size: &i32| pen.wrapped(sentence, width, sized(*size), usize::MAX).len() <= maximum(*size);
     let size = sizes.into_iter().find(fits).unwrap_or(Style::PLAIN.size);
-    let lines = pen.wrapped(sentence, width, sized(size), most(size));
+    let lines = pen.wrapped(sentence, width, sized(size), maximum(size));
     let top = middle - (lines.len() as i32 - 1) * (size + 5) / 2;
     for (place, line) in (0..).zip(lines) {
         pen.text(Layer::Text, (margin, top + place * (size + 5)), sized(size), line);

@@ -22,17 +22,17 @@ pub struct Journal {
     versions: Vec<u64>,
     version: u64,
     start_version: u64,
-    most: usize,
+    maximum: usize,
     /// Whether pods may exist of which the records say nothing.
     pub(super) lacks_pods: bool,
 }
 
 impl Journal {
     /// An empty journal that keeps at most so many steps.
-    pub(super) fn new(setup: &Setup, most: usize) -> Journal {
+    pub(super) fn new(setup: &Setup, maximum: usize) -> Journal {
         let (roster, start) = (Roster::of(setup), Cluster::default());
-        let (steps, versions, most) = (Vec::new(), Vec::new(), most.max(64));
-        Journal { roster, start, steps, versions, version: 1, start_version: 1, most, lacks_pods: false }
+        let (steps, versions, maximum) = (Vec::new(), Vec::new(), maximum.max(64));
+        Journal { roster, start, steps, versions, version: 1, start_version: 1, maximum, lacks_pods: false }
     }
 
     /// A number that grows with every change, from 1.
@@ -65,7 +65,7 @@ impl Journal {
         self.version += 1;
         self.steps.insert(place, step);
         self.versions.insert(place, self.version);
-        if self.steps.len() > self.most {
+        if self.steps.len() > self.maximum {
             self.fold();
         }
     }
@@ -87,13 +87,13 @@ impl Journal {
 
     /// Frees about half of the places. The latest steps stay, and those that follow a command or a fault most closely.
     fn fold(&mut self) {
-        let old = self.steps.len() - self.most / 8;
+        let old = self.steps.len() - self.maximum / 8;
         let ranks = ranks(&self.steps[..old]);
         let mut sorted = ranks.clone();
         sorted.sort_unstable();
-        let first_folded = sorted[self.most / 4];
+        let first_folded = sorted[self.maximum / 4];
         // Folds of equal size cover the whole run, so that the state is known everywhere.
-        let largest = self.steps.iter().map(Step::count).sum::<usize>() * 16 / self.most;
+        let largest = self.steps.iter().map(Step::count).sum::<usize>() * 16 / self.maximum;
         let (mut kept, mut open): (Vec<Step>, Vec<Step>) = (Vec::new(), Vec::new());
         let mut count = 0;
         for (place, step) in std::mem::take(&mut self.steps).into_iter().enumerate() {

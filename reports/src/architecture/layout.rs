@@ -63,17 +63,17 @@ impl Layout {
         let (legend, caption) = (2 * LINE, if format.has_caption { either(84, 106) } else { 0 });
         let top = if format.has_title { title.bottom() + 4 } else { margin };
         let fixed = top + 16 + boxes + hub + TAG / 2 + cards + 16 + legend + caption;
-        let way = format.height.map_or(either(74, 70), |height| (height - fixed) / 2);
+        let link_length = format.height.map_or(either(74, 70), |height| (height - fixed) / 2);
 
         let row = Rect::new(margin + inset, top + 16, inner - 2 * inset, boxes);
         let gap = either(16, 8);
         // Names of controllers and members need more room than the scheduler's queue.
         let side = (row.width - 2 * gap) * either(36, 34) / 100;
-        let server_y = row.bottom() + way;
+        let server_y = row.bottom() + link_length;
         let server = Rect::around((width / 2, server_y + hub / 2), either(width * 23 / 100, 164), hub);
         let client = Rect::new(margin, server_y, either(width / 8, 104), hub);
         let panel = Rect::new(margin, top, inner, server.bottom() + either(16, 10) - top);
-        let nodes_row = Rect::new(margin, server.bottom() + way + TAG / 2, inner, cards);
+        let nodes_row = Rect::new(margin, server.bottom() + link_length + TAG / 2, inner, cards);
         let (cards, tiles) = node_places(nodes_row, nodes as i32, gap);
         let legend = Rect::new(margin + 2, nodes_row.bottom() + 16, inner - 4, legend);
         let height = format.height.unwrap_or(legend.bottom() + caption);

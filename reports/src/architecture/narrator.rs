@@ -57,9 +57,9 @@ struct Draft {
 }
 
 impl Narrator {
-    /// A narrator and its empty journal, which keeps at most `most` steps. The script starts at `zero`.
-    pub fn new(setup: &Setup, zero: Instant, most: usize) -> (Narrator, Journal) {
-        let mut journal = Journal::new(setup, most);
+    /// A narrator and its empty journal, which keeps at most `maximum` steps. The script starts at `zero`.
+    pub fn new(setup: &Setup, zero: Instant, maximum: usize) -> (Narrator, Journal) {
+        let mut journal = Journal::new(setup, maximum);
         let narrator = Narrator {
             zero,
             reported: Reported::new(setup),
@@ -217,14 +217,14 @@ impl Reading<'_> {
         record
     }
 
-    /// Turns a draft into a step, after the drafts that led to it: `most` in all.
-    fn reveal(&mut self, record: u64, most: usize) {
-        let Some(draft) = self.narrator.drafts.get_mut(&record).filter(|draft| !draft.is_shown && most > 0) else {
+    /// Turns a draft into a step, after the drafts that led to it: `maximum` in all.
+    fn reveal(&mut self, record: u64, maximum: usize) {
+        let Some(draft) = self.narrator.drafts.get_mut(&record).filter(|draft| !draft.is_shown && maximum > 0) else {
             return;
         };
         draft.is_shown = true;
         let step = draft.step.clone();
-        self.reveal(step.cause, most - 1);
+        self.reveal(step.cause, maximum - 1);
         let is_progress = !step.updates.is_empty() || matches!(step.act, Act::Pod { .. });
         if let Some(pod) = step.pod().filter(|_| is_progress) {
             self.narrator.objects.note_step(pod, record);

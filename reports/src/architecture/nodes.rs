@@ -20,7 +20,7 @@ const DOTS: i32 = 19;
 /// Width from which a chip has the state of its pod in words. [px]
 const WORDY: i32 = 220;
 /// Limit on the tiles, and the distance between the smallest ones. [px]
-const MOST_TILES: usize = 200;
+const MAX_TILES: usize = 200;
 const SMALLEST_TILE: i32 = 16;
 
 pub(super) fn draw(pen: &mut Pen<'_>, frame: &Frame<'_>) {
@@ -148,11 +148,11 @@ fn chip(pen: &mut Pen<'_>, rect: Rect, key: &Key, state: Option<PodState>, is_su
 fn shares(pen: &mut Pen<'_>, bar: Rect, counts: &Counts, is_upright: bool) {
     let (total, states) = (counts.iter().sum::<usize>(), counts.iter().filter(|count| **count > 0).count() as i32);
     let length = if is_upright { bar.height } else { bar.width };
-    let least = (length / states.max(1)).min(3);
+    let minimum = (length / states.max(1)).min(3);
     let (mut sum, mut start) = (0, 0);
     for (place, (state, count)) in (1..).zip((0..).zip(counts).filter(|(_, count)| **count > 0)) {
         sum += count;
-        let end = place * least + ((length - states * least) as usize * sum / total) as i32;
+        let end = place * minimum + ((length - states * minimum) as usize * sum / total) as i32;
         let part = match is_upright {
             true => Rect { y: bar.y + start, height: end - start, ..bar },
             false => Rect { x: bar.x + start, width: end - start, ..bar },
@@ -168,7 +168,7 @@ fn tiles(pen: &mut Pen<'_>, frame: &Frame<'_>, rect: Rect) {
     let (heading, room) = parts(rect, 0);
     let room = Rect::new(room.x + 3, room.y + 2, room.width - 2, rect.bottom() - room.y - 6);
     let places = |side: i32| ((room.width / side) * (room.height / side)) as usize;
-    let each = nodes.div_ceil(places(SMALLEST_TILE).clamp(1, MOST_TILES));
+    let each = nodes.div_ceil(places(SMALLEST_TILE).clamp(1, MAX_TILES));
     let count = nodes.div_ceil(each);
     let side = (SMALLEST_TILE..=56).rev().find(|side| places(*side) >= count).unwrap_or(SMALLEST_TILE);
     let mut sums = vec![(Counts::default(), false, false); count];

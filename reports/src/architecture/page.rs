@@ -61,8 +61,8 @@ fn changed(before: &[usize], now: &[usize]) -> Vec<usize> {
 fn shape(shape: &Shape, themes: &[Theme; 2]) -> Value {
     let Element { tag, attributes, text } = element(shape, &|paint| both(paint, themes));
     let attributes: Map<_, _> = attributes.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
-    let way = if let Form::Packet(curve, _) = shape.form { curve.path() } else { String::new() };
-    json!([shape.layer as u8, shape.layer.is_of_step(), tag, attributes, text, way])
+    let motion_path = if let Form::Packet(curve, _) = shape.form { curve.path() } else { String::new() };
+    json!([shape.layer as u8, shape.layer.is_of_step(), tag, attributes, text, motion_path])
 }
 
 fn both(paint: Paint, [light, dark]: &[Theme; 2]) -> String {

@@ -116,10 +116,10 @@ impl<'a> Pen<'a> {
     }
 
     /// A text in at most so many lines; the last one is shortened.
-    pub fn wrapped(&self, text: &str, width: i32, style: Style, most: usize) -> Vec<String> {
+    pub fn wrapped(&self, text: &str, width: i32, style: Style, maximum: usize) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
         for word in text.split(' ') {
-            let is_last = lines.len() == most;
+            let is_last = lines.len() == maximum;
             match lines.last_mut() {
                 Some(line) if is_last || self.width(&format!("{line} {word}"), style) <= width => {
                     line.push(' ');

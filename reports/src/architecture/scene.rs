@@ -9,8 +9,8 @@ type Point = (f64, f64);
 /// Sines of 0, 15, … 90 degrees.
 const SINES: [f64; 7] = [0.0, 0.2588, 0.5, std::f64::consts::FRAC_1_SQRT_2, 0.866, 0.9659, 1.0];
 
-/// Adds a shape. A packet is drawn if `way` says how far it has come, from 0 to 1.
-pub(super) fn add(scene: &mut Scene, shape: &Shape, way: Option<f64>, theme: &Theme) {
+/// Adds a shape. A packet is drawn if `progress` says how far it has come, from 0 to 1.
+pub(super) fn add(scene: &mut Scene, shape: &Shape, progress: Option<f64>, theme: &Theme) {
     let exact = |(x, y): (i32, i32)| (f64::from(x), f64::from(y));
     match &shape.form {
         Form::Box { rect, radius, fill, stroke } => {
@@ -38,8 +38,8 @@ pub(super) fn add(scene: &mut Scene, shape: &Shape, way: Option<f64>, theme: &Th
             scene.text(Text { content: content.clone(), x, baseline, anchor, size, weight, color });
         }
         Form::Packet(curve, paint) => {
-            if let Some(way) = way {
-                scene.circle(curve.at(way), f64::from(Form::PACKET), paint.color(theme));
+            if let Some(progress) = progress {
+                scene.circle(curve.at(progress), f64::from(Form::PACKET), paint.color(theme));
             }
         }
     }
@@ -72,7 +72,7 @@ fn line(scene: &mut Scene, points: Vec<Point>, stroke: Stroke, theme: &Theme) {
     for pair in points.windows(2) {
         let (from, (dx, dy)) = (pair[0], (pair[1].0 - pair[0].0, pair[1].1 - pair[0].1));
         let length = (dx * dx + dy * dy).sqrt();
-        let at = |way: f64| (from.0 + dx * way / length, from.1 + dy * way / length);
+        let at = |progress: f64| (from.0 + dx * progress / length, from.1 + dy * progress / length);
         let mut start = -(before % period);
         while start < length {
             if start + dash > 0.0 && length > 0.0 {

@@ -13,9 +13,9 @@ use crate::pictures::Detail;
 use crate::story::Scope;
 
 /// Limit on the steps of a story.
-const MOST: usize = 36;
+const MAX_STEPS: usize = 36;
 /// The same with all details.
-const MOST_OF_ALL: usize = 300;
+const MAX_TOTAL: usize = 300;
 /// Limit on the faults that are shown before a story, as they are active when it begins.
 const EARLIER_FAULTS: usize = 2;
 
@@ -66,7 +66,7 @@ impl Selection<'_> {
         let steps = &journal.steps;
         let within = self.within(journal)?;
         let chain = self.chain(journal, &within);
-        let is_short = (self.from.is_some() || self.to.is_some()) && within.len() <= MOST;
+        let is_short = (self.from.is_some() || self.to.is_some()) && within.len() <= MAX_STEPS;
         let mut places = match &chain {
             _ if self.detail == Detail::High || is_short => within,
             Some(chain) => self.with_faults(steps, &within, chain),
@@ -77,9 +77,9 @@ impl Selection<'_> {
             places.retain(|place| !is_detail(place));
         }
         match &chain {
-            _ if self.detail == Detail::High => places.truncate(MOST_OF_ALL),
-            Some(_) if places.len() > MOST => drop(places.drain(MOST / 3..places.len() - 2 * MOST / 3)),
-            _ => places.truncate(MOST),
+            _ if self.detail == Detail::High => places.truncate(MAX_TOTAL),
+            Some(_) if places.len() > MAX_STEPS => drop(places.drain(MAX_STEPS / 3..places.len() - 2 * MAX_STEPS / 3)),
+            _ => places.truncate(MAX_STEPS),
         }
         let last = places[places.len() - 1];
         let chain = chain.filter(|chain| chain.last().is_some_and(|ready| *ready <= last || is_detail(ready)));

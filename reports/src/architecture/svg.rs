@@ -87,7 +87,7 @@ impl Document<'_> {
         let frames = reel.frames.len();
         let total = (frames - 1 + LAST) * STEP;
         let share = |time: usize| format!("{:.2}%", 100.0 * time as f64 / total as f64);
-        let (mut body, mut lengths, mut ways) = (String::new(), BTreeSet::new(), Vec::new());
+        let (mut body, mut lengths, mut routes) = (String::new(), BTreeSet::new(), Vec::new());
         for ((_, first, end), shapes) in runs(reel) {
             let length = end - first + if end == frames { LAST - 1 } else { 0 };
             let hidden = if end == frames { "" } else { " opacity=\"0\"" };
@@ -101,9 +101,9 @@ impl Document<'_> {
             for shape in shapes {
                 let mut style = String::new();
                 if let Form::Packet(curve, _) = shape.form {
-                    let way = ways.iter().position(|way| *way == curve).unwrap_or(ways.len());
-                    ways.extend((way == ways.len()).then_some(curve));
-                    style = format!(" style=\"animation:w{way} {STEP}ms linear infinite\"");
+                    let route = routes.iter().position(|route| *route == curve).unwrap_or(routes.len());
+                    routes.extend((route == routes.len()).then_some(curve));
+                    style = format!(" style=\"animation:w{route} {STEP}ms linear infinite\"");
                 }
                 body.push_str(&self.markup(shape, &style));
             }
@@ -114,8 +114,8 @@ impl Document<'_> {
             let (shown, ends, gone) = (share(FADE), share(length * STEP), share(length * STEP + FADE));
             let _ = writeln!(style, "@keyframes s{length}{{0%,{gone},100%{{opacity:0}}{shown},{ends}{{opacity:1}}}}");
         }
-        for (number, way) in ways.into_iter().enumerate() {
-            let _ = writeln!(style, "@keyframes w{number}{{{}}}", travel(way));
+        for (number, route) in routes.into_iter().enumerate() {
+            let _ = writeln!(style, "@keyframes w{number}{{{}}}", travel(route));
         }
         self.around(&format!("{style}</style>\n{body}"))
     }
@@ -158,10 +158,10 @@ fn runs(reel: &Reel) -> BTreeMap<(Layer, usize, usize), Vec<&Shape>> {
 }
 
 /// The key frames of a packet: it travels, and disappears into its receiver.
-fn travel(way: Curve) -> String {
+fn travel(route: Curve) -> String {
     const PARTS: usize = 8;
     let at = |part: usize| {
-        let (x, y) = way.at(part as f64 / PARTS as f64);
+        let (x, y) = route.at(part as f64 / PARTS as f64);
         format!("transform:translate({x:.0}px,{y:.0}px)")
     };
     let share = |part: usize| 100 * (FADE + TRAVEL * part / PARTS) / STEP;

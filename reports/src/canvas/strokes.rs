@@ -42,9 +42,9 @@ fn length(range: &Range<i64>) -> usize {
 /// The pixels within `margin` of the points; `None` if all of them are outside of the sheet.
 fn bounds(points: &[Point], margin: f64, sheet: &Sheet) -> Option<(Range<i64>, Range<i64>)> {
     let range = |of: fn(&Point) -> f64, length: usize| {
-        let least = points.iter().map(of).fold(f64::INFINITY, f64::min);
-        let most = points.iter().map(of).fold(f64::NEG_INFINITY, f64::max);
-        let range = (least - margin).floor() as i64..(most + margin).ceil() as i64;
+        let minimum = points.iter().map(of).fold(f64::INFINITY, f64::min);
+        let maximum = points.iter().map(of).fold(f64::NEG_INFINITY, f64::max);
+        let range = (minimum - margin).floor() as i64..(maximum + margin).ceil() as i64;
         (range.start < length as i64 && range.end > 0 && !points.is_empty()).then_some(range)
     };
     Some((range(|point| point.0, sheet.width)?, range(|point| point.1, sheet.height)?))
@@ -84,8 +84,8 @@ impl Mask {
                 let part = (half + 0.5 - (x * x + y * y).sqrt()).clamp(0.0, 1.0) as f32;
                 let width = length(&self.columns);
                 let place = (row - self.rows.start) as usize * width + (column - self.columns.start) as usize;
-                if let Some(most) = self.parts.get_mut(place) {
-                    *most = most.max(part);
+                if let Some(maximum) = self.parts.get_mut(place) {
+                    *maximum = maximum.max(part);
                 }
             }
         }

@@ -172,13 +172,13 @@ impl Plan<'_> {
         self.column_heads(&distinguishing, left, column);
         let leads =
             why.scores.iter().flat_map(|score| distinguishing.iter().map(move |place| lead(why, score, *place)));
-        let most = leads.max().unwrap_or(0).max(1);
+        let maximum = leads.max().unwrap_or(0).max(1);
         let best = why.scores.iter().map(|score| score.total).max().unwrap_or(0);
         for score in &why.scores {
-            self.row(score, &distinguishing, (left, column), (most, best.max(1)));
+            self.row(score, &distinguishing, (left, column), (maximum, best.max(1)));
         }
         self.y += self.size(0.35);
-        self.key(most);
+        self.key(maximum);
         let more = why.fitting.saturating_sub(why.scores.len() as u32);
         if more > 0 {
             let words = format!("{} that fit, with no higher score", counted(more, "more node"));
@@ -224,7 +224,13 @@ impl Plan<'_> {
         self.y = bottom;
     }
 
-    fn row(&mut self, score: &Score, distinguishing: &[usize], (left, column): (f64, f64), (most, best): (i64, i64)) {
+    fn row(
+        &mut self,
+        score: &Score,
+        distinguishing: &[usize],
+        (left, column): (f64, f64),
+        (maximum, best): (i64, i64),
+    ) {
         let why = self.why;
         let chosen = why.node.as_deref() == Some(score.node.as_str());
         let (height, gap) = (self.size(1.9), 2.0);
@@ -243,7 +249,7 @@ impl Plan<'_> {
             let Some(weighted) = why.weighted(score, *place) else { continue };
             let x = left + column * column_number as f64;
             let area = Area::new(x, top, x + column - gap, bottom);
-            let fill = self.shade(lead(why, score, *place), most);
+            let fill = self.shade(lead(why, score, *place), maximum);
             self.scene.rectangle(area, fill);
             let look = Look { color: fill.text_on(), ..self.plain(0.92) };
             self.put(&weighted.to_string(), (area.left + area.right) / 2.0, baseline, Anchor::Middle, look);
@@ -273,11 +279,11 @@ impl Plan<'_> {
     }
 
     /// From the background colour to blue.
-    fn shade(&self, value: i64, most: i64) -> Color {
-        self.theme.heat((value.clamp(0, most) * 100 / most).clamp(0, 100) as u8)
+    fn shade(&self, value: i64, maximum: i64) -> Color {
+        self.theme.heat((value.clamp(0, maximum) * 100 / maximum).clamp(0, 100) as u8)
     }
 
-    fn key(&mut self, most: i64) {
+    fn key(&mut self, maximum: i64) {
         let look = self.quiet(0.82);
         let (width, height) = (self.size(1.6), self.size(0.8));
         let mut x = MARGIN;
@@ -288,11 +294,11 @@ impl Plan<'_> {
         self.put("0", x, baseline, Anchor::Start, look);
         x += self.theme.fonts.text_width("0", look.size, look.weight) + self.size(0.3);
         for step in 0..=5 {
-            let fill = self.shade(most * step / 5, most.max(1));
+            let fill = self.shade(maximum * step / 5, maximum.max(1));
             self.scene.rectangle(Area::new(x, baseline - height * 0.85, x + width, baseline + height * 0.15), fill);
             x += width;
         }
-        self.put(&most.to_string(), x + self.size(0.3), baseline, Anchor::Start, look);
+        self.put(&maximum.to_string(), x + self.size(0.3), baseline, Anchor::Start, look);
         self.y += look.size * 1.6;
     }
 

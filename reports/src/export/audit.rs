@@ -100,7 +100,7 @@ struct Annotations {
 }
 
 /// Who asks for what.
-struct Asked<'r> {
+struct AuditedRequest<'r> {
     id: RecordId,
     received: Instant,
     by: Agent,
@@ -121,13 +121,13 @@ impl<'a, W: Write> AuditLog<'a, W> {
             What::Request { from, verb, subresource } => {
                 self.open.insert(record.id, record.at);
                 let (by, verb, subresource) = (*from, *verb, *subresource);
-                let asked = Asked { id: record.id, received: record.at, by, verb, subresource, object };
+                let asked = AuditedRequest { id: record.id, received: record.at, by, verb, subresource, object };
                 self.write(&asked, "RequestReceived", record.at, None)
             }
             What::Reply { to, verb, subresource, code, reason, steps } => {
                 let Some(received) = self.open.remove(&record.cause) else { return Ok(()) };
                 let (by, verb, subresource) = (*to, *verb, *subresource);
-                let asked = Asked { id: record.cause, received, by, verb, subresource, object };
+                let asked = AuditedRequest { id: record.cause, received, by, verb, subresource, object };
                 let stage = if verb == Verb::Watch && *code < 400 { "ResponseStarted" } else { "ResponseComplete" };
                 let leaves = steps.last().map_or(record.at, |reply| record.at + *reply);
                 self.write(&asked, stage, leaves, Some(status(*code, reason, object)))
@@ -138,7 +138,7 @@ impl<'a, W: Write> AuditLog<'a, W> {
 
     fn write(
         &mut self,
-        asked: &Asked<'_>,
+        asked: &AuditedRequest<'_>,
         stage: &'static str,
         at: Instant,
         response_status: Option<ResponseStatus>,
@@ -214,7 +214,7 @@ fn version(kind: Kind) -> &'static str {
     kind.api_version().rsplit('/').next().unwrap_or_default()
 }
 
-fn uri(asked: &Asked<'_>) -> String {
+fn uri(asked: &AuditedRequest<'_>) -> String {
     let (kind, key) = asked.object;
     let group = if kind.group().is_empty() { "/api".to_owned() } else { format!("/apis/{}", kind.group()) };
     let mut uri = format!("{group}/{}", version(*kind));

@@ -17,17 +17,17 @@ impl Fonts {
         if kept == 0 { start } else { format!("{}…", start.trim_end()) }
     }
 
-    /// Words in at most `most` lines that are no wider than `width`; the last line is shortened if necessary.
+    /// Words in at most `maximum` lines that are no wider than `width`; the last line is shortened if necessary.
     pub(crate) fn wrap(
         &self,
         words: impl IntoIterator<Item = String>,
         width: f64,
         (size, weight): (f64, Weight),
-        most: usize,
+        maximum: usize,
     ) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
         for word in words {
-            let is_full = lines.len() >= most;
+            let is_full = lines.len() >= maximum;
             match lines.last_mut() {
                 Some(last) if is_full || self.text_width(&format!("{last} {word}"), size, weight) <= width => {
                     *last += &format!(" {word}")

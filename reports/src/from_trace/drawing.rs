@@ -4,7 +4,7 @@
 use kernel::Instant;
 use kernel::sort::SharedSort;
 
-use super::merging::{self, MOST};
+use super::merging::{self, MAX_PER_LANE};
 use crate::timeline::{Lane, LaneGroup, Span, SpanKind, Tick, TickKind};
 
 /// Limit on the characters of a label. The layout shortens it further if necessary.
@@ -47,8 +47,8 @@ impl Drawing {
     pub fn span(&mut self, start: Instant, end: Instant, kind: SpanKind, label: &str) {
         if let Some((start, end)) = self.window.clip(start, end) {
             self.lane.spans.push(Span { start, end, label: shortened(label), kind, count: 1 });
-            if self.lane.spans.len() > MOST {
-                merging::merge_intervals(&mut self.lane.spans, MOST / 2);
+            if self.lane.spans.len() > MAX_PER_LANE {
+                merging::merge_intervals(&mut self.lane.spans, MAX_PER_LANE / 2);
             }
         }
     }
@@ -61,8 +61,8 @@ impl Drawing {
     pub fn tick(&mut self, at: Instant, kind: TickKind, label: &str) {
         if let Some(at) = self.window.at(at) {
             self.lane.ticks.push(Tick { at, label: shortened(label), kind, count: 1 });
-            if self.lane.ticks.len() > MOST {
-                merging::merge_ticks(&mut self.lane.ticks, MOST / 2);
+            if self.lane.ticks.len() > MAX_PER_LANE {
+                merging::merge_ticks(&mut self.lane.ticks, MAX_PER_LANE / 2);
             }
         }
     }

@@ -12,7 +12,7 @@ use kernel::sort::SharedSort;
 use crate::timeline::{PodState, Segment, Span, SpanKind, Tick};
 
 /// Limit on the spans, and on the ticks, of a lane. Ordinary runs have fewer.
-pub(super) const MOST: usize = 10_000;
+pub(super) const MAX_PER_LANE: usize = 10_000;
 /// Initial number of cells.
 const CELLS: u64 = 4_096;
 
@@ -63,12 +63,12 @@ impl Interval for Segment {
     }
 }
 
-/// Merges items until at most `most` are left, but at least one of each kind.
-pub(super) fn merge_intervals<S: Interval>(all: &mut Vec<S>, most: usize) {
+/// Merges items until at most `maximum` are left, but at least one of each kind.
+pub(super) fn merge_intervals<S: Interval>(all: &mut Vec<S>, maximum: usize) {
     all.shared_sort_by_key(Interval::start);
     let end = all.iter_mut().map(|one| *one.end()).max().unwrap_or(0);
     let mut cell = end / CELLS + 1;
-    while all.len() > most {
+    while all.len() > maximum {
         // Index of the merged item of the latest cell, by kind.
         let mut latest: BTreeMap<S::Kind, usize> = BTreeMap::new();
         let mut joined: Vec<S> = Vec::with_capacity(all.len());
@@ -94,12 +94,12 @@ pub(super) fn merge_intervals<S: Interval>(all: &mut Vec<S>, most: usize) {
     }
 }
 
-/// Merges ticks until at most `most` are left, but at least one of each kind.
-pub(super) fn merge_ticks(all: &mut Vec<Tick>, most: usize) {
+/// Merges ticks until at most `maximum` are left, but at least one of each kind.
+pub(super) fn merge_ticks(all: &mut Vec<Tick>, maximum: usize) {
     all.shared_sort_by_key(|tick| tick.at);
     let end = all.last().map_or(0, |tick| tick.at);
     let mut cell = end / CELLS + 1;
-    while all.len() > most {
+    while all.len() > maximum {
         let mut latest = BTreeMap::new();
         let mut joined: Vec<Tick> = Vec::with_capacity(all.len());
         for tick in all.drain(..) {

@@ -50,8 +50,8 @@ impl Queue {
     fn set(&mut self, bin: usize, length: u64) {
         self.until(bin);
         self.now = length;
-        if let Some(most) = self.lengths.get_mut(bin) {
-            *most = length.max(*most);
+        if let Some(maximum) = self.lengths.get_mut(bin) {
+            *maximum = length.max(*maximum);
         }
     }
 

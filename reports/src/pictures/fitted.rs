@@ -25,10 +25,10 @@ pub(super) fn timeline(model: &Timeline, options: &Options, theme: &Theme) -> Re
     if options.detail == Detail::High {
         return draw((usize::MAX, 80));
     }
-    let most = if options.detail == Detail::Low { FEW } else { usize::MAX };
+    let maximum = if options.detail == Detail::Low { FEW } else { usize::MAX };
     let mut smallest: Option<Scene> = None;
     for (lanes, pods) in TRIES {
-        let scene = draw((lanes.min(most), pods))?;
+        let scene = draw((lanes.min(maximum), pods))?;
         if scene.height <= options.size.height() {
             return Ok(scene);
         }
@@ -40,11 +40,11 @@ pub(super) fn timeline(model: &Timeline, options: &Options, theme: &Theme) -> Re
 }
 
 /// The timeline with its most interesting lanes. Lanes without anything to show are always left out.
-fn busiest(model: &Timeline, most: usize) -> Timeline {
+fn busiest(model: &Timeline, maximum: usize) -> Timeline {
     let interests = model.lanes.iter().map(|lane| interest(lane, (model.start, model.end)));
     let mut order: Vec<(usize, usize)> = interests.enumerate().filter(|(_, interest)| *interest > 0).collect();
     order.sort_unstable_by_key(|(place, interest)| (Reverse(*interest), *place));
-    order.truncate(most);
+    order.truncate(maximum);
     order.sort_unstable();
     Timeline { lanes: order.iter().map(|(place, _)| model.lanes[*place].clone()).collect(), ..model.clone() }
 }
@@ -85,8 +85,8 @@ fn change(panel: &Panel) -> u64 {
         return u64::MAX;
     }
     let of = |line: &Line| {
-        let (least, most) = (line.values().min().unwrap_or(0), line.values().max().unwrap_or(0));
-        (most - least) as u128 * 100 / u128::from(most.max(1))
+        let (minimum, maximum) = (line.values().min().unwrap_or(0), line.values().max().unwrap_or(0));
+        (maximum - minimum) as u128 * 100 / u128::from(maximum.max(1))
     };
     panel.lines.iter().map(of).max().unwrap_or(0) as u64
 }

@@ -19,9 +19,9 @@ use crate::architecture::Journal;
 pub type Micros = u64;
 
 /// Limit on the versions of all objects and the values of all tracks. Runs with very many objects exceed it.
-const MOST_VERSIONS: usize = 400_000;
+const MAX_VERSIONS: usize = 400_000;
 /// Limit on the steps.
-const MOST_STEPS: usize = 400_000;
+const MAX_STEPS: usize = 400_000;
 /// The first interval at which versions are kept when there are too many. [µs]
 const FIRST_INTERVAL: Micros = 100_000;
 /// Longer than any run. [µs]
@@ -208,7 +208,7 @@ impl History {
 
     /// Records a step; `None` if the run is so long that steps of this weight are left out.
     pub fn step(&mut self, step: Step) -> Option<StepId> {
-        if step.weight < self.lightest || self.steps.len() >= MOST_STEPS && self.lightest == Weight::Script {
+        if step.weight < self.lightest || self.steps.len() >= MAX_STEPS && self.lightest == Weight::Script {
             return None;
         }
         self.steps.push(step);
@@ -217,7 +217,7 @@ impl History {
 
     /// Whether there are so many steps that some have to go: see [`History::drop_lightest`].
     pub fn has_too_many_steps(&self) -> bool {
-        self.steps.len() >= MOST_STEPS && self.lightest < Weight::Script
+        self.steps.len() >= MAX_STEPS && self.lightest < Weight::Script
     }
 
     /// Drops the lightest steps. Returns, for each step, its new number, or that of the nearest cause that was kept.
@@ -314,7 +314,7 @@ impl History {
     /// further write would go through all versions in vain.
     fn bound_versions(&mut self) {
         let before = self.interval;
-        while self.count > MOST_VERSIONS.max(3 * self.objects.len()) {
+        while self.count > MAX_VERSIONS.max(3 * self.objects.len()) {
             self.interval = (self.interval * 2).clamp(FIRST_INTERVAL, LONGEST_INTERVAL);
             let interval = self.interval;
             for (_, Versions(versions)) in &mut self.objects {
@@ -381,22 +381,22 @@ mod tests {
     #[test]
     fn many_objects_do_not_make_states_inexact() {
         let (mut history, pods) = history();
-        for number in 0..=MOST_VERSIONS {
+        for number in 0..=MAX_VERSIONS {
             let pod = history.object(pods, "default", &number.to_string());
             history.write(pod, number as Micros, Some(["a", "Pending"]));
         }
-        assert_eq!((history.interval, history.count), (0, MOST_VERSIONS + 1));
+        assert_eq!((history.interval, history.count), (0, MAX_VERSIONS + 1));
     }
 
     #[test]
     fn texts_of_dropped_versions_are_forgotten() {
         let (mut history, pods) = history();
         let pod = history.object(pods, "default", "a");
-        for number in 0..2 * MOST_VERSIONS {
+        for number in 0..2 * MAX_VERSIONS {
             history.write(pod, number as Micros, Some(["a", &number.to_string()]));
         }
-        assert!(history.interval > 0 && history.texts.len() < MOST_VERSIONS + 10, "{}", history.texts.len());
-        let last = (2 * MOST_VERSIONS - 1).to_string();
+        assert!(history.interval > 0 && history.texts.len() < MAX_VERSIONS + 10, "{}", history.texts.len());
+        let last = (2 * MAX_VERSIONS - 1).to_string();
         assert_eq!(history.rows("pods", Micros::MAX), [("default", vec!["a", last.as_str()])]);
     }
 

@@ -27,50 +27,50 @@ const DECADES: u64 = 100;
 impl Amounts {
     /// The axis on which all these values fit.
     pub fn fit(values: impl Iterator<Item = u64> + Clone, unit: Unit) -> Amounts {
-        let most = values.clone().max().unwrap_or(0);
-        let least = values.filter(|value| *value > 0).min().unwrap_or(most);
-        match unit == Unit::Duration && most / DECADES > least {
-            true => Amounts::logarithmic(least, most, unit),
-            false => Amounts::linear(most, unit),
+        let maximum = values.clone().max().unwrap_or(0);
+        let minimum = values.filter(|value| *value > 0).min().unwrap_or(maximum);
+        match unit == Unit::Duration && maximum / DECADES > minimum {
+            true => Amounts::logarithmic(minimum, maximum, unit),
+            false => Amounts::linear(maximum, unit),
         }
     }
 
     /// The linear axis that ends exactly at a value.
-    pub fn up_to(most: u64, unit: Unit) -> Amounts {
-        let top = most.max(1);
+    pub fn up_to(maximum: u64, unit: Unit) -> Amounts {
+        let top = maximum.max(1);
         Amounts { unit, foot: 0, top, logarithmic: false, ticks: vec![0, top] }
     }
 
     /// The same with round ticks below it.
-    pub fn tight(most: u64, unit: Unit) -> Amounts {
-        let mut round = Amounts::linear(most, unit);
-        if most > 0 {
-            round.ticks.retain(|tick| *tick <= most);
-            round.top = most;
+    pub fn tight(maximum: u64, unit: Unit) -> Amounts {
+        let mut round = Amounts::linear(maximum, unit);
+        if maximum > 0 {
+            round.ticks.retain(|tick| *tick <= maximum);
+            round.top = maximum;
         }
         round
     }
 
-    fn linear(most: u64, unit: Unit) -> Amounts {
+    fn linear(maximum: u64, unit: Unit) -> Amounts {
         // If all values are zero, the axis covers a typical range of the unit.
-        let most = match (most, unit) {
+        let maximum = match (maximum, unit) {
             (0, Unit::Count) => 1,
             (0, Unit::Bytes) => 1 << 20,
             (0, Unit::Duration) => duration::MILLISECOND,
             (0, Unit::PerSecond | Unit::Thousandths) => 1_000,
             (0, Unit::Percent) => 100,
-            _ => most,
+            _ => maximum,
         };
-        let step = steps(unit).find(|step| most.div_ceil(*step) <= STEPS).unwrap_or(u64::MAX / STEPS);
-        let count = most.div_ceil(step).max(1);
+        let step = steps(unit).find(|step| maximum.div_ceil(*step) <= STEPS).unwrap_or(u64::MAX / STEPS);
+        let count = maximum.div_ceil(step).max(1);
         let ticks = (0..=count).filter_map(|index| step.checked_mul(index)).collect();
         Amounts { unit, foot: 0, top: step.saturating_mul(count), logarithmic: false, ticks }
     }
 
-    fn logarithmic(least: u64, most: u64, unit: Unit) -> Amounts {
+    fn logarithmic(minimum: u64, maximum: u64, unit: Unit) -> Amounts {
         let decades = std::iter::successors(Some(1u64), |power| power.checked_mul(10));
-        let foot = decades.clone().take_while(|power| *power <= least).last().unwrap_or(1);
-        let top = steps(unit).find(|step| *step >= most).unwrap_or(u64::MAX);
+        let foot = decades.clone().take_while(|power| *power <= minimum).last().unwrap_or(1);
+        let top = steps(unit).find(|step| *step >= maximum).unwrap_or(u64::MAX);
         let mut ticks: Vec<u64> = decades.filter(|power| (foot..=top).contains(power)).collect();
         // More ticks would be too close to each other.
         let every = ticks.len().div_ceil(STEPS as usize + 1).max(1);

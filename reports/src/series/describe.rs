@@ -20,18 +20,18 @@ pub(super) fn describe(chart: &Chart) -> String {
 fn parts(panel: &Panel) -> impl Iterator<Item = String> {
     let amounts = Amounts::fit(panel.lines.iter().flat_map(Line::values), panel.unit);
     let line = |line: &Line| {
-        let (least, most) = (line.values().min()?, line.values().max()?);
+        let (minimum, maximum) = (line.values().min()?, line.values().max()?);
         let name = one_line(&line.label());
-        let range = if least == most {
-            amounts.label(most)
+        let range = if minimum == maximum {
+            amounts.label(maximum)
         } else {
-            format!("{} to {}", amounts.label(least), amounts.label(most))
+            format!("{} to {}", amounts.label(minimum), amounts.label(maximum))
         };
         Some(format!("{name} {range}").trim_start().to_owned())
     };
     let row = |row: &HeatRow| {
-        let most = row.cells.iter().map(|cell| cell.value).max().unwrap_or(0);
-        format!("{} up to {}", one_line(&row.name), amounts.label(most))
+        let maximum = row.cells.iter().map(|cell| cell.value).max().unwrap_or(0);
+        format!("{} up to {}", one_line(&row.name), amounts.label(maximum))
     };
     let mut parts: Vec<String> = panel.lines.iter().filter_map(line).collect();
     parts.extend(panel.periods.iter().flatten().map(|period| one_line(&period.label)));

@@ -29,23 +29,23 @@ pub(super) fn names_width(rows: &[HeatRow], theme: &Theme) -> f64 {
 struct Shades {
     amounts: Amounts,
     /// The amount with the darkest shade.
-    most: u64,
+    maximum: u64,
 }
 
 impl Shades {
     fn of(panel: &Panel) -> Shades {
         let values = panel.heat.iter().flat_map(|row| &row.cells).map(|cell| cell.value);
-        let most = match panel.unit {
+        let maximum = match panel.unit {
             Unit::Percent => 100,
             _ => values.clone().max().unwrap_or(0).max(1),
         };
-        Shades { amounts: Amounts::fit(values, panel.unit), most }
+        Shades { amounts: Amounts::fit(values, panel.unit), maximum }
     }
 
     fn fill(&self, theme: &Theme, value: u64) -> Color {
         match value {
             0 => theme.band,
-            value => theme.heat((value * 100 / self.most).min(100) as u8),
+            value => theme.heat((value * 100 / self.maximum).min(100) as u8),
         }
     }
 }

@@ -10,15 +10,15 @@ pub(super) fn spread_out(wishes: &[f64], height: f64, (top, bottom): (f64, f64))
     order.shared_sort_by(|&a, &b| wishes[a].total_cmp(&wishes[b]).then(a.cmp(&b)));
     let mut places = vec![0.0; wishes.len()];
     // First downwards with the minimum distance, then upwards from the bottom for labels that went too far.
-    let mut least = top + height / 2.0;
+    let mut minimum = top + height / 2.0;
     for &index in &order {
-        places[index] = wishes[index].max(least);
-        least = places[index] + height;
+        places[index] = wishes[index].max(minimum);
+        minimum = places[index] + height;
     }
-    let mut most = bottom - height / 2.0;
+    let mut maximum = bottom - height / 2.0;
     for &index in order.iter().rev() {
-        places[index] = places[index].min(most);
-        most = places[index] - height;
+        places[index] = places[index].min(maximum);
+        maximum = places[index] - height;
     }
     places
 }

@@ -92,7 +92,10 @@ fn distance<'p>(panels: impl Iterator<Item = &'p Panel>) -> u64 {
     for pair in panels.flat_map(|panel| &panel.lines).flat_map(|line| line.points.windows(2)) {
         *counts.entry(pair[1].at.saturating_sub(pair[0].at)).or_default() += 1;
     }
-    counts.into_iter().max_by_key(|(distance, count)| (*count, Reverse(*distance))).map_or(u64::MAX, |most| most.0)
+    counts
+        .into_iter()
+        .max_by_key(|(distance, count)| (*count, Reverse(*distance)))
+        .map_or(u64::MAX, |maximum| maximum.0)
 }
 
 fn empty(name: &str, unit: &str) -> Panel {

@@ -262,8 +262,8 @@ fn largest_delay(one: &Side<'_>, two: &Side<'_>) -> Option<String> {
             pairs.push((two.at(b.1) - one.at(a.1), name, a.0, [a.1, b.1]));
         }
     }
-    let most = pairs.iter().map(|pair| pair.0.unsigned_abs()).max().filter(|most| *most >= DELAY)?;
-    let near = pairs.into_iter().filter(|pair| pair.0.unsigned_abs() * 10 >= most * 9);
+    let maximum = pairs.iter().map(|pair| pair.0.unsigned_abs()).max().filter(|maximum| *maximum >= DELAY)?;
+    let near = pairs.into_iter().filter(|pair| pair.0.unsigned_abs() * 10 >= maximum * 9);
     let (delay, name, state, places) = near.min_by_key(|pair| (one.at(pair.3[0]), pair.1))?;
     let (late, early, places) = if delay > 0 { (two, one, [places[1], places[0]]) } else { (one, two, places) };
     let because = extra(late, early, places).map(|step| format!(", mainly because {step}")).unwrap_or_default();
@@ -281,13 +281,15 @@ fn largest_delay(one: &Side<'_>, two: &Side<'_>) -> Option<String> {
 /// The step that took the most additional time on the way to a state.
 fn extra(late: &Side<'_>, early: &Side<'_>, places: [Place; 2]) -> Option<String> {
     let key = |span: &Span| (span.by.name(), sort(&span.action));
-    let way = |side: &Side<'_>, place| fold::writes(spans(side.log, &chain(side.log, place, |_| false)));
-    let steps = way(late, places[0]);
+    let writes_before = |side: &Side<'_>, place| fold::writes(spans(side.log, &chain(side.log, place, |_| false)));
+    let steps = writes_before(late, places[0]);
     let mut more: BTreeMap<_, i64> = BTreeMap::new();
     steps.iter().for_each(|span| *more.entry(key(span)).or_default() += span.end - span.start);
-    way(early, places[1]).iter().for_each(|span| *more.entry(key(span)).or_default() -= span.end - span.start);
-    let (most, _) = more.into_iter().max_by_key(|(_, took)| *took)?;
-    let longest = steps.iter().filter(|span| key(span) == most).max_by_key(|span| span.end - span.start)?;
+    writes_before(early, places[1])
+        .iter()
+        .for_each(|span| *more.entry(key(span)).or_default() -= span.end - span.start);
+    let (maximum, _) = more.into_iter().max_by_key(|(_, took)| *took)?;
+    let longest = steps.iter().filter(|span| key(span) == maximum).max_by_key(|span| span.end - span.start)?;
     Some(late.clause(longest))
 }
 

@@ -11,7 +11,7 @@ use protocol::request::Verb;
 use super::chain::is_ready;
 use super::log::{Log, Place};
 use super::steps::{Action, Span};
-use super::{Arrow, MOST_STEPS, Step, step, words};
+use super::{Arrow, MAX_STEPS, Step, step, words};
 
 /// Neighbouring spans that are shown as one step.
 struct Part<'s> {
@@ -30,20 +30,20 @@ enum Shown {
     Joined,
 }
 
-/// The steps of a story that ends with the record `end`: at most [`MOST_STEPS`].
+/// The steps of a story that ends with the record `end`: at most [`MAX_STEPS`].
 pub(super) fn shortened(log: &Log<'_>, spans: Vec<Span>, end: Place, namespace: &str) -> Vec<Step> {
     let own = log.entry(end).object;
     let mut parts = singles(&spans);
-    if parts.len() > MOST_STEPS {
+    if parts.len() > MAX_STEPS {
         parts = with_pods_folded(log, &spans, own);
     }
-    if parts.len() > MOST_STEPS {
+    if parts.len() > MAX_STEPS {
         parts = with_repetitions_folded(&spans, parts);
     }
-    if parts.len() > MOST_STEPS {
+    if parts.len() > MAX_STEPS {
         parts = with_writes_joined(&spans, parts);
     }
-    while parts.len() > MOST_STEPS {
+    while parts.len() > MAX_STEPS {
         join_shortest(&spans, &mut parts);
     }
     parts.iter().map(|part| part.step(log, namespace)).collect()
@@ -203,7 +203,7 @@ fn with_writes_joined<'s>(spans: &'s [Span], parts: Vec<Part<'s>>) -> Vec<Part<'
 fn join_shortest<'s>(spans: &'s [Span], parts: &mut Vec<Part<'s>>) {
     let inner = 1..parts.len().saturating_sub(2);
     let Some(place) = inner.min_by_key(|place| parts[*place].took() + parts[place + 1].took()) else {
-        parts.truncate(MOST_STEPS);
+        parts.truncate(MAX_STEPS);
         return;
     };
     let begin: usize = parts[..place].iter().map(|part| part.spans.len()).sum();

@@ -43,7 +43,9 @@ use self::steps::{Action, Span};
 use crate::timeline::SpanKind;
 
 /// Most steps of a story that is not asked for in full.
-pub const MOST_STEPS: usize = 15;
+pub const MAX_STEPS: usize = 15;
+#[deprecated(note = "use `MAX_STEPS`")]
+pub const MOST_STEPS: usize = MAX_STEPS;
 
 /// When and why an object reached a state.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -88,7 +88,7 @@ fn a_name_stands_for_one_object_alone() {
 }
 
 #[test]
-fn mistakes_are_answered_with_what_there_is() {
+fn errors_are_answered_with_what_there_is() {
     let problem = |question| ask(question).unwrap_err();
     let pod = "pod/web-7b46c4b544-qbbpw";
     assert_eq!(

@@ -185,11 +185,11 @@ impl Plan<'_> {
 }
 
 /// A round distance between ticks: 1, 2 or 5 of a power of ten. [ns]
-fn interval(whole: u64, most: u64) -> u64 {
+fn interval(whole: u64, maximum: u64) -> u64 {
     let mut unit = 1;
     loop {
         for factor in [1, 2, 5] {
-            if whole / (unit * factor) <= most {
+            if whole / (unit * factor) <= maximum {
                 return unit * factor;
             }
         }

@@ -50,7 +50,7 @@ pub(super) struct Bar {
 /// Stacks the spans of a lane.
 pub(super) fn stack(plan: &Plan<'_>, lane: &Lane, style: &Style) -> Bars {
     let mut spans: Vec<&Span> = lane.spans.iter().filter(|span| plan.shows(span.start, span.end)).collect();
-    if spans.len() > style.most_single {
+    if spans.len() > style.max_single {
         let mut strip = Strip::new((plan.left, plan.right), style.bin, SpanKind::ALL.len());
         for span in spans.iter().filter(|span| span.kind != SpanKind::Outage) {
             let mean = span.end.saturating_sub(span.start) / span.count.max(1) as u64;
@@ -234,7 +234,7 @@ fn draw_bar(plan: &mut Plan<'_>, area: Area, bar: &Bar) {
 }
 
 fn draw_strip(plan: &mut Plan<'_>, strip: &Strip, top: f64) {
-    let series = SpanKind::ALL.map(|kind| Series { color: plan.theme.span(kind), least: 1.0 });
+    let series = SpanKind::ALL.map(|kind| Series { color: plan.theme.span(kind), minimum: 1.0 });
     let bottom = top + plan.size(STRIP);
     strip.draw(&mut plan.scene, (top, bottom), strip.peak(), &series);
     for cell in strip.cells(CELL) {

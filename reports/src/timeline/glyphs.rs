@@ -56,7 +56,7 @@ pub(super) struct Glyph {
 /// Stacks the ticks of a lane.
 pub(super) fn stack(plan: &Plan<'_>, lane: &Lane, style: &Style) -> Glyphs {
     let mut ticks: Vec<&Tick> = lane.ticks.iter().filter(|tick| plan.shows(tick.at, tick.at)).collect();
-    if ticks.len() > style.most_single {
+    if ticks.len() > style.max_single {
         let mut strip = Strip::new((plan.left, plan.right), style.bin, SERIES.len());
         for tick in &ticks {
             let series = SERIES.iter().position(|&kind| kind == tick.kind).unwrap_or(0);
@@ -197,7 +197,7 @@ fn importance(kind: TickKind) -> u8 {
 
 fn draw_strip(plan: &mut Plan<'_>, strip: &Strip, top: f64) {
     let series =
-        SERIES.map(|kind| Series { color: plan.theme.tick(kind), least: if is_failure(kind) { 3.0 } else { 1.0 } });
+        SERIES.map(|kind| Series { color: plan.theme.tick(kind), minimum: if is_failure(kind) { 3.0 } else { 1.0 } });
     let bottom = top + plan.size(STRIP);
     strip.draw(&mut plan.scene, (top, bottom), strip.peak(), &series);
     for cell in strip.cells(CELL) {

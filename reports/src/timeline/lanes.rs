@@ -27,7 +27,7 @@ pub(super) struct Style {
     /// Whether bars and glyphs have labels.
     pub labels: bool,
     /// Limit on spans, and on ticks, that are drawn as single shapes.
-    pub most_single: usize,
+    pub max_single: usize,
     /// Width of a strip's bin. [px]
     pub bin: f64,
 }
@@ -35,14 +35,14 @@ pub(super) struct Style {
 impl Style {
     fn of(group: usize, lanes: usize, compact: bool) -> Style {
         // The limit is divided among the lanes, so that the file stays small.
-        let most_single = (4_000 / lanes.max(1)).clamp(60, 300);
+        let max_single = (4_000 / lanes.max(1)).clamp(60, 300);
         let bin = if lanes > 24 { 6.0 } else { 3.0 };
         if compact {
-            return Style { bar_row: 1.12, bar_rows: 2, glyph: 0.27, glyph_rows: 1, labels: true, most_single, bin };
+            return Style { bar_row: 1.12, bar_rows: 2, glyph: 0.27, glyph_rows: 1, labels: true, max_single, bin };
         }
         match group > COMPACT {
-            false => Style { bar_row: 1.12, bar_rows: 6, glyph: 0.27, glyph_rows: 3, labels: true, most_single, bin },
-            true => Style { bar_row: 0.66, bar_rows: 3, glyph: 0.23, glyph_rows: 1, labels: false, most_single, bin },
+            false => Style { bar_row: 1.12, bar_rows: 6, glyph: 0.27, glyph_rows: 3, labels: true, max_single, bin },
+            true => Style { bar_row: 0.66, bar_rows: 3, glyph: 0.23, glyph_rows: 1, labels: false, max_single, bin },
         }
     }
 }

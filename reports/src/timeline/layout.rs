@@ -89,12 +89,12 @@ impl<'a> Plan<'a> {
         let names =
             timeline.lanes.iter().map(|lane| theme.fonts.text_width(&lane.name, theme.text(1.0), Weight::Regular));
         let widest = names.fold(pod_bars::names_width(timeline, theme), f64::max) + 24.0;
-        let most = match theme.compact {
+        let maximum = match theme.compact {
             true if width < theme.text(1.0) * 40.0 => WIDE_GUTTER.1,
             true => WIDE_GUTTER.0,
             false => GUTTER.1,
         };
-        let left = (MARGIN + widest.clamp(GUTTER.0 * width, most * width)).round();
+        let left = (MARGIN + widest.clamp(GUTTER.0 * width, maximum * width)).round();
         let right = width - MARGIN;
         let instants = instants(timeline);
         let (range, kept) = ((timeline.start, timeline.end), waits(timeline));

@@ -265,8 +265,8 @@ fn choose_directions(flags: &mut [Flag], right: f64) {
 }
 
 /// Places each flag in the lowest possible row. Returns the number of rows, or `None` if a flag does not fit below
-/// `most`.
-fn choose_rows(flags: &mut [Flag], most: usize) -> Option<usize> {
+/// `maximum`.
+fn choose_rows(flags: &mut [Flag], maximum: usize) -> Option<usize> {
     let right_pointing = (0..flags.len()).rev().filter(|&index| !flags[index].points_left);
     let left_pointing = (0..flags.len()).filter(|&index| flags[index].points_left);
     let order: Vec<usize> = right_pointing.chain(left_pointing).collect();
@@ -278,7 +278,7 @@ fn choose_rows(flags: &mut [Flag], most: usize) -> Option<usize> {
             let board = flag.area(*row);
             boards.is_free(&board) && poles.is_free(&board) && boards.is_free(&flag.pole(*row))
         };
-        let row = (0..most).find(fits)?;
+        let row = (0..maximum).find(fits)?;
         boards.block(flag.area(row));
         // Only the part of the pole below its own flag can collide.
         poles.block(flag.pole(row));

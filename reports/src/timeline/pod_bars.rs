@@ -122,10 +122,10 @@ pub(super) fn place(plan: &mut Plan<'_>) -> Pods {
 /// The requested grouping or, if it would give too many strips, the next coarser one; and the groups.
 fn groups(timeline: &Timeline, theme: &Theme) -> (PodGroups, Vec<(String, Vec<usize>)>) {
     let (pods, asked) = (&timeline.pods, timeline.pod_groups);
-    let most = if pods.len() > theme.single_pods { STRIPS } else { usize::MAX };
+    let maximum = if pods.len() > theme.single_pods { STRIPS } else { usize::MAX };
     let mut tries = [asked, PodGroups::Owner].into_iter().map(|how| (how, grouped(pods, how)));
     tries
-        .find(|(_, groups)| groups.len() <= most)
+        .find(|(_, groups)| groups.len() <= maximum)
         .unwrap_or_else(|| (PodGroups::Ungrouped, grouped(pods, PodGroups::Ungrouped)))
 }
 
@@ -343,7 +343,7 @@ fn draw_strip(plan: &mut Plan<'_>, group: &Group, strip: &Strip, peak: f64) {
     let beside = plan.theme.compact;
     let heading = if beside { plan.size(0.15) } else { plan.group_height() };
     let (top, bottom) = (group.top + heading, group.bottom - plan.size(0.25));
-    let series = SERIES.map(|state| Series { color: plan.theme.pod(state), least: 0.5 });
+    let series = SERIES.map(|state| Series { color: plan.theme.pod(state), minimum: 0.5 });
     strip.draw(&mut plan.scene, (top, bottom), peak, &series);
     match beside {
         true => title_beside(plan, group, (top, bottom)),

@@ -28,7 +28,7 @@ pub(super) struct Strip {
 pub(super) struct Series {
     pub color: Color,
     /// Minimum height of a non-zero amount. [px]
-    pub least: f64,
+    pub minimum: f64,
 }
 
 /// A few adjacent bins that share a hover text.
@@ -112,7 +112,7 @@ impl Strip {
                 let area = (amount > 0).then(|| {
                     let exact = amount as f64 / PARTS / full.max(1e-9) * height;
                     let high = (exact / LEVEL).round() * LEVEL;
-                    let high = high.max(style.least).min(height);
+                    let high = high.max(style.minimum).min(height);
                     let low = f64::min(*base, height - high);
                     *base = low + high;
                     let left = self.left + bin as f64 * self.bin;
@@ -173,7 +173,7 @@ mod tests {
         let mut strip = Strip::new((0.0, 100.0), 1.0, 1);
         strip.add_span(0, 0.0, 100.0);
         let mut scene = Scene::new(100.0, 10.0, Color::hex(0xFFFFFF), "");
-        strip.draw(&mut scene, (0.0, 10.0), 1.0, &[Series { color: Color::hex(0), least: 1.0 }]);
+        strip.draw(&mut scene, (0.0, 10.0), 1.0, &[Series { color: Color::hex(0), minimum: 1.0 }]);
         assert_eq!(scene.shapes.len(), 1);
     }
 
@@ -183,7 +183,7 @@ mod tests {
         (0..1000).for_each(|_| strip.add_tick(0, 0.5));
         strip.add_tick(1, 0.5);
         let mut scene = Scene::new(1.0, 10.0, Color::hex(0xFFFFFF), "");
-        let series = [1.0, 3.0].map(|least| Series { color: Color::hex(0), least });
+        let series = [1.0, 3.0].map(|minimum| Series { color: Color::hex(0), minimum });
         strip.draw(&mut scene, (0.0, 10.0), 1000.0, &series);
         let crate::canvas::Shape::Rectangle { area, .. } = &scene.shapes[1] else { panic!("{:?}", scene.shapes) };
         assert_eq!((area.top, area.bottom), (0.0, 3.0));

@@ -104,7 +104,7 @@ fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>
     Ok((page, outputs.collect()))
 }
 
-/// The commands whose output the page shows and the run may be unable to give. The cause may as well be a mistake, so
+/// The commands whose output the page shows and the run may be unable to give. The cause may as well be an error, so
 /// they count as commands that ran, and `wavetank test` reports them.
 fn in_doubt(run: &PageRun) -> impl Iterator<Item = (usize, &Command, &'static str)> {
     run.page.commands().enumerate().filter_map(|(number, command)| {

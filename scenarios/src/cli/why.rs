@@ -207,7 +207,7 @@ mod tests {
                 assert!(stories.len() > 50, "{script}: {}", stories.len());
                 for story in &stories {
                     let text = || format!("{script}: {}", story::text(story));
-                    assert!(story.steps.len() <= story::MOST_STEPS + 5, "{}", text());
+                    assert!(story.steps.len() <= story::MAX_STEPS + 5, "{}", text());
                     assert!(story.steps.windows(2).all(|pair| pair[0].at <= pair[1].at), "{}", text());
                     assert!(
                         story.steps.iter().all(|step| step.at + step.took as i64 <= story.at || !step.parts.is_empty())

@@ -69,7 +69,7 @@ pub mod sweep {
         pub use sweep::jobs::{ClusterArgs, Handed, Sweep};
     }
     pub mod lines {
-        pub use sweep::lines::{LOST, Line, MOST, READY, of, step};
+        pub use sweep::lines::{LOST, Line, MAX_POINTS as MOST, READY, of, step};
     }
     pub mod named_files {
         pub use sweep::named_files::named_files;

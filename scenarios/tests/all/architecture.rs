@@ -172,7 +172,10 @@ fn the_pods_of_a_saved_cluster_are_not_counted_as_if_they_were_all() {
 fn frames_of_an_earlier_story_are_named_and_kept() {
     let folder = run("stale", &format!("cluster(); {WEB}"));
     ["s-001.svg", "s-77.svg", "s-final.svg", "s-77.png"].iter().for_each(|name| folder.write(name, "earlier"));
-    folder.run("chart --kind architecture --frames -o s.svg").ends(0).complains("s-001.svg and 1 more are no frames");
+    folder
+        .run("chart --kind architecture --frames -o s.svg")
+        .ends(0)
+        .prints_error("s-001.svg and 1 more are no frames");
     assert_eq!(folder.read("s-77.svg"), "earlier");
 }
 
@@ -220,10 +223,10 @@ fn what_cannot_be_drawn_is_named() {
         ("--kind architecture --from 2s --to 1s", "`from` is later than `to`"),
         ("--kind architecture --lanes etcd", "no option `lanes`"),
     ] {
-        folder.run(&format!("chart {options}")).ends(2).complains(problem);
+        folder.run(&format!("chart {options}")).ends(2).prints_error(problem);
     }
     run("idle", r#"cluster(); run_for("1m");"#)
         .run("chart --kind architecture")
         .ends(2)
-        .complains("nothing but leases");
+        .prints_error("nothing but leases");
 }

@@ -72,8 +72,8 @@ fn a_change_is_judged_by_what_it_makes_worse_also_by_deleting() {
     folder.write("huge.json", &deployment("huge", 1, &huge).to_string());
     let stuck = folder.run("check shop.yaml -f huge.json --only zone --fail-on blocked").ends(1);
     stuck.says("Worse: making the change goes wrong").says("no room (cpu)").says("the change deletes nothing");
-    folder.run("check - -f -").ends(2).complains("standard input can be read only once");
-    folder.run("check shop.yaml --delete pdb/none").ends(2).complains("has no pdb none");
+    folder.run("check - -f -").ends(2).prints_error("standard input can be read only once");
+    folder.run("check shop.yaml --delete pdb/none").ends(2).prints_error("has no pdb none");
 }
 
 #[test]
@@ -143,14 +143,14 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
     folder.write("budget/cart.yaml", budget);
     check("-f budget -n shop --fail-on blocked").ends(1).says("blocked   deployment/cart (shop), was outage: drain");
     folder.write("empty/README.md", "All is gone.");
-    check("-f empty").ends(2).complains("empty: no Kubernetes objects found");
+    check("-f empty").ends(2).prints_error("empty: no Kubernetes objects found");
     check("-f empty --base budget").ends(0).says("the saved cluster lacks them: poddisruptionbudget/cart");
     folder.write("monitor.yaml", "{apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: {name: a}}");
     check("-f monitor.yaml").ends(0).says("Same: ").says("the change is without ServiceMonitor");
     check("--delete node/worker-3").ends(0).says("Tried: 3 drains");
 
     folder.write("gone.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {name: cart}, $patch: delete}");
-    check("--patch gone.yaml").ends(2).complains("not found");
+    check("--patch gone.yaml").ends(2).prints_error("not found");
     check("--patch gone.yaml -n shop").ends(0).says("It deletes deployment/cart (shop)");
     folder
         .run("what-if --cluster shop.yaml --seed 1 drain worker-2 --patch gone.yaml -n shop")
@@ -159,7 +159,7 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
     folder.write("more.yaml", "# wavetank: add 1 like worker-1\n");
     check("--patch more.yaml").ends(0).says("are not drained or upgraded: patched-1");
     folder.write("secret.yaml", "{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {key: hidden-value}}");
-    let refused = check("--patch secret.yaml").ends(2).complains("cannot be patched");
+    let refused = check("--patch secret.yaml").ends(2).prints_error("cannot be patched");
     assert!(!refused.stderr.contains("hidden-value"));
 
     let mut exported = deployment("cart", 2, &plain());

@@ -16,8 +16,8 @@ fn help_names_every_command_and_the_exit_codes() {
         folder.run(&format!("{command} --help")).ends(0).says(&format!("Usage: wavetank {command}"));
     }
     help.says("an expectation failed").says("has an error");
-    folder.run("").ends(2).complains("Usage: wavetank <COMMAND>");
-    folder.run("rnu x.rhai").ends(2).complains("unrecognized subcommand 'rnu'");
+    folder.run("").ends(2).prints_error("Usage: wavetank <COMMAND>");
+    folder.run("rnu x.rhai").ends(2).prints_error("unrecognized subcommand 'rnu'");
     folder.run("--version").ends(0).says("wavetank ");
 }
 
@@ -60,7 +60,7 @@ fn explain_tells_why_from_the_folder_of_a_run() {
     );
     folder.write("a.rhai", "let c = cluster(#{ nodes: 2 });\nc.kubectl(\"run web --image=nginx:1.25\");\n\
         c.kubectl(\"apply -f pod.yaml\");\nc.run_for(\"2s\");\nc.kubectl(\"label node worker-1 a=b\");\nc.run_for(\"5s\");\n");
-    folder.run("explain web").ends(2).complains("there is no run in out/");
+    folder.run("explain web").ends(2).prints_error("there is no run in out/");
     folder.run("run a.rhai -q").ends(0);
     folder
         .run("explain pod/web")
@@ -70,21 +70,21 @@ fn explain_tells_why_from_the_folder_of_a_run() {
     let big = folder.run("explain big --svg why/big.svg --png why/big.png --attempt 1").ends(0);
     big.says("NodeResourcesFit      2  Insufficient cpu  worker-1, worker-2").says("0/2 nodes are available");
     assert!(folder.read("why/big.svg").contains("Insufficient cpu") && folder.bytes("why/big.png").len() > 1_000);
-    folder.run("explain big --attempt 9").ends(2).complains("pod default/big has no attempt 9; its attempts are 1");
+    folder.run("explain big --attempt 9").ends(2).prints_error("pod default/big has no attempt 9; its attempts are 1");
     let json = folder.run("explain web --json").ends(0).stdout;
     let json: serde_json::Value = serde_json::from_str(&json).unwrap();
     assert_eq!((&json["fitting"], &json["scores"][0]["node"]), (&2.into(), &json["node"]));
-    folder.run("explain wbe").ends(2).complains("did you mean pod/web?");
-    folder.run("explain deployment/web").ends(2).complains("write pod/NAME");
+    folder.run("explain wbe").ends(2).prints_error("did you mean pod/web?");
+    folder.run("explain deployment/web").ends(2).prints_error("write pod/NAME");
     folder
         .run("explain web -n other")
         .ends(2)
-        .complains("there is no pod other/web in this run")
-        .complains("default/web");
-    folder.run("explain web --out why").ends(2).complains("is not the folder of a run");
-    folder.run("explain web --out none").ends(2).complains("there is no folder none");
+        .prints_error("there is no pod other/web in this run")
+        .prints_error("default/web");
+    folder.run("explain web --out why").ends(2).prints_error("is not the folder of a run");
+    folder.run("explain web --out none").ends(2).prints_error("there is no folder none");
     folder.run("run a.rhai -q --out out/b").ends(0);
-    folder.run("explain web").ends(0).complains("reading out/b, the latest of 2 runs");
+    folder.run("explain web").ends(0).prints_error("reading out/b, the latest of 2 runs");
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn stored_runs_are_explained_compared_and_converted() {
     folder.run("run lab.rhai --quiet --seed 2 --out two").ends(0);
     folder.run("why deploy/web").ends(0).says("Deployment web was rolled out at ").says("creates 2 Pods");
     folder.run("why deploy/web --as waterfall -o web.png").ends(0).says("written       web.png");
-    folder.run("why deploy/wbe").ends(2).complains("did you mean deploy/web?");
+    folder.run("why deploy/wbe").ends(2).prints_error("did you mean deploy/web?");
     folder.run("diff out/lab two -o both.svg").ends(0).says("Both runs had the same course");
     for (format, file, part) in [
         ("markdown", "out/lab/lab.md", "\n![Timeline"),
@@ -132,11 +132,13 @@ fn compare_runs_a_script_under_each_configuration() {
         folder.run("compare lab.rhai --scheduler least.yaml --vary replicas=2,4 --seeds 1..2 --out again").ends(0);
     assert_eq!(again.stdout.lines().next(), both.stdout.lines().next());
     assert_eq!(folder.bytes("again/comparison.svg"), folder.bytes("out/lab-compared/comparison.svg"));
-    folder.run("compare lab.rhai").ends(2).complains("nothing to compare: give --scheduler FILE");
-    folder.run("compare lab.rhai --scheduler none.yaml").ends(2).complains("cannot read none.yaml: no such file");
+    folder.run("compare lab.rhai").ends(2).prints_error("nothing to compare: give --scheduler FILE");
+    folder.run("compare lab.rhai --scheduler none.yaml").ends(2).prints_error("cannot read none.yaml: no such file");
     let wrong = folder.run("compare lab.rhai --scheduler wrong.yaml").ends(2);
-    wrong.complains("wrong.yaml: profiles[0].pluginConfig[0].args.scoringStrategy.type: Unsupported value: \"Least\"");
-    folder.run("compare lab.rhai --vary replica=1").ends(2).complains("replicas");
+    wrong.prints_error(
+        "wrong.yaml: profiles[0].pluginConfig[0].args.scoringStrategy.type: Unsupported value: \"Least\"",
+    );
+    folder.run("compare lab.rhai --vary replica=1").ends(2).prints_error("replicas");
     folder.run("run lab.rhai -q --scheduler least.yaml").ends(0);
 }
 
@@ -171,8 +173,8 @@ fn format_and_out_choose_what_is_written_where() {
     let folder = Folder::with_lab("format");
     folder.run("run lab.rhai --out deep/er --format svg").ends(0).says("deep/er/timeline.svg");
     assert_eq!(folder.files(), ["deep/er/series.svg", "deep/er/timeline.svg", "deep/er/wavetank-run.json", "lab.rhai"]);
-    folder.run("run lab.rhai --format pdf").ends(2).complains("svg, png, csv, trace, transcript");
-    let refused = folder.run("run lab.rhai --out lab.rhai").ends(2).complains("lab.rhai is a file, not a folder");
+    folder.run("run lab.rhai --format pdf").ends(2).prints_error("svg, png, csv, trace, transcript");
+    let refused = folder.run("run lab.rhai --out lab.rhai").ends(2).prints_error("lab.rhai is a file, not a folder");
     assert_eq!(refused.stdout, "", "it is refused before anything runs");
     assert_eq!(folder.read("lab.rhai"), LAB);
 }
@@ -193,18 +195,18 @@ fn a_script_of_the_same_name_gets_a_folder_of_its_own() {
     folder.run("run lab.rhai --format transcript").ends(0).says("out/lab/transcript.txt");
     for _ in 0..2 {
         let other = folder.run("run other/lab.rhai --format transcript").ends(0);
-        other.says("out/other-lab/transcript.txt").complains("out/lab has files of another script");
+        other.says("out/other-lab/transcript.txt").prints_error("out/lab has files of another script");
     }
     folder.run("run lab.rhai --format transcript").ends(0).says("out/lab/transcript.txt");
 }
 
 #[test]
-fn what_cannot_be_written_or_means_nothing_is_a_mistake() {
+fn what_cannot_be_written_or_means_nothing_is_an_error() {
     let folder = Folder::with_lab("unwritten");
-    folder.run("compare lab.rhai --vary replicas=").ends(2).complains("--vary replicas= names no value");
-    folder.run("swarm --seeds 1..1 --out lab.rhai").ends(2).complains("lab.rhai is a file, not a folder");
+    folder.run("compare lab.rhai --vary replicas=").ends(2).prints_error("--vary replicas= names no value");
+    folder.run("swarm --seeds 1..1 --out lab.rhai").ends(2).prints_error("lab.rhai is a file, not a folder");
     folder.write("empty.rhai", "");
-    folder.run("run empty.rhai").ends(2).complains("the script empty.rhai does nothing");
+    folder.run("run empty.rhai").ends(2).prints_error("the script empty.rhai does nothing");
 }
 
 #[cfg(target_os = "linux")]
@@ -259,11 +261,11 @@ fn ctrl_c_ends_tests_and_books_with_what_is_done() {
 fn settings_come_from_the_command_line() {
     let folder = Folder::with_lab("set");
     folder.run("run lab.rhai --format transcript --set replicas=3").ends(0).says("✓ 3 replicas are ready");
-    folder.run("run lab.rhai --set replicsa=3").ends(2).complains("--set replicsa: the script has no such setting");
-    folder.run("run lab.rhai --set replicsa=3").complains("replicas (default 2)");
+    folder.run("run lab.rhai --set replicsa=3").ends(2).prints_error("--set replicsa: the script has no such setting");
+    folder.run("run lab.rhai --set replicsa=3").prints_error("replicas (default 2)");
     let wrong = folder.run("run lab.rhai --format transcript --set replicas=many").ends(2);
-    wrong.complains("the setting `replicas` must be a whole number").complains("lab.rhai:1:16");
-    folder.run("run lab.rhai --set replicas").ends(2).complains("write it as NAME=VALUE");
+    wrong.prints_error("the setting `replicas` must be a whole number").prints_error("lab.rhai:1:16");
+    folder.run("run lab.rhai --set replicas").ends(2).prints_error("write it as NAME=VALUE");
 }
 
 #[test]
@@ -280,13 +282,13 @@ fn wrong_arguments_are_answered_with_what_would_be_right() {
         ("--bogus", "unexpected argument '--bogus'"),
     ];
     for (arguments, part) in cases {
-        folder.run(&format!("run lab.rhai --format transcript {arguments}")).ends(2).complains(part);
+        folder.run(&format!("run lab.rhai --format transcript {arguments}")).ends(2).prints_error(part);
     }
-    folder.run("run none.rhai").ends(2).complains("cannot read the script none.rhai: there is no such file");
-    folder.run("run lab").ends(2).complains("did you mean lab.rhai?");
-    folder.run("run .").ends(2).complains("it is a folder").complains("wavetank test .");
+    folder.run("run none.rhai").ends(2).prints_error("cannot read the script none.rhai: there is no such file");
+    folder.run("run lab").ends(2).prints_error("did you mean lab.rhai?");
+    folder.run("run .").ends(2).prints_error("it is a folder").prints_error("wavetank test .");
     fs::write(folder.0.join("binary.rhai"), [0xff, 0xfe, 0x00]).unwrap();
-    folder.run("run binary.rhai").ends(2).complains("not text in UTF-8");
+    folder.run("run binary.rhai").ends(2).prints_error("not text in UTF-8");
 }
 
 #[test]
@@ -295,12 +297,12 @@ fn virtual_time_ends_at_its_limit() {
     folder.write("long.rhai", "cluster(#{ nodes: 1 });\nrun_for(\"90m\");\nmark(\"end\");\n");
     let stopped = folder.run("run long.rhai --format transcript --until 10s").ends(2);
     assert_eq!(stopped.figure("virtual time"), "10s");
-    stopped.complains("reached its limit, 10s").complains("long.rhai:2:1").complains("--until 20s");
-    folder.run("run long.rhai --format transcript").ends(2).complains("reached its limit, 1h0m0s");
+    stopped.prints_error("reached its limit, 10s").prints_error("long.rhai:2:1").prints_error("--until 20s");
+    folder.run("run long.rhai --format transcript").ends(2).prints_error("reached its limit, 1h0m0s");
 }
 
 #[test]
-fn exit_codes_tell_a_failed_expectation_from_a_mistake() {
+fn exit_codes_tell_a_failed_expectation_from_an_error() {
     let folder = Folder::new("codes");
     folder.script("cluster();\nexpect(nodes().len() == 3, \"three nodes\");").ends(0).says("1 held, 0 failed");
     let failed = folder.script("cluster();\nexpect(nodes().len() == 4, \"four nodes\");\nmark(\"goes on\");").ends(1);
@@ -313,7 +315,7 @@ fn exit_codes_tell_a_failed_expectation_from_a_mistake() {
 }
 
 #[test]
-fn a_mistake_is_shown_with_its_place_its_line_and_a_way_out() {
+fn an_error_is_shown_with_its_place_its_line_and_a_way_out() {
     let folder = Folder::new("mistake");
     let shown = folder.script("let c = cluster(#{ nodes: 3 });\n\nc.run_for(15);\n").ends(2);
     let expected = "\
@@ -333,8 +335,8 @@ error: `run_for` needs a duration, not the number 15
         ("cluster();\nfor i in 0..3 {\n", "`}` is missing", "script.rhai:2:16"),
         ("import \"../x\" as x;", "leaves the script's folder", "own folder"),
     ];
-    for (script, message, way_out) in cases {
-        folder.script(script).ends(2).complains(message).complains(way_out);
+    for (script, message, hint) in cases {
+        folder.script(script).ends(2).prints_error(message).prints_error(hint);
     }
 }
 
@@ -343,14 +345,14 @@ fn a_script_that_runs_away_is_stopped() {
     let folder = Folder::new("runaway");
     folder.write("loop.rhai", "let x = 0;\nloop { x += 1; }\n");
     let stopped = folder.run("run loop.rhai --limit operations=1_000_000").ends(2);
-    stopped.complains("used up its 1,000,000 operations").complains("--limit operations=10000000");
+    stopped.prints_error("used up its 1,000,000 operations").prints_error("--limit operations=10000000");
     let cases = [
         ("let s = \"x\"; loop { s += s; }", "a string has exceeded its limit", "--limit string="),
         ("fn f(n) { f(n + 1) } f(1);", "too deeply", "--limit calls="),
         ("let a = [0]; loop { a += a; }", "an array has exceeded its limit", "--limit array="),
     ];
-    for (script, message, way_out) in cases {
-        folder.script(script).ends(2).complains(message).complains(way_out);
+    for (script, message, hint) in cases {
+        folder.script(script).ends(2).prints_error(message).prints_error(hint);
     }
 }
 
@@ -360,10 +362,10 @@ fn new_writes_a_script_that_runs_and_never_overwrites() {
     folder.run("new first").ends(0).says("wrote first.rhai").says("wavetank run first.rhai");
     folder.run("run first.rhai --format transcript").ends(0).says("1 held, 0 failed");
     folder.write("first.rhai", "// mine\n");
-    folder.run("new first").ends(2).complains("exists already");
-    folder.run("new first.rhai").ends(2).complains("exists already");
+    folder.run("new first").ends(2).prints_error("exists already");
+    folder.run("new first.rhai").ends(2).prints_error("exists already");
     assert_eq!(folder.read("first.rhai"), "// mine\n");
-    folder.run("new no/such/folder").ends(2).complains("its folder does not exist");
+    folder.run("new no/such/folder").ends(2).prints_error("its folder does not exist");
 }
 
 #[test]
@@ -379,10 +381,10 @@ fn new_copies_a_script_that_comes_with_the_program() {
     folder.run("test my-lab.rhai --update").ends(0);
     folder.run("test my-lab.rhai").ends(0).says("1 passed, 0 failed");
     folder.write("my-lab.rhai", "// mine\n");
-    folder.run(new).ends(2).complains("exists already");
+    folder.run(new).ends(2).prints_error("exists already");
     assert_eq!(folder.read("my-lab.rhai"), "// mine\n");
-    folder.run("new other --from 04-scheduler").ends(2).complains("did you mean lab/04-scheduler?");
-    folder.run("new").ends(2).complains("<NAME>");
+    folder.run("new other --from 04-scheduler").ends(2).prints_error("did you mean lab/04-scheduler?");
+    folder.run("new").ends(2).prints_error("<NAME>");
 }
 
 #[test]
@@ -397,7 +399,7 @@ fn shells_get_completions_and_man_gets_a_page() {
         folder.run(&format!("completions {shell}")).ends(0).says(part).says("template");
     }
     folder.run("completions bash").says("lab/01-controller-loop");
-    folder.run("completions tcsh").ends(2).complains("[possible values: bash,");
+    folder.run("completions tcsh").ends(2).prints_error("[possible values: bash,");
     folder.run("manual").ends(0).says(".TH wavetank 1 \"\" ").says(".SH \"WAVETANK RUN\"");
 }
 
@@ -437,14 +439,14 @@ fn test_keeps_compares_and_shows_what_differs() {
 fn test_reports_to_ci() {
     let folder = Folder::with_lab("junit");
     folder.run("test . --update").ends(0);
-    let report = folder.run("test . --report junit").ends(0).complains("1 passed, 0 failed");
+    let report = folder.run("test . --report junit").ends(0).prints_error("1 passed, 0 failed");
     assert!(report.stdout.starts_with("<?xml ") && report.stdout.ends_with("</testsuites>\n"), "{}", report.stdout);
     folder.write("broken.rhai", "kubectl(\"get pods\";");
     folder.run("test . --report junit --out report.xml").ends(2).says("1 passed, 1 failed");
     let report = folder.read("report.xml");
     assert!(report.contains("tests=\"2\" skipped=\"0\" failures=\"0\" errors=\"1\""), "{report}");
-    folder.run("test . --report junit --out no/such/report.xml").ends(2).complains("its folder does not exist");
-    folder.run("test . --out report.xml").ends(2).complains("--report");
+    folder.run("test . --report junit --out no/such/report.xml").ends(2).prints_error("its folder does not exist");
+    folder.run("test . --out report.xml").ends(2).prints_error("--report");
 }
 
 #[test]
@@ -477,9 +479,9 @@ fn test_finds_scripts_below_folders_and_says_what_it_does_not_find() {
     folder.run("test deep").ends(0).says("1 passed, 0 failed");
     folder.run("test a.rhai deep/b.rhai").ends(0).says("2 passed");
     folder.run("test deep/lib").ends(2).says("error: ");
-    folder.run("test none").ends(2).complains("there is no file or folder none");
-    folder.run("test gone.trace").ends(2).complains("is no script");
-    folder.run("test").ends(2).complains("required arguments");
+    folder.run("test none").ends(2).prints_error("there is no file or folder none");
+    folder.run("test gone.trace").ends(2).prints_error("is no script");
+    folder.run("test").ends(2).prints_error("required arguments");
 }
 
 #[test]
@@ -488,7 +490,10 @@ fn the_reference_documents_every_function_key_and_limit() {
     for function in wavetank::script::functions::all() {
         let chapter = format!("\n### {}\n", function.name);
         let (_, chapter) = reference.split_once(&chapter).unwrap_or_else(|| panic!("{} is missing", function.name));
-        assert!(function.signatures.iter().all(|way| chapter.contains(way)) && chapter.contains(function.example));
+        assert!(
+            function.signatures.iter().all(|signature| chapter.contains(signature))
+                && chapter.contains(function.example)
+        );
     }
     use wavetank::spec::keys;
     for key in [keys::CLUSTER, keys::NODE, keys::KUBELET].into_iter().flatten() {
@@ -518,7 +523,7 @@ fn a_workload_is_measured_in_a_process_of_its_own() {
     let outcome = folder.run("bench rollout-100 --json").ends(0);
     let figures: serde_json::Value = serde_json::from_str(&outcome.stdout).expect("JSON");
     assert!(figures[0]["events"].as_u64() > Some(100_000) && figures[0]["seconds"].as_f64() > Some(0.0), "{figures}");
-    folder.run("bench rollout").ends(2).complains("rollout-100");
+    folder.run("bench rollout").ends(2).prints_error("rollout-100");
 }
 
 #[test]
@@ -549,9 +554,9 @@ fn explore_says_what_it_cannot_explore() {
     folder.write("page.md", "```sh\nkubectl get pods\n```\n");
     folder.write("calm.rhai", "cluster(#{ nodes: 1 });");
     folder.run("explore lab.rhai --runs 4").ends(0).says("4 attempts: every expectation held");
-    folder.run("explore page.md").ends(2).complains("cannot explore the page page.md");
-    folder.run("explore calm.rhai").ends(2).complains("has no expectation that could break");
-    folder.run("explore lab.rhai --set other=1").ends(2).complains("the script has no such setting");
-    folder.run("explore lab.rhai --for 0s").ends(2).complains("write it like \"5m\"");
-    folder.run("explore gone.rhai").ends(2).complains("there is no such file");
+    folder.run("explore page.md").ends(2).prints_error("cannot explore the page page.md");
+    folder.run("explore calm.rhai").ends(2).prints_error("has no expectation that could break");
+    folder.run("explore lab.rhai --set other=1").ends(2).prints_error("the script has no such setting");
+    folder.run("explore lab.rhai --for 0s").ends(2).prints_error("write it like \"5m\"");
+    folder.run("explore gone.rhai").ends(2).prints_error("there is no such file");
 }

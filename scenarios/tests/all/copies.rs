@@ -68,7 +68,7 @@ fn a_sweep_of_a_saved_cluster_has_its_figures_without_its_secrets() {
     let folder = with_saved_cluster("copy-sweep", measured);
     folder.run("run lab/a.rhai -q --format transcript,trace,html").ends(0);
     folder.run("sweep lab/a.rhai --seeds 1..2 --out here").ends(0);
-    folder.run(&format!("sweep lab/a.rhai {ON_KUBERNETES}")).ends(0).complains("without the values of its Secrets");
+    folder.run(&format!("sweep lab/a.rhai {ON_KUBERNETES}")).ends(0).prints_error("without the values of its Secrets");
     run_as_pod(&folder);
     assert_no_value(&folder);
 }
@@ -103,7 +103,7 @@ fn a_sweep_that_would_lack_a_file_is_not_submitted() {
     folder.write("number.txt", "12345");
     let script = "cluster(#{ nodes: 1 }); measure(\"size\", shell(\"cat num\" + \"ber.txt\").stdout.len());";
     folder.write("a.rhai", script);
-    folder.run(&format!("sweep a.rhai {ON_KUBERNETES}")).ends(2).complains("another value of `size`");
+    folder.run(&format!("sweep a.rhai {ON_KUBERNETES}")).ends(2).prints_error("another value of `size`");
     folder.write("a.rhai", &format!("{script} // number.txt"));
     folder.run(&format!("sweep a.rhai {ON_KUBERNETES}")).ends(0);
 }

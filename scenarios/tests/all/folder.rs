@@ -124,7 +124,7 @@ impl Outcome {
     }
 
     #[track_caller]
-    pub fn complains(self, part: &str) -> Self {
+    pub fn prints_error(self, part: &str) -> Self {
         assert!(self.stderr.contains(part), "wavetank {}: no `{part}` in\n{}", self.line, self.stderr);
         self
     }

@@ -23,7 +23,7 @@ fn update_keeps_what_the_run_cannot_know() {
     let both = "```sh\nhelm list\necho own\n```\n\n```text\nof the author\nown\n```\n\n";
     let page = |last: &str| format!("{start}{blocks}{both}```console\n$ echo new\n{last}\n```\n");
     folder.write("a.md", &page("old"));
-    folder.run("run a.md --update -q --format transcript").ends(0).complains("a program was not found");
+    folder.run("run a.md --update -q --format transcript").ends(0).prints_error("a program was not found");
     assert_eq!(folder.read("a.md"), page("new"));
 }
 
@@ -96,11 +96,11 @@ fn no_option_overwrites_an_input_under_any_name() {
         "what-if --cluster web.yaml drain worker-1 -o web.yaml",
         "serve a.md --record a.md -- true",
     ] {
-        folder.run(line).ends(2).complains("would overwrite the input");
+        folder.run(line).ends(2).prints_error("would overwrite the input");
     }
     assert_eq!(contents(), before);
     symlink("../../report.json", folder.0.join("out/a/audit.log")).unwrap();
-    folder.run("export --as audit").ends(2).complains("a link leads out");
+    folder.run("export --as audit").ends(2).prints_error("a link leads out");
 }
 
 #[test]

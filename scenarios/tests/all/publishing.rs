@@ -57,8 +57,8 @@ fn folders_of_a_course_are_its_chapters() {
             .contains("<a href=\"nodes.html\">Nodes</a> and <a href=\"pods-more.html\">")
     );
     assert!(folder.read("course/site/nodes.html").contains("node/kind-worker"));
-    folder.run("book none").ends(2).complains("there is no file or folder none");
-    folder.run("book course/site/style.css").ends(2).complains("neither a page");
+    folder.run("book none").ends(2).prints_error("there is no file or folder none");
+    folder.run("book course/site/style.css").ends(2).prints_error("neither a page");
 }
 
 #[test]
@@ -79,11 +79,11 @@ fn a_page_becomes_a_deck_with_one_command() {
     assert_eq!(folder.bytes("talk.pdf"), pdf);
     folder.run("export --as slides").ends(0);
     folder.write("out/shop/slides.md", &marp.replace("Shop", "My shop"));
-    folder.run("export --as slides").ends(2).complains("changed by something other than wavetank");
+    folder.run("export --as slides").ends(2).prints_error("changed by something other than wavetank");
     folder.write("mine.pdf", "%PDF-1.7");
-    folder.run("export --as slides -o mine.md").ends(2).complains("mine.pdf");
+    folder.run("export --as slides -o mine.md").ends(2).prints_error("mine.pdf");
     folder.run("export --as slides -o shop.md").ends(2);
-    folder.run("export --as slides -o talk.pptx").ends(2).complains("neither .md nor .pdf");
+    folder.run("export --as slides -o talk.pptx").ends(2).prints_error("neither .md nor .pdf");
     assert_eq!(folder.read("shop.md"), PAGE);
 }
 
@@ -103,7 +103,7 @@ fn the_run_of_a_page_keeps_its_text_and_has_its_headings_as_marks() {
     assert!(page.contains("![The plan](shop/pictures/plan.svg)"), "{page}");
     assert_eq!(folder.read("docs/shop/pictures/plan.svg"), "<svg/>");
     folder.write("out/shop/lesson.json", "{\"wavetank_lesson\": 2}");
-    folder.run("export --as slides").ends(2).complains("a newer version");
+    folder.run("export --as slides").ends(2).prints_error("a newer version");
 }
 
 #[test]

@@ -56,9 +56,9 @@ fn modules_configurations_and_saved_clusters_stay_in_the_folder() {
         "cluster(#{ images: \"out.yaml\" });",
     ] {
         folder.write("lab/a.rhai", text);
-        folder.run("run lab/a.rhai --format transcript").ends(2).complains("a link leads out");
+        folder.run("run lab/a.rhai --format transcript").ends(2).prints_error("a link leads out");
     }
-    folder.run("import lab").ends(2).complains("a link leads out");
+    folder.run("import lab").ends(2).prints_error("a link leads out");
     folder.run("import lab/out.yaml").ends(0).says("1 ConfigMap");
 }
 
@@ -101,7 +101,7 @@ fn the_book_and_the_tests_take_nothing_from_outside() {
     for name in ["diary.md", "b.rhai"] {
         symlink(format!("../private/{name}"), folder.0.join("lab").join(name)).unwrap();
     }
-    folder.run("book lab --out site").ends(0).complains("diary.md is left out").complains("../private/a.svg");
+    folder.run("book lab --out site").ends(0).prints_error("diary.md is left out").prints_error("../private/a.svg");
     assert_eq!(folder.read("site/pictures/inside/a.svg"), "harmless");
     assert!(
         folder.files().iter().all(|name| !name.starts_with("site/") || !folder.read(name).contains("confidential"))

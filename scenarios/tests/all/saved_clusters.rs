@@ -229,10 +229,10 @@ fn an_unreadable_file_is_named_and_stops_only_manifests() {
     folder.write("dump/cut.yaml", broken);
     folder.run("import dump").ends(0).says("unreadable file: dump").says("1 Pod");
     assumed(&folder).says("objects after an error are missing in dump");
-    folder.run("import dump/all.json dump/cut.yaml").ends(2).complains("cut.yaml, line");
+    folder.run("import dump/all.json dump/cut.yaml").ends(2).prints_error("cut.yaml, line");
     folder.write("app/cut.yaml", broken);
     folder.write("app/space.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n");
-    folder.run("import app").ends(2).complains("cut.yaml, line");
+    folder.run("import app").ends(2).prints_error("cut.yaml, line");
 }
 
 #[test]
@@ -255,7 +255,7 @@ fn a_change_is_answered_without_its_undefined_custom_resources() {
         folder.run("what-if --cluster dump --seed 1 apply -f new.yaml")
     };
     with("example.com/v1").ends(0).says("manifests of Rule are left out");
-    with("apps/v1").ends(2).complains("no matches for kind");
+    with("apps/v1").ends(2).prints_error("no matches for kind");
 }
 
 #[track_caller]

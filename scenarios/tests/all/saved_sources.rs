@@ -29,10 +29,10 @@ fn a_dash_is_standard_input() {
         piped(&folder, "import - -", input).ends(0).says("objects  1 Deployment\n");
     }
     piped(&folder, "what-if --cluster - --seed 1 scale shop 2", SHOP.as_bytes()).ends(0).says("Safe");
-    piped(&folder, "import -", b"\n").ends(2).complains("standard input: it is empty");
-    piped(&folder, "import -", b"No resources found\n").ends(2).complains("standard input: no Kubernetes objects");
-    piped(&folder, "import - -o lab.rhai", SHOP.as_bytes()).ends(2).complains("save the cluster in a file");
-    folder.script("cluster(#{ from: \"-\" });").ends(2).complains("a script cannot read standard input");
+    piped(&folder, "import -", b"\n").ends(2).prints_error("standard input: it is empty");
+    piped(&folder, "import -", b"No resources found\n").ends(2).prints_error("standard input: no Kubernetes objects");
+    piped(&folder, "import - -o lab.rhai", SHOP.as_bytes()).ends(2).prints_error("save the cluster in a file");
+    folder.script("cluster(#{ from: \"-\" });").ends(2).prints_error("a script cannot read standard input");
 }
 
 fn overlays() -> Folder {
@@ -63,15 +63,15 @@ fn a_kustomization_reads_no_other_files() {
     let folder = overlays();
     folder.write("private/shop.yaml", SHOP);
     folder.write("curious/kustomization.yaml", "resources: [../private/shop.yaml]\n");
-    folder.run("import curious").ends(2).complains("outside of the overlay and its bases");
+    folder.run("import curious").ends(2).prints_error("outside of the overlay and its bases");
     folder.run("import curious --allow-read private").ends(0).says("1 Deployment");
     folder.write("overlays/lab.rhai", "cluster(#{ from: \"live\" });");
-    folder.run("run overlays/lab.rhai").ends(2).complains("outside of the script's folder");
+    folder.run("run overlays/lab.rhai").ends(2).prints_error("outside of the script's folder");
     #[cfg(unix)]
     {
         folder.write("curious/kustomization.yaml", "resources: [link.yaml]\n");
         std::os::unix::fs::symlink("../private/shop.yaml", folder.0.join("curious/link.yaml")).unwrap();
-        folder.run("import curious").ends(2).complains("a link leads out");
+        folder.run("import curious").ends(2).prints_error("a link leads out");
     }
 }
 
@@ -84,7 +84,7 @@ fn a_kustomization_that_is_no_base_opens_no_folder() {
         folder.write(file, "a=1\n");
         let generator = format!("configMapGenerator: [{{name: a, files: [../{file}]}}]\n");
         folder.write("curious/kustomization.yaml", &generator);
-        folder.run("import curious").ends(2).complains("outside of the overlay and its bases");
+        folder.run("import curious").ends(2).prints_error("outside of the overlay and its bases");
     }
     folder.run("import curious --allow-read other").ends(0).says("1 ConfigMap");
 }
@@ -107,7 +107,10 @@ fn saved_kustomizations_of_flux_are_not_built() {
 fn no_script_is_written_that_cannot_reach_its_bases() {
     let folder = overlays();
     for script in ["overlays/lab.rhai", "overlays/live/lab.rhai"] {
-        folder.run(&format!("import overlays/live -o {script}")).ends(2).complains("a folder that also has the bases");
+        folder
+            .run(&format!("import overlays/live -o {script}"))
+            .ends(2)
+            .prints_error("a folder that also has the bases");
         assert!(!folder.0.join(script).exists());
     }
     folder.run("import overlays/live -o lab.rhai").ends(0);

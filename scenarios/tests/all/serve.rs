@@ -223,7 +223,10 @@ async fn an_assumption_is_a_warning_for_one_client() {
 fn assumptions_are_lines_in_the_terminal_and_can_be_an_exit_code() {
     let folder = crate::folder::Folder::new("serve-strict");
     folder.write("a.rhai", "cluster(); kubectl(\"run a --image=shop:1\"); run_for(\"9s\");");
-    folder.run("serve a.rhai --strict -- true").ends(5).complains("wavetank: the image shop:1 of pod/a is not known");
+    folder
+        .run("serve a.rhai --strict -- true")
+        .ends(5)
+        .prints_error("wavetank: the image shop:1 of pod/a is not known");
 }
 
 #[tokio::test]

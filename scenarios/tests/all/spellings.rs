@@ -50,8 +50,8 @@ fn only_the_present_spellings_are_shown() {
     let help = folder.run("--help").ends(0).says("\nRun:\n  new ").says("\nOther:\n  bench ");
     assert!(["Understand", "Vary", "Publish"].iter().all(|heading| help.stdout.contains(&format!("\n{heading}:\n"))));
     folder.run("ctl crash --help").ends(0).says("node/worker-1");
-    folder.run("ctl crash").ends(2).complains("<NAME>");
-    folder.run("ctl crsh node/worker-1").ends(2).complains("did you mean `crash`?");
+    folder.run("ctl crash").ends(2).prints_error("<NAME>");
+    folder.run("ctl crsh node/worker-1").ends(2).prints_error("did you mean `crash`?");
     for (command, older) in [("explain --help", "--svg"), ("completions bash", "--svg"), ("manual", "\\-\\-svg")] {
         assert!(!folder.run(command).ends(0).stdout.contains(older), "{command}");
     }
@@ -67,16 +67,16 @@ fn a_run_is_named_alike_in_all_commands() {
     same(&folder, "explain shop:one --run out/lab", "explain pod/one -n shop --out lab");
     same(&folder, "export --run lab --as csv -o -", "export out/lab --as csv -o -");
     same_file(&folder, "svg", "chart --run lab --of shop:deploy/web -o", "chart lab --of deploy/web -n shop -o");
-    folder.run("chart lab --run lab").ends(2).complains("cannot be used with");
-    folder.run("why pod/one --run none").ends(2).complains("there is no folder none");
+    folder.run("chart lab --run lab").ends(2).prints_error("cannot be used with");
+    folder.run("why pod/one --run none").ends(2).prints_error("there is no folder none");
 }
 
 #[test]
 fn the_latest_run_is_the_one_whose_trace_was_written_last() {
     let folder = with_run("latest-run");
     assert_eq!(folder.run("why shop:pod/one").ends(0).stderr, "", "one run needs no note");
-    folder.run("diff").ends(2).complains("there are no two runs in out/");
-    folder.run("diff lab").ends(2).complains("there are no two runs in out/");
+    folder.run("diff").ends(2).prints_error("there are no two runs in out/");
+    folder.run("diff lab").ends(2).prints_error("there are no two runs in out/");
     let trace = folder.read("out/lab/trace.jsonl");
     let write = |name: &str, seconds| {
         let path = format!("out/{name}/trace.jsonl");
@@ -89,14 +89,14 @@ fn the_latest_run_is_the_one_whose_trace_was_written_last() {
     write("z", 200);
     folder.run("chart --run z").ends(0);
     for command in ["why shop:pod/one", "explain shop:one", "chart", "export --as csv"] {
-        folder.run(command).ends(0).complains("note: reading out/a, the latest of 3 runs in out/");
+        folder.run(command).ends(0).prints_error("note: reading out/a, the latest of 3 runs in out/");
     }
-    folder.run("diff").ends(0).complains("comparing out/z with out/a");
-    folder.run("diff lab").ends(0).complains("comparing out/lab with out/a");
-    folder.run("diff a").ends(0).complains("comparing out/a with out/z");
+    folder.run("diff").ends(0).prints_error("comparing out/z with out/a");
+    folder.run("diff lab").ends(0).prints_error("comparing out/lab with out/a");
+    folder.run("diff a").ends(0).prints_error("comparing out/a with out/z");
     assert_eq!(folder.run("diff a z").ends(0).stderr, "");
     write("z", 300);
-    folder.run("why shop:pod/one").ends(0).complains("reading out/z");
+    folder.run("why shop:pod/one").ends(0).prints_error("reading out/z");
 }
 
 #[test]
@@ -106,9 +106,9 @@ fn a_namespace_may_be_part_of_the_object() {
     assert_eq!(folder.run_words(&["why", "pod/one -n shop"]).ends(0).stdout, plain.stdout);
     folder.run_words(&["explain", "pod/one --namespace=shop"]).ends(0).says("pod/shop/one");
     for command in ["why shop:pod/one", "explain shop:one", "chart --of shop:pod/one"] {
-        folder.run(&format!("{command} -n default")).ends(2).complains("two namespaces, `shop` and `default`");
+        folder.run(&format!("{command} -n default")).ends(2).prints_error("two namespaces, `shop` and `default`");
     }
-    folder.run("why :pod/one").ends(2).complains("the namespace before the colon is missing");
+    folder.run("why :pod/one").ends(2).prints_error("the namespace before the colon is missing");
 }
 
 #[test]
@@ -118,11 +118,11 @@ fn files_are_named_with_output_and_folders_with_out() {
     same_file(&folder, "png", "explain shop:one --output", "explain shop:one --png");
     folder.run("explain shop:one --svg any.png").ends(0);
     assert_eq!(folder.bytes("any.png"), folder.bytes("new.svg"));
-    folder.run("explain shop:one -o x.pdf").ends(2).complains("must end in .svg or .png");
+    folder.run("explain shop:one -o x.pdf").ends(2).prints_error("must end in .svg or .png");
 
     folder.write("course/a.md", "```sh\nkubectl get nodes -o name\n```\n");
     same_file(&folder, "json", "run course/a.md --format trace -o", "run course/a.md --format trace --report");
-    folder.run("run lab.rhai -o folder").ends(2).complains("--out DIR names the folder");
+    folder.run("run lab.rhai -o folder").ends(2).prints_error("--out DIR names the folder");
     folder.run("book course --out new").ends(0);
     folder.run("book course -o old").ends(0);
     assert_eq!(folder.read("new/a.html"), folder.read("old/a.html"));
@@ -140,7 +140,7 @@ fn with_json_nothing_else_is_printed() {
     assert!(story["steps"].is_array() && folder.read("one.svg").contains("<svg"));
     assert_eq!(folder.run("why shop:pod/one --json -o one.json").ends(0).stdout, "");
     assert_eq!(serde_json::from_str::<serde_json::Value>(&folder.read("one.json")).unwrap(), story);
-    folder.run("why shop:pod/one --json --as mermaid").ends(2).complains("cannot be used with");
+    folder.run("why shop:pod/one --json --as mermaid").ends(2).prints_error("cannot be used with");
     let diff = folder.run("diff lab lab --json -o both.svg").ends(0).json();
     assert!(diff["first_difference"].is_null() && diff["figures"][0]["values"][1].is_string(), "{diff}");
 
@@ -151,7 +151,7 @@ fn with_json_nothing_else_is_printed() {
     assert_eq!(run["fingerprint"], folder.run("run fails.rhai --format trace").figure("fingerprint"));
     let test = folder.run("test fails.rhai --json --report junit -o report.xml").ends(1).json();
     assert!(test["failed"] == 1 && test["results"][0]["result"] == "failed", "{test}");
-    folder.run("test fails.rhai --json --report junit").ends(2).complains("name a file for the report with -o");
+    folder.run("test fails.rhai --json --report junit").ends(2).prints_error("name a file for the report with -o");
 }
 
 #[test]
@@ -163,8 +163,8 @@ fn searches_name_the_kind_of_their_time() {
     let new = folder.run(&format!("{swarm} --seeds 2,1 --virtual-time 5s --json")).ends(0);
     assert_eq!(new.stdout, folder.run(&format!("{swarm} --seeds 1..2 --for 5s --report json")).ends(0).stdout);
     assert_eq!(new.json()["seeds"], 2);
-    folder.run("swarm --seeds 7").ends(2).complains("write --seeds 1..7 or --seed 7");
-    folder.run("swarm --json --report text").ends(2).complains("cannot be used with");
+    folder.run("swarm --seeds 7").ends(2).prints_error("write --seeds 1..7 or --seed 7");
+    folder.run("swarm --json --report text").ends(2).prints_error("cannot be used with");
 }
 
 #[test]
@@ -183,10 +183,10 @@ fn the_sample_cluster_answers_questions_in_both_spellings() {
     let new = folder.run("what-if --cluster shop.yaml --seeds 1..2 scale shop:deployment/web 5").ends(0);
     let older = folder.run("what-if --from shop.yaml --seeds 2 scale deployment/web 5 -n shop").ends(0);
     assert_eq!((&new.stdout, new.stderr.as_str()), (&older.stdout, ""));
-    older.says("(2 seeds)").says("1 object that the files lack").complains("--seeds 2 is --seeds 1..2 here");
+    older.says("(2 seeds)").says("1 object that the files lack").prints_error("--seeds 2 is --seeds 1..2 here");
     folder.run("what-if --cluster shop.yaml --seed 7 scale web 5").ends(0).says("(one seed)");
     for (seeds, error) in [("0", "has no seed"), ("1001", "more than 1000"), ("1..1001", "more than 1000")] {
-        folder.run(&format!("what-if --cluster shop.yaml --seeds {seeds} drain worker-2")).ends(2).complains(error);
+        folder.run(&format!("what-if --cluster shop.yaml --seeds {seeds} drain worker-2")).ends(2).prints_error(error);
     }
 }
 
@@ -194,31 +194,31 @@ fn the_sample_cluster_answers_questions_in_both_spellings() {
 fn commands_with_many_runs_take_profiles_and_print_json() {
     let folder = Folder::with_lab("profiles");
     let compare = "compare lab.rhai --vary replicas=1 --json --seeds 3";
-    let laptop = folder.run(compare).ends(0).complains("this runs seed 3 only").json();
+    let laptop = folder.run(compare).ends(0).prints_error("this runs seed 3 only").json();
     assert_ne!(folder.run(&format!("{compare} --profile slow-disk")).ends(0).json(), laptop);
 
     let sweep = "sweep lab.rhai --seeds 1..2 --json";
     let report = folder.run(&format!("{sweep} --profile laptop,production --out a")).ends(0);
     assert_eq!(report.stdout, folder.read("a/sweep.json"));
     let again = folder.run(&format!("{sweep} --set profile=laptop,production --out a")).ends(0);
-    assert_eq!(again.complains("4 of 4 runs are finished already").stdout, report.stdout);
+    assert_eq!(again.prints_error("4 of 4 runs are finished already").stdout, report.stdout);
     assert_eq!(folder.run("merge a --json").ends(0).stdout, report.stdout);
     assert_eq!(folder.run(&format!("{sweep} --shard 1/1 --out b")).ends(0).json()["runs"], 2);
-    folder.run(&format!("{sweep} --on slurm --dry-run")).ends(2).complains("it needs --wait");
-    folder.run(&format!("{sweep} --profile laptop --set profile=production")).ends(2).complains("given twice");
+    folder.run(&format!("{sweep} --on slurm --dry-run")).ends(2).prints_error("it needs --wait");
+    folder.run(&format!("{sweep} --profile laptop --set profile=production")).ends(2).prints_error("given twice");
     folder.run("sweep lab.rhai --profile slow-disk --on slurm --dry-run --out c").ends(0);
     assert!(folder.read("c/slurm/sweep.sh").contains(" lab.rhai --profile slow-disk "));
 
     folder.write("own.rhai", "setting(\"profile\", \"small\");\ncluster(#{ nodes: 1 });\n");
     let own = folder.run("sweep own.rhai --seed 1 --set profile=large --profile production --json").ends(0).json();
     assert_eq!(own["arguments"], serde_json::json!(["--profile", "production"]));
-    folder.run("sweep own.rhai --profile laptop,production").ends(2).complains("has a setting named profile");
+    folder.run("sweep own.rhai --profile laptop,production").ends(2).prints_error("has a setting named profile");
 
     folder.write("course/a.rhai", "cluster(#{ nodes: 1 });\nkubectl(\"create namespace shop\");\n");
     folder.run("book course --out fast").ends(0);
     folder.run("book course --out slow --profile slow-disk").ends(0);
     assert_ne!(folder.read("fast/wavetank-book.json"), folder.read("slow/wavetank-book.json"));
     for command in ["book course --out x", "compare lab.rhai --vary replicas=1", "sweep lab.rhai"] {
-        folder.run(&format!("{command} --profile lapto")).ends(2).complains("there is no profile `lapto`");
+        folder.run(&format!("{command} --profile lapto")).ends(2).prints_error("there is no profile `lapto`");
     }
 }

@@ -144,7 +144,7 @@ fn merged_shards_are_the_unsharded_sweep_byte_for_byte() {
 }
 
 #[test]
-fn shards_that_are_empty_begin_with_a_mistake_or_disagree_are_merged_alike() {
+fn shards_that_are_empty_begin_with_an_error_or_disagree_are_merged_alike() {
     let folder = Folder::new("awkward");
     let script = "let n = setting(\"n\", 1); if n == 0 { throw \"zero\"; } cluster();\n\
         for step in 0..2 { run_for(\"1s\"); measure(\"seed\", n, if n == 1 { \"s\" } else { \"ms\" }); }";
@@ -236,7 +236,7 @@ fn what_goes_wrong_has_a_message_a_command_and_an_exit_code() {
     folder.run("wavetank").ends(2);
     folder.run("run lab.rhai --seed 1 --set n=2").ends(1);
     folder.run("sweep lab.rhai --set n=1,3 --seeds 1..2 --out a").ends(2).says("stopped by an error: ").says("big");
-    // The first runs have the mistake, so most likely all have it.
+    // The first runs have the error, so most likely all have it.
     folder.run("sweep lab.rhai --set n=3 --seeds 1..50 --out b").ends(2).says("big");
     assert!(!folder.0.join("b/results").exists());
     let again = folder.run("sweep lab.rhai --set n=1,2 --seeds 1,3-5 --out a --retry-failed").ends(1);

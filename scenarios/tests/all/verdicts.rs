@@ -22,7 +22,7 @@ fn a_verdict_is_an_exit_code_only_on_request() {
     );
     ask("--fail-on outage --details").ends(0).says("WORKLOAD");
     ask("--fail-on degraded").ends(1);
-    ask("--fail-on safe").ends(2).complains("degraded, blocked or outage");
+    ask("--fail-on safe").ends(2).prints_error("degraded, blocked or outage");
     let verdict = &ask("--fail-on blocked --json").ends(1).json()["verdict"];
     assert!(verdict["level"] == "blocked" && verdict["findings"][0]["reasons"][0]["budget"] == "shop/db", "{verdict}");
 }

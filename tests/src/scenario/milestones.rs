@@ -91,8 +91,8 @@ fn ranked(
                 times
             })
             .collect();
-        let least = sorted.iter().map(Vec::len).min().unwrap_or_default();
-        for rank in 0..least {
+        let minimum = sorted.iter().map(Vec::len).min().unwrap_or_default();
+        for rank in 0..minimum {
             ranked.insert((what.clone(), rank), sorted.iter().map(|times| times[rank]).collect());
         }
     }

@@ -225,7 +225,7 @@ impl Player {
             job.waits = job.line.wake_at().map_or(Waits::Nothing, |at| Waits::Until(job.began + at.as_nanos()));
             return;
         };
-        let complaint = match call.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        let error_text = match call.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
             ["kubectl", ..] => {
                 let stdin = (!call.stdin.is_empty()).then(|| String::from_utf8_lossy(&call.stdin).into_owned());
                 let process = self.session.start_kubectl(call.words[1..].to_vec(), stdin);
@@ -240,12 +240,12 @@ impl Player {
                     // The line continues when the process has stopped.
                     Ok(None) => return job.waits = Waits::Stopped(process.to_owned()),
                     Ok(Some(finished)) => return self.go_on(index, finished),
-                    Err(complaint) => complaint,
+                    Err(error_text) => error_text,
                 }
             }
             _ => call.words.join(" ").trim_start_matches("unsupported ").to_owned(),
         };
-        job.outcome.unsupported = Some(complaint);
+        job.outcome.unsupported = Some(error_text);
         self.ended(index);
     }
 

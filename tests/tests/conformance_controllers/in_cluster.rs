@@ -22,8 +22,8 @@ const MAX_PODS: i32 = 100;
 /// Time from the start of a cluster to the first syncs of its controllers.
 const FIRST_SYNC: Duration = Duration::from_millis(1_200);
 
-/// Compares the calls of a kind for which `play` gives a result and the expected one; there have to be `least` of them.
-fn compare(kind: &str, least: usize, play: impl Fn(&Value, &Value) -> Option<(Value, Value)>) {
+/// Compares the calls of a kind for which `play` gives a result and the expected one; there have to be `minimum` of them.
+fn compare(kind: &str, minimum: usize, play: impl Fn(&Value, &Value) -> Option<(Value, Value)>) {
     let (folder, is_own) = folder();
     let all = vectors(folder);
     let all =
@@ -39,7 +39,7 @@ fn compare(kind: &str, least: usize, play: impl Fn(&Value, &Value) -> Option<(Va
     println!("\ncontrollers/{kind} in a cluster matched {} of {}", played.len() - wrong.len(), played.len());
     wrong.iter().take(SHOWN).for_each(|difference| println!("{difference}"));
     assert!(wrong.is_empty(), "{kind}: {} differ", wrong.len());
-    assert!(!is_own || played.len() >= least, "{kind}: only {} calls", played.len());
+    assert!(!is_own || played.len() >= minimum, "{kind}: only {} calls", played.len());
 }
 
 fn meta(name: &str, labels: &Value) -> Value {
@@ -355,9 +355,9 @@ fn an_autoscaler_remembers_its_recommendations() {
         let series = Series { metric: "wish".into(), namespace: None, object: None, labels: Default::default(), curve };
         session.world_mut().set_custom_metric(&series);
         let external = json!({"metric": {"name": "wish"}, "target": {"type": "AverageValue", "averageValue": "1"}});
-        let spec = |least: &Value, most: &Value| {
+        let spec = |minimum: &Value, maximum: &Value| {
             let metrics = json!([{"type": "External", "external": external}]);
-            json!({"minReplicas": least, "maxReplicas": most, "metrics": metrics, "behavior": input["behavior"]})
+            json!({"minReplicas": minimum, "maxReplicas": maximum, "metrics": metrics, "behavior": input["behavior"]})
         };
         autoscale(&mut session, spec(current, current));
         saved::run_for(&mut session, past as u64);

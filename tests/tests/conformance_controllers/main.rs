@@ -273,7 +273,7 @@ fn candidate(pod: &Value, crowding: usize) -> Candidate<'_> {
         .filter(|container| container["restartPolicy"] == "Always")
         .map(|container| &container["name"])
         .collect();
-    let most = |statuses: &Value, counts: &dyn Fn(&Value) -> bool| {
+    let maximum = |statuses: &Value, counts: &dyn Fn(&Value) -> bool| {
         list(statuses)
             .iter()
             .filter(|status| counts(status))
@@ -294,8 +294,8 @@ fn candidate(pod: &Value, crowding: usize) -> Candidate<'_> {
         deletion_cost: deletion_cost(pod["metadata"]["annotations"][DELETION_COST].as_str()),
         crowding,
         restarts: (
-            most(&status["containerStatuses"], &|_| true),
-            most(&status["initContainerStatuses"], &|status| sidecars.contains(&&status["name"])),
+            maximum(&status["containerStatuses"], &|_| true),
+            maximum(&status["initContainerStatuses"], &|status| sidecars.contains(&&status["name"])),
         ),
         created: moment(&pod["metadata"]["creationTimestamp"]),
         uid: u128::from_str_radix(&text(&pod["metadata"]["uid"]).replace('-', ""), 16).expect("a uid"),

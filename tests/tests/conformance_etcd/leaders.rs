@@ -60,9 +60,9 @@ pub fn play(case: &Value) -> Score {
 
 /// Times that depend on the recording machine have only an upper bound: a quarter above the longest recorded one.
 fn no_later(name: &str, runs: &[&Value], simulated: Vec<f64>, score: &mut Score) {
-    let most = runs.iter().filter_map(|run| run[name].as_f64()).fold(0.0, f64::max);
-    let late = simulated.iter().filter(|value| **value > most * 1.25).count();
-    let result = if late == 0 { Ok(()) } else { Err(format!("{late} of {RUNS} take longer than {most} s")) };
+    let maximum = runs.iter().filter_map(|run| run[name].as_f64()).fold(0.0, f64::max);
+    let late = simulated.iter().filter(|value| **value > maximum * 1.25).count();
+    let result = if late == 0 { Ok(()) } else { Err(format!("{late} of {RUNS} take longer than {maximum} s")) };
     score.unit(|| name.to_owned(), result);
 }
 
@@ -71,18 +71,18 @@ fn quantity(name: &str, runs: &[&Value], mut simulated: Vec<f64>, score: &mut Sc
     if recorded.is_empty() {
         return;
     }
-    let least = recorded.iter().copied().fold(f64::INFINITY, f64::min);
-    let most = recorded.iter().copied().fold(0.0, f64::max);
-    let slack = (least + most) / 8.0;
+    let minimum = recorded.iter().copied().fold(f64::INFINITY, f64::min);
+    let maximum = recorded.iter().copied().fold(0.0, f64::max);
+    let slack = (minimum + maximum) / 8.0;
     simulated.sort_by(f64::total_cmp);
-    let inside = |value: f64| (least - slack..=most + slack).contains(&value);
+    let inside = |value: f64| (minimum - slack..=maximum + slack).contains(&value);
     let median = simulated[simulated.len() / 2];
     let within = simulated.iter().filter(|value| inside(**value)).count();
     let agrees = inside(median) && within * 10 >= simulated.len() * 9;
     let why = || {
         let (first, last) = (simulated[0], simulated[simulated.len() - 1]);
         format!(
-            "want {least} to {most} s; got {first:.3} to {last:.3} s, median {median:.3} s, {within} of {RUNS} within"
+            "want {minimum} to {maximum} s; got {first:.3} to {last:.3} s, median {median:.3} s, {within} of {RUNS} within"
         )
     };
     let result = if agrees { Ok(()) } else { Err(why()) };

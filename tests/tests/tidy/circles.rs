@@ -92,13 +92,13 @@ fn circle(graph: &Graph) -> Option<Vec<String>> {
     while let Some(leaf) = left.iter().copied().find(|module| next(module, &left).is_none()) {
         left.remove(leaf);
     }
-    let mut way = vec![(*left.first()?).clone()];
+    let mut path = vec![(*left.first()?).clone()];
     loop {
-        let used = next(way.last()?, &left)?;
-        let seen = way.iter().position(|module| module == used);
-        way.push(used.clone());
+        let used = next(path.last()?, &left)?;
+        let seen = path.iter().position(|module| module == used);
+        path.push(used.clone());
         if let Some(at) = seen {
-            return Some(way.split_off(at));
+            return Some(path.split_off(at));
         }
     }
 }

@@ -21,12 +21,12 @@ pub(crate) struct Claim {
 }
 
 /// What a pod would get if it took all that it can, beside the programs and demands of the others. [10^-9 CPU]
-pub fn most_of(pod: objects::Uid, cores: u64, pods: &[(protocol::work::PodCpu, u64)]) -> u64 {
+pub fn max_cpu_of(pod: objects::Uid, cores: u64, pods: &[(protocol::work::PodCpu, u64)]) -> u64 {
     let claims = Vec::from_iter(pods.iter().map(|(other, demand)| {
         let wants = other.busy.saturating_add(*demand).min(other.limit).min(cores);
         Claim { qos: other.qos, request: other.request, wants }
     }));
-    pods.iter().position(|(other, _)| other.uid == pod).map_or(cores, |place| most(cores, &claims)[place])
+    pods.iter().position(|(other, _)| other.uid == pod).map_or(cores, |place| maximum(cores, &claims)[place])
 }
 
 /// What each pod gets, in the order of `claims`. Idle pods count too: their requests add to their group's weight.
@@ -35,8 +35,8 @@ pub(crate) fn divide(cores: u64, claims: &[Claim]) -> Vec<u64> {
 }
 
 /// What each pod would get if it alone took all that it can.
-pub(crate) fn most(cores: u64, claims: &[Claim]) -> Vec<u64> {
-    by_levels(cores, claims, Rivals::most)
+pub(crate) fn maximum(cores: u64, claims: &[Claim]) -> Vec<u64> {
+    by_levels(cores, claims, Rivals::maximum)
 }
 
 fn by_levels(cores: u64, claims: &[Claim], parts: fn(&Rivals, u64) -> Vec<u64>) -> Vec<u64> {
@@ -98,8 +98,8 @@ impl Rivals {
         given
     }
 
-    fn most(&self, amount: u64) -> Vec<u64> {
-        let (amount, mut most) = (u128::from(amount), vec![0; self.0.len()]);
+    fn maximum(&self, amount: u64) -> Vec<u64> {
+        let (amount, mut maximum) = (u128::from(amount), vec![0; self.0.len()]);
         let all_want = self.0.last().map_or(0, |last| last.wanted_before + last.wants);
         for (n, greedy) in self.0.iter().enumerate() {
             let is_content = |other: &Rival| {
@@ -110,9 +110,9 @@ impl Rivals {
             let content = self.0.partition_point(is_content);
             let rest = self.0.get(content).map_or((all_want, 0), |first| (first.wanted_before, first.weight_from));
             let (taken, weights) = if n < content { (rest.0 - greedy.wants, rest.1 + greedy.weight) } else { rest };
-            most[greedy.place] = (amount.saturating_sub(taken) * greedy.weight / weights) as u64;
+            maximum[greedy.place] = (amount.saturating_sub(taken) * greedy.weight / weights) as u64;
         }
-        most
+        maximum
     }
 }
 
@@ -145,10 +145,10 @@ mod tests {
                 Claim { qos, request, wants: n * 7 % 10 * scale * MILLI }
             };
             let claims: Vec<Claim> = (0..12).map(claim).collect();
-            for (place, most) in most(4_000 * MILLI, &claims).into_iter().enumerate() {
+            for (place, maximum) in maximum(4_000 * MILLI, &claims).into_iter().enumerate() {
                 let mut greedy = claims.clone();
                 greedy[place].wants = 4_000 * MILLI;
-                assert!(divide(4_000 * MILLI, &greedy)[place].abs_diff(most) < MILLI, "{scale}, {place}: {most}");
+                assert!(divide(4_000 * MILLI, &greedy)[place].abs_diff(maximum) < MILLI, "{scale}, {place}: {maximum}");
             }
         }
     }

@@ -20,7 +20,7 @@ const BUILT_IN: [&str; 3] = ["v1", "apps/v1", "batch/v1"];
 /// Labels that say where a pod runs at present, not where it belongs.
 const WHEREABOUTS: [&str; 1] = ["kubevirt.io/nodeName"];
 /// Minimum share of the schedulable nodes with a pod, for an operator to have one on each.
-const MOST_NODES_PERCENT: usize = 90;
+const MAX_NODES_PERCENT: usize = 90;
 
 /// The pods of operators.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ pub fn pods_of_nodes(objects: &[Arc<Object>]) -> Vec<(&Pod, &OwnerReference)> {
     }
     kinds.retain(|_, nodes| {
         let covered = nodes.iter().filter(|node| schedulable.contains(**node)).count();
-        nodes.len() > 1 && covered * 100 >= schedulable.len() * MOST_NODES_PERCENT
+        nodes.len() > 1 && covered * 100 >= schedulable.len() * MAX_NODES_PERCENT
     });
     tied.retain(|&(pod, owner)| {
         kinds.contains_key(&(&*pod.meta.namespace, &*owner.kind)) && !with_others.contains(&owner.uid)

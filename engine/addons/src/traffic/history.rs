@@ -29,7 +29,7 @@ pub struct History {
 /// Initial width of a bucket.
 const WIDTH: Duration = Duration::from_secs(1);
 /// Maximum number of buckets; beyond it, neighbours are merged.
-const MOST: usize = 1_200;
+const MAX_BUCKETS: usize = 1_200;
 
 impl History {
     pub(super) fn new(start: Instant) -> Self {
@@ -52,7 +52,7 @@ impl History {
     /// The bucket that contains an instant.
     pub(super) fn at(&mut self, at: Instant) -> &mut Bucket {
         let mut place = self.place(at);
-        while place >= MOST {
+        while place >= MAX_BUCKETS {
             self.join();
             place = self.place(at);
         }
@@ -97,7 +97,7 @@ mod tests {
             bucket.sent += 2;
             bucket.latency.observe(Duration::from_millis(second));
         }
-        assert!(history.buckets().len() <= MOST && history.width() == Duration::from_secs(8));
+        assert!(history.buckets().len() <= MAX_BUCKETS && history.width() == Duration::from_secs(8));
         assert_eq!(history.buckets().iter().map(|bucket| bucket.sent).sum::<u64>(), 2 * 4_997);
         assert_eq!(history.buckets().iter().map(|bucket| bucket.latency.count()).sum::<u64>(), 4_997);
     }

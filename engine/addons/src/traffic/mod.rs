@@ -87,7 +87,7 @@ pub struct Traffic {
 }
 
 /// Maximum time for which a stream waits until its nodes have rules.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RULES_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval of checks whether they have.
 const LOOK: Duration = Duration::from_millis(20);
 const SECOND: Duration = Duration::from_secs(1);
@@ -204,7 +204,7 @@ impl Traffic {
         let has = |node: &u32| {
             self.powerless.contains_key(node) || self.nodes.get(node).is_some_and(|rules| rules.tables.is_some())
         };
-        flow.spec.nodes.iter().all(has) || now.since(flow.asked) >= PATIENCE
+        flow.spec.nodes.iter().all(has) || now.since(flow.asked) >= RULES_TIMEOUT
     }
 
     /// Sends the next request of a stream.

@@ -30,7 +30,7 @@ pub(super) struct NodeRules {
 
 /// The routing of a new connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Way {
+pub(super) enum Routing {
     To(Ipv4Addr),
     Reject,
     Drop,
@@ -50,12 +50,20 @@ impl NodeRules {
     }
 
     /// Routes a new connection of a stream from this node.
-    pub fn pick(&mut self, number: u32, flow: &mut Flow, node: u32, setup: &Setup, now: Instant, rng: &mut Rng) -> Way {
-        let Some(resolved) = self.resolve(number, flow, node, setup) else { return Way::Drop };
+    pub fn pick(
+        &mut self,
+        number: u32,
+        flow: &mut Flow,
+        node: u32,
+        setup: &Setup,
+        now: Instant,
+        rng: &mut Rng,
+    ) -> Routing {
+        let Some(resolved) = self.resolve(number, flow, node, setup) else { return Routing::Drop };
         let addresses = match &resolved.route {
             Route::To(addresses) => addresses,
-            Route::Reject => return Way::Reject,
-            Route::Drop => return Way::Drop,
+            Route::Reject => return Routing::Reject,
+            Route::Drop => return Routing::Drop,
         };
         // Always drawn, so that affinity does not change the random numbers of other requests.
         let drawn = rng.below(addresses.len().max(1) as u64) as usize;
@@ -70,7 +78,7 @@ impl NodeRules {
                 self.stays.insert(number, (address, now));
             }
         }
-        chosen.map_or(Way::Drop, Way::To)
+        chosen.map_or(Routing::Drop, Routing::To)
     }
 
     fn resolve(&mut self, number: u32, flow: &mut Flow, node: u32, setup: &Setup) -> Option<Arc<Resolved>> {

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::calls::Caller;
-use super::node::Way;
+use super::node::Routing;
 use super::server::{Peer, Ticket};
 use super::{Context, STREAM, Traffic, serving};
 use kernel::out::RecordId;
@@ -87,11 +87,11 @@ impl Traffic {
         let spec = flow.spec.clone();
         let takes = spec.service_time.sample(rng);
         let link = spec.link.sample(rng);
-        let (written, reused, way);
+        let (written, reused, routing);
         {
             let rules = self.nodes.entry(origin.node).or_default();
             written = rules.written;
-            way = rules.pick(origin.flow, flow, origin.node, ctx.setup, now, rng);
+            routing = rules.pick(origin.flow, flow, origin.node, ctx.setup, now, rng);
             let kept = kept(spec.keep_alive, origin).and_then(|place| flow.connections.get(place).copied()).flatten();
             reused = kept.filter(|peer| {
                 // A program that ends closes its connections; a machine without power does not.
@@ -102,9 +102,9 @@ impl Traffic {
                 })
             });
         }
-        let lost = (spec.outside && self.powerless.contains_key(&origin.node)).then_some(Way::Drop);
-        let way = lost.unwrap_or(reused.map_or(way, |peer| Way::To(peer.address)));
-        let to = if let Way::To(address) = way { Some(address) } else { None };
+        let lost = (spec.outside && self.powerless.contains_key(&origin.node)).then_some(Routing::Drop);
+        let routing = lost.unwrap_or(reused.map_or(routing, |peer| Routing::To(peer.address)));
+        let to = if let Routing::To(address) = routing { Some(address) } else { None };
         let travel = self.travel((origin, tries, caller), (to, reused.is_none()), ctx);
         let delays = travel.unwrap_or_default();
         let link = link + delays.link;
@@ -114,10 +114,10 @@ impl Traffic {
             return self.fail(ticket, now + after, loss, out);
         }
         let reason = self.powerless.get(&origin.node).copied().unwrap_or(written);
-        match way {
-            Way::To(_) => out.after(delays.lookup + link, Event::Traffic(TrafficEvent::Arrive(ticket.0, ticket.1))),
-            Way::Reject => self.fail(ticket, now + delays.lookup, (Loss::Refused, reason), out),
-            Way::Drop => self.fail(ticket, now + spec.timeout, (Loss::TimedOut, reason), out),
+        match routing {
+            Routing::To(_) => out.after(delays.lookup + link, Event::Traffic(TrafficEvent::Arrive(ticket.0, ticket.1))),
+            Routing::Reject => self.fail(ticket, now + delays.lookup, (Loss::Refused, reason), out),
+            Routing::Drop => self.fail(ticket, now + spec.timeout, (Loss::TimedOut, reason), out),
         }
     }
 

@@ -10,7 +10,7 @@ use std::net::Ipv4Addr;
 use super::Traffic;
 use super::server::Job;
 use crate::cpu::quota::{Ledger, Pace, Supply};
-use crate::cpu::sharing::{Claim, most};
+use crate::cpu::sharing::{Claim, maximum};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::Uid;
@@ -214,7 +214,7 @@ impl Traffic {
             (pod.uid, (Pace::of(Supply { share, limit: pod.server_limit, background, ..free }), *demand))
         };
         node.is_calm = false;
-        node.paces = pods.iter().zip(most(cores, &claims)).map(pace).collect();
+        node.paces = pods.iter().zip(maximum(cores, &claims)).map(pace).collect();
         // A request may be there before the report that its container has ended.
         for uid in wanted.into_keys() {
             node.paces.entry(uid).or_insert_with(|| (Pace::of(free), None));

@@ -84,14 +84,14 @@ pub fn check_claim(claim: &PersistentVolumeClaim, range: &LimitRange) -> Vec<Str
     let requests = quantities(requests);
     let mut broken = Vec::new();
     for item in items(range, "PersistentVolumeClaim") {
-        for (name, least) in quantities(item.min.as_ref()) {
-            at_least(item, &name, least, (requests.get(&name), None), &mut broken);
+        for (name, minimum) in quantities(item.min.as_ref()) {
+            at_least(item, &name, minimum, (requests.get(&name), None), &mut broken);
         }
-        for (name, most) in quantities(item.max.as_ref()) {
-            let rule = format!("maximum {name} usage per {} is {}", item.type_, most.canonical());
+        for (name, maximum) in quantities(item.max.as_ref()) {
+            let rule = format!("maximum {name} usage per {} is {}", item.type_, maximum.canonical());
             match requests.get(&name) {
                 None => broken.push(format!("{rule}.  No request is specified")),
-                Some(request) if *request > most => {
+                Some(request) if *request > maximum => {
                     broken.push(format!("{rule}, but request is {}", request.canonical()));
                 }
                 Some(_) => {}
@@ -132,8 +132,8 @@ fn total(spec: &PodSpec, of: &dyn Fn(&Container) -> Usage) -> Usage {
     }
     for container in init {
         for (name, amount) in of(container) {
-            let most = total.get(&name).copied().filter(|sum| *sum >= amount).unwrap_or(amount);
-            total.insert(name, most);
+            let maximum = total.get(&name).copied().filter(|sum| *sum >= amount).unwrap_or(amount);
+            total.insert(name, maximum);
         }
     }
     total
@@ -141,29 +141,29 @@ fn total(spec: &PodSpec, of: &dyn Fn(&Container) -> Usage) -> Usage {
 
 fn bounds(item: &LimitRangeItem, requests: &Usage, limits: &Usage, broken: &mut Vec<String>) {
     let of = &item.type_;
-    for (name, least) in quantities(item.min.as_ref()) {
-        at_least(item, &name, least, (requests.get(&name), limits.get(&name)), broken);
+    for (name, minimum) in quantities(item.min.as_ref()) {
+        at_least(item, &name, minimum, (requests.get(&name), limits.get(&name)), broken);
     }
-    for (name, most) in quantities(item.max.as_ref()) {
-        let rule = format!("maximum {name} usage per {of} is {}", most.canonical());
+    for (name, maximum) in quantities(item.max.as_ref()) {
+        let rule = format!("maximum {name} usage per {of} is {}", maximum.canonical());
         match (limits.get(&name), requests.get(&name)) {
             (None, _) => broken.push(format!("{rule}.  No limit is specified")),
-            (Some(limit), _) if *limit > most => broken.push(format!("{rule}, but limit is {}", limit.canonical())),
-            (_, Some(request)) if *request > most => {
+            (Some(limit), _) if *limit > maximum => broken.push(format!("{rule}, but limit is {}", limit.canonical())),
+            (_, Some(request)) if *request > maximum => {
                 broken.push(format!("{rule}, but request is {}", request.canonical()));
             }
             _ => {}
         }
     }
-    for (name, most) in quantities(item.max_limit_request_ratio.as_ref()) {
-        let rule = format!("{name} max limit to request ratio per {of} is {}", most.canonical());
+    for (name, maximum) in quantities(item.max_limit_request_ratio.as_ref()) {
+        let rule = format!("{name} max limit to request ratio per {of} is {}", maximum.canonical());
         let positive = |list: &Usage| list.get(&name).map(|amount| amount.milli()).filter(|amount| *amount > 0);
         match (positive(requests), positive(limits)) {
             (None, _) => broken.push(format!("{rule}, but no request is specified or request is 0")),
             (_, None) => broken.push(format!("{rule}, but no limit is specified or limit is 0")),
             (Some(request), Some(limit)) => {
                 let ratio = limit as f64 / request as f64;
-                if ratio * 1000.0 > most.milli() as f64 {
+                if ratio * 1000.0 > maximum.milli() as f64 {
                     broken.push(format!("{rule}, but provided ratio is {ratio:.6}"));
                 }
             }
@@ -174,17 +174,17 @@ fn bounds(item: &LimitRangeItem, requests: &Usage, limits: &Usage, broken: &mut 
 fn at_least(
     item: &LimitRangeItem,
     name: &str,
-    least: Quantity,
+    minimum: Quantity,
     (request, limit): (Option<&Quantity>, Option<&Quantity>),
     broken: &mut Vec<String>,
 ) {
-    let rule = format!("minimum {name} usage per {} is {}", item.type_, least.canonical());
+    let rule = format!("minimum {name} usage per {} is {}", item.type_, minimum.canonical());
     match (request, limit) {
         (None, _) => broken.push(format!("{rule}.  No request is specified")),
-        (Some(request), _) if *request < least => {
+        (Some(request), _) if *request < minimum => {
             broken.push(format!("{rule}, but request is {}", request.canonical()));
         }
-        (_, Some(limit)) if *limit < least => broken.push(format!("{rule}, but limit is {}", limit.canonical())),
+        (_, Some(limit)) if *limit < minimum => broken.push(format!("{rule}, but limit is {}", limit.canonical())),
         _ => {}
     }
 }

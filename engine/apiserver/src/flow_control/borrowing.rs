@@ -18,9 +18,9 @@ const FORGOTTEN: u64 = 500;
 pub(super) struct Seats {
     pub nominal: u64,
     /// What it has after lending all that it may.
-    least: u64,
+    minimum: u64,
     /// What it has after borrowing all that it may.
-    most: u64,
+    maximum: u64,
     pub current: u64,
 }
 
@@ -29,8 +29,8 @@ impl Seats {
     pub fn of(spec: &LevelSpec, shares: u64, server: u64) -> Seats {
         let nominal = (server * spec.shares).div_ceil(shares.max(1));
         let part = |percent: u64| (nominal * percent + 50) / 100;
-        let most = nominal + spec.borrowing.map_or(server, part);
-        Seats { nominal, least: nominal - part(spec.lendable), most, current: nominal }
+        let maximum = nominal + spec.borrowing.map_or(server, part);
+        Seats { nominal, minimum: nominal - part(spec.lendable), maximum, current: nominal }
     }
 }
 
@@ -77,21 +77,22 @@ impl Demand {
 pub(super) fn divide(levels: &[(bool, Seats, Demand)]) -> Vec<u64> {
     // What a level gets whatever the others want.
     let floor = |(exempt, seats, demand): &(bool, Seats, Demand)| {
-        seats.least.max(if *exempt { demand.highest.1 } else { demand.highest.1.min(seats.nominal) })
+        seats.minimum.max(if *exempt { demand.highest.1 } else { demand.highest.1.min(seats.nominal) })
     };
     let limited = || levels.iter().filter(|(exempt, ..)| !exempt);
     let all: u64 = levels.iter().map(|(_, seats, _)| seats.nominal).sum();
     let left = all.saturating_sub(levels.iter().filter(|(exempt, ..)| *exempt).map(floor).sum());
-    let (least, floors): (u64, u64) = (limited().map(|(_, seats, _)| seats.least).sum(), limited().map(floor).sum());
+    let (minimum, floors): (u64, u64) =
+        (limited().map(|(_, seats, _)| seats.minimum).sum(), limited().map(floor).sum());
     if left <= floors {
-        let (spare, wanted) = (left.saturating_sub(least), (floors - least).max(1));
-        let seats = |level: &(bool, Seats, Demand)| level.1.least + (floor(level) - level.1.least) * spare / wanted;
+        let (spare, wanted) = (left.saturating_sub(minimum), (floors - minimum).max(1));
+        let seats = |level: &(bool, Seats, Demand)| level.1.minimum + (floor(level) - level.1.minimum) * spare / wanted;
         return levels.iter().map(seats).collect();
     }
     // Each gets the same multiple of its target, within its bounds.
     let share = |level: &(bool, Seats, Demand), factor: f64| {
         let lower = floor(level) as f64;
-        (lower.max(level.2.smoothed).max(0.001) * factor).min(level.1.most as f64).max(lower)
+        (lower.max(level.2.smoothed).max(0.001) * factor).min(level.1.maximum as f64).max(lower)
     };
     let (mut low, mut high) = (0.0, all as f64 * 1_000.0);
     for _ in 0..50 {

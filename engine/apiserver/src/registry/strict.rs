@@ -15,7 +15,7 @@ use protocol::request::{Body, FieldValidation, Patch, Request, Source, Verb};
 use protocol::status::Status;
 
 /// Maximum number of findings in a text; Go's decoder has the same.
-const MOST: usize = 100;
+const MAX_FINDINGS: usize = 100;
 const YAML_ERRORS: &str = "yaml: unmarshal errors:";
 
 /// All findings of strict decoding in upstream's order; `unknown` are those about unknown fields.
@@ -100,7 +100,7 @@ fn findings(text: &str, is_unknown: &dyn Fn(&str) -> bool) -> Vec<String> {
     // The depth of the unknown field that is being passed.
     let mut passing = None;
     let (bytes, mut at) = (text.as_bytes(), 0);
-    while let Some(byte) = bytes.get(at).filter(|_| found.len() < MOST) {
+    while let Some(byte) = bytes.get(at).filter(|_| found.len() < MAX_FINDINGS) {
         let start = at;
         at += 1;
         match byte {
@@ -170,6 +170,6 @@ mod tests {
             ]
         );
         let many: Vec<String> = (0..500).map(|number| format!("\"k{}\": 1", number / 2)).collect();
-        assert_eq!(findings(&format!("{{{}}}", many.join(",")), &|_| false).len(), MOST);
+        assert_eq!(findings(&format!("{{{}}}", many.join(",")), &|_| false).len(), MAX_FINDINGS);
     }
 }

@@ -19,7 +19,7 @@ use objects::custom::Webhook;
 use protocol::client::Agent;
 use protocol::custom::{MessageKind, ScriptMessage};
 use protocol::event::{Effects, Event};
-use protocol::scripted::Mistake;
+use protocol::scripted::ScriptError;
 use protocol::setup::Setup;
 use protocol::shortcut::Shortcut;
 use protocol::trace::note::WebhookCall;
@@ -51,9 +51,9 @@ impl ApiServer {
         out.because(*record);
         let (took, answer) = match setup.webhook_servers.iter().find(|server| server.name == webhook.name) {
             Some(server) => {
-                let (took, answer, mistake) = scripted(&webhook, server, &Arc::new(asked), rng("webhook"), setup);
-                if let Some(mistake) = mistake {
-                    let (by, what) = (format!("webhook {}", webhook.name), MessageKind::Failed(about.into(), mistake));
+                let (took, answer, error) = scripted(&webhook, server, &Arc::new(asked), rng("webhook"), setup);
+                if let Some(error) = error {
+                    let (by, what) = (format!("webhook {}", webhook.name), MessageKind::Failed(about.into(), error));
                     self.messages.push(ScriptMessage { at: out.now(), by: by.into(), what });
                 }
                 (took, answer)
@@ -127,14 +127,14 @@ fn report(webhook: &Webhook, guess: &str, out: &mut Effects) {
     Shortcut::Webhook.taken(webhook.name.to_string()).detail(guess).report(out);
 }
 
-/// Computes the time and result of a call of a script's function, and a mistake in it that would recur.
+/// Computes the time and result of a call of a script's function, and an error in it that would recur.
 fn scripted(
     webhook: &Webhook,
     server: &WebhookServer,
     request: &Arc<Value>,
     mut rng: kernel::Rng,
     setup: &Setup,
-) -> (Duration, WebhookAnswer, Option<Mistake>) {
+) -> (Duration, WebhookAnswer, Option<ScriptError>) {
     let post = |why: &str| failed(&post_failed(&webhook.url, why));
     let latency = match server.trouble {
         WebhookTrouble::Down => {
@@ -150,10 +150,9 @@ fn scripted(
     }
     match setup.scripts.admit(&webhook.name, request) {
         Ok(response) => (latency, WebhookAnswer::Response(response), None),
-        Err(mistake) => {
-            let why =
-                format!("an error on the server ({:?}) has prevented the request from succeeding", mistake.line());
-            (latency, failed(&why), Some(mistake).filter(|mistake| mistake.bug))
+        Err(error) => {
+            let why = format!("an error on the server ({:?}) has prevented the request from succeeding", error.line());
+            (latency, failed(&why), Some(error).filter(|error| error.bug))
         }
     }
 }

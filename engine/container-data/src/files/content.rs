@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use crate::Errno;
 
 /// Most bytes that a file may hold besides the zeros at its end.
-const MOST_BYTES: u64 = 256 << 20;
+const MAX_BYTES: u64 = 256 << 20;
 
 #[derive(Clone, Debug)]
 pub struct Content(Form);
@@ -90,12 +90,12 @@ impl Content {
     /// # Errors
     /// The file is too large for the memory of a program.
     pub fn bytes(&self) -> Result<Vec<u8>, Errno> {
-        if self.len() > MOST_BYTES { Err(Errno::TooLarge) } else { Ok(self.read(0, self.len())) }
+        if self.len() > MAX_BYTES { Err(Errno::TooLarge) } else { Ok(self.read(0, self.len())) }
     }
 
-    /// At most `most` bytes from `offset`.
-    pub fn read(&self, offset: u64, most: u64) -> Vec<u8> {
-        let end = offset.saturating_add(most).min(self.len());
+    /// At most `maximum` bytes from `offset`.
+    pub fn read(&self, offset: u64, maximum: u64) -> Vec<u8> {
+        let end = offset.saturating_add(maximum).min(self.len());
         if offset >= end {
             return Vec::new();
         }
@@ -118,7 +118,7 @@ impl Content {
             file.length = file.length.max(end);
             return Ok(());
         }
-        if end > MOST_BYTES {
+        if end > MAX_BYTES {
             return Err(Errno::NoSpace);
         }
         let data = Arc::make_mut(&mut file.data);

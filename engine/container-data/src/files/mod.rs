@@ -5,4 +5,4 @@ mod publish;
 mod tree;
 
 pub use content::Content;
-pub use tree::{BINARY, Device, Inode, Kind, MOST_LINKS, Node, Tree};
+pub use tree::{BINARY, Device, Inode, Kind, MAX_LINKS, Node, Tree};

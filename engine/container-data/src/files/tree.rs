@@ -85,7 +85,7 @@ impl Node {
 }
 
 /// Most symbolic links that a path may lead through, as in Linux.
-pub const MOST_LINKS: u32 = 40;
+pub const MAX_LINKS: u32 = 40;
 
 /// First bytes of the executables that [`Node::binary`] makes.
 pub const BINARY: &str = "\x7fELF\u{2}\u{1}\u{1} ";
@@ -215,7 +215,7 @@ impl Tree {
             }
             let child = self.child(at, &name)?;
             match &self.get(child)?.kind {
-                Kind::Link(target) if links < MOST_LINKS => {
+                Kind::Link(target) if links < MAX_LINKS => {
                     links += 1;
                     ahead.extend(target.split('/').rev().map(str::to_owned));
                 }

@@ -65,7 +65,7 @@ pub(crate) struct Gauge {
 
 impl Gauge {
     /// Growth below which nothing is measured. [bytes]
-    const LEAST: usize = 64 << 10;
+    const MIN_GROWTH: usize = 64 << 10;
 
     /// Notes a new value. [bytes]
     pub fn add(&mut self, bytes: usize) {
@@ -73,7 +73,7 @@ impl Gauge {
     }
 
     pub fn is_due(&self) -> bool {
-        self.made > Gauge::LEAST && self.made > self.measured / 4
+        self.made > Gauge::MIN_GROWTH && self.made > self.measured / 4
     }
 
     /// Takes the result of measuring. [bytes]

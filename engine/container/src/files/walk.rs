@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Files, Inode, Kind, Node, PROC, ROOT, Tree};
 use crate::{Errno, Pid};
-use container_data::files::MOST_LINKS;
+use container_data::files::MAX_LINKS;
 
 /// Linux: PATH_MAX. It also ends walks through directories that grow meanwhile. [bytes]
 const LONGEST_PATH: usize = 4_096;
@@ -98,7 +98,7 @@ impl Files {
                 && (follow || !ahead.is_empty())
             {
                 links += 1;
-                if links > MOST_LINKS {
+                if links > MAX_LINKS {
                     return Err(Errno::Loop);
                 }
                 at.truncate(length);

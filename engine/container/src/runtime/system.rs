@@ -15,7 +15,7 @@ use crate::{
 use kernel::{Instant, hash_words};
 
 /// Most bytes that one call reads.
-const MOST_READ: usize = 64 << 10;
+const MAX_READ: usize = 64 << 10;
 
 /// Most bytes that one call reads if the program asks for a number.
 const LARGEST_READ: usize = 1 << 20;
@@ -182,17 +182,17 @@ impl System<'_> {
     /// Reads at most 64 KiB. What a program has read counts as its memory until it has written as much. A program that
     /// has computed enough for now finds nothing, and so waits for its next turn.
     pub fn read(&mut self, fd: Fd) -> Read {
-        self.read_some(fd, MOST_READ, None)
+        self.read_some(fd, MAX_READ, None)
     }
 
     /// Reads to the end of a line, including the line break, and no further. Parts of a line come as they arrive.
     pub fn read_line(&mut self, fd: Fd) -> Read {
-        self.read_some(fd, MOST_READ, Some(b'\n'))
+        self.read_some(fd, MAX_READ, Some(b'\n'))
     }
 
-    /// Reads at most `most` bytes, and not beyond a byte `until`.
-    pub fn read_some(&mut self, fd: Fd, most: usize, until: Option<u8>) -> Read {
-        let read = self.pass_some(fd, most, until);
+    /// Reads at most `maximum` bytes, and not beyond a byte `until`.
+    pub fn read_some(&mut self, fd: Fd, maximum: usize, until: Option<u8>) -> Read {
+        let read = self.pass_some(fd, maximum, until);
         if let Read::Data(data) = &read {
             let weight = weight(data);
             self.touch(weight / 4);
@@ -206,15 +206,15 @@ impl System<'_> {
 
     /// As [`System::read`], for a program that says with [`System::hold`] what it keeps of the data.
     pub(crate) fn pass(&mut self, fd: Fd) -> Read {
-        self.pass_some(fd, MOST_READ, None)
+        self.pass_some(fd, MAX_READ, None)
     }
 
     /// The same for [`System::read_some`].
-    pub(crate) fn pass_some(&mut self, fd: Fd, most: usize, until: Option<u8>) -> Read {
+    pub(crate) fn pass_some(&mut self, fd: Fd, maximum: usize, until: Option<u8>) -> Read {
         if self.is_stopped() || self.container.accounts.work.is_long_turn() {
             return Read::Empty;
         }
-        let read = self.read_open(fd, most.min(if until.is_some() { MOST_READ } else { LARGEST_READ }), until);
+        let read = self.read_open(fd, maximum.min(if until.is_some() { MAX_READ } else { LARGEST_READ }), until);
         if let Read::Data(data) = &read {
             self.copied(data.len());
         }
@@ -233,21 +233,21 @@ impl System<'_> {
         }
     }
 
-    fn read_open(&mut self, fd: Fd, most: usize, until: Option<u8>) -> Read {
+    fn read_open(&mut self, fd: Fd, maximum: usize, until: Option<u8>) -> Read {
         let Some(open) = self.container.opened(self.pid, fd) else { return Read::Failed(Errno::BadDescriptor) };
         match self.container.streams.target(open) {
             Some(Target::File { read: false, .. }) => Read::Failed(Errno::BadDescriptor),
             Some(Target::File { place, offset, .. }) => {
                 let node = self.container.files.node(place);
                 let data = match node.as_ref().map(|node| &node.kind) {
-                    Some(Kind::File(content)) => content.read(*offset, most as u64),
+                    Some(Kind::File(content)) => content.read(*offset, maximum as u64),
                     Some(Kind::Directory(_)) => return Read::Failed(Errno::IsDirectory),
                     _ => Vec::new(),
                 };
                 self.advance(open, data, until)
             }
-            Some(Target::Device(device)) => self.read_device(*device, most, until),
-            _ => self.container.streams.read(open, most, until),
+            Some(Target::Device(device)) => self.read_device(*device, maximum, until),
+            _ => self.container.streams.read(open, maximum, until),
         }
     }
 
@@ -261,13 +261,13 @@ impl System<'_> {
         if data.is_empty() { Read::End } else { Read::Data(data) }
     }
 
-    fn read_device(&mut self, device: Device, most: usize, until: Option<u8>) -> Read {
+    fn read_device(&mut self, device: Device, maximum: usize, until: Option<u8>) -> Read {
         match device {
             Device::Null | Device::Terminal => Read::End,
-            Device::Zero | Device::Full => Read::Data(vec![0; most]),
+            Device::Zero | Device::Full => Read::Data(vec![0; maximum]),
             Device::Random => {
-                let mut data = Vec::with_capacity(most + 8);
-                while data.len() < most {
+                let mut data = Vec::with_capacity(maximum + 8);
+                while data.len() < maximum {
                     let bytes = self.random().to_le_bytes();
                     data.extend_from_slice(&bytes);
                     if let Some(at) = until.and_then(|until| bytes.iter().position(|byte| *byte == until)) {
@@ -275,7 +275,7 @@ impl System<'_> {
                         break;
                     }
                 }
-                data.truncate(most);
+                data.truncate(maximum);
                 self.touch(data.len() / 4);
                 Read::Data(data)
             }
@@ -344,13 +344,18 @@ impl System<'_> {
     pub(crate) fn write_failure(&mut self) -> Option<i32> {
         let error = self.process()?.unwritable.take()?;
         let line = format!("{}: write error: {error}\n", self.info().name());
-        self.complain(line);
+        self.print_error(line);
         Some(1)
     }
 
     /// Writes text to standard error.
-    pub fn complain(&mut self, text: impl AsRef<[u8]>) {
+    pub fn print_error(&mut self, text: impl AsRef<[u8]>) {
         self.write_all(Fd::STDERR, text.as_ref()).ok();
+    }
+
+    #[deprecated(note = "use `print_error`")]
+    pub fn complain(&mut self, text: impl AsRef<[u8]>) {
+        self.print_error(text);
     }
 
     /// Whether a descriptor is a terminal.

@@ -11,7 +11,7 @@ use super::{Dialect, Shell};
 use crate::{Disposition, Ended, Fd, OpenOptions, Pid, Signal, System, Wait};
 
 /// Number of jobs above which the shell forgets those that have ended.
-const MOST_JOBS: usize = 256;
+const MAX_JOBS: usize = 256;
 
 /// A command in the background.
 #[derive(Clone, Debug)]
@@ -67,9 +67,9 @@ impl Shell {
         let Some(what) = obituary(ended) else { return };
         if self.state.dialect == Dialect::Bash && !self.state.interactive && ended != Ended::Killed(Signal::TERM) {
             let (name, line) = (&self.state.name, self.state.line);
-            system.complain(format!("{name}: line {line}: {:>5} {what:<23} {text}\n", pid.0));
+            system.print_error(format!("{name}: line {line}: {:>5} {what:<23} {text}\n", pid.0));
         } else {
-            system.complain(format!("{what}\n"));
+            system.print_error(format!("{what}\n"));
         }
     }
 
@@ -93,7 +93,7 @@ impl Shell {
         if self.state.interactive {
             let line =
                 if self.state.dialect == Dialect::Bash { format!("[{number}] {}\n", pid.0) } else { String::new() };
-            system.complain(line);
+            system.print_error(line);
         }
         self.state.forget_jobs(system);
         self.state.jobs.push(Job { number, pid, text: item.text.clone(), ended: None });
@@ -134,7 +134,7 @@ impl State {
 
     /// Forgets jobs for which no `wait` has come for long.
     fn forget_jobs(&mut self, system: &mut System<'_>) {
-        if self.jobs.len() >= MOST_JOBS {
+        if self.jobs.len() >= MAX_JOBS {
             self.update_jobs(system);
             if let Some(at) = self.jobs.iter().position(|job| job.ended.is_some()) {
                 self.jobs.remove(at);

@@ -96,7 +96,7 @@ impl Program for Shell {
             system.work(1);
             if self.frames.len() > SHELL_DEPTH {
                 // A real shell has a limited stack.
-                system.complain("Segmentation fault\n");
+                system.print_error("Segmentation fault\n");
                 if self.state.interactive {
                     self.abort(139, system);
                     continue;

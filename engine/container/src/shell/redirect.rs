@@ -28,7 +28,7 @@ impl Shell {
         if let Some(done) = next.checked_sub(1) {
             let word = self.state.fields.pop().unwrap_or_default();
             if let Err(why) = self.state.redirect(&command.redirects[done], &word, &mut saved, system) {
-                self.state.complain(None, &why, system);
+                self.state.print_error(None, &why, system);
                 self.state.status = self.state.redirect_status();
                 return self.frames.push(Frame::Restore(saved));
             }

@@ -75,7 +75,7 @@ impl Shell {
                 }
                 let word = self.state.fields.pop().unwrap_or_default();
                 if let Err(why) = self.state.redirect(&command.redirects[n], &word, &mut pending.saved, system) {
-                    self.state.complain(None, &why, system);
+                    self.state.print_error(None, &why, system);
                     self.state.status = self.state.redirect_status();
                     self.frames.push(Frame::Restore(pending.saved));
                     // Special commands end the script.
@@ -168,7 +168,7 @@ impl Shell {
             let words: Vec<String> = argv.iter().map(|word| if dash { word.clone() } else { quoted(word) }).collect();
             if !trace.is_empty() || !words.is_empty() {
                 let line = format!("{trace}{}", words.join(" "));
-                system.complain(format!("+ {}\n", line.trim_end()));
+                system.print_error(format!("+ {}\n", line.trim_end()));
             }
         }
         saved.extend(std::mem::take(&mut self.state.opened).into_iter().map(|fd| Saved { fd, copy: None }));
@@ -274,7 +274,7 @@ impl Shell {
             _ if bash && system.files().is_directory(name) => (format!("{name}: Is a directory"), 126),
             _ => (format!("{name}: {error}"), 126),
         };
-        self.state.complain(command, &text, system);
+        self.state.print_error(command, &text, system);
         self.state.status = status;
     }
 }

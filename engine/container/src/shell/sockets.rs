@@ -29,7 +29,7 @@ impl State {
             NetError::NotFound | NetError::NoServer => (path.split('/').nth(3).unwrap_or_default(), "Invalid argument"),
             _ => ("connect", why),
         };
-        self.complain(None, &format!("{what}: {why}"), system);
+        self.print_error(None, &format!("{what}: {why}"), system);
         Err(format!("{path}: {reason}"))
     }
 

@@ -108,7 +108,7 @@ impl Shell {
             self.state.options.command = true;
             let Some(text) = rest.next() else {
                 let option = if self.state.dialect == Dialect::Bash { "-c: option" } else { "-c" };
-                self.state.complain(None, &format!("{option} requires an argument"), system);
+                self.state.print_error(None, &format!("{option} requires an argument"), system);
                 return self.exit(2);
             };
             self.frames.push(Frame::Source(Source::text(text)));
@@ -147,7 +147,7 @@ impl Shell {
                     letter => self.state.set_letter(letter, on),
                 };
                 if !known {
-                    self.state.complain(None, &format!("illegal option -{letter}"), system);
+                    self.state.print_error(None, &format!("illegal option -{letter}"), system);
                     return None;
                 }
             }
@@ -171,8 +171,8 @@ impl Shell {
                 };
                 let status = if self.state.dialect == Dialect::Bash { 127 } else { 2 };
                 match self.state.dialect {
-                    Dialect::Bash => system.complain(format!("{}: {text}\n", self.state.name)),
-                    _ => self.state.complain(None, &text, system),
+                    Dialect::Bash => system.print_error(format!("{}: {text}\n", self.state.name)),
+                    _ => self.state.print_error(None, &text, system),
                 }
                 self.exit(status);
             }
@@ -201,12 +201,12 @@ impl Shell {
     pub(super) fn source(&mut self, mut source: Source, system: &mut System<'_>) -> Option<Wait> {
         if self.state.interactive && source.input {
             let jobs = self.state.list_jobs(true, false, system);
-            system.complain(jobs);
+            system.print_error(jobs);
             if self.state.is_interrupted() {
                 self.state.arrived.clear();
                 source.text.clear();
                 source.prompted = false;
-                system.complain("\n");
+                system.print_error("\n");
             }
         }
         loop {
@@ -278,7 +278,7 @@ impl Shell {
                 source.prompted = true;
                 let prompt = self.prompt_text(source.text.is_empty(), system);
                 self.state.asked.clone_from(&prompt);
-                system.complain(prompt);
+                system.print_error(prompt);
             }
             // Only bash leaves the lines after a command to that command.
             let by_line = self.state.dialect == Dialect::Bash || system.is_terminal(Fd::STDIN);
@@ -329,7 +329,7 @@ impl Shell {
         };
         // Bash counts the line after the last one.
         let end = u32::from(matches!(error, SyntaxError::Incomplete(_)));
-        system.complain(match self.state.dialect {
+        system.print_error(match self.state.dialect {
             Dialect::Ash if self.state.file || command.is_some() => {
                 format!("{name}: {place}line {}: syntax error: {ash}\n", line - u32::from(self.state.options.command))
             }
@@ -341,7 +341,7 @@ impl Shell {
 
     /// Ends the command with an error that ends a script.
     pub(super) fn fail(&mut self, command: Option<&str>, failure: &Failure, system: &mut System<'_>) {
-        self.state.complain(command, &failure.text, system);
+        self.state.print_error(command, &failure.text, system);
         self.abort(failure.status, system);
     }
 

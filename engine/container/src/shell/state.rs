@@ -182,12 +182,12 @@ impl State {
     }
 
     /// Prints a message, with the name of a builtin command if it is from one.
-    pub fn complain(&self, command: Option<&str>, text: &str, system: &mut System<'_>) {
+    pub fn print_error(&self, command: Option<&str>, text: &str, system: &mut System<'_>) {
         let (name, line) = (&self.name, self.line);
         let command = command.map_or_else(String::new, |command| format!("{command}: "));
         // With `-c`, ash counts lines from 0.
         let ash_line = if self.options.command { line.saturating_sub(1) } else { line };
-        system.complain(match self.dialect {
+        system.print_error(match self.dialect {
             Dialect::Bash if self.interactive => format!("{name}: {command}{text}\n"),
             Dialect::Bash => format!("{name}: line {line}: {command}{text}\n"),
             Dialect::Dash => format!("{name}: {line}: {command}{text}\n"),

@@ -122,7 +122,7 @@ impl Sockets {
     }
 
     /// Reads what was sent in one piece, or a part of it.
-    pub fn read(&mut self, id: u64, most: usize, until: Option<u8>) -> Read {
+    pub fn read(&mut self, id: u64, maximum: usize, until: Option<u8>) -> Read {
         let Some(socket) = self.all.get_mut(&id) else { return Read::End };
         let is_stream = socket.protocol == Protocol::Tcp;
         let Some(first) = socket.received.front_mut() else {
@@ -133,7 +133,7 @@ impl Sockets {
                 () => Read::Empty,
             };
         };
-        let data = first.take(most, until);
+        let data = first.take(maximum, until);
         socket.queued -= data.len();
         if first.is_empty() || !is_stream {
             socket.queued -= first.len() + DATAGRAM_COST;

@@ -38,7 +38,7 @@ pub(super) enum Part {
 }
 
 /// Most digits that a precision may ask for; Rust's formats end at 65,535.
-const MOST_DIGITS: usize = 65_000;
+const MAX_DIGITS: usize = 65_000;
 /// A wider field is cut to this, which still exceeds the budget when it is printed or assigned. [characters]
 const WIDEST: usize = crate::budget::MEMORY + 1;
 
@@ -112,7 +112,7 @@ impl Conversion {
 
     fn precision(&self) -> Option<usize> {
         self.precision
-            .map(|precision| if let Number::Is(precision) = precision { precision.min(MOST_DIGITS) } else { 0 })
+            .map(|precision| if let Number::Is(precision) = precision { precision.min(MAX_DIGITS) } else { 0 })
     }
 
     fn padded(&self, text: &str, zeros: bool) -> String {
@@ -130,7 +130,8 @@ impl Conversion {
     }
 
     pub fn text(&self, text: &str) -> String {
-        let end = self.precision().and_then(|most| text.char_indices().nth(most)).map_or(text.len(), |(end, _)| end);
+        let end =
+            self.precision().and_then(|maximum| text.char_indices().nth(maximum)).map_or(text.len(), |(end, _)| end);
         self.padded(&text[..end], false)
     }
 
@@ -146,7 +147,7 @@ impl Conversion {
         };
         let digits = match self.precision() {
             Some(0) if value == 0 => String::new(),
-            Some(least) => format!("{}{digits}", "0".repeat(least.saturating_sub(digits.len()))),
+            Some(minimum) => format!("{}{digits}", "0".repeat(minimum.saturating_sub(digits.len()))),
             None => digits,
         };
         let prefix = match self.kind {
@@ -230,8 +231,8 @@ pub(super) fn unescaped(text: &str, octal_needs_zero: bool) -> (Vec<u8>, bool) {
             continue;
         };
         at += 1;
-        let digits = |from: usize, radix: u32, most: usize| {
-            let count = bytes[from..].iter().take(most).take_while(|c| char::from(**c).is_digit(radix)).count();
+        let digits = |from: usize, radix: u32, maximum: usize| {
+            let count = bytes[from..].iter().take(maximum).take_while(|c| char::from(**c).is_digit(radix)).count();
             let digits = std::str::from_utf8(&bytes[from..from + count]).unwrap_or("");
             (u32::from_str_radix(digits, radix).unwrap_or(0) as u8, from + count)
         };

@@ -40,7 +40,7 @@ impl Program for HostProgram {
                 Reply::Failed(NetError::NotFound) if system.is_unattended() => return Step::Wait(Wait::Signal),
                 Reply::Failed(NetError::NotFound) => {
                     let name = system.tool();
-                    system.complain(format!("{name}: this program is not simulated\n"));
+                    system.print_error(format!("{name}: this program is not simulated\n"));
                     return Step::Exit(127);
                 }
                 _ => return Step::Exit(1),
@@ -62,7 +62,7 @@ fn pass_output(system: &mut System<'_>, stdout: &[u8], stderr: &[u8]) {
     system.allow_output(stdout);
     system.allow_output(stderr);
     system.print(stdout);
-    system.complain(stderr);
+    system.print_error(stderr);
 }
 
 impl HostProgram {

@@ -160,7 +160,7 @@ impl System<'_> {
     /// Reports a failure with the program's name. Returns exit code 1.
     pub(crate) fn fail(&mut self, text: impl fmt::Display) -> i32 {
         let line = format!("{}: {text}\n", self.tool());
-        self.complain(line);
+        self.print_error(line);
         1
     }
 

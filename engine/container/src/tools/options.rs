@@ -48,7 +48,7 @@ impl Options {
             system.print(text);
             return Err(0);
         }
-        read(args, spec, leading).map_err(|mistake| system.misused(&mistake))
+        read(args, spec, leading).map_err(|error| system.misused(&error))
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -164,17 +164,17 @@ fn find_long(spec: Spec, typed: &str) -> Result<(&'static str, &'static str, Val
 }
 
 impl System<'_> {
-    /// Reports a mistake in the command line. Returns the exit code.
-    pub(crate) fn misused(&mut self, mistake: &str) -> i32 {
+    /// Reports an error in the command line. Returns the exit code.
+    pub(crate) fn misused(&mut self, error: &str) -> i32 {
         let name = self.tool();
         if name == "curl" {
-            self.complain(format!(
+            self.print_error(format!(
                 "curl: {}\ncurl: try 'curl --help' or 'curl --manual' for more information\n",
-                of_curl(mistake)
+                of_curl(error)
             ));
             return 2;
         }
-        self.complain(format!("{name}: {mistake}\n"));
+        self.print_error(format!("{name}: {error}\n"));
         self.show_usage()
     }
 
@@ -184,7 +184,7 @@ impl System<'_> {
             Flavor::Gnu => format!("Try '{} --help' for more information.\n", self.tool()),
             Flavor::Busybox => usage(self),
         };
-        self.complain(text);
+        self.print_error(text);
         match (self.flavor(), self.tool().as_str()) {
             (_, "grep" | "egrep" | "fgrep" | "sort" | "cmp" | "diff") | (Flavor::Gnu, "ls" | "expr") => 2,
             (Flavor::Gnu, "env" | "timeout" | "nohup" | "nice") => 125,
@@ -194,15 +194,15 @@ impl System<'_> {
 }
 
 /// The same in the words of curl.
-fn of_curl(mistake: &str) -> String {
-    let option = mistake.split('\'').nth(1).unwrap_or_default();
+fn of_curl(error: &str) -> String {
+    let option = error.split('\'').nth(1).unwrap_or_default();
     let option = if option.len() == 1 { format!("-{option}") } else { option.to_owned() };
-    match mistake {
-        _ if mistake.starts_with("invalid") || mistake.starts_with("unrecognized") => {
+    match error {
+        _ if error.starts_with("invalid") || error.starts_with("unrecognized") => {
             format!("option {option}: is unknown")
         }
-        _ if mistake.contains("requires an argument") => format!("option {option}: requires parameter"),
-        _ => mistake.to_owned(),
+        _ if error.contains("requires an argument") => format!("option {option}: requires parameter"),
+        _ => error.to_owned(),
     }
 }
 

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named_in_a_line() {
+    fn errors_are_named_in_a_line() {
         let error = |text, extended| compile(text, Syntax { extended, ..Syntax::default() }).expect_err(text);
         assert_eq!(error("(a", true), "unclosed group");
         assert_eq!(error("\\(a\\)\\1", false), "backreferences are not supported");

@@ -121,14 +121,14 @@ impl Replay<'_, '_> {
         self.output(Fd::STDOUT, text.as_ref());
     }
 
-    pub fn complain(&mut self, text: impl AsRef<[u8]>) {
+    pub fn print_error(&mut self, text: impl AsRef<[u8]>) {
         self.output(Fd::STDERR, text.as_ref());
     }
 
     /// Reports a failure with the program's name. Returns exit code 1.
     pub fn fail(&mut self, text: impl fmt::Display) -> i32 {
         let name = self.system.tool();
-        self.complain(format!("{name}: {text}\n"));
+        self.print_error(format!("{name}: {text}\n"));
         1
     }
 

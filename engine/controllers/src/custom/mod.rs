@@ -31,7 +31,7 @@ pub use protocol::custom::*;
 use protocol::event::{Effects, Event};
 use protocol::machines::MachineOrder;
 use protocol::request::{Delivery, ListOptions, Reply, WatchEvent};
-use protocol::scripted::{Again, Caches, End, Logged, Mistake, Reconcile};
+use protocol::scripted::{Again, Caches, End, Logged, Reconcile, ScriptError};
 use protocol::setup::Setup;
 use protocol::status::Status;
 use protocol::trace::{Note, What};
@@ -316,10 +316,10 @@ impl CustomController {
                 }
                 Text::default()
             }
-            End::Failed(mistake) => {
+            End::Failed(failure) => {
                 self.retry_later(item.clone(), out);
-                let error = mistake.line();
-                self.report_failure(&item, &task, mistake, out);
+                let error = failure.line();
+                self.report_failure(&item, &task, failure, out);
                 error
             }
         };
@@ -357,11 +357,11 @@ impl CustomController {
     }
 
     /// Reports a failure to the user, unless it is a conflict or the same script line failed before.
-    fn report_failure(&mut self, item: &Item, task: &Task, mistake: Mistake, out: &mut Effects) {
-        let place = (Name::from(&*mistake.place.file), mistake.place.line);
-        if mistake.bug || !task.had_conflict() && self.warned.insert(place) {
+    fn report_failure(&mut self, item: &Item, task: &Task, failure: ScriptError, out: &mut Effects) {
+        let place = (Name::from(&*failure.place.file), failure.place.line);
+        if failure.bug || !task.had_conflict() && self.warned.insert(place) {
             let (by, key) = (self.process_name(), item.1.to_string().into());
-            self.messages.push(ScriptMessage { at: out.now(), by, what: MessageKind::Failed(key, mistake) });
+            self.messages.push(ScriptMessage { at: out.now(), by, what: MessageKind::Failed(key, failure) });
         }
     }
 

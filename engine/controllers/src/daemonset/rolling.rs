@@ -59,8 +59,8 @@ fn nodes(inputs: &Inputs) -> impl Iterator<Item = &Place> {
     inputs.places.iter().filter(|place| place.wanted && !place.pods.is_empty())
 }
 
-/// Old pods to delete so that at most `most` nodes lack an available pod.
-fn in_place(inputs: &Inputs, hash: &str, most: usize, now: Instant) -> Vec<Key> {
+/// Old pods to delete so that at most `maximum` nodes lack an available pod.
+fn in_place(inputs: &Inputs, hash: &str, maximum: usize, now: Instant) -> Vec<Key> {
     let available = |pod: &Pod| pod.available(inputs.min_ready(), now);
     let (mut lacking, mut free, mut candidates) = (0, Vec::new(), Vec::new());
     for place in nodes(inputs) {
@@ -74,12 +74,12 @@ fn in_place(inputs: &Inputs, hash: &str, most: usize, now: Instant) -> Vec<Key> 
             Some((None, Some(old))) => candidates.push(old.meta.key()),
         }
     }
-    free.extend(candidates.into_iter().take(most.saturating_sub(lacking)));
+    free.extend(candidates.into_iter().take(maximum.saturating_sub(lacking)));
     free
 }
 
 /// Nodes that get a new pod in addition to the old one, and old pods to delete.
-fn beside(inputs: &Inputs, hash: &str, most: usize, now: Instant) -> (Vec<Name>, Vec<Key>) {
+fn beside(inputs: &Inputs, hash: &str, maximum: usize, now: Instant) -> (Vec<Name>, Vec<Key>) {
     let available = |pod: &Pod| pod.available(inputs.min_ready(), now);
     let (mut surging, mut free, mut candidates, mut gone) = (0, Vec::new(), Vec::new(), Vec::new());
     for place in nodes(inputs) {
@@ -92,7 +92,7 @@ fn beside(inputs: &Inputs, hash: &str, most: usize, now: Instant) -> (Vec<Name>,
             Some((Some(_), Some(old))) => gone.push(old.meta.key()),
         }
     }
-    free.extend(candidates.into_iter().take(most.saturating_sub(surging)));
+    free.extend(candidates.into_iter().take(maximum.saturating_sub(surging)));
     (free, gone)
 }
 

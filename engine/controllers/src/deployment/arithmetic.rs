@@ -220,9 +220,9 @@ pub fn is_scaling_event<'a>(
 /// If the surge is invalid.
 pub fn new_replica_set_size(deployment: &DeploymentSize<'_>, total: i32, new: i32) -> Result<i32, BoundError> {
     let Rollout::RollingUpdate { max_surge, .. } = deployment.rollout else { return Ok(deployment.replicas) };
-    let most = deployment.replicas.wrapping_add(scaled_value(max_surge, deployment.replicas, true)?);
+    let maximum = deployment.replicas.wrapping_add(scaled_value(max_surge, deployment.replicas, true)?);
     let missing = deployment.replicas.wrapping_sub(new);
-    Ok(if total >= most { new } else { new.wrapping_add(most.wrapping_sub(total).min(missing)) })
+    Ok(if total >= maximum { new } else { new.wrapping_add(maximum.wrapping_sub(total).min(missing)) })
 }
 
 /// Step A of a rolling update: scales the new ReplicaSet. Kubernetes: reconcileNewReplicaSet.
@@ -274,22 +274,22 @@ pub fn reconcile_old(
     Ok(plan)
 }
 
-/// Removes up to `most` pods, at most `limit(set, size)` from each set.
+/// Removes up to `maximum` pods, at most `limit(set, size)` from each set.
 fn take_away(
     plan: &mut Vec<Scaling>,
     sizes: &mut [i32],
     order: &[usize],
-    most: i32,
+    maximum: i32,
     step: &'static str,
     limit: impl Fn(usize, i32) -> i32,
 ) -> Result<(), InvalidScaleDown> {
     let mut taken = 0_i32;
     for place in order.iter().copied() {
-        if taken >= most {
+        if taken >= maximum {
             break;
         }
         let from = sizes[place];
-        let count = limit(place, from).min(most.wrapping_sub(taken));
+        let count = limit(place, from).min(maximum.wrapping_sub(taken));
         if from == 0 || count == 0 {
             continue;
         }

@@ -111,13 +111,13 @@ impl Syncing<'_> {
         let old: Vec<ReplicaSetNumbers> = old.iter().map(set_numbers).collect();
         let numbers = StatusNumbers::of(deployment.meta.generation, new.map(set_numbers), &old);
         let mut conditions = deployment.status.conditions.clone();
-        let least = deployment.spec.replicas.wrapping_sub(self.size().max_unavailable());
-        let (reason, message) = if numbers.available >= least {
+        let minimum = deployment.spec.replicas.wrapping_sub(self.size().max_unavailable());
+        let (reason, message) = if numbers.available >= minimum {
             ("MinimumReplicasAvailable", "Deployment has minimum availability.")
         } else {
             ("MinimumReplicasUnavailable", "Deployment does not have minimum availability.")
         };
-        set(&mut conditions, made(AVAILABLE, numbers.available >= least, reason, message.to_owned(), now));
+        set(&mut conditions, made(AVAILABLE, numbers.available >= minimum, reason, message.to_owned(), now));
         DeploymentStatus {
             observed_generation: numbers.observed_generation,
             replicas: numbers.replicas,

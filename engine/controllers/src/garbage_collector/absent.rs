@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, VecDeque};
 use super::Item;
 
 /// Maximum number of entries; Kubernetes: NewReferenceCache(500).
-const MOST: usize = 500;
+const MAX_ENTRIES: usize = 500;
 
 /// The owners that were last found to be absent.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +24,7 @@ impl AbsentOwners {
             return;
         }
         self.order.push_back(owner);
-        if self.order.len() > MOST
+        if self.order.len() > MAX_ENTRIES
             && let Some(oldest) = self.order.pop_front()
         {
             self.known.remove(&oldest);

@@ -233,11 +233,11 @@ fn stabilize(sizes: Sizes, behavior: &Behavior, history: &mut History, now: Inst
 /// Without `spec.behavior`: at most the double of `current` or 4, and within the bounds.
 fn bound(current: i32, desired: i32, min: i32, max: i32) -> (i32, Reason) {
     let fastest = current.saturating_mul(2).max(4);
-    let (most, reason) = if max > fastest { (fastest, UP_LIMIT) } else { (max, TOO_MANY) };
+    let (maximum, reason) = if max > fastest { (fastest, UP_LIMIT) } else { (max, TOO_MANY) };
     if desired < min {
         (min, TOO_FEW)
-    } else if desired > most {
-        (most, reason)
+    } else if desired > maximum {
+        (maximum, reason)
     } else {
         (desired, WITHIN)
     }
@@ -248,15 +248,15 @@ fn limit(sizes: Sizes, behavior: &Behavior, history: &History, now: Instant) -> 
     let Sizes { min, max, current, desired } = sizes;
     if desired > current {
         let fastest = fastest_up(current, &behavior.up, history, now).max(current);
-        let (most, reason) = if max > fastest { (fastest, UP_LIMIT) } else { (max, TOO_MANY) };
-        if desired > most {
-            return (most, reason);
+        let (maximum, reason) = if max > fastest { (fastest, UP_LIMIT) } else { (max, TOO_MANY) };
+        if desired > maximum {
+            return (maximum, reason);
         }
     } else if desired < current {
         let fastest = fastest_down(current, &behavior.down, history, now).min(current);
-        let (least, reason) = if min < fastest { (fastest, DOWN_LIMIT) } else { (min, TOO_FEW) };
-        if desired < least {
-            return (least, reason);
+        let (minimum, reason) = if min < fastest { (fastest, DOWN_LIMIT) } else { (min, TOO_FEW) };
+        if desired < minimum {
+            return (minimum, reason);
         }
     }
     (desired, WITHIN)

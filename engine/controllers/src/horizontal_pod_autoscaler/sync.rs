@@ -96,17 +96,17 @@ impl<'a> Sync<'a> {
         self.condition(ABLE, true, able, routine);
         let (spec, current) = (self.spec(), scale.replicas);
         self.history.begin(current, routine.now());
-        let least = spec.min_replicas.unwrap_or(1);
-        let mut complaint = String::new();
+        let minimum = spec.min_replicas.unwrap_or(1);
+        let mut error_text = String::new();
         let (mut desired, mut reason, mut wanted) = (current, String::new(), None);
-        if current == 0 && least != 0 {
+        if current == 0 && minimum != 0 {
             let why = ("ScalingDisabled", "scaling is disabled since the replica count of the target is zero");
             self.condition(ACTIVE, false, why, routine);
         } else if current > spec.max_replicas {
             (desired, reason) = (spec.max_replicas, "Current number of replicas above Spec.MaxReplicas".to_owned());
             self.decided(current, desired, desired, "", None, routine);
-        } else if current < least {
-            (desired, reason) = (least, "Current number of replicas below Spec.MinReplicas".to_owned());
+        } else if current < minimum {
+            (desired, reason) = (minimum, "Current number of replicas below Spec.MinReplicas".to_owned());
             self.decided(current, desired, desired, "", None, routine);
         } else {
             let found = self.wanted(&scale, routine)?;
@@ -122,9 +122,9 @@ impl<'a> Sync<'a> {
             } else if proposed < current {
                 reason = "All metrics below target".to_owned();
             }
-            let sizes = Sizes { min: least, max: spec.max_replicas, current, desired: proposed };
+            let sizes = Sizes { min: minimum, max: spec.max_replicas, current, desired: proposed };
             desired = self.normalize(sizes, &found, routine);
-            complaint.clone_from(&found.error);
+            error_text.clone_from(&found.error);
             wanted = Some(found);
         }
         let rescale = desired != current;
@@ -148,7 +148,7 @@ impl<'a> Sync<'a> {
         let statuses = wanted.map_or_else(Vec::new, |wanted| wanted.statuses);
         self.report(current, desired, statuses, rescale, routine);
         let written = self.write(routine)?;
-        Ok(if written.is_empty() { complaint } else { written })
+        Ok(if written.is_empty() { error_text } else { written })
     }
 
     fn behavior(&self) -> Option<Behavior> {
@@ -191,7 +191,7 @@ impl<'a> Sync<'a> {
             let value = custom.as_ref().and_then(|(_, value)| *value);
             match self.metric(spec, value, scale, &selector, routine)? {
                 Ok(Proposal { replicas, name, status, measured, sampled }) => {
-                    if wanted.replicas.is_none_or(|most| most == 0 || replicas > most) {
+                    if wanted.replicas.is_none_or(|maximum| maximum == 0 || replicas > maximum) {
                         (wanted.replicas, wanted.name) = (Some(replicas), name);
                     }
                     wanted.statuses.push(status);

@@ -17,7 +17,7 @@ use protocol::client::routine::{Effect, Routine, Step};
 use protocol::request::Patch;
 
 /// Maximum number of pods to create or delete per sync; Kubernetes: MaxPodCreateDeletePerSync.
-const MOST: i32 = 500;
+const MAX_PODS_PER_SYNC: i32 = 500;
 /// The annotations with the number of earlier failures of a pod's index: those that count towards the limit, and
 /// ignored ones.
 pub(super) const FAILURES: &str = "batch.kubernetes.io/job-index-failure-count";
@@ -51,7 +51,7 @@ pub(super) fn manage(sync: &mut Sync<'_>, routine: &mut Routine<'_>) -> Step<(i3
         Some(completions) => (completions - sync.succeeded).min(parallelism).max(0),
     };
     let mut to_delete = surplus(sync, usize::try_from(active - wanted).unwrap_or(0));
-    to_delete.truncate(MOST as usize);
+    to_delete.truncate(MAX_PODS_PER_SYNC as usize);
     if !to_delete.is_empty() {
         return remove(sync, to_delete, routine);
     }
@@ -67,7 +67,7 @@ pub(super) fn manage(sync: &mut Sync<'_>, routine: &mut Routine<'_>) -> Step<(i3
     }
     let mut chosen = None;
     if wait == Duration::ZERO && sync.indexed.is_some() {
-        let pending = pending(sync, missing.min(MOST));
+        let pending = pending(sync, missing.min(MAX_PODS_PER_SYNC));
         let per_index = |index: &i32| {
             let held = sync.indexed.as_ref().and_then(|indexed| indexed.held.get(index));
             held.map_or(Duration::ZERO, |pod| {
@@ -85,7 +85,7 @@ pub(super) fn manage(sync: &mut Sync<'_>, routine: &mut Routine<'_>) -> Step<(i3
         routine.ask(|| Effect::RequeueAfter(wait.max(BATCH_PERIOD)));
         return Ok((0, None));
     }
-    let count = chosen.as_ref().map_or(missing.min(MOST) as usize, Vec::len);
+    let count = chosen.as_ref().map_or(missing.min(MAX_PODS_PER_SYNC) as usize, Vec::len);
     routine.ask(|| Effect::ExpectCreations(count));
     let template = pods::template(sync);
     let mut pod = |n: usize| match &chosen {

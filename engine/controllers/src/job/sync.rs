@@ -210,11 +210,11 @@ impl<'a> Sync<'a> {
             };
             let lost = fresh.filter(|pod| policies::failed(spec, pod) && lost(pod)).filter_map(|pod| of(pod)).collect();
             let failed = before.with(&lost);
-            let most = spec.max_failed_indexes;
+            let maximum = spec.max_failed_indexes;
             let fails =
                 |reason: &str, message: &str| Some(new_condition("FailureTarget", "True", reason, message, now));
             if self.finished.is_some() {
-            } else if most.is_some_and(|most| failed.total() > most) {
+            } else if maximum.is_some_and(|maximum| failed.total() > maximum) {
                 let message = "Job has exceeded the specified maximal number of failed indexes";
                 self.finished = fails("MaxFailedIndexesExceeded", message);
             } else if failed.total() > 0 && failed.total() + indexed.succeeded.total() >= completions {

@@ -22,7 +22,7 @@ use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 
 /// Maximum number of uncounted pods in a status; Kubernetes: MaxUncountedPods.
-const MOST: usize = 500;
+const MAX_UNCOUNTED_PODS: usize = 500;
 
 /// Counts pods, and finishes the Job if all conditions are met.
 pub(super) fn track(mut sync: Sync<'_>, changed: bool, routine: &mut Routine<'_>) -> Step<()> {
@@ -112,7 +112,7 @@ fn choose<'a>(sync: &mut Sync<'a>, flush: &mut bool) -> (Vec<&'a Pod>, bool) {
             }
         }
         let named = |uids: &Option<Vec<String>>| uids.as_ref().map_or(0, Vec::len);
-        if new_indexes.len() + named(&uncounted.succeeded) + named(&uncounted.failed) >= MOST {
+        if new_indexes.len() + named(&uncounted.succeeded) + named(&uncounted.failed) >= MAX_UNCOUNTED_PODS {
             full = true;
             break;
         }

@@ -143,7 +143,7 @@ fn candidate<'a>(pod: &'a Pod, crowds: &BTreeMap<Option<&str>, usize>) -> Candid
     let sidecars = pod.spec.api.init_containers.iter().flatten();
     let sidecar =
         |name: &Name| sidecars.clone().any(|c| c.name == **name && c.restart_policy.as_deref() == Some("Always"));
-    let most = |restarts: &mut dyn Iterator<Item = i32>| restarts.max().unwrap_or(0);
+    let maximum = |restarts: &mut dyn Iterator<Item = i32>| restarts.max().unwrap_or(0);
     let init = pod.status.init_containers.iter().filter(|status| sidecar(&status.name));
     Candidate {
         node: pod.node.as_deref(),
@@ -156,8 +156,8 @@ fn candidate<'a>(pod: &'a Pod, crowds: &BTreeMap<Option<&str>, usize>) -> Candid
         deletion_cost: ranking::deletion_cost(pod.meta.annotation(ranking::DELETION_COST)),
         crowding: crowds.get(&pod.node.as_deref()).copied().unwrap_or(0),
         restarts: (
-            most(&mut pod.status.containers.iter().map(|status| status.restarts)),
-            most(&mut init.map(|status| status.restarts)),
+            maximum(&mut pod.status.containers.iter().map(|status| status.restarts)),
+            maximum(&mut init.map(|status| status.restarts)),
         ),
         created: whole_seconds(pod.meta.created),
         uid: pod.meta.uid.0,

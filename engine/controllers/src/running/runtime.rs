@@ -327,7 +327,7 @@ impl Runtime {
                 error
             }
             Err(Interrupt::Failed(error)) => {
-                if rules.max_retries.is_none_or(|most| self.queue.failures(key) < most) {
+                if rules.max_retries.is_none_or(|maximum| self.queue.failures(key) < maximum) {
                     let delay = self.queue.rate_limit(key, out.now());
                     self.add_after(key.clone(), delay, out);
                 } else {

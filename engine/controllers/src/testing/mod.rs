@@ -40,11 +40,11 @@ pub struct Rig {
     pub gone_after: Duration,
     /// Delay of watch events after the write.
     pub watch_lag: Duration,
-    /// Whether `fewest` and `most` are recorded.
+    /// Whether `fewest` and `maximum` are recorded.
     pub promises: bool,
     /// Fewest available and most active pods since the last reset.
     pub fewest: usize,
-    pub most: usize,
+    pub maximum: usize,
     /// Rejects requests.
     pub refuse: Option<fn(&Request) -> Option<Status>>,
 }
@@ -79,7 +79,7 @@ impl Rig {
             watch_lag: Duration::ZERO,
             promises: true,
             fewest: 0,
-            most: 0,
+            maximum: 0,
             refuse: None,
         };
         rig.at(Duration::ZERO, Item::Manager(ControllerManagerEvent::Start, RecordId(0)));
@@ -366,7 +366,7 @@ impl Rig {
         let pods: Vec<&Pod> = self.pods().collect();
         let available = pods.iter().filter(|pod| pod.ready() && pod.active()).count();
         let active = pods.iter().filter(|pod| pod.active()).count();
-        (self.fewest, self.most) = (self.fewest.min(available), self.most.max(active));
+        (self.fewest, self.maximum) = (self.fewest.min(available), self.maximum.max(active));
     }
 
     pub fn pods(&self) -> impl Iterator<Item = &Pod> {
@@ -397,7 +397,7 @@ impl Rig {
 
     /// Resets the recorded numbers, the log and the events.
     pub fn reset(&mut self) {
-        (self.fewest, self.most) = (usize::MAX, 0);
+        (self.fewest, self.maximum) = (usize::MAX, 0);
         self.log.clear();
         self.events.clear();
     }

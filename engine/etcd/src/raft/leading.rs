@@ -14,7 +14,7 @@ use kernel::Duration;
 /// Maximum size of the entries in a message. [bytes] – constant; etcd: maxSizePerMsg, 512 KiB.
 const MAX_MESSAGE: usize = 512 * 1_024;
 /// Time after which an unacknowledged snapshot counts as lost. – an estimate; etcd learns it from the connection.
-const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(10);
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a proposal was dropped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -132,7 +132,7 @@ impl<P: Payload, S: Clone> Raft<P, S> {
         let (behind, since) = (peer.matched < last, at.now);
         match &mut peer.state {
             Sending::Probe { waiting } => *waiting = false,
-            Sending::Snapshot { since: sent, .. } if since.since(*sent) >= SNAPSHOT_PATIENCE => peer.probe(),
+            Sending::Snapshot { since: sent, .. } if since.since(*sent) >= SNAPSHOT_TIMEOUT => peer.probe(),
             // Entries may have been lost: the member rejects an empty append after the last entry sent, if so.
             Sending::Replicate(_) if behind => self.send_append(from, Vec::new(), true),
             _ => {}

@@ -58,7 +58,7 @@ pub struct Clock {
     /// Time of the last message from the leader, or start of the last election.
     last_contact: Instant,
     /// Election time-out. [ticks]
-    patience: u64,
+    timeout: u64,
     /// Ticks of the election time-out that are skipped.
     credit: u64,
     /// Number of election time-outs drawn so far, over all incarnations.
@@ -79,7 +79,7 @@ impl Clock {
         Clock {
             began: now,
             last_contact: now,
-            patience: 0,
+            timeout: 0,
             credit: 0,
             draws,
             beat: Instant::NEVER,
@@ -104,7 +104,7 @@ impl Clock {
         let (component, purpose) = (hash_bytes(b"etcd"), hash_bytes(b"election"));
         let mut rng = at.seed.rng(component, purpose, u64::from(me), self.draws);
         self.draws += 1;
-        self.patience = at.pace.election + rng.below(at.pace.election);
+        self.timeout = at.pace.election + rng.below(at.pace.election);
         self.leader_contact(at.now);
         self.resting = false;
         (self.beat, self.check) = (Instant::NEVER, Instant::NEVER);
@@ -145,7 +145,7 @@ impl Clock {
 
     /// Time of the next election if the leader sends nothing.
     fn election(&self, pace: &Pace) -> Instant {
-        self.tick_after(self.last_contact, self.patience.saturating_sub(self.credit).max(1), pace)
+        self.tick_after(self.last_contact, self.timeout.saturating_sub(self.credit).max(1), pace)
     }
 }
 
@@ -240,7 +240,7 @@ mod tests {
             clock.reset(1, at(250, &pace));
             let wait = clock.election(&pace).as_nanos() / 1_000_000;
             assert_eq!(wait % 100, 37);
-            seen.insert(clock.patience);
+            seen.insert(clock.timeout);
         }
         assert_eq!(seen, (10..20).collect());
     }

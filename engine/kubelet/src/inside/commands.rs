@@ -15,7 +15,7 @@ use crate::state::{Inside, OpenCommand, PodWorker};
 use kernel::{Duration, Instant};
 
 /// Results that are kept for clients that have not read them.
-const MOST_RESULTS: usize = 32;
+const MAX_RESULTS: usize = 32;
 /// Time in which a full pipe passes to the client of a streamed command: 13 MB/s, and 0.8 MB/s from a terminal.
 const PIPE_TIME: Duration = Duration::from_millis(5);
 
@@ -147,7 +147,7 @@ impl Inside {
         let mut start = self.command(command.argv, command.stdin.is_some(), command.terminal);
         // The terminal of a client outside the cluster shows only what it is sent.
         (start.echo, start.piped) = (command.streamed && command.terminal, command.streamed);
-        while self.results.len() >= MOST_RESULTS {
+        while self.results.len() >= MAX_RESULTS {
             self.results.pop_first();
         }
         match self.container.start(start, now) {

@@ -13,7 +13,7 @@ pub const OF_NODES: &str = "192.168.65.254";
 /// The usual address of NodeLocal DNSCache.
 pub const NODE_CACHE: &str = "169.254.20.10";
 /// Most name servers; Kubernetes: MaxDNSNameservers.
-const MOST_SERVERS: usize = 3;
+const MAX_SERVERS: usize = 3;
 
 /// The content of `/etc/resolv.conf`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -57,7 +57,7 @@ impl Resolver {
                 resolver.options.push(format!("{name}{value}"));
             }
         }
-        resolver.servers.truncate(MOST_SERVERS);
+        resolver.servers.truncate(MAX_SERVERS);
         resolver
     }
 

@@ -9,7 +9,7 @@ use protocol::inside::{InsideEvent, Part};
 use protocol::kubelet::PodEvent;
 
 use super::own_commands::Own;
-use crate::state::{Asked, ContainerRun, Ending, Inside, KILLED, LogFile, PodWorker};
+use crate::state::{ContainerRun, Ending, Inside, KILLED, LogFile, PodWorker, ProbeRequest};
 use crate::{Context, program};
 use kernel::{Duration, Instant};
 
@@ -89,7 +89,7 @@ impl PodWorker {
         inside.finish_commands(now);
         let reports = inside.has_own_results();
         if is_discarded {
-            // Its complaints would be about files that only the simulator lacks.
+            // Its errors would be about files that only the simulator lacks.
             let outputs = inside.container.take_output(inside.container.main());
             outputs.iter().filter(|it| !it.errors).for_each(|output| printed.print(output.at, &output.data));
         }
@@ -195,7 +195,7 @@ impl Inside {
     }
 
     /// Sends the replies to requests from outside; returns those to probes.
-    fn respond(&mut self, ctx: &mut Context<'_, '_>) -> Vec<(Asked, Option<HttpReply>)> {
+    fn respond(&mut self, ctx: &mut Context<'_, '_>) -> Vec<(ProbeRequest, Option<HttpReply>)> {
         let mut answers = Vec::new();
         for (id, reply) in self.container.take_responses() {
             if let Some(asked) = self.asked.remove(&id) {

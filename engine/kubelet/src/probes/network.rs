@@ -20,9 +20,9 @@ use protocol::kubelet::{Outcome, PodEvent, ProbeKind};
 use super::answers;
 use crate::Context;
 use crate::health::describes_answers;
-use crate::logs::MOST_LINES;
+use crate::logs::MAX_LINES;
 use crate::program;
-use crate::state::{Asked, Inside, PodWorker, Run};
+use crate::state::{Inside, PodWorker, ProbeRequest, Run};
 use kernel::{Duration, Instant};
 
 /// Most redirects that a probe follows.
@@ -86,9 +86,9 @@ pub(crate) fn request_of(
     HttpRequest { method: "GET".to_owned(), tls, host, port, path: path_of(get), headers, body: Vec::new() }
 }
 
-impl Asked {
+impl ProbeRequest {
     /// The request to which a reply redirects, if that is on the same host.
-    fn followed(&self, reply: &HttpReply) -> Option<Asked> {
+    fn followed(&self, reply: &HttpReply) -> Option<ProbeRequest> {
         let redirects = self.redirects.checked_sub(1).filter(|_| matches!(reply.status, 301..=303 | 307 | 308))?;
         let (_, target) = reply.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("Location"))?;
         let mut request = self.request.clone();
@@ -100,7 +100,7 @@ impl Asked {
             request.port = if port.is_empty() { 80 } else { port.strip_prefix(':')?.parse().ok()? };
             request.path = path.to_owned();
         }
-        Some(Asked { request, redirects, ..self.clone() })
+        Some(ProbeRequest { request, redirects, ..self.clone() })
     }
 }
 
@@ -174,7 +174,7 @@ impl PodWorker {
                 _ => now.since(first).as_nanos().div_ceil(period.as_nanos()),
             };
             let request = request_of(get, port, address, ctx.node_ip, AGENT);
-            let latest = count.saturating_sub(MOST_LINES as u64)..count;
+            let latest = count.saturating_sub(MAX_LINES as u64)..count;
             all.extend(
                 latest
                     .map(|n| (first + Duration::from_nanos(period.as_nanos() * n), request.clone()))
@@ -226,14 +226,14 @@ impl PodWorker {
             return None;
         }
         let Some(request) = request else { return Some(Outcome::Ok) };
-        self.send(Asked { container: n as u16, which, request, redirects: REDIRECTS }, ctx);
+        self.send(ProbeRequest { container: n as u16, which, request, redirects: REDIRECTS }, ctx);
         let prober = self.probes(n)?.get(which)?;
         let answer = prober.answer.take();
         prober.waits = answer.is_none();
         answer
     }
 
-    fn send(&mut self, asked: Asked, ctx: &mut Context<'_, '_>) {
+    fn send(&mut self, asked: ProbeRequest, ctx: &mut Context<'_, '_>) {
         let server = self.server_at(asked.request.port);
         let sent = server.and_then(|server| self.inside_mut(server)?.ask_server(asked.clone()));
         match server.filter(|_| sent.is_some()) {
@@ -243,7 +243,12 @@ impl PodWorker {
     }
 
     /// A server has answered a probe, or closed the connection.
-    pub(crate) fn probe_answered(&mut self, asked: &Asked, reply: Option<&HttpReply>, ctx: &mut Context<'_, '_>) {
+    pub(crate) fn probe_answered(
+        &mut self,
+        asked: &ProbeRequest,
+        reply: Option<&HttpReply>,
+        ctx: &mut Context<'_, '_>,
+    ) {
         match reply.and_then(|reply| asked.followed(reply)) {
             Some(next) => self.send(next, ctx),
             None if grpc::is_check(&asked.request) => {
@@ -265,7 +270,7 @@ impl PodWorker {
         if checks && !connected() { Outcome::Refused } else { Outcome::Timeout }
     }
 
-    fn answered(&mut self, asked: &Asked, outcome: Outcome, ctx: &mut Context<'_, '_>) {
+    fn answered(&mut self, asked: &ProbeRequest, outcome: Outcome, ctx: &mut Context<'_, '_>) {
         let Some(prober) = self.probes(asked.container.into()).and_then(|it| it.get(asked.which)) else { return };
         prober.answer = Some(outcome);
         if prober.waits {
@@ -324,7 +329,7 @@ mod tests {
         let address = Ipv4Addr::new(10, 244, 0, 5);
         let get = api::HTTPGetAction { path: Some("health".to_owned()), ..Default::default() };
         let request = request_of(&get, 8080, address, address, AGENT);
-        let asked = Asked { container: 0, which: ProbeKind::Liveness, request, redirects: 1 };
+        let asked = ProbeRequest { container: 0, which: ProbeKind::Liveness, request, redirects: 1 };
         assert_eq!(asked.request.path, "/health");
         let to = |target: &str| {
             let headers = vec![("location".to_owned(), target.to_owned())];
@@ -336,7 +341,7 @@ mod tests {
         assert_eq!(to("http://10.244.0.5:81"), Some((81, "/".to_owned(), 0)));
         assert_eq!((to("http://example.com/"), to("http://10.244.0.55/")), (None, None));
         assert_eq!(
-            Asked { redirects: 0, ..asked.clone() }.followed(&HttpReply { status: 302, ..Default::default() }),
+            ProbeRequest { redirects: 0, ..asked.clone() }.followed(&HttpReply { status: 302, ..Default::default() }),
             None
         );
     }

@@ -38,7 +38,7 @@ pub(crate) struct Inside {
     /// Requests from outside that are being answered.
     pub(crate) served: BTreeMap<u64, Caller>,
     /// Those of probes.
-    pub(crate) asked: BTreeMap<u64, Asked>,
+    pub(crate) asked: BTreeMap<u64, ProbeRequest>,
     /// Requests of probes before it was opened, which its next turn serves.
     pub(crate) past: VecDeque<(Instant, HttpRequest)>,
     pub(crate) commands: BTreeMap<u64, Pid>,
@@ -74,7 +74,7 @@ impl Inside {
     }
 
     /// Sends a probe's request; `None` if the connection is refused.
-    pub(crate) fn ask_server(&mut self, asked: Asked) -> Option<u64> {
+    pub(crate) fn ask_server(&mut self, asked: ProbeRequest) -> Option<u64> {
         let id = self.container.serve(asked.port(), asked.request())?;
         self.asked.insert(id, asked);
         Some(id)
@@ -107,7 +107,7 @@ pub(crate) struct ObjectsRead(pub(crate) Vec<Arc<Object>>);
 
 /// A request of a probe to a server in the pod.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Asked {
+pub(crate) struct ProbeRequest {
     /// Number of the container that has the probe.
     pub(crate) container: u16,
     pub(crate) which: ProbeKind,
@@ -115,7 +115,7 @@ pub(crate) struct Asked {
     pub(crate) redirects: u8,
 }
 
-impl Asked {
+impl ProbeRequest {
     pub(crate) fn port(&self) -> u16 {
         self.request.port
     }

@@ -15,7 +15,7 @@ pub(crate) mod workers;
 
 pub(crate) use self::container::{Container, Crashes, EphemeralContainer, Run};
 pub(crate) use self::container_run::{ContainerRun, Ending, KILLED, Log, Stop, StopStep, UNKNOWN_EXIT};
-pub(crate) use self::inside::{Asked, Inside, ObjectsRead, OpenCommand, Shared};
+pub(crate) use self::inside::{Inside, ObjectsRead, OpenCommand, ProbeRequest, Shared};
 pub(crate) use self::log_file::LogFile;
 pub(crate) use self::pod::{
     Component, PodTermination, PodWorker, Pulling, Rejection, Reported, Reporting, Service, Stage,

@@ -36,7 +36,7 @@ pub(crate) struct Prober {
 
 impl Prober {
     pub(crate) fn new(probe: &api::Probe) -> Self {
-        let seconds = |value: Option<i32>, default: i32, least: i32| value.unwrap_or(default).max(least) as u64;
+        let seconds = |value: Option<i32>, default: i32, minimum: i32| value.unwrap_or(default).max(minimum) as u64;
         Prober {
             period: Duration::from_secs(seconds(probe.period_seconds, 10, 1)),
             delay: Duration::from_secs(seconds(probe.initial_delay_seconds, 0, 0)),

@@ -40,8 +40,8 @@ pub(super) fn limit_range(range: &mut LimitRange) {
 
 fn container(item: &mut LimitRangeItem) {
     let mut limits = item.default.take().unwrap_or_default();
-    for (name, most) in item.max.iter().flatten() {
-        limits.entry(name.clone()).or_insert_with(|| most.clone());
+    for (name, maximum) in item.max.iter().flatten() {
+        limits.entry(name.clone()).or_insert_with(|| maximum.clone());
     }
     let mut requests = item.default_request.take().unwrap_or_default();
     for (name, quantity) in limits.iter().chain(item.min.iter().flatten()) {

@@ -11,7 +11,7 @@ use objects::quantity::Quantity;
 
 /// Sums that determine the class.
 #[derive(Default)]
-struct Asked {
+struct ResourceSums {
     requests: BTreeMap<&'static str, Quantity>,
     limits: BTreeMap<&'static str, Quantity>,
     /// Whether every container has CPU and memory limits.
@@ -21,7 +21,7 @@ struct Asked {
 /// `Guaranteed`, `Burstable` or `BestEffort`.
 pub fn qos_class(spec: &PodSpec) -> &'static str {
     let nothing = ResourceRequirements::default();
-    let mut asked = Asked { all_limited: true, ..Asked::default() };
+    let mut asked = ResourceSums { all_limited: true, ..ResourceSums::default() };
     match &spec.resources {
         Some(whole) => asked.add(whole),
         None => {
@@ -36,7 +36,7 @@ pub fn qos_class(spec: &PodSpec) -> &'static str {
     if asked.all_limited && asked.requests == asked.limits { "Guaranteed" } else { "Burstable" }
 }
 
-impl Asked {
+impl ResourceSums {
     fn add(&mut self, resources: &ResourceRequirements) {
         sum(&mut self.requests, resources.requests.as_ref());
         self.all_limited &= sum(&mut self.limits, resources.limits.as_ref()) == 2;

@@ -65,7 +65,7 @@ fn by_name(args: &[Value]) -> Outcome {
     Ok(optional(found.map(|(name, _)| Value::Opaque(Arc::new(Format(name))))))
 }
 
-/// The mistakes of a text; none if it has the format.
+/// The errors of a text; none if it has the format.
 fn validate(args: &[Value]) -> Outcome {
     let format = own::<Format>(args, 0)?;
     let text = text(args, 1)?;

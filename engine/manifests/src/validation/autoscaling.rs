@@ -31,14 +31,14 @@ pub(super) fn update(new: &HorizontalPodAutoscaler, old: &HorizontalPodAutoscale
 
 fn rules(autoscaler: &HorizontalPodAutoscaler, errors: &mut Errors) {
     let spec = &autoscaler.spec;
-    if let Some(least) = spec.min_replicas.filter(|least| *least < 1) {
-        errors.invalid(&SPEC.child("minReplicas"), least, "must be greater than or equal to 1");
+    if let Some(minimum) = spec.min_replicas.filter(|minimum| *minimum < 1) {
+        errors.invalid(&SPEC.child("minReplicas"), minimum, "must be greater than or equal to 1");
     }
     let path = SPEC.child("maxReplicas");
     if spec.max_replicas < 1 {
         errors.required(&path, "must be set and greater than 0");
     }
-    if spec.min_replicas.is_some_and(|least| spec.max_replicas < least) {
+    if spec.min_replicas.is_some_and(|minimum| spec.max_replicas < minimum) {
         errors.invalid(&path, spec.max_replicas, "must be greater than or equal to `minReplicas`");
     }
     target(&spec.scale_target_ref, &SPEC.child("scaleTargetRef"), errors);

@@ -29,11 +29,11 @@ pub(super) fn slice(spec: &At<'_>, old: Option<&At<'_>>, errors: &mut Errors) {
         spec.get("driver").immutable_text(&old.get("driver"), errors);
         spec.get("nodeName").immutable(&old.get("nodeName"), At::json, errors);
     }
-    let ways = nodes(spec, true, errors);
-    match ways.len() {
+    let node_selections = nodes(spec, true, errors);
+    match node_selections.len() {
         0 => spec.required(ONE, errors),
         1 => {}
-        _ => spec.invalid(&listed(&ways), &format!("{ONE}, but multiple fields are set"), errors),
+        _ => spec.invalid(&listed(&node_selections), &format!("{ONE}, but multiple fields are set"), errors),
     }
     let (devices, counters) = (spec.get("devices"), spec.get("sharedCounters"));
     if devices.is_set() && counters.is_set() {
@@ -42,7 +42,7 @@ pub(super) fn slice(spec: &At<'_>, old: Option<&At<'_>>, errors: &mut Errors) {
     let advanced =
         devices.items().iter().any(|one| one.get("taints").count() + one.get("consumesCounters").count() > 0);
     let devices = devices.at_most(if advanced { DEVICES / 2 } else { DEVICES }, errors);
-    devices.iter().for_each(|one| device(one, ways.contains(&"perDeviceNodeSelection"), errors));
+    devices.iter().for_each(|one| device(one, node_selections.contains(&"perDeviceNodeSelection"), errors));
     distinct(&devices, Some("name"), errors);
     counter_sets(&counters, "name", COUNTER_SETS, errors);
 }
@@ -137,12 +137,12 @@ fn device(device: &At<'_>, selects_nodes: bool, errors: &mut Errors) {
     }
     counter_sets(&device.get("consumesCounters"), "counterSet", 2, errors);
     if selects_nodes {
-        let ways = nodes(device, false, errors);
+        let node_selections = nodes(device, false, errors);
         let detail = format!("exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when {IN_SPEC}");
-        match ways.len() {
+        match node_selections.len() {
             0 => device.required(&detail, errors),
             1 => {}
-            _ => device.invalid(&listed(&ways), &detail, errors),
+            _ => device.invalid(&listed(&node_selections), &detail, errors),
         }
     } else if ["nodeName", "nodeSelector", "allNodes"].iter().any(|field| device.get(field).is_set()) {
         let detail = format!("`nodeName`, `nodeSelector` and `allNodes` can only be set if {IN_SPEC}");

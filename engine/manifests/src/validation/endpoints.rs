@@ -16,7 +16,7 @@ use super::{metadata, names, service};
 /// Supported protocols of a port.
 pub(super) const PROTOCOLS: [&str; 3] = ["SCTP", "TCP", "UDP"];
 /// Maximum number of endpoints of a slice, addresses of an endpoint, ports of a slice.
-const MOST: (usize, usize, usize) = (1000, 100, 20_000);
+const MAX_SIZES: (usize, usize, usize) = (1000, 100, 20_000);
 
 /// Validates new or changed Endpoints without their metadata.
 pub(super) fn endpoints(endpoints: &Endpoints, errors: &mut Errors) {
@@ -107,15 +107,15 @@ fn slice_content(slice: &EndpointSlice, errors: &mut Errors) {
     ports(slice, errors);
     let root = Path::root("endpoints");
     let endpoints = slice.endpoints.as_deref().unwrap_or_default();
-    if endpoints.len() > MOST.0 {
-        return errors.too_many(&root, endpoints.len(), MOST.0);
+    if endpoints.len() > MAX_SIZES.0 {
+        return errors.too_many(&root, endpoints.len(), MAX_SIZES.0);
     }
     for (index, endpoint) in endpoints.iter().enumerate() {
         let path = root.index(index);
         let addresses = path.child("addresses");
         match endpoint.addresses.len() {
             0 => errors.required(&addresses, "must contain at least 1 address"),
-            many if many > MOST.1 => errors.too_many(&addresses, many, MOST.1),
+            many if many > MAX_SIZES.1 => errors.too_many(&addresses, many, MAX_SIZES.1),
             _ => {}
         }
         for (index, address) in endpoint.addresses.iter().enumerate() {
@@ -152,8 +152,8 @@ fn slice_address(kind: &str, address: &str, (all, one): (&Path<'_>, &Path<'_>), 
 fn ports(slice: &EndpointSlice, errors: &mut Errors) {
     let root = Path::root("ports");
     let ports = slice.ports.as_deref().unwrap_or_default();
-    if ports.len() > MOST.2 {
-        return errors.too_many(&root, ports.len(), MOST.2);
+    if ports.len() > MAX_SIZES.2 {
+        return errors.too_many(&root, ports.len(), MAX_SIZES.2);
     }
     let mut seen = BTreeSet::new();
     for (index, port) in ports.iter().enumerate() {

@@ -18,8 +18,8 @@ use crate::expressions::checker::{self, Scope, Type};
 use objects::Kind;
 
 const SPEC: Path<'static> = Path::root("spec");
-const MOST_CONDITIONS: usize = 64;
-const MOST_ANNOTATIONS: usize = 20;
+const MAX_CONDITIONS: usize = 64;
+const MAX_ANNOTATIONS: usize = 20;
 /// The maximum length of the expression of an audit annotation. [bytes]
 const LONGEST_VALUE: usize = 5 * 1024;
 
@@ -76,8 +76,8 @@ pub fn admission_binding(kind: Kind, content: &Map<String, Value>) -> Vec<FieldE
 /// Validates the match conditions of a policy or a webhook.
 pub(super) fn match_conditions(all: &Value, has_params: bool, path: &Path<'_>, errors: &mut Errors) {
     let (all, mut seen) = (items(all), BTreeSet::new());
-    if all.len() > MOST_CONDITIONS {
-        errors.too_many(path, all.len(), MOST_CONDITIONS);
+    if all.len() > MAX_CONDITIONS {
+        errors.too_many(path, all.len(), MAX_CONDITIONS);
     }
     for (place, condition) in all.iter().enumerate() {
         let here = path.index(place);
@@ -191,8 +191,8 @@ fn validations(spec: &Value, policy: &str, scope: &Scope<'static>, errors: &mut 
 }
 
 fn audit_annotations(all: &[Value], policy: &str, scope: &Scope<'static>, path: &Path<'_>, errors: &mut Errors) {
-    if all.len() > MOST_ANNOTATIONS {
-        errors.invalid(path, print::json(all), format!("must not have more than {MOST_ANNOTATIONS} auditAnnotations"));
+    if all.len() > MAX_ANNOTATIONS {
+        errors.invalid(path, print::json(all), format!("must not have more than {MAX_ANNOTATIONS} auditAnnotations"));
     }
     let mut seen = BTreeSet::new();
     for (place, annotation) in all.iter().enumerate() {

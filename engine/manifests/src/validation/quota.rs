@@ -219,9 +219,9 @@ fn compare(item: &LimitRangeItem, key: &str, path: &Path<'_>, errors: &mut Error
             errors.invalid(&path, &ratio.canonical(), format!("ratio {} is less than 1", ratio.canonical()));
         }
         if let (Some(min), Some(max)) = (min, max) {
-            let most = max.milli() as f64 / min.milli() as f64;
-            if min.milli() != 0 && ratio.milli() as f64 / 1000.0 > most {
-                let detail = format!("ratio {} is greater than max/min = {most:.6}", ratio.canonical());
+            let maximum = max.milli() as f64 / min.milli() as f64;
+            if min.milli() != 0 && ratio.milli() as f64 / 1000.0 > maximum {
+                let detail = format!("ratio {} is greater than max/min = {maximum:.6}", ratio.canonical());
                 errors.invalid(&path, &ratio.canonical(), detail);
             }
         }

@@ -1,4 +1,4 @@
-//! Compares validation with recorded responses of a real API server to typical mistakes of users.
+//! Compares validation with recorded responses of a real API server to typical errors of users.
 
 use serde_json::{Map, Value, json};
 
@@ -319,7 +319,7 @@ fn merge(target: &mut Value, patch: &Value) {
 }
 
 #[test]
-fn mistakes_are_answered_as_a_real_server_answers_them() {
+fn errors_are_answered_as_a_real_server_answers_them() {
     let (mut right, mut all, mut skipped) = (0, 0, Vec::new());
     for line in CASES.lines() {
         let case: Value = serde_json::from_str(line).expect("a case");

@@ -120,8 +120,9 @@ pub(crate) fn aggregate_requests(spec: &PodSpec) -> BTreeMap<String, Quantity> {
             sidecars = here.clone();
         }
         for (name, request) in here {
-            let most = largest.get(&name).map_or(request, |most| if *most < request { request } else { *most });
-            largest.insert(name, most);
+            let maximum =
+                largest.get(&name).map_or(request, |maximum| if *maximum < request { request } else { *maximum });
+            largest.insert(name, maximum);
         }
     }
     for (name, request) in largest {

@@ -128,11 +128,11 @@ fn check_text(schema: &Schema, text: &str, path: &str, errors: &mut Vec<FieldErr
     let length = text.chars().count() as u64;
     let mut say = |kind: ErrorType, rule: String| add(errors, kind, path, quote(text), rule);
     match (schema.length, &schema.pattern) {
-        ((_, Some(most)), _) if length > most => {
-            say(ErrorType::TooLong, format!("may not be more than {}", counted(most, "byte")));
+        ((_, Some(maximum)), _) if length > maximum => {
+            say(ErrorType::TooLong, format!("may not be more than {}", counted(maximum, "byte")));
         }
-        ((Some(least), _), _) if length < least => {
-            say(ErrorType::Invalid, format!("{path} in body should be at least {least} chars long"));
+        ((Some(minimum), _), _) if length < minimum => {
+            say(ErrorType::Invalid, format!("{path} in body should be at least {minimum} chars long"));
         }
         (_, Some(pattern)) if pattern.compiled.as_ref().is_some_and(|compiled| !compiled.is_match(text)) => {
             say(ErrorType::Invalid, format!("{path} in body should match '{}'", pattern.text));
@@ -168,17 +168,17 @@ fn check_number(schema: &Schema, value: &Value, path: &str, errors: &mut Vec<Fie
     {
         invalid("a multiple of", factor);
     }
-    if let Some((most, excluded)) = &schema.maximum {
-        match most.as_f64() {
-            Some(bound) if *excluded && number >= bound => invalid("less than", most),
-            Some(bound) if number > bound => invalid("less than or equal to", most),
+    if let Some((maximum, excluded)) = &schema.maximum {
+        match maximum.as_f64() {
+            Some(bound) if *excluded && number >= bound => invalid("less than", maximum),
+            Some(bound) if number > bound => invalid("less than or equal to", maximum),
             _ => {}
         }
     }
-    if let Some((least, excluded)) = &schema.minimum {
-        match least.as_f64() {
-            Some(bound) if *excluded && number <= bound => invalid("greater than", least),
-            Some(bound) if number < bound => invalid("greater than or equal to", least),
+    if let Some((minimum, excluded)) = &schema.minimum {
+        match minimum.as_f64() {
+            Some(bound) if *excluded && number <= bound => invalid("greater than", minimum),
+            Some(bound) if number < bound => invalid("greater than or equal to", minimum),
             _ => {}
         }
     }
@@ -190,17 +190,17 @@ fn is_whole(number: f64) -> bool {
 }
 
 fn check_count(bounds: (Option<u64>, Option<u64>), count: usize, what: &str, path: &str, errors: &mut Vec<FieldError>) {
-    if let Some(least) = bounds.0.filter(|least| (count as u64) < *least) {
-        let detail = format!("{path} in body should have at least {least} {what}");
+    if let Some(minimum) = bounds.0.filter(|minimum| (count as u64) < *minimum) {
+        let detail = format!("{path} in body should have at least {minimum} {what}");
         add(errors, ErrorType::Invalid, path, count.to_string(), detail);
     }
-    if let Some(most) = bounds.1.filter(|most| count as u64 > *most) {
+    if let Some(maximum) = bounds.1.filter(|maximum| count as u64 > *maximum) {
         add(
             errors,
             ErrorType::TooMany,
             path,
             count.to_string(),
-            format!("must have at most {}", counted(most, "item")),
+            format!("must have at most {}", counted(maximum, "item")),
         );
     }
 }

@@ -85,9 +85,9 @@ fn replicas(status: &At<'_>, parts: &[&str], ready: &str, errors: &mut Errors) {
     for part in parts.iter().chain(&["availableReplicas"]) {
         status.get(part).demand(|part| part <= all, "cannot be greater than status.replicas", errors);
     }
-    let most = status.get("readyReplicas").number();
+    let maximum = status.get("readyReplicas").number();
     let detail = format!("cannot be greater than {ready}");
-    status.get("availableReplicas").demand(|available| available <= most, &detail, errors);
+    status.get("availableReplicas").demand(|available| available <= maximum, &detail, errors);
 }
 
 fn collisions(status: &At<'_>, before: &At<'_>, errors: &mut Errors) {

@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_have_the_servers_texts() {
+    fn errors_have_the_servers_texts() {
         for (text, error) in [
             ("a=b,foo", "invalid selector: 'a=b,foo'; can't understand 'foo'"),
             ("a=b=c", "invalid field selector: unescaped character in value: 61"),

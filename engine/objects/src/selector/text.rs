@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_have_the_servers_texts() {
+    fn errors_have_the_servers_texts() {
         let cases = [
             (",", "found ',', expected: !, identifier, or 'end of string'"),
             ("a,", "found '', expected: identifier after ','"),

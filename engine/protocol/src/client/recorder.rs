@@ -48,7 +48,7 @@ pub struct Recorder {
     newer: bool,
     /// Timestamp in the name of the last event. [ns since 1970]
     last_stamp: u64,
-    queue: VecDeque<Said>,
+    queue: VecDeque<QueuedEvent>,
     /// A request that failed, and the time of its next attempt.
     retry: Option<(Instant, Sending)>,
     in_flight: Open<Sending>,
@@ -71,7 +71,7 @@ pub enum Verdict {
 
 /// A queued event with its trace record.
 #[derive(Clone, Debug)]
-struct Said {
+struct QueuedEvent {
     event: Box<EventObject>,
     stamp: u64,
     reason: Text,
@@ -167,7 +167,7 @@ impl Recorder {
             action: (!action.is_empty()).then(|| Box::new(action.into())),
             instance: self.host.clone(),
         };
-        self.queue.push_back(Said { event: Box::new(event), stamp, reason, cause });
+        self.queue.push_back(QueuedEvent { event: Box::new(event), stamp, reason, cause });
     }
 
     /// Sends queued events after `work`; the older generation sends one at a time.
@@ -238,12 +238,12 @@ impl Recorder {
             None => {}
         }
         loop {
-            let said = self.queue.pop_front()?;
-            let cause = said.cause;
+            let queued = self.queue.pop_front()?;
+            let cause = queued.cause;
             let correlated = if self.newer {
-                Arc::make_mut(&mut self.series).correlate(said, now)
+                Arc::make_mut(&mut self.series).correlate(queued, now)
             } else {
-                Arc::make_mut(&mut self.memory).correlate(said, now)
+                Arc::make_mut(&mut self.memory).correlate(queued, now)
             };
             if let Some((event, patch)) = correlated {
                 return Some(Sending { event: Arc::new(Object::Event(*event)), patch, tries: 0, cause });
@@ -318,8 +318,8 @@ struct Repeated {
 }
 
 impl Series {
-    fn correlate(&mut self, said: Said, now: Instant) -> Option<(Box<EventObject>, bool)> {
-        let Said { mut event, reason, .. } = said;
+    fn correlate(&mut self, queued: QueuedEvent, now: Instant) -> Option<(Box<EventObject>, bool)> {
+        let QueuedEvent { mut event, reason, .. } = queued;
         if now.since(self.sweep) >= SERIES_QUIET {
             self.sweep = now;
             self.events.retain(|_, repeated| now.since(repeated.last) < SERIES_QUIET);

@@ -5,7 +5,7 @@ pub mod spec;
 pub use spec::{CustomProcess, CustomSpec, Program, Watched};
 
 use crate::request::Delivery;
-use crate::scripted::Mistake;
+use crate::scripted::ScriptError;
 use kernel::Instant;
 use objects::{Key, Kind, Text};
 
@@ -45,5 +45,5 @@ pub enum MessageKind {
     /// A printed line.
     Line(Text),
     /// The function failed. Each place in the script is reported once.
-    Failed(Text, Mistake),
+    Failed(Text, ScriptError),
 }

@@ -18,7 +18,7 @@ pub struct BalancedAllocation<'a> {
 }
 
 /// Maximum number of resources that are considered. Upstream has no limit; its default are two resources.
-const MOST: usize = 16;
+const MAX_RESOURCES: usize = 16;
 
 impl<'a> BalancedAllocation<'a> {
     /// `None` if the pod requests none of them.
@@ -37,9 +37,9 @@ impl<'a> BalancedAllocation<'a> {
     /// How the pod would change the node's balance.
     pub fn score(&self, candidate: Candidate<'_>) -> i64 {
         let used = candidate.node.requested().0;
-        let (mut with, mut without) = ([0.0; MOST], [0.0; MOST]);
+        let (mut with, mut without) = ([0.0; MAX_RESOURCES], [0.0; MAX_RESOURCES]);
         let mut count = 0;
-        for (ResourceWeight { resource, .. }, asked) in self.resources.iter().zip(&self.asked).take(MOST) {
+        for (ResourceWeight { resource, .. }, asked) in self.resources.iter().zip(&self.asked).take(MAX_RESOURCES) {
             if let Some((after, offered)) = used_and_offered(candidate, resource, *asked, used.cpu, used.memory) {
                 with[count] = share(after, offered);
                 without[count] = share(after.wrapping_sub(*asked), offered);

@@ -17,7 +17,7 @@ use crate::reasons::Reasons;
 use crate::verdict::Rejection;
 use objects::{Name, Text};
 use protocol::scheduler::OwnPlugins;
-use protocol::scripted::{Mistake, SeenNode, SeenPod};
+use protocol::scripted::{ScriptError, SeenNode, SeenPod};
 
 /// The failure of a plugin, which ends a cycle.
 #[derive(Clone, PartialEq, Debug)]
@@ -26,7 +26,7 @@ pub struct OwnFailure {
     pub text: Text,
     pub plugin: Name,
     /// The error in the script.
-    pub mistake: Mistake,
+    pub mistake: ScriptError,
 }
 
 /// The results of a filter.
@@ -50,17 +50,17 @@ impl OwnFilter {
         let candidates: Vec<Candidate<'_>> =
             order.iter().filter_map(|index| Candidate::of(&cache.nodes, *index)).collect();
         let results = scripts.filter(name, &seen_pod(pod), &candidates.iter().map(seen_node).collect());
-        let results = results.map_err(|mistake| {
-            let text = format!("running {:?} filter plugin: {}", &**name, mistake.line()).into();
-            Box::new(OwnFailure { text, plugin: name.clone(), mistake })
+        let results = results.map_err(|error| {
+            let text = format!("running {:?} filter plugin: {}", &**name, error.line()).into();
+            Box::new(OwnFailure { text, plugin: name.clone(), mistake: error })
         })?;
-        let most = order.iter().max().map_or(0, |index| *index as usize + 1);
-        let mut answers = vec![0; most];
+        let maximum = order.iter().max().map_or(0, |index| *index as usize + 1);
+        let mut answers = vec![0; maximum];
         for (candidate, answer) in candidates.iter().zip(results) {
             let Some(text) = answer else { continue };
             let place = reasons.iter().position(|known| *known == text).unwrap_or_else(|| {
                 // Beyond the limit, the last reason that was kept stands for all further ones.
-                if reasons.len() < MOST_REASONS {
+                if reasons.len() < MAX_REASONS {
                     reasons.push(text);
                 }
                 reasons.len() - 1
@@ -81,7 +81,7 @@ impl OwnFilter {
 }
 
 /// Maximum number of distinct reasons per cycle.
-const MOST_REASONS: usize = 1_000;
+const MAX_REASONS: usize = 1_000;
 
 /// The results of a score plugin.
 pub struct OwnScore {
@@ -97,18 +97,17 @@ impl OwnScore {
     pub fn pre_score(own: &OwnPlugins, place: u8, pod: &PodInfo, feasible: &[Candidate<'_>]) -> Option<Self> {
         let (scripts, name) = own.script(place)?;
         let results = scripts.score(name, &seen_pod(pod), &feasible.iter().map(seen_node).collect());
-        let most = feasible.iter().map(|candidate| candidate.index as usize + 1).max().unwrap_or(0);
-        let mut score = OwnScore { plugin: Plugin::Own(place), answers: vec![0; most], failure: None };
+        let maximum = feasible.iter().map(|candidate| candidate.index as usize + 1).max().unwrap_or(0);
+        let mut score = OwnScore { plugin: Plugin::Own(place), answers: vec![0; maximum], failure: None };
         match results {
             Ok(results) => {
                 for (candidate, answer) in feasible.iter().zip(results) {
                     score.answers[candidate.index as usize] = answer;
                 }
             }
-            Err(mistake) => {
-                let text =
-                    format!("running Score plugins: plugin {:?} failed with: {}", &**name, mistake.line()).into();
-                score.failure = Some(Box::new(OwnFailure { text, plugin: name.clone(), mistake }));
+            Err(error) => {
+                let text = format!("running Score plugins: plugin {:?} failed with: {}", &**name, error.line()).into();
+                score.failure = Some(Box::new(OwnFailure { text, plugin: name.clone(), mistake: error }));
             }
         }
         Some(score)

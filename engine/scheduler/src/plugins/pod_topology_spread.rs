@@ -49,7 +49,7 @@ struct Counted<'a> {
     counts: Vec<i64>,
     domains: usize,
     /// The domain with the fewest pods and their number, and the fewest of any other domain.
-    least: (u32, i64),
+    minimum: (u32, i64),
     second: i64,
 }
 
@@ -133,7 +133,7 @@ impl<'a> PodTopologySpread<'a> {
                 topology,
                 counts,
                 domains: 0,
-                least: (NO_DOMAIN, NO_MINIMUM),
+                minimum: (NO_DOMAIN, NO_MINIMUM),
                 second: NO_MINIMUM,
             })
         };
@@ -195,9 +195,9 @@ impl Counted<'_> {
     fn find_least(&mut self) {
         for (domain, count) in self.counts.iter().enumerate().filter(|(_, count)| **count != ABSENT) {
             self.domains += 1;
-            if *count < self.least.1 {
-                self.second = self.least.1;
-                self.least = (domain as u32, *count);
+            if *count < self.minimum.1 {
+                self.second = self.minimum.1;
+                self.minimum = (domain as u32, *count);
             } else if *count < self.second {
                 self.second = *count;
             }
@@ -210,9 +210,9 @@ impl Counted<'_> {
             return 0;
         }
         match here {
-            ABSENT => self.least.1,
-            _ if domain == self.least.0 => self.second.min(here),
-            _ => self.least.1.min(here),
+            ABSENT => self.minimum.1,
+            _ if domain == self.minimum.0 => self.second.min(here),
+            _ => self.minimum.1.min(here),
         }
     }
 }

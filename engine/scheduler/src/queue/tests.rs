@@ -175,10 +175,10 @@ fn a_pod_that_changes_stays_where_it_is_unless_that_helps() {
     rig.add(0, 1, json!({}));
     rig.pop();
     rig.reject(100, 1, &[Plugin::TaintToleration]);
-    let patient = json!({"tolerations": [{"operator": "Exists"}]});
+    let waiting = json!({"tolerations": [{"operator": "Exists"}]});
     rig.at(5_000, 1, |queue, ctx| queue.update(pod(1, json!({"priority": 3})), ctx));
     assert_eq!(rig.pop(), None);
-    rig.at(6_000, 1, |queue, ctx| queue.update(pod(1, patient), ctx));
+    rig.at(6_000, 1, |queue, ctx| queue.update(pod(1, waiting), ctx));
     assert_eq!(rig.pop(), Some(1));
     rig.queue.remove(Uid(1));
     assert_eq!(rig.queue.lengths(), [0; 4]);

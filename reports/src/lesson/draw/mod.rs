@@ -189,9 +189,9 @@ impl Plan<'_> {
         self.theme.tone(tone)
     }
 
-    /// The lines of a text: at most `most`, of which the last is shortened.
-    fn wrapped(&self, text: &str, room: f64, (size, weight): (f64, Weight), most: usize) -> Vec<String> {
-        self.theme.fonts.wrap(words::units(&text.chars().take(400).collect::<String>()), room, (size, weight), most)
+    /// The lines of a text: at most `maximum`, of which the last is shortened.
+    fn wrapped(&self, text: &str, room: f64, (size, weight): (f64, Weight), maximum: usize) -> Vec<String> {
+        self.theme.fonts.wrap(words::units(&text.chars().take(400).collect::<String>()), room, (size, weight), maximum)
     }
 
     /// Returns the top of what follows.

@@ -14,12 +14,12 @@ const DASH: (f64, f64) = (8.0, 5.0);
 
 /// The vertical axis, and its labelled values. A plot of one row has none.
 pub(super) fn ticks(plot: &Plot, shown: Period) -> (Amounts, Vec<(u64, String)>) {
-    let most = plot.largest(shown).max(plot.reach);
+    let maximum = plot.largest(shown).max(plot.reach);
     // Durations get a logarithmic axis if they need one; counts end at their largest value.
     let amounts = match plot.unit {
         Unit::Duration => Amounts::fit(plot.curves.iter().flat_map(|curve| curve.values(shown)), plot.unit),
-        Unit::Count if plot.values.is_some() => Amounts::up_to(most, plot.unit),
-        unit => Amounts::tight(most, unit),
+        Unit::Count if plot.values.is_some() => Amounts::up_to(maximum, plot.unit),
+        unit => Amounts::tight(maximum, unit),
     };
     let every =
         (amounts.ticks.len() - 1).div_ceil((plot.height / 1.4) as usize + usize::from(plot.height < 1.4)).max(1);
@@ -108,11 +108,13 @@ impl Plan<'_> {
             for pair in points.windows(2) {
                 let ((x, y), (across, down)) = (pair[0], (pair[1].0 - pair[0].0, pair[1].1 - pair[0].1));
                 let length = across.abs().max(down.abs()).max(0.01);
-                let at = |way: f64| (x + across * way.min(length) / length, y + down * way.min(length) / length);
+                let at = |distance: f64| {
+                    (x + across * distance.min(length) / length, y + down * distance.min(length) / length)
+                };
                 along.extend((0..=(length / 4.0) as usize).map(|number| at(number as f64 * 4.0)));
                 for number in (0..=(length / (DASH.0 + DASH.1)) as usize).filter(|_| curve.stroke == Stroke::Dashed) {
-                    let way = number as f64 * (DASH.0 + DASH.1);
-                    self.scene.line(at(way), at(way + DASH.0), width, color);
+                    let distance = number as f64 * (DASH.0 + DASH.1);
+                    self.scene.line(at(distance), at(distance + DASH.0), width, color);
                 }
             }
             if curve.stroke != Stroke::Dashed {

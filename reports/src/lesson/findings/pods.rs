@@ -122,10 +122,10 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
     }
     let (wait, message, _) = waits.iter().max_by_key(|(wait, ..)| wait.1 - wait.0)?;
     let until = until(facts, *wait);
-    let most =
+    let maximum =
         if waits.iter().all(|(other, ..)| time(other.1 - other.0) == time(wait.1 - wait.0)) { "" } else { "up to " };
     let text = format!(
-        "{} pending for {most}{} ({}){until}",
+        "{} pending for {maximum}{} ({}){until}",
         subject(workload, waits.len()),
         time(wait.1 - wait.0),
         reasons(message)

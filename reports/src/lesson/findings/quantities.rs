@@ -94,24 +94,24 @@ fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
     each.shared_sort_by_key(|(_, rescales)| Reverse(rescales.len()));
     let (name, rescales) = each.first()?;
     let (first, last) = (rescales.first()?, rescales.last()?);
-    let most = rescales.iter().min_by_key(|step| Reverse(step.2))?;
+    let maximum = rescales.iter().min_by_key(|step| Reverse(step.2))?;
     let text = match &each[1..] {
-        [] if most.2 <= first.1 => format!(
+        [] if maximum.2 <= first.1 => format!(
             "The autoscaler scales {name} down from {} to {}",
             first.1,
             count(last.2.max(0) as usize, "replica")
         ),
-        [] if last.2 < most.2 => {
-            let later = time(last.0 - most.0);
+        [] if last.2 < maximum.2 => {
+            let later = time(last.0 - maximum.0);
             format!(
                 "The autoscaler scales {name} from {} to {} replicas, and {later} later to {}",
-                first.1, most.2, last.2
+                first.1, maximum.2, last.2
             )
         }
         [] => format!(
             "The autoscaler scales {name} from {} to {} in {}",
             first.1,
-            count(most.2.max(0) as usize, "replica"),
+            count(maximum.2.max(0) as usize, "replica"),
             count(rescales.len(), "step")
         ),
         others => {
@@ -149,13 +149,13 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
     let (place, workload) = facts
         .own_workloads()
         .find(|(_, workload)| workload.pods.iter().any(|pod| pod.key.to_string() == line.subject))?;
-    let (top, most) = peak(line, period)?;
+    let (top, maximum) = peak(line, period)?;
     let (start, first) = values(line, period).next()?;
     let pods = || workload.pods.iter().map(|pod| &pod.incidents);
     let rejections = pods().filter_map(|pod| pod.rejected.as_ref());
     let evicted = rejections.filter(|(at, reason)| reason == "Evicted" && within(*at, period)).count();
     let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
-    let grows = format!("{} grows to {} of memory", workload.name(), size(most));
+    let grows = format!("{} grows to {} of memory", workload.name(), size(maximum));
     let (text, weight) = match (evicted, restarts) {
         (0, 0) => (format!("{grows}, from {} {} earlier", size(first), time(top - start)), 53),
         (0, _) => (format!("{grows} and is restarted {}", times(restarts)), 88),
@@ -175,34 +175,34 @@ fn about(length: u64) -> String {
 fn database(facts: &Facts, period: Period) -> Option<Finding> {
     let panel = facts.panel("etcd_db_size")?;
     let line = panel.lines.iter().find(|line| line.statistic == "size")?;
-    let ((top, most), first) = (peak(line, period)?, values(line, period).next()?.1);
-    let (low, least) = values(line, (top, period.1)).min_by_key(|(at, value)| (*value, *at))?;
-    if most < LARGE || most < 2 * first.min(least) {
+    let ((top, maximum), first) = (peak(line, period)?, values(line, period).next()?.1);
+    let (low, minimum) = values(line, (top, period.1)).min_by_key(|(at, value)| (*value, *at))?;
+    if maximum < LARGE || maximum < 2 * first.min(minimum) {
         return None;
     }
     let start = values(line, period)
-        .take_while(|point| point.1 <= first + most / 2_000)
+        .take_while(|point| point.1 <= first + maximum / 2_000)
         .last()
         .map_or(period.0, |point| point.0);
     let quota = panel.limits.first().map(|limit| limit.value);
     // The files of members differ by some megabytes, and the first that is full stops all writes.
     let full = quota.and_then(|quota| values(line, period).find(|point| point.1 >= quota - quota / 500));
     let defragments = facts.commands_in((top.min(low), low + 1)).iter().any(|command| command.verb == "defrag");
-    let shrinks = match (least * 2 < most, defragments) {
+    let shrinks = match (minimum * 2 < maximum, defragments) {
         (false, _) => String::new(),
-        (true, true) => format!("; defragmenting shrinks it to {}", size(least)),
-        (true, false) => format!(", and shrinks to {}", size(least)),
+        (true, true) => format!("; defragmenting shrinks it to {}", size(minimum)),
+        (true, false) => format!(", and shrinks to {}", size(minimum)),
     };
     let text = match (full, quota) {
         (Some((at, _)), Some(quota)) if at <= start => format!("etcd is at its quota of {}{shrinks}", size(quota)),
         (Some((at, _)), Some(quota)) => {
             format!("etcd reaches its quota of {} after {}{shrinks}", size(quota), about(at - start))
         }
-        _ if most < 2 * first => format!("etcd's database has {}{shrinks}", size(most)),
-        _ => format!("etcd's database grows to {}{shrinks}", size(most)),
+        _ if maximum < 2 * first => format!("etcd's database has {}{shrinks}", size(maximum)),
+        _ => format!("etcd's database grows to {}{shrinks}", size(maximum)),
     };
     // Any large cluster fills a database of some hundred MiB.
-    let weight = if full.is_some() || least * 2 < most || most >= HUGE { 92 } else { 33 };
+    let weight = if full.is_some() || minimum * 2 < maximum || maximum >= HUGE { 92 } else { 33 };
     Some(Finding::new(text, weight, Topic::Database, (start.min(top), period.1)))
 }
 
@@ -210,8 +210,8 @@ fn database(facts: &Facts, period: Period) -> Option<Finding> {
 fn latency(facts: &Facts, period: Period) -> Option<Finding> {
     let lines = &facts.panel("apiserver_request_duration")?.lines;
     let line = lines.iter().find(|line| line.subject == "writes" && line.statistic == "p50")?;
-    let (top, most) = peak(line, period)?;
-    let least = line.values().min()?;
+    let (top, maximum) = peak(line, period)?;
+    let minimum = line.values().min()?;
     let near = (top.saturating_sub(10 * SECOND), top + 10 * SECOND);
     let faults: Vec<_> =
         facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, near)).collect();
@@ -219,16 +219,16 @@ fn latency(facts: &Facts, period: Period) -> Option<Finding> {
         outage.what.starts_with("slow") && matches!(facts.components[outage.component].part, Part::Process(_))
     };
     let slowed = faults.iter().find(is_slowed);
-    if most < least * 5 || slowed.is_none() && (most < SLOW || !faults.is_empty()) {
+    if maximum < minimum * 5 || slowed.is_none() && (maximum < SLOW || !faults.is_empty()) {
         return None;
     }
-    let slow = || values(line, period).filter(|point| point.1 * 4 > most).map(|point| point.0);
-    let (most, least) = (time(most), time(least));
+    let slow = || values(line, period).filter(|point| point.1 * 4 > maximum).map(|point| point.0);
+    let (maximum, minimum) = (time(maximum), time(minimum));
     let text = match slowed {
         Some(outage) => {
-            format!("The median write takes up to {most} instead of {least}{}", outages::as_cause(facts, outage))
+            format!("The median write takes up to {maximum} instead of {minimum}{}", outages::as_cause(facts, outage))
         }
-        None => format!("The median write to the API server takes {most} at worst, and {least} at best"),
+        None => format!("The median write to the API server takes {maximum} at worst, and {minimum} at best"),
     };
     let period = slowed.map_or((slow().next()?, slow().next_back()?), |outage| {
         (outage.period.0.max(period.0), outage.period.1.min(period.1))

@@ -99,7 +99,7 @@ fn with_length(facts: &Facts, found: &[Finding], frame: &Frame, room: Room, leng
         }
     };
     let later = offers.split_off(offers.partition_point(|offer| offer.priority >= BEFORE_PODS));
-    take(&mut offers.into_iter(), &mut left, pods.least().min(room / 2.0));
+    take(&mut offers.into_iter(), &mut left, pods.minimum().min(room / 2.0));
     take(&mut pods.offers(left).into_iter(), &mut left, 0.0);
     take(&mut later.into_iter(), &mut left, 0.0);
     taken.shared_sort_by_key(|offer| (offer.row.group, offer.order));

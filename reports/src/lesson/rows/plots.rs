@@ -144,8 +144,8 @@ fn database(choice: &Choice<'_>) -> Vec<Row> {
     };
     let mut curves: Vec<Curve> =
         [of("in use", "in use", Stroke::Light), of("size", "file", Stroke::Strong)].into_iter().flatten().collect();
-    let most = panel.lines.iter().flat_map(Line::values).max().unwrap_or(0);
-    let limits = panel.limits.iter().filter(|limit| limit.value < most + most / 2);
+    let maximum = panel.lines.iter().flat_map(Line::values).max().unwrap_or(0);
+    let limits = panel.limits.iter().filter(|limit| limit.value < maximum + maximum / 2);
     curves.extend(
         limits.map(|limit| Curve::of_steps(&limit.label, Stroke::Dashed, &[(0, limit.value)], choice.facts.end)),
     );

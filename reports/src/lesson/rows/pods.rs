@@ -105,7 +105,7 @@ impl<'a> Pods<'a> {
     }
 
     /// The room that the pods need at least. [rows]
-    pub fn least(&self) -> f64 {
+    pub fn minimum(&self) -> f64 {
         let all: f64 = self.shown.iter().take(8).map(Shown::height).sum();
         let stated: f64 =
             self.shown.iter().filter(|shown| shown.stated).take(4).map(|shown| shown.height().min(3.0)).sum();

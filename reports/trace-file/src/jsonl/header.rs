@@ -15,7 +15,7 @@ use objects::{Kind, calendar, json};
 use protocol::custom::{CustomProcess, CustomSpec};
 use protocol::process::Process;
 use protocol::profiles;
-use protocol::setup::{MOST_REPLICAS, NodeSpec, SchedulerSpec, Setup};
+use protocol::setup::{MAX_REPLICAS, NodeSpec, SchedulerSpec, Setup};
 
 /// The label with a node's zone.
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -185,7 +185,7 @@ impl Header {
             (node.cpu, node.memory) = (format!("{cpu}m").into(), memory.to_string().into());
         }
         let count = |prefix: &str| self.processes.iter().filter(|name| name.starts_with(prefix)).count();
-        let replicas = |prefix| (count(prefix) as u8).clamp(1, MOST_REPLICAS);
+        let replicas = |prefix| (count(prefix) as u8).clamp(1, MAX_REPLICAS);
         setup.api_servers = replicas(SERVER);
         setup.controller_managers = replicas(MANAGER);
         let others = self.processes.iter().filter(|name| !name.starts_with(SERVER) && !name.starts_with(MANAGER));

@@ -96,10 +96,10 @@ pub(crate) fn representatives(session: &Session) -> BTreeSet<String> {
             taints,
             node.unschedulable,
         );
-        let most = extremes.entry(class).or_insert([(i64::MIN, name); 7]);
-        for (most, amount) in most.iter_mut().zip(load(pods.get(name).map_or(&[], Vec::as_slice))) {
-            if amount > most.0 {
-                *most = (amount, name);
+        let maximum = extremes.entry(class).or_insert([(i64::MIN, name); 7]);
+        for (maximum, amount) in maximum.iter_mut().zip(load(pods.get(name).map_or(&[], Vec::as_slice))) {
+            if amount > maximum.0 {
+                *maximum = (amount, name);
             }
         }
     }
@@ -124,18 +124,18 @@ fn is_bound(pod: &Pod) -> bool {
 
 /// The number of pods, the sums of their CPU and memory, the largest of each, and the sums negated.
 fn load(pods: &[&Pod]) -> [i64; 7] {
-    let [count, cpus, memories, most_cpu, most_memory] =
-        pods.iter().fold([0_i64; 5], |[count, cpus, memories, most_cpu, most_memory], pod| {
+    let [count, cpus, memories, max_cpu, max_memory] =
+        pods.iter().fold([0_i64; 5], |[count, cpus, memories, max_cpu, max_memory], pod| {
             let (cpu, memory) = (pod.spec.terms.requests.effective.cpu, pod.spec.terms.requests.effective.memory);
             [
                 count + 1,
                 cpus.saturating_add(cpu),
                 memories.saturating_add(memory),
-                most_cpu.max(cpu),
-                most_memory.max(memory),
+                max_cpu.max(cpu),
+                max_memory.max(memory),
             ]
         });
-    [count, cpus, memories, most_cpu, most_memory, -cpus, -memories]
+    [count, cpus, memories, max_cpu, max_memory, -cpus, -memories]
 }
 
 /// Few nodes that together have all risks. Those that must be tried anyway come first.

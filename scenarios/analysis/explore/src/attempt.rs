@@ -18,7 +18,7 @@ pub(super) struct Attempt {
     /// How many results of expectations there were.
     pub results: u64,
     /// The error that ended the script early, and where.
-    pub mistake: Option<(String, Place)>,
+    pub error: Option<(String, Place)>,
     /// Whether the error is a panic of the simulator.
     pub crashed: bool,
     /// All errors, as they are shown to the script's author.
@@ -69,8 +69,8 @@ impl Attempt {
         let script = Script { text: text.to_owned(), ..script.clone() };
         let run = run(&script, options, Box::new(Unwatched));
         if let Some(crash) = run.crash() {
-            let mistake = Some((crash.message.clone(), crash.place.clone()));
-            return Attempt { reports: crash.render(false), mistake, crashed: true, ..Attempt::default() };
+            let error = Some((crash.message.clone(), crash.place.clone()));
+            return Attempt { reports: crash.render(false), error, crashed: true, ..Attempt::default() };
         }
         let results = run.checks.passed + run.checks.failed.len() as u64;
         let mut failed: Vec<FailedCheck> = Vec::new();
@@ -83,7 +83,7 @@ impl Attempt {
             failed,
             results,
             crashed: false,
-            mistake: run.reports.first().map(|report| (report.message.clone(), report.place.clone())),
+            error: run.reports.first().map(|report| (report.message.clone(), report.place.clone())),
             reports: run.reports.iter().map(|report| report.render(false)).collect(),
             end: run.session.as_ref().map_or(0, |session| session.now()),
             writes: run.session.as_ref().map(writes).unwrap_or_default(),

@@ -70,8 +70,8 @@ pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, String> {
         return Err(first.reports);
     }
     if options.interrupt.signal().is_none() && first.results == 0 {
-        let way = "state one, such as always(|| pods().len() < 5, \"fewer than five pods\")";
-        return Err(format!("error: the script {} has no expectation that could break; {way}\n", script.name));
+        let hint = "state one, such as always(|| pods().len() < 5, \"fewer than five pods\")";
+        return Err(format!("error: the script {} has no expectation that could break; {hint}\n", script.name));
     }
     let text = written_out(&script.text, &options.settings, options.overrides.profile.as_deref());
     let mut options = options.clone();
@@ -117,7 +117,7 @@ impl Search {
             let (line, column) = variant.original(source, (place.line, place.column));
             Place { line, column, ..place.clone() }
         };
-        let complete = attempt.mistake.is_none();
+        let complete = attempt.error.is_none();
         if attempt.crashed {
             self.crashed.get_or_insert_with(|| variant.text.clone());
         }
@@ -143,7 +143,7 @@ impl Search {
                 None => self.broken.push(found),
             }
         }
-        let Some((message, place)) = &attempt.mistake else { return };
+        let Some((message, place)) = &attempt.error else { return };
         let place = original(place);
         match self.stopped.iter_mut().find(|known| known.place == place) {
             Some(known) => known.attempts += 1,

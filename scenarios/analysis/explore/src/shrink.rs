@@ -70,7 +70,7 @@ struct Shrinker<'a> {
     /// Faults without a repair in the failing script; a smaller one has no others.
     unrepaired: BTreeSet<String>,
     /// Whether a time may only be rounded up, since anything breaks that is not given enough time.
-    is_patient: bool,
+    only_rounds_up: bool,
     /// Whether the failing script runs to its end.
     complete: bool,
     /// Scripts that do not show the failure.
@@ -96,7 +96,7 @@ pub fn shrink(prepared: &Prepared, broken: &Broken, going_on: &mut dyn FnMut(u32
         tested: Vec::new(),
         controls: Vec::new(),
         unrepaired: unrepaired(&found),
-        is_patient: !found.iter().any(|token| token.spot == target && (token.is("always") || token.is("never"))),
+        only_rounds_up: !found.iter().any(|token| token.spot == target && (token.is("always") || token.is("never"))),
         complete: broken.complete,
         useless: BTreeSet::new(),
         scripts: 0,
@@ -176,7 +176,7 @@ impl Shrinker<'_> {
     /// How the expectation breaks in a script; `None` if it does not.
     fn failure(&self, tokens: &[Token]) -> Option<FailedCheck> {
         let (printed, attempt) = self.run(tokens);
-        if self.complete && attempt.mistake.is_some() {
+        if self.complete && attempt.error.is_some() {
             return None;
         }
         let is_target = |failed: &FailedCheck| {
@@ -211,7 +211,7 @@ impl Shrinker<'_> {
                         let spot = variant.original(&source, (failed.place.line, failed.place.column));
                         failed.place.file == self.script.name && self.is_target(tokens, &printed, spot)
                     });
-                    !breaks && attempt.mistake.is_none()
+                    !breaks && attempt.error.is_none()
                 })
             }
         }
@@ -220,7 +220,7 @@ impl Shrinker<'_> {
     fn runs_well(&self, tokens: &[Token]) -> bool {
         let (printed, attempt) = self.run(tokens);
         let breaks = |failed: &FailedCheck| self.is_target(tokens, &printed, (failed.place.line, failed.place.column));
-        attempt.mistake.is_none() && !attempt.failed.iter().any(breaks)
+        attempt.error.is_none() && !attempt.failed.iter().any(breaks)
     }
 
     /// Whether a smaller script shows the same failure as the original one.
@@ -285,7 +285,7 @@ impl Shrinker<'_> {
             && is_same(&self.kept, script, best)
             && self.tested.iter().all(|part| is_same(part, script, best) || is_gone(part))
             && unrepaired(script).is_subset(&self.unrepaired)
-            && !(self.is_patient && is_hurried(script, best))
+            && !(self.only_rounds_up && is_hurried(script, best))
             && !self.useless.contains(&print(script).text)
     }
 }

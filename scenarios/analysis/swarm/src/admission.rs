@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use wavetank_engine::scripted::{Mistake, Scripts};
+use wavetank_engine::scripted::{ScriptError, Scripts};
 
 /// The webhook that labels pods.
 pub(super) const MARKS: &str = "marks.wavetank.dev";
@@ -15,7 +15,7 @@ pub(super) const REFUSED: &str = "does-not-exist";
 pub(super) struct Programs;
 
 impl Scripts for Programs {
-    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, webhook: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         if webhook == MARKS {
             let mut object = request["object"].clone();
             object["metadata"]["annotations"]["swarm/marked"] = json!("yes");

@@ -88,9 +88,9 @@ fn eventually(invariant: &'static str, object: impl ToString, text: impl ToStrin
 
 fn members(all: &All<'_>) -> Option<Broken> {
     let revisions: Vec<u64> = all.world.etcd().iter().map(|member| member.store().revision()).collect();
-    let (least, most) = (revisions.iter().min()?, revisions.iter().max()?);
+    let (minimum, most) = (revisions.iter().min()?, revisions.iter().max()?);
     // Recent writes, such as leases, may not have reached every member yet.
-    if most - least > 3 {
+    if most - minimum > 3 {
         return eventually("etcd's members catch up", "", format!("their revisions are {revisions:?}"));
     }
     None

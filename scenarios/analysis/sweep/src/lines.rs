@@ -2,7 +2,7 @@
 //!
 //! The distance between two instants of the grid is a round length that follows from the length of the run. Each is a
 //! multiple of the shorter ones, so a finer line can be thinned out to the grid of a longer run and is then the same as
-//! if it had been sampled on it. A line has at most [`MOST`] instants, however long its run.
+//! if it had been sampled on it. A line has at most [`MAX_POINTS`] instants, however long its run.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ const STEPS: [Nanos; 14] = [
     86_400 * S,
 ];
 /// Limit on the instants of a line, except in runs of more than a year.
-pub const MOST: u64 = 600;
+pub const MAX_POINTS: u64 = 600;
 /// Namespace of the cluster's own pods.
 const SYSTEM: &str = "kube-system";
 /// Name of the line of ready pods.
@@ -55,7 +55,7 @@ pub struct Line {
 
 /// The distance between two instants of the grid for a run of this length. [ns]
 pub fn step(end: Nanos) -> Nanos {
-    STEPS.into_iter().find(|step| end / step < MOST).unwrap_or(STEPS[STEPS.len() - 1])
+    STEPS.into_iter().find(|step| end / step < MAX_POINTS).unwrap_or(STEPS[STEPS.len() - 1])
 }
 
 impl Line {
@@ -169,7 +169,7 @@ mod tests {
     fn each_grid_is_part_of_the_finer_ones() {
         assert!(STEPS.windows(2).all(|pair| pair[1].is_multiple_of(pair[0])));
         for end in [0, 1, S, 5 * S, 6 * S, 60 * S, 3_600 * S, 365 * 86_400 * S] {
-            assert!(end / step(end) < MOST, "{end}");
+            assert!(end / step(end) < MAX_POINTS, "{end}");
         }
     }
 

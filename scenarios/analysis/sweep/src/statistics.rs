@@ -62,9 +62,9 @@ fn interval(count: u64, part: u64) -> (Option<u64>, Option<u64>) {
 
 fn binomial(count: u64, successes: u64, probability: f64) -> f64 {
     let gamma = |number: u64| libm::lgamma(number as f64 + 1.0);
-    let ways = gamma(count) - gamma(successes) - gamma(count - successes);
+    let combinations = gamma(count) - gamma(successes) - gamma(count - successes);
     let odds = successes as f64 * libm::log(probability) + (count - successes) as f64 * libm::log(1.0 - probability);
-    libm::exp(ways + odds)
+    libm::exp(combinations + odds)
 }
 
 /// Whether `count` of `all` even chances are more than chance explains, in one of `tests` such comparisons: the sign
@@ -114,9 +114,9 @@ mod tests {
     /// Smallest counts as in tables of the two-sided sign test.
     #[test]
     fn more_comparisons_need_clearer_results() {
-        let least = |all: u64, tests| (0..=all).find(|count| is_beyond_chance(*count, all, tests));
-        assert_eq!([5, 6, 10, 20, 100].map(|all| least(all, 1)), [None, Some(6), Some(9), Some(15), Some(61)]);
-        assert_eq!([7, 8, 20].map(|all| least(all, 5)), [None, Some(8), Some(17)]);
+        let minimum = |all: u64, tests| (0..=all).find(|count| is_beyond_chance(*count, all, tests));
+        assert_eq!([5, 6, 10, 20, 100].map(|all| minimum(all, 1)), [None, Some(6), Some(9), Some(15), Some(61)]);
+        assert_eq!([7, 8, 20].map(|all| minimum(all, 5)), [None, Some(8), Some(17)]);
     }
 
     #[test]

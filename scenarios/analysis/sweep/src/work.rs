@@ -42,7 +42,7 @@ struct Store<'a> {
     work: &'a Work<'a>,
     waits: bool,
     /// The errors of the first runs, by their place.
-    mistakes: BTreeMap<usize, Vec<Report>>,
+    errors: BTreeMap<usize, Vec<Report>>,
     waiting: Vec<Record>,
     log: Option<Log>,
     stopped: Option<Stopped>,
@@ -52,9 +52,9 @@ impl Store<'_> {
     /// Takes the errors of one of the first runs.
     fn judge(&mut self, place: usize, reports: Vec<Report>) {
         self.waits = !reports.is_empty();
-        self.mistakes.insert(place, reports);
-        if self.waits && self.mistakes.len() == FIRST.min(self.work.tasks.len()) {
-            self.stopped = self.mistakes.remove(&0).map(Stopped::Mistake);
+        self.errors.insert(place, reports);
+        if self.waits && self.errors.len() == FIRST.min(self.work.tasks.len()) {
+            self.stopped = self.errors.remove(&0).map(Stopped::Mistake);
         }
     }
 
@@ -93,8 +93,8 @@ impl Work<'_> {
             // With more shards than runs, a merge still needs to know this one.
             return Log::create(self.folder, self.header).map(drop).map_err(Stopped::Unwritable);
         }
-        let (waits, mistakes) = (self.is_new && !is_shard, BTreeMap::new());
-        let store = Store { work: self, waits, mistakes, waiting: Vec::new(), log: None, stopped: None };
+        let (waits, errors) = (self.is_new && !is_shard, BTreeMap::new());
+        let store = Store { work: self, waits, errors, waiting: Vec::new(), log: None, stopped: None };
         let (store, next) = (Mutex::new(store), AtomicUsize::new(0));
         rayon::broadcast(|_| {
             loop {

@@ -190,11 +190,11 @@ impl Patch {
         &self.0
     }
 
-    /// The changes as lines for a shell, each below a comment. Beyond `most` they are only counted.
-    pub fn commands(&self, most: usize) -> Vec<String> {
+    /// The changes as lines for a shell, each below a comment. Beyond `maximum` they are only counted.
+    pub fn commands(&self, maximum: usize) -> Vec<String> {
         let changes = &self.0;
-        let lines = changes.iter().take(most).flat_map(|it| [Some(format!("# {}", it.description())), it.command()]);
-        let more = changes.len().checked_sub(most).filter(|more| *more > 0);
+        let lines = changes.iter().take(maximum).flat_map(|it| [Some(format!("# {}", it.description())), it.command()]);
+        let more = changes.len().checked_sub(maximum).filter(|more| *more > 0);
         lines.flatten().chain(more.map(|more| format!("# and {}", counted(more, "more change")))).collect()
     }
 

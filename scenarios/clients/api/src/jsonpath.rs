@@ -525,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
+    fn errors_are_named() {
         assert_eq!(Template::parse("{.items[*"), Err("unterminated array".into()));
         assert_eq!(Template::parse("{.items"), Err("unclosed action".into()));
     }

@@ -237,7 +237,8 @@ fn is_time(text: &str) -> bool {
         Some(at) => (text.get(..at).unwrap_or(""), text.get(at + 1..)),
         None => (text, None),
     };
-    let number = |part: &str, most: usize| (1..=most).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_digit());
+    let number =
+        |part: &str, maximum: usize| (1..=maximum).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_digit());
     let parts: Vec<&str> = date.split('-').collect();
     let is_date = matches!(parts.as_slice(), [year, month, day] if year.len() == 4 && number(year, 4) &&
     number(month, 2) && number(day, 2));

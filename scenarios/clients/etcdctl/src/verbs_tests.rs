@@ -45,7 +45,7 @@ fn get_sorts_limits_counts_and_shows_hexadecimal() {
 }
 
 #[test]
-fn mistakes_have_their_exit_codes() {
+fn errors_have_their_exit_codes() {
     let mut s = shell(&[]);
     let cases = [
         ("etcdctl get a -w table", 4, "Error: table not supported as output format\n"),

@@ -32,13 +32,13 @@ pub(crate) fn autoscale(session: &mut Session, args: &Args) -> Step<()> {
         );
     }
     let dry_run = args.dry_run()?;
-    let (least, most) = (args.int("min").unwrap_or(-1), args.int("max").unwrap_or(-1));
-    if most < 1 {
-        let text = format!("--max=MAXPODS is required and must be at least 1, max: {most}");
+    let (minimum, maximum) = (args.int("min").unwrap_or(-1), args.int("max").unwrap_or(-1));
+    if maximum < 1 {
+        let text = format!("--max=MAXPODS is required and must be at least 1, max: {maximum}");
         return Err(Failure::Message(text).into());
     }
-    if most < least {
-        let text = format!("--max=MAXPODS must be larger or equal to --min=MINPODS, max: {most}, min: {least}");
+    if maximum < minimum {
+        let text = format!("--max=MAXPODS must be larger or equal to --min=MINPODS, max: {maximum}, min: {minimum}");
         return Err(Failure::Message(text).into());
     }
     let percent = args.int("cpu-percent").filter(|percent| *percent > 0);
@@ -102,8 +102,8 @@ fn autoscale_one(session: &mut Session, args: &Args, info: &Info, metrics: &[Val
     let name = args.given("name").unwrap_or_else(|| info.name.clone());
     let target = json!({"apiVersion": resource.api_version(), "kind": resource.kind, "name": info.name});
     let mut spec = json!({"maxReplicas": args.int("max"), "scaleTargetRef": target});
-    if let Some(least) = args.int("min").filter(|least| *least > 0) {
-        spec["minReplicas"] = least.into();
+    if let Some(minimum) = args.int("min").filter(|minimum| *minimum > 0) {
+        spec["minReplicas"] = minimum.into();
     }
     if !metrics.is_empty() {
         spec["metrics"] = Value::Array(metrics.to_vec());

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_in_arguments_are_explained() {
+    fn errors_in_arguments_are_explained() {
         let text = |line: &str| targets(&words(line), &[]).expect_err(line).text();
         assert!(text("pod pod/a").starts_with("there is no need to specify a resource type as a separate argument"));
         assert_eq!(text("a/b/c"), "arguments in resource/name form may not have more than one slash");

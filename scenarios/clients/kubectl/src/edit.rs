@@ -190,9 +190,9 @@ fn sed(arguments: &[&str], content: &str) -> Result<String, Failure> {
         match parts.as_slice() {
             [_] => lines.retain(|line| line.starts_with('#') || !pattern.is_match(line)),
             [_, text, flags] => {
-                let most = if flags.contains('g') { 0 } else { 1 };
+                let maximum = if flags.contains('g') { 0 } else { 1 };
                 for line in lines.iter_mut().filter(|line| !line.starts_with('#')) {
-                    *line = pattern.replacen(line, most, NoExpand(text)).into_owned();
+                    *line = pattern.replacen(line, maximum, NoExpand(text)).into_owned();
                 }
             }
             _ => return Err(refused(command)),

@@ -97,7 +97,7 @@ fn described(mut schema: Schema, path: &[String], recursive: bool) -> Result<Str
 }
 
 /// How many values of a field a list shows.
-const MOST_VALUES: usize = 4;
+const MAX_VALUES: usize = 4;
 
 fn shown(value: &str) -> &str {
     if value.is_empty() { "\"\"" } else { value }
@@ -112,8 +112,8 @@ fn listed<'a>(fields: &[Field<'a>], level: usize, recursive: bool, within: &mut 
         out.push_str(&format!("{}{}\t<{}>{required}\n", "  ".repeat(level), field.name, field.schema.name()));
         let values = field.values();
         if !values.is_empty() {
-            let more = if values.len() > MOST_VALUES { ", ...." } else { "" };
-            let listed: Vec<&str> = values.iter().take(MOST_VALUES).map(|value| shown(value)).collect();
+            let more = if values.len() > MAX_VALUES { ", ...." } else { "" };
+            let listed: Vec<&str> = values.iter().take(MAX_VALUES).map(|value| shown(value)).collect();
             out.push_str(&format!("{}enum: {}{more}\n", "  ".repeat(level), listed.join(", ")));
         }
         if !recursive {

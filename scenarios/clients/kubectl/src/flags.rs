@@ -144,7 +144,7 @@ impl Args {
         args
     }
 
-    /// A mistake for which kubectl recommends the help.
+    /// An error for which kubectl recommends the help.
     pub fn usage(&self, text: impl Into<String>) -> Failure {
         Failure::Usage(text.into(), self.command.clone())
     }
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_leads_to_the_help() {
+    fn an_error_leads_to_the_help() {
         let text = |line: &str| super::super::errors::message(&parsed(line).expect_err(line));
         assert_eq!(text("--foo"), "error: unknown flag: --foo\nSee 'kubectl get --help' for usage.");
     }

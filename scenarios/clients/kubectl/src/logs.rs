@@ -79,10 +79,10 @@ pub(crate) fn logs(session: &mut Session, args: &Args) -> Step<()> {
             streams.push((pod, container));
         }
     }
-    let most = args.int("max-log-requests").unwrap_or(MAX_STREAMS);
-    if args.bool("follow") && streams.len() as i64 > most {
+    let maximum = args.int("max-log-requests").unwrap_or(MAX_STREAMS);
+    if args.bool("follow") && streams.len() as i64 > maximum {
         let text = format!(
-            "you are attempting to follow {} log streams, but maximum allowed concurrency is {most}, use \
+            "you are attempting to follow {} log streams, but maximum allowed concurrency is {maximum}, use \
              --max-log-requests to increase the limit",
             streams.len()
         );

@@ -15,7 +15,7 @@ use super::{Answer, ApiCall, ApiVerb, Call, Process, Progress, run};
 const CASES: &str = include_str!("../../../../tests/conformance/kubectl/errors.jsonl");
 
 #[test]
-fn mistakes_are_answered_as_the_real_kubectl_answers_them() {
+fn errors_are_answered_as_the_real_kubectl_answers_them() {
     let (mut wrong, mut count) = (Vec::new(), 0);
     for case in CASES.lines().map(|line| serde_json::from_str::<Value>(line).expect("a case")) {
         count += 1;

@@ -23,7 +23,7 @@ pub(crate) struct Document {
 
 /// Why a text cannot be read.
 #[derive(Debug)]
-pub(crate) struct Mistake {
+pub(crate) struct ParseError {
     pub(crate) line: usize,
     pub(crate) cause: String,
 }
@@ -44,7 +44,7 @@ impl<'a> Stream<'a> {
     }
 
     /// The next document; `None` at the end.
-    pub(crate) fn next(&mut self) -> Result<Option<Document>, Mistake> {
+    pub(crate) fn next(&mut self) -> Result<Option<Document>, ParseError> {
         loop {
             let rest = &self.text[self.at..];
             let start = rest.trim_start();
@@ -77,7 +77,7 @@ impl<'a> Stream<'a> {
         self.line
     }
 
-    fn json(&mut self) -> Result<Document, Mistake> {
+    fn json(&mut self) -> Result<Document, ParseError> {
         let rest = &self.text[self.at..];
         let line = self.line();
         let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
@@ -87,7 +87,7 @@ impl<'a> Stream<'a> {
                 return Ok(Document { value, line, is_yaml: false });
             }
             Some(Err(error)) if !error.is_eof() => error,
-            _ => return Err(Mistake { line: line + newlines(rest.trim_end()), cause: CUT_OFF.to_owned() }),
+            _ => return Err(ParseError { line: line + newlines(rest.trim_end()), cause: CUT_OFF.to_owned() }),
         };
         // A manifest may be a mapping in braces, which YAML reads more leniently.
         let end = rest.find("\n---").map_or(rest.len(), |end| end + 1);
@@ -99,10 +99,10 @@ impl<'a> Stream<'a> {
             true => "it is a template; render it first, as with helm template".to_owned(),
             false => format!("it is not valid JSON: {error}"),
         };
-        Err(Mistake { line: line + error.line() - 1, cause })
+        Err(ParseError { line: line + error.line() - 1, cause })
     }
 
-    fn skip_log(&mut self) -> Result<(), Mistake> {
+    fn skip_log(&mut self) -> Result<(), ParseError> {
         let rest = &self.text[self.at..];
         let head = rest.lines().next().unwrap_or(rest);
         let end = head.replacen(LOG_START, LOG_END, 1);
@@ -112,14 +112,14 @@ impl<'a> Stream<'a> {
                 Ok(())
             }
             None => {
-                Err(Mistake { line: self.line(), cause: "the file ends within this log; it was cut off".to_owned() })
+                Err(ParseError { line: self.line(), cause: "the file ends within this log; it was cut off".to_owned() })
             }
         }
     }
 
     /// The YAML document up to the next one; `None` if there are only messages and comments. Outputs that were appended
     /// to a file have no separator, so a document also ends before its second `apiVersion` or `kind`.
-    fn yaml(&mut self) -> Result<Option<Document>, Mistake> {
+    fn yaml(&mut self) -> Result<Option<Document>, ParseError> {
         let rest = &self.text[self.at..];
         let (mut end, mut next, mut has_noise, mut is_empty) = (0, 0, false, true);
         let mut fields = [("apiVersion:", false), ("kind:", false)];
@@ -148,7 +148,7 @@ impl<'a> Stream<'a> {
         }
         match api::yaml_document(clean.as_deref().unwrap_or(part)) {
             Ok(value) => Ok(Some(Document { value, line, is_yaml: true })),
-            Err(error) => Err(mistake(part, line, &error)),
+            Err(error) => Err(parse_error(part, line, &error)),
         }
     }
 
@@ -216,7 +216,7 @@ const QUOTING: [(&str, &str); 3] = [
 ];
 
 /// Translates `line 3: did not find expected key`, whose lines are those of the part.
-fn mistake(part: &str, first: usize, error: &str) -> Mistake {
+fn parse_error(part: &str, first: usize, error: &str) -> ParseError {
     let known = error.strip_prefix("line ").and_then(|rest| rest.split_once(": "));
     let (line, cause) = match known.map(|(number, cause)| (number.parse::<usize>(), cause)) {
         Some((Ok(number), cause)) => (number, cause),
@@ -229,5 +229,5 @@ fn mistake(part: &str, first: usize, error: &str) -> Mistake {
         _ if line >= last => format!("{CUT_OFF} ({cause})"),
         _ => format!("it is not valid YAML: {cause}"),
     };
-    Mistake { line: first + line.min(last) - 1, cause }
+    ParseError { line: first + line.min(last) - 1, cause }
 }

@@ -79,7 +79,8 @@ impl Directive {
 
 /// A directive that can't be understood.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Mistake {
+#[doc(alias = "Mistake")]
+pub struct DirectiveError {
     /// Line of the page, from 1.
     pub line: usize,
     /// What is wrong.
@@ -97,7 +98,7 @@ const KEYS: &[&str] = &[
 const ALONE: [&str; 4] = ["check", "exercise", "setup", "solution"];
 
 /// The directives in an HTML comment; none if it is an ordinary one.
-pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive), Mistake>> {
+pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive), DirectiveError>> {
     let Some((before, text)) = comment.text.split_once("wavetank:").filter(|(before, _)| before.trim().is_empty())
     else {
         return Vec::new();
@@ -106,12 +107,12 @@ pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive)
     if comment.closed {
         return read(text, line);
     }
-    vec![Err(Mistake { line, text: "the comment has no end".into(), hint: "write `-->` behind it".into() })]
+    vec![Err(DirectiveError { line, text: "the comment has no end".into(), hint: "write `-->` behind it".into() })]
 }
 
 /// Reads the text behind `wavetank:`, which begins in `line`. A key's value goes on in further lines until one begins
 /// with another key, outside of brackets and quotes.
-pub(crate) fn read(text: &str, line: usize) -> Vec<Result<(usize, Directive), Mistake>> {
+pub(crate) fn read(text: &str, line: usize) -> Vec<Result<(usize, Directive), DirectiveError>> {
     let mut entries: Vec<Entry> = Vec::new();
     for (number, part) in (line..).zip(text.lines()) {
         match entries.last_mut() {
@@ -153,53 +154,50 @@ impl Entry {
         self.value.push_str(line.trim_end());
     }
 
-    fn read(self) -> Result<(usize, Directive), Mistake> {
+    fn read(self) -> Result<(usize, Directive), DirectiveError> {
         let (key, name) = self.key.split_once(char::is_whitespace).unwrap_or((&self.key, ""));
         let (name, value) = (name.trim(), self.value.trim().to_owned());
-        let mistake = |text: String, hint: &str| Err(Mistake { line: self.line, text, hint: hint.into() });
+        let refuse = |text: String, hint: &str| Err(DirectiveError { line: self.line, text, hint: hint.into() });
         let directive = match key {
             "skip" if name.is_empty() => Directive::Skip(value),
             "skip" => Directive::Skip(if value.is_empty() { name.into() } else { format!("{name}: {value}") }),
             "fails" => Directive::Fails,
             "exercise" if name.is_empty() => Directive::Exercise(value),
             "solution" if name.is_empty() && value.is_empty() => Directive::Solution,
-            "solution" => return mistake("`solution` takes no value".into(), "write the solution below the comment"),
+            "solution" => return refuse("`solution` takes no value".into(), "write the solution below the comment"),
             "setup" if name.is_empty() && value.is_empty() => Directive::SetupBlock(HiddenBlock::default()),
             "check" if name.is_empty() && value.is_empty() => Directive::CheckBlock(HiddenBlock::default()),
-            _ if !KEYS.contains(&key) => return mistake(format!("unknown key `{key}`"), &nearest(key)),
-            _ if value.is_empty() => return mistake(format!("`{key}` has no value"), &format!("write `{key}: …`")),
+            _ if !KEYS.contains(&key) => return refuse(format!("unknown key `{key}`"), &nearest(key)),
+            _ if value.is_empty() => return refuse(format!("`{key}` has no value"), &format!("write `{key}: …`")),
             "capture" if !is_name(name) => {
-                return mistake("`capture` needs the name of a shell variable".into(), "write `capture NAME: PATTERN`");
+                return refuse("`capture` needs the name of a shell variable".into(), "write `capture NAME: PATTERN`");
             }
             "capture" => match Regex::new(&value) {
                 Ok(pattern) if pattern.captures_len() == 2 => Directive::Capture { name: name.into(), pattern: value },
                 Ok(_) => {
-                    return mistake(format!("the pattern `{value}` must have one group"), "put the wanted part in ( )");
+                    return refuse(format!("the pattern `{value}` must have one group"), "put the wanted part in ( )");
                 }
-                Err(error) => return mistake(format!("`{value}` is no regular expression"), &reason(&error)),
+                Err(error) => return refuse(format!("`{value}` is no regular expression"), &reason(&error)),
             },
             "vary" => match vary(name, &value) {
                 Some(directive) => directive,
                 None => {
                     let text = "`vary` needs names, and a value for each of them between any two bars";
-                    return mistake(
-                        text.into(),
-                        "write `vary APP: shop | blog`, or `vary APP PORT: shop 80 | blog 81`",
-                    );
+                    return refuse(text.into(), "write `vary APP: shop | blog`, or `vary APP PORT: shop 80 | blog 81`");
                 }
             },
             _ if !name.is_empty() => {
-                return mistake(format!("unknown key `{}`", self.key), &format!("write `{key}: …`"));
+                return refuse(format!("unknown key `{}`", self.key), &format!("write `{key}: …`"));
             }
             "seed" => match value.parse() {
                 Ok(seed) => Directive::Seed(seed),
-                Err(_) => return mistake(format!("the seed `{value}` is no whole number"), "write `seed: 7`"),
+                Err(_) => return refuse(format!("the seed `{value}` is no whole number"), "write `seed: 7`"),
             },
             "cluster" => Directive::Cluster(value),
             "nodes" => {
                 let names: Vec<String> = value.replace(',', " ").split_whitespace().map(str::to_owned).collect();
                 if !names.iter().all(|name| name.starts_with(|c: char| c.is_ascii_lowercase())) {
-                    return mistake(
+                    return refuse(
                         format!("`{value}` are no names of nodes"),
                         "write `nodes: controlplane node01`, or `cluster: nodes: 3`",
                     );
@@ -209,7 +207,7 @@ impl Entry {
             "terminal" => Directive::Terminal(value),
             "asset" | "program" => {
                 let Some((file, target)) = value.split_once(" -> ") else {
-                    return mistake(format!("`{key}` has no target"), &format!("write `{key}: FILE -> PATH`"));
+                    return refuse(format!("`{key}` has no target"), &format!("write `{key}: FILE -> PATH`"));
                 };
                 Directive::Asset {
                     file: file.trim().into(),

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use crate::directive::{Directive, Mistake};
+use crate::directive::{Directive, DirectiveError};
 use crate::step::Step;
 
 /// The lowest heading that begins the section of a `verify` script; that of the steps of a scenario.
@@ -54,11 +54,11 @@ struct Finding {
     heading: (String, u8),
     /// What a `verify` script would make an exercise of.
     section: Exercise,
-    mistakes: Vec<Mistake>,
+    errors: Vec<DirectiveError>,
 }
 
 /// Finds the exercises of a page with so many lines, and adds a step at the end of each marked one.
-pub(crate) fn find(steps: &mut Vec<Step>, lines: usize) -> Result<Vec<Exercise>, Vec<Mistake>> {
+pub(crate) fn find(steps: &mut Vec<Step>, lines: usize) -> Result<Vec<Exercise>, Vec<DirectiveError>> {
     let mut finding = Finding::default();
     for step in std::mem::take(steps) {
         let ends = match (&step, &finding.open) {
@@ -71,7 +71,7 @@ pub(crate) fn find(steps: &mut Vec<Step>, lines: usize) -> Result<Vec<Exercise>,
         steps.push(step);
     }
     steps.extend(finding.close(lines + 1));
-    if finding.mistakes.is_empty() { Ok(finding.all) } else { Err(finding.mistakes) }
+    if finding.errors.is_empty() { Ok(finding.all) } else { Err(finding.errors) }
 }
 
 impl Finding {
@@ -149,7 +149,7 @@ impl Finding {
     }
 
     fn refuse(&mut self, line: usize, text: &str, hint: &str) {
-        self.mistakes.push(Mistake { line, text: text.into(), hint: hint.into() });
+        self.errors.push(DirectiveError { line, text: text.into(), hint: hint.into() });
     }
 }
 
@@ -191,14 +191,14 @@ mod tests {
     }
 
     #[test]
-    fn what_an_exercise_lacks_is_a_mistake() {
-        let mistakes = |text: &str| Page::parse(text).unwrap_err().into_iter().map(|it| it.text).collect::<Vec<_>>();
+    fn what_an_exercise_lacks_is_an_error() {
+        let errors = |text: &str| Page::parse(text).unwrap_err().into_iter().map(|it| it.text).collect::<Vec<_>>();
         assert_eq!(
-            mistakes("<!-- wavetank: exercise -->"),
+            errors("<!-- wavetank: exercise -->"),
             ["the exercise has no check", "the exercise has no solution"]
         );
-        assert_eq!(mistakes("<!-- wavetank: hint: a -->"), ["this directive is outside of any exercise"]);
-        assert_eq!(mistakes("<!-- wavetank: setup -->"), ["the directive has no block of its own"]);
-        assert!(mistakes("<!-- wavetank: vary A B: a b | c -->")[0].starts_with("`vary` needs names"));
+        assert_eq!(errors("<!-- wavetank: hint: a -->"), ["this directive is outside of any exercise"]);
+        assert_eq!(errors("<!-- wavetank: setup -->"), ["the directive has no block of its own"]);
+        assert!(errors("<!-- wavetank: vary A B: a b | c -->")[0].starts_with("`vary` needs names"));
     }
 }

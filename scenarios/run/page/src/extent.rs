@@ -8,7 +8,7 @@ use crate::placeholder;
 const DEEPEST: usize = 16;
 
 /// Most expansions in a text given to the parser, which calls itself for each within another.
-const MOST_EXPANSIONS: usize = 60;
+const MAX_EXPANSIONS: usize = 60;
 
 /// Finds the ends of commands with a parser of shell scripts. It reads a command again with each further line.
 pub(crate) struct Extents {
@@ -103,7 +103,7 @@ impl Extents {
             return Lack::Nothing;
         }
         let expansions = script.matches(['$', '`']).count();
-        if expansions > MOST_EXPANSIONS || !self.pays(script.len()) {
+        if expansions > MAX_EXPANSIONS || !self.pays(script.len()) {
             return Lack::Nothing;
         }
         let options = ParserOptions::default();

@@ -67,7 +67,7 @@ mod vocabulary;
 
 pub use code_blocks::{CodeBlock, code_blocks};
 pub use compare::{Comparison, Reason, compare, distance, is_alike, renamed};
-pub use directive::{Directive, HiddenBlock, Mistake};
+pub use directive::{Directive, DirectiveError, HiddenBlock};
 pub use exercise::{Check, Exercise};
 pub use forms::{ANCESTORS, Part, Scenario, Site, TooLarge, from_asciidoc, from_hugo, from_scenario, needs_site};
 pub use markup::plain_markdown;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::directive::{Directive, Mistake};
+use crate::directive::{Directive, DirectiveError};
 use crate::exercise::{self, Exercise};
 use crate::markup::{Cleaned, plain_markdown};
 use crate::origins::Origins;
@@ -28,8 +28,8 @@ pub struct Page {
 }
 
 impl Page {
-    /// Reads a page. Only directives can be wrong; all of their mistakes are returned.
-    pub fn parse(text: &str) -> Result<Page, Vec<Mistake>> {
+    /// Reads a page. Only directives can be wrong; all of their errors are returned.
+    pub fn parse(text: &str) -> Result<Page, Vec<DirectiveError>> {
         let cleaned = Cleaned::new(text.strip_prefix('\u{feff}').unwrap_or(text));
         let reading = Reading::new(&cleaned);
         let mut steps = steps::of(&reading)?;
@@ -40,7 +40,7 @@ impl Page {
     }
 
     /// The page as the student with this seed has it.
-    pub fn for_seed(self, seed: u64) -> Result<Page, Vec<Mistake>> {
+    pub fn for_seed(self, seed: u64) -> Result<Page, Vec<DirectiveError>> {
         let Some(varied) = variation::text(&self.text, &self.exercises, seed) else { return Ok(self) };
         Ok(Page { text: self.text, varied: Some(varied.clone()), ..Page::parse(&varied)? })
     }

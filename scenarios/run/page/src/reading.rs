@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::block::Block;
-use crate::directive::{self, Directive, HiddenBlock, Mistake};
+use crate::directive::{self, Directive, DirectiveError, HiddenBlock};
 use crate::extent::Extents;
 use crate::markup::Cleaned;
 use crate::outline::Outline;
@@ -13,7 +13,7 @@ use crate::shown;
 use crate::vocabulary::Vocabulary;
 
 /// Most lines between a command and its output.
-const MOST_LINES: usize = 60;
+const MAX_LINES: usize = 60;
 
 pub(crate) struct Reading<'a> {
     pub cleaned: &'a Cleaned,
@@ -25,17 +25,17 @@ pub(crate) struct Reading<'a> {
     pub below: Vec<Option<usize>>,
     /// Directives between the blocks, with their lines.
     pub directives: Vec<(usize, Directive)>,
-    pub mistakes: Vec<Mistake>,
+    pub errors: Vec<DirectiveError>,
 }
 
 impl<'a> Reading<'a> {
     pub fn new(cleaned: &'a Cleaned) -> Self {
         let (text, outline) = (cleaned.text.as_str(), Outline::new(cleaned));
-        let (mut directives, mut mistakes) = (Vec::new(), Vec::new());
+        let (mut directives, mut errors) = (Vec::new(), Vec::new());
         for read in outline.hidden.comments.iter().flat_map(directive::of_comment) {
-            read.map_or_else(|mistake| mistakes.push(mistake), |directive| directives.push(directive));
+            read.map_or_else(|error| errors.push(error), |directive| directives.push(directive));
         }
-        let hidden = hide_blocks(&mut directives, &outline.blocks, &mut mistakes);
+        let hidden = hide_blocks(&mut directives, &outline.blocks, &mut errors);
         let files = directives.iter().filter_map(|(line, directive)| match directive {
             Directive::File(name) => Some((*line, name.as_str())),
             _ => None,
@@ -50,7 +50,7 @@ impl<'a> Reading<'a> {
             }
         }
         hidden.into_iter().for_each(|block| sessions[block] = Session::default());
-        let mut reading = Reading { cleaned, outline, vocabulary, sessions, below: Vec::new(), directives, mistakes };
+        let mut reading = Reading { cleaned, outline, vocabulary, sessions, below: Vec::new(), directives, errors };
         reading.below = (0..reading.sessions.len()).map(|block| reading.output_below(block, block + 1)).collect();
         for block in 0..reading.sessions.len() {
             reading.sessions[block].left = reading.below[block].is_some() && reading.is_doubtful(block);
@@ -115,14 +115,18 @@ impl<'a> Reading<'a> {
     /// The lines between two blocks; `None` if there are more than an output's introduction has.
     pub fn prose(&self, between: Range<usize>, without: Option<usize>) -> Option<Vec<&'a str>> {
         let removed = without.map_or(0..0, |block| self.block(block).open..self.block(block).close + 1);
-        (between.len() <= MOST_LINES + removed.len()).then(|| {
+        (between.len() <= MAX_LINES + removed.len()).then(|| {
             between.filter(|number| !removed.contains(number)).map(|number| self.outline.lines.get(number)).collect()
         })
     }
 }
 
 /// Gives the directives of set-ups and checks the blocks below them, and returns the numbers of these.
-fn hide_blocks(directives: &mut [(usize, Directive)], blocks: &[Block<'_>], mistakes: &mut Vec<Mistake>) -> Vec<usize> {
+fn hide_blocks(
+    directives: &mut [(usize, Directive)],
+    blocks: &[Block<'_>],
+    errors: &mut Vec<DirectiveError>,
+) -> Vec<usize> {
     let mut numbers = Vec::new();
     for (line, directive) in directives {
         let (Directive::SetupBlock(hidden) | Directive::CheckBlock(hidden)) = directive else { continue };
@@ -134,7 +138,7 @@ fn hide_blocks(directives: &mut [(usize, Directive)], blocks: &[Block<'_>], mist
             }
             None => {
                 let hint = "write a block of commands below it, or name a file: `setup: start.sh`".into();
-                mistakes.push(Mistake { line: *line, text: "the directive has no block of its own".into(), hint });
+                errors.push(DirectiveError { line: *line, text: "the directive has no block of its own".into(), hint });
             }
         }
     }

@@ -3,14 +3,14 @@
 use std::iter::Peekable;
 use std::vec::IntoIter;
 
-use crate::directive::{self, Directive, Mistake};
+use crate::directive::{self, Directive, DirectiveError};
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::{Command, Place, Shown, Step, files, shown};
 
 /// The steps of a page in its order.
-pub(crate) fn of(reading: &Reading<'_>) -> Result<Vec<Step>, Vec<Mistake>> {
-    let mut mistakes = reading.mistakes.clone();
+pub(crate) fn of(reading: &Reading<'_>) -> Result<Vec<Step>, Vec<DirectiveError>> {
+    let mut errors = reading.errors.clone();
     let mut between = between_blocks(reading);
     between.sort_by_key(|(line, _)| *line);
     let within: Vec<Vec<(usize, Directive)>> = reading
@@ -18,17 +18,12 @@ pub(crate) fn of(reading: &Reading<'_>) -> Result<Vec<Step>, Vec<Mistake>> {
         .iter()
         .map(|session| {
             let read = |(line, text): &(usize, String)| directive::read(text, *line);
-            session
-                .directives
-                .iter()
-                .flat_map(read)
-                .filter_map(|read| read.map_err(|m| mistakes.push(m)).ok())
-                .collect()
+            session.directives.iter().flat_map(read).filter_map(|read| read.map_err(|m| errors.push(m)).ok()).collect()
         })
         .collect();
-    if !mistakes.is_empty() {
-        mistakes.sort_by_key(|mistake| mistake.line);
-        return Err(mistakes);
+    if !errors.is_empty() {
+        errors.sort_by_key(|error| error.line);
+        return Err(errors);
     }
     let mut steps =
         Steps { reading, between: between.into_iter().peekable(), steps: Vec::new(), next: Next::default() };

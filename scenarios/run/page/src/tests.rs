@@ -184,10 +184,10 @@ fn directives_say_what_readers_need_not_see() {
 #[test]
 fn wrong_directives_are_refused_with_their_lines() {
     let page = "Text\n\n<!-- wavetank:\nsed: 7\nseed: x\ncapture POD: web-.*\n-->\n\n<!-- wavetank: sikp -->\n";
-    let mistakes = Page::parse(page).unwrap_err();
-    let lines: Vec<usize> = mistakes.iter().map(|mistake| mistake.line).collect();
-    assert_eq!(lines, [4, 5, 6, 9], "{mistakes:?}");
-    assert_eq!((mistakes[0].text.as_str(), mistakes[0].hint.as_str()), ("unknown key `sed`", "did you mean `seed`?"));
+    let errors = Page::parse(page).unwrap_err();
+    let lines: Vec<usize> = errors.iter().map(|error| error.line).collect();
+    assert_eq!(lines, [4, 5, 6, 9], "{errors:?}");
+    assert_eq!((errors[0].text.as_str(), errors[0].hint.as_str()), ("unknown key `sed`", "did you mean `seed`?"));
 }
 
 #[test]

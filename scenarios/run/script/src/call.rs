@@ -77,9 +77,9 @@ pub(super) struct Call<'a> {
 }
 
 pub(super) fn wrong_count(function: &Function) -> Problem {
-    let ways: Vec<String> = function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
+    let forms: Vec<String> = function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
     Problem::new(format!("`{}` is called with the wrong number of arguments", function.name))
-        .hint(format!("write {}", ways.join(" or ")))
+        .hint(format!("write {}", forms.join(" or ")))
 }
 
 impl<'a> Call<'a> {
@@ -146,9 +146,9 @@ impl<'a> Call<'a> {
     /// The problem of an argument of the wrong type.
     pub fn wrong(&self, what: &str, wanted: &str, found: &Dynamic) -> Problem {
         let found = readable_type(found.type_name());
-        let ways: Vec<String> = self.function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
+        let forms: Vec<String> = self.function.signatures.iter().map(|signature| format!("`{signature}`")).collect();
         Problem::new(format!("the {what} given to `{}` must be {wanted}, not {found}", self.function.name))
-            .hint(format!("write {}", ways.join(" or ")))
+            .hint(format!("write {}", forms.join(" or ")))
     }
 }
 

@@ -158,9 +158,9 @@ fn unknown_call(signature: &str, names: &Names) -> Problem {
         return Problem::new(format!("`{name}` does not work between {}", arguments.join(" and ")));
     }
     if let Some(signatures) = names.signatures(name) {
-        let ways: Vec<String> = signatures.iter().map(|signature| format!("`{signature}`")).collect();
+        let forms: Vec<String> = signatures.iter().map(|signature| format!("`{signature}`")).collect();
         return Problem::new(format!("`{name}` is called with the wrong number of arguments"))
-            .hint(format!("write {}", ways.join(" or ")));
+            .hint(format!("write {}", forms.join(" or ")));
     }
     if names.is_function(name) {
         let given = if arguments.is_empty() { "nothing".to_string() } else { arguments.join(", ") };

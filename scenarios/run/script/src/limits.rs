@@ -103,7 +103,7 @@ impl Limits {
 /// strings of all calls together.
 pub(super) struct Variables {
     /// [bytes]
-    most: usize,
+    maximum: usize,
     measured: Mutex<Measured>,
 }
 
@@ -120,7 +120,7 @@ impl Variables {
     const LONG: usize = 64 << 10;
 
     pub fn new(limits: &Limits) -> Self {
-        Variables { most: MEMORY.max(limits.string.saturating_mul(2)), measured: Mutex::default() }
+        Variables { maximum: MEMORY.max(limits.string.saturating_mul(2)), measured: Mutex::default() }
     }
 
     /// Measures when a variable is used that is a long string, or a map that has doubled.
@@ -148,11 +148,11 @@ impl Variables {
     }
 
     fn fits(&self, size: usize, subject: &str) -> Fallible<()> {
-        if size <= self.most {
+        if size <= self.maximum {
             return Ok(());
         }
-        let problem = Problem::new(format!("{subject} grown beyond {} bytes", with_commas(self.most as u64)));
-        Err(problem.hint(format!("a loop may never end; raise the limit with --limit string={}", self.most)).fatal())
+        let problem = Problem::new(format!("{subject} grown beyond {} bytes", with_commas(self.maximum as u64)));
+        Err(problem.hint(format!("a loop may never end; raise the limit with --limit string={}", self.maximum)).fatal())
     }
 }
 

@@ -213,8 +213,8 @@ impl Standing {
             Sort::Eventually => (false, format!(" (not in the {time} until the script ended{})", self.reason())),
             Sort::Within(length) => {
                 let rest = duration::text(length.saturating_sub(passed));
-                let way_out = format!("to wait for the rest, end it with run_for(\"{rest}\")");
-                (false, format!(" (not in the {time} until the script ended; {way_out})"))
+                let hint = format!("to wait for the rest, end it with run_for(\"{rest}\")");
+                (false, format!(" (not in the {time} until the script ended; {hint})"))
             }
         }
     }

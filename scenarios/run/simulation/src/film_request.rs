@@ -13,7 +13,7 @@ use crate::chart_request::{self, Picture, Request, Source};
 /// The spelling of the kind.
 pub const ARCHITECTURE: &str = "architecture";
 /// Limit on the steps among which a story is chosen; beyond it, some are folded.
-const MOST_STEPS: usize = 200_000;
+const MAX_STEPS: usize = 200_000;
 
 /// A kind of chart, also the one that moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +80,7 @@ pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, 
     }
     let scope = |of: &String| Scope::of(&chart_request::log(run)?, of, request.namespace.as_deref());
     let scope = request.of.as_ref().map(scope).transpose().map_err(FilmError::Chart)?;
-    let (mut narrator, mut journal) = Narrator::new(setup, zero, MOST_STEPS);
+    let (mut narrator, mut journal) = Narrator::new(setup, zero, MAX_STEPS);
     narrator.start_with_header(run.present(), setup, &mut journal);
     let mut has_server = !setup.nodes.is_empty() && !setup.only_etcd;
     let read = run.each(&mut |record| {

@@ -18,7 +18,7 @@ pub fn closest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
         };
         // A word that shares nothing with the candidate is not a typo.
         let related = distance < lower.chars().count().max(1);
-        if candidate != word && related && distance <= allowed && best.is_none_or(|(least, _)| distance < least) {
+        if candidate != word && related && distance <= allowed && best.is_none_or(|(minimum, _)| distance < minimum) {
             best = Some((distance, candidate));
         }
     }

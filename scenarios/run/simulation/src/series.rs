@@ -151,8 +151,8 @@ impl View {
                 lines.push(line((&subject, hue), statistic, light, points));
             }
         }
-        let most = lines.iter().flat_map(Line::values).max().unwrap_or(0);
-        let limits = match most >= quota / 3 {
+        let maximum = lines.iter().flat_map(Line::values).max().unwrap_or(0);
+        let limits = match maximum >= quota / 3 {
             true => vec![Limit { label: "quota".to_owned(), value: quota }],
             false => Vec::new(),
         };
@@ -299,12 +299,12 @@ fn line((subject, hue): (&str, Hue), statistic: &str, light: bool, points: Vec<P
 
 /// Whether lines are too close to be distinguished: they differ by less than a fiftieth of the maximum.
 fn alike(lines: &[Vec<Point>]) -> bool {
-    let most = lines.iter().flatten().filter_map(|point| point.value).max().unwrap_or(0);
+    let maximum = lines.iter().flatten().filter_map(|point| point.value).max().unwrap_or(0);
     let instants = lines.iter().map(Vec::len).max().unwrap_or(0);
     (0..instants).all(|place| {
         let values = lines.iter().filter_map(|line| line.get(place)?.value);
-        let (least, largest) = (values.clone().min(), values.max());
-        largest.unwrap_or(0) - least.unwrap_or(0) <= most / 50
+        let (minimum, largest) = (values.clone().min(), values.max());
+        largest.unwrap_or(0) - minimum.unwrap_or(0) <= maximum / 50
     })
 }
 

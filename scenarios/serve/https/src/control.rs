@@ -16,7 +16,7 @@ use super::kubeconfig::{self, Contact};
 /// The path that takes orders.
 pub const PATH: &str = "/wavetank/control";
 /// Time for an answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Whether a kubeconfig has a served cluster.
 pub fn takes_orders(kubeconfig: &str) -> bool {
@@ -42,7 +42,7 @@ fn sent(contact: &Contact, order: &str) -> Result<(u16, String), Box<dyn std::er
         .with_no_client_auth();
     let address = &contact.address;
     let stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(REPLY_TIMEOUT))?;
     let client = ClientConnection::new(Arc::new(config), ServerName::try_from("localhost")?)?;
     let mut stream = StreamOwned::new(client, stream);
     write!(

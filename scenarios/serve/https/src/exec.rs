@@ -31,7 +31,7 @@ use super::wire::Wire;
 /// Largest standard input. [bytes]
 const INPUT: usize = 16 << 20;
 /// What a piece of input counts at least. [bytes]
-const LEAST: usize = 64;
+const MIN_CHUNK_BYTES: usize = 64;
 /// Time in which the client closes the connection after the result.
 const LINGER: Duration = Duration::from_secs(10);
 
@@ -80,7 +80,7 @@ impl Input {
             return true;
         }
         let Some(left) = &mut self.left else { return true };
-        match left.checked_sub(data.len().max(LEAST)) {
+        match left.checked_sub(data.len().max(MIN_CHUNK_BYTES)) {
             Some(rest) => *left = rest,
             None => {
                 self.too_much.store(true, Ordering::Relaxed);

@@ -25,7 +25,7 @@ use super::{etcd, page};
 /// Connections at a time; further ones wait. A watch needs one of its own only over HTTP/1.1.
 const CONNECTIONS: usize = 2_000;
 /// Time for the handshake and for the head of a request.
-const PATIENCE: Duration = Duration::from_secs(30);
+const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// Requests at a time over one connection with HTTP/2.
 const STREAMS: u32 = 250;
 
@@ -93,7 +93,7 @@ where
                     match tls {
                         // What goes wrong concerns only the client, who sees it.
                         Some(tls) => {
-                            if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
+                            if let Ok(Ok(stream)) = timeout(HEAD_TIMEOUT, tls.accept(stream)).await {
                                 let certified = stream.get_ref().1.peer_certificates().map(|_| Certified);
                                 let marking = service_fn(move |mut request: Request<Incoming>| {
                                     if let Some(mark) = certified {
@@ -124,7 +124,7 @@ where
     B: Body<Data: Send, Error: Into<Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
 {
     let mut builder = Builder::new(TokioExecutor::new());
-    builder.http1().timer(TokioTimer::new()).header_read_timeout(PATIENCE);
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT);
     builder.http2().timer(TokioTimer::new()).max_concurrent_streams(STREAMS);
     let _ = builder.serve_connection_with_upgrades(TokioIo::new(stream), service).await;
 }

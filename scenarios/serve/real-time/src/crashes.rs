@@ -163,7 +163,7 @@ mod tests {
     use script::{Options, Script, Unwatched};
     use serde_json::Value;
     use tokio::sync::mpsc::{Receiver, channel};
-    use wavetank_engine::scripted::{Mistake, Scripts};
+    use wavetank_engine::scripted::{ScriptError, Scripts};
 
     use super::*;
     use crate::{Recording, Setting, Speed};
@@ -175,7 +175,7 @@ mod tests {
     struct Broken;
 
     impl Scripts for Broken {
-        fn admit(&self, _: &str, _: &Arc<Value>) -> Result<Value, Mistake> {
+        fn admit(&self, _: &str, _: &Arc<Value>) -> Result<Value, ScriptError> {
             panic!("no verdict")
         }
     }

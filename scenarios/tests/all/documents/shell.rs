@@ -8,7 +8,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 /// An example that takes longer waits for something, as `wavetank serve` without a command does.
-const PATIENCE: Duration = Duration::from_secs(300);
+const EXAMPLE_TIMEOUT: Duration = Duration::from_secs(300);
 const POLL: Duration = Duration::from_millis(5);
 
 pub struct Shell {
@@ -70,7 +70,7 @@ impl Shell {
 
 #[expect(clippy::disallowed_methods, reason = "the child process runs in real time")]
 fn wait(mut child: Child) -> Option<i32> {
-    for _ in 0..PATIENCE.as_millis() / POLL.as_millis() {
+    for _ in 0..EXAMPLE_TIMEOUT.as_millis() / POLL.as_millis() {
         if let Some(status) = child.try_wait().expect("a child process") {
             return status.code();
         }

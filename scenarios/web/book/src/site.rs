@@ -114,7 +114,7 @@ impl Site {
 
     fn page(&self, pages: &[Page<'_>], place: usize) -> String {
         let (Page { name, opening, html }, chapter) = (&pages[place], &self.chapters[place]);
-        let way = if self.is_one_page { String::new() } else { self.way(pages, place) };
+        let navigation = if self.is_one_page { String::new() } else { self.navigation(pages, place) };
         let heading =
             if opening.is_heading { String::new() } else { format!("<h1>{}</h1>\n", escaped(&opening.title)) };
         let (beside, above) = match contents(html, "", LEVELS) {
@@ -125,7 +125,7 @@ impl Site {
             ),
         };
         let main = format!("<main>\n{heading}{}{}</main>\n", html.body, chapter.ending(name));
-        let mut body = format!("{beside}<div class=\"page\">\n{way}{above}{main}{way}</div>\n");
+        let mut body = format!("{beside}<div class=\"page\">\n{navigation}{above}{main}{navigation}</div>\n");
         if chapter.bundle.is_some() {
             body +=
                 &live::markup(&address(&bundle_file(name)), chapter.source.extension().is_some_and(|it| it == "rhai"));
@@ -147,7 +147,7 @@ impl Site {
     }
 
     /// Links to the chapters before and after, and to the index.
-    fn way(&self, pages: &[Page<'_>], place: usize) -> String {
+    fn navigation(&self, pages: &[Page<'_>], place: usize) -> String {
         let link = |near: Option<usize>, rel: &str, [left, right]: [&str; 2]| match near.and_then(|it| pages.get(it)) {
             Some(Page { name, opening, .. }) => {
                 format!(

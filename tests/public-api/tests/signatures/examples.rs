@@ -30,7 +30,9 @@ fn changed_types_are_found_behind_a_hidden_re_export() {
 #[test]
 fn moves_and_private_names_change_nothing() {
     let renamed = INNER.replace("Pod", "Renamed").replace("_seconds", "_timeout");
-    let moved = format!("mod moved {{ {renamed} }} pub use moved::{{Node, Renamed as Pod}}; pub fn internal() {{}}");
+    let renamed =
+        renamed.replace("Node", "Host").replace("pub struct Host", "#[doc(alias = \"Node\")] pub struct Host");
+    let moved = format!("mod moved {{ {renamed} }} pub use moved::{{Host, Renamed as Pod}}; pub fn internal() {{}}");
     assert_eq!(listed(&moved).lines, listed(INNER).lines);
 }
 

@@ -38,7 +38,7 @@ impl Listing {
 
         // Users can call methods on a value that they are given, also if they cannot name its type.
         for item in reachable.iter().filter_map(|id| all.index.get(id)).filter(|item| is_type(item)) {
-            names.entry(item.id).or_insert_with(|| format!("unnamed::{}", item.name.as_ref().unwrap()));
+            names.entry(item.id).or_insert_with(|| format!("unnamed::{}", first_name(item)));
         }
 
         flatten(&mut all, &names);
@@ -109,6 +109,15 @@ fn reachable_from<'a>(all: &Crate, start: impl Iterator<Item = &'a Id>, passes: 
 
 fn is_hidden(item: &Item) -> bool {
     item.attrs.iter().any(|attribute| matches!(attribute, Attribute::Other(text) if text == "#[doc(hidden)]"))
+}
+
+/// A type that users cannot name may be renamed, if `#[doc(alias = "…")]` keeps its released name.
+fn first_name(item: &Item) -> &str {
+    let alias = item.attrs.iter().find_map(|attribute| match attribute {
+        Attribute::Other(text) if text.starts_with("#[doc(alias") => text.split('"').nth(1),
+        _ => None,
+    });
+    alias.or(item.name.as_deref()).expect("a type has a name")
 }
 
 fn is_type(item: &Item) -> bool {

@@ -88,7 +88,7 @@ fn status(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -> Option
     }
     let (ash, bash) = (format!("Illegal number: {text}"), format!("{text}: numeric argument required"));
     let text = shell.state.say(&ash, &ash, &bash).to_owned();
-    shell.state.complain(Some(&argv[0]), &text, system);
+    shell.state.print_error(Some(&argv[0]), &text, system);
     shell.abort(2, system);
     None
 }
@@ -121,7 +121,7 @@ pub(super) fn dot(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -
             None
         }
         Err(error) if shell.state.dialect == Dialect::Bash => {
-            shell.state.complain(None, &format!("{name}: {error}"), system);
+            shell.state.print_error(None, &format!("{name}: {error}"), system);
             Some(1)
         }
         Err(error) => {

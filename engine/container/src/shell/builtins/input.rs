@@ -21,7 +21,7 @@ pub(in crate::shell) struct Reading {
     /// What ends the input.
     delimiter: u8,
     /// Number of characters after which it ends.
-    most: Option<usize>,
+    maximum: Option<usize>,
     until: Option<Instant>,
     /// `-a`: the words become an array.
     array: bool,
@@ -36,7 +36,7 @@ pub(super) fn read(shell: &mut Shell, argv: &[String], system: &mut System<'_>) 
         fd: Fd::STDIN,
         raw: false,
         delimiter: b'\n',
-        most: None,
+        maximum: None,
         until: None,
         array: false,
         lines: None,
@@ -53,14 +53,14 @@ pub(super) fn read(shell: &mut Shell, argv: &[String], system: &mut System<'_>) 
             let value = if rest.is_empty() { words.next().cloned().unwrap_or_default() } else { rest };
             let number = value.parse::<f64>().ok().filter(|number| *number >= 0.0);
             match (letter, number) {
-                ('p', _) if system.is_terminal(Fd::STDIN) => system.complain(value),
+                ('p', _) if system.is_terminal(Fd::STDIN) => system.print_error(value),
                 ('p', _) => {}
                 ('d', _) => reading.delimiter = value.bytes().next().unwrap_or(0),
                 ('a', _) => {
                     reading.array = true;
                     reading.names.push(value);
                 }
-                ('n' | 'N', Some(number)) => reading.most = Some(number as usize),
+                ('n' | 'N', Some(number)) => reading.maximum = Some(number as usize),
                 ('t', Some(number)) => reading.until = Some(system.now() + Duration::from_millis_f64(number * 1e3)),
                 ('u', Some(number)) => reading.fd = Fd(number as u32),
                 _ => return shell.refuse(argv, &format!("illegal option -{letter}"), 2, system),
@@ -87,7 +87,7 @@ pub(super) fn lines(shell: &mut Shell, argv: &[String], _: &mut System<'_>) -> O
         fd: Fd::STDIN,
         raw: true,
         delimiter: b'\n',
-        most: None,
+        maximum: None,
         until: None,
         array: true,
         lines: Some(trims),
@@ -105,7 +105,7 @@ impl Reading {
 impl Shell {
     pub(super) fn continue_read(&mut self, mut reading: Box<Reading>, system: &mut System<'_>) -> Option<Wait> {
         let complete = loop {
-            let left = reading.most.map_or(usize::MAX, |most| most - reading.text.len());
+            let left = reading.maximum.map_or(usize::MAX, |maximum| maximum - reading.text.len());
             if left == 0 {
                 break true;
             }
@@ -136,7 +136,7 @@ impl Shell {
                 }
                 Read::End => break false,
                 Read::Failed(error) => {
-                    self.state.complain(Some("read"), &format!("read error: {error}"), system);
+                    self.state.print_error(Some("read"), &format!("read error: {error}"), system);
                     break false;
                 }
             }
@@ -188,13 +188,13 @@ fn unescaped(text: &str) -> String {
     out
 }
 
-/// Splits a line into at most `most` words; the last one has the rest.
-fn split(text: &str, ifs: &str, most: usize, raw: bool) -> Vec<String> {
+/// Splits a line into at most `maximum` words; the last one has the rest.
+fn split(text: &str, ifs: &str, maximum: usize, raw: bool) -> Vec<String> {
     let blank = |c: char| c.is_ascii_whitespace() && ifs.contains(c);
     let mut words = Vec::new();
     let mut rest = text.trim_start_matches(blank);
     while !rest.is_empty() {
-        if words.len() + 1 == most {
+        if words.len() + 1 == maximum {
             let rest = rest.trim_end_matches(blank);
             // A single separator at the end belongs to the last word's end.
             let one = rest.strip_suffix(|c| ifs.contains(c)).map(|one| one.trim_end_matches(blank));
@@ -223,7 +223,7 @@ impl crate::shell::state::State {
     /// Prints what `getopts` finds wrong.
     fn object(&self, text: &str, system: &mut System<'_>) {
         let name = if self.dialect == Dialect::Bash { format!("{}: ", self.name) } else { String::new() };
-        system.complain(format!("{name}{text}\n"));
+        system.print_error(format!("{name}{text}\n"));
     }
 }
 

@@ -130,8 +130,8 @@ pub(super) fn kill(shell: &mut Shell, argv: &[String], system: &mut System<'_>) 
             }
             (Dialect::Bash, _) => drop(shell.refuse(argv, &format!("({word}) - {error}"), 1, system)),
             (Dialect::Dash, _) => drop(shell.refuse(argv, &format!("{error}\n"), 1, system)),
-            (_, Errno::Invalid) => shell.state.complain(None, &format!("invalid number '{word}'"), system),
-            _ => shell.state.complain(None, &format!("can't kill pid {word}: {error}"), system),
+            (_, Errno::Invalid) => shell.state.print_error(None, &format!("invalid number '{word}'"), system),
+            _ => shell.state.print_error(None, &format!("can't kill pid {word}: {error}"), system),
         }
     }
     Some(status)

@@ -114,7 +114,7 @@ fn tool(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -> Option<i
     }
     if argv[0] == "[" && argv.last() != Some(&"]") {
         let text = shell.state.say("missing ]", "[: missing ]", "[: missing `]'");
-        shell.state.complain(None, text, system);
+        shell.state.print_error(None, text, system);
         return Some(2);
     }
     Some(inside(&argv, system))
@@ -171,13 +171,13 @@ impl Shell {
 
     /// Reports an error of a builtin command, which does not end the script.
     fn refuse(&self, argv: &[String], text: &str, status: i32, system: &mut System<'_>) -> Option<i32> {
-        self.state.complain(Some(&argv[0]), text, system);
+        self.state.print_error(Some(&argv[0]), text, system);
         Some(status)
     }
 
     /// Reports an error that ends the script, except in bash.
     fn refuse_hard(&mut self, argv: &[String], text: &str, status: i32, system: &mut System<'_>) -> Option<i32> {
-        self.state.complain(Some(&argv[0]), text, system);
+        self.state.print_error(Some(&argv[0]), text, system);
         if self.state.dialect == Dialect::Bash {
             return Some(1);
         }

@@ -194,7 +194,7 @@ pub(super) fn alias(shell: &mut Shell, argv: &[String], system: &mut System<'_>)
                 status = shell.refuse(argv, &format!("{word}: not found"), 1, system)?;
             }
             (None, None) => {
-                system.complain(format!("alias: {word} not found\n"));
+                system.print_error(format!("alias: {word} not found\n"));
                 status = 1;
             }
         }

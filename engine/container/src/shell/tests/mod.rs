@@ -50,12 +50,12 @@ pub(super) fn start(container: &mut Container, argv: &[&str]) -> Pid {
 }
 
 /// Most times that a container is run until its program has ended.
-const MOST_TURNS: u32 = 100_000;
+const MAX_TURNS: u32 = 100_000;
 
 /// Lets time pass until a program has ended; its output and exit code.
 pub(super) fn finish(container: &mut Container, pid: Pid) -> (String, i32) {
     let mut now = Instant::START;
-    for _ in 0..MOST_TURNS {
+    for _ in 0..MAX_TURNS {
         container.run(now);
         if let Some(code) = container.exited(pid) {
             return (output(container, pid), code);

@@ -69,13 +69,13 @@ fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
                 None => (2002, format!("Can't connect to local MySQL server through socket '{SOCKET}' (2)")),
             };
             if name == "mysql" {
-                replay.complain(format!("ERROR {number} (HY000): {why}\n"));
+                replay.print_error(format!("ERROR {number} (HY000): {why}\n"));
                 return Ok(1);
             }
             // It rings the bell.
             let shown = host.as_deref().unwrap_or("localhost");
-            replay.complain(format!("\x07mysqladmin: connect to server at '{shown}' failed\nerror: '{why}'\n"));
-            replay.complain(match host {
+            replay.print_error(format!("\x07mysqladmin: connect to server at '{shown}' failed\nerror: '{why}'\n"));
+            replay.print_error(match host {
                 Some(host) => format!("Check that mysqld is running on {host} and that the port is {port}.\nYou can check this by doing 'telnet {host} {port}'\n"),
                 None => format!("Check that mysqld is running and that the socket: '{SOCKET}' exists!\n"),
             });

@@ -52,15 +52,16 @@ impl Server for CoreDns {
             Ok(text) => String::from_utf8_lossy(&text).into_owned(),
             Err(_) if named.is_none() => DEFAULT.to_owned(),
             Err(error) => {
-                system.complain(format!("loading Caddyfile via flag: open {file}: {}\n", error.text().to_lowercase()));
+                system
+                    .print_error(format!("loading Caddyfile via flag: open {file}: {}\n", error.text().to_lowercase()));
                 return Err(1);
             }
         };
         let blocks = parse(&text);
         let processors = system.container.files.processes.processors.max(1);
-        system.complain(format!("maxprocs: Leaving GOMAXPROCS={processors}: CPU quota undefined\n"));
+        system.print_error(format!("maxprocs: Leaving GOMAXPROCS={processors}: CPU quota undefined\n"));
         if let Some(Token { line, text, .. }) = unknown_directive(&blocks) {
-            system.complain(format!("{file}:{line} - Error during parsing: Unknown directive '{text}'\n"));
+            system.print_error(format!("{file}:{line} - Error during parsing: Unknown directive '{text}'\n"));
             return Err(1);
         }
         for key in blocks.iter().flat_map(|block| &block.keys) {

@@ -47,7 +47,7 @@ pub(super) fn run(system: &mut System<'_>) -> Result<i32, i32> {
         Ok(()) => Ok(0),
         Err(error) => {
             let path = system.args()[0].clone();
-            system.complain(format!("{path}: exec: {name}: {error}\n"));
+            system.print_error(format!("{path}: exec: {name}: {error}\n"));
             Err(if error == Errno::NotFound { 127 } else { 126 })
         }
     }

@@ -40,7 +40,7 @@ impl Server for Httpd {
         let text = match system.files().read(&file) {
             Ok(text) => String::from_utf8_lossy(&text).into_owned(),
             Err(error) => {
-                system.complain(format!("httpd: Could not open configuration file {file}: {error}\n"));
+                system.print_error(format!("httpd: Could not open configuration file {file}: {error}\n"));
                 return Err(1);
             }
         };
@@ -52,7 +52,7 @@ impl Server for Httpd {
                 .collect()
         };
         if given("-t") {
-            system.complain("Syntax OK\n");
+            system.print_error("Syntax OK\n");
             return Err(0);
         }
         let ports = values("Listen").iter().filter_map(|it| it.rsplit(':').next()?.parse().ok()).collect();
@@ -69,7 +69,7 @@ impl Server for Httpd {
                 "AH00558: httpd: Could not reliably determine the server's fully qualified domain name, using {address}. \
                  Set the 'ServerName' directive globally to suppress this message\n"
             );
-            system.complain(line.repeat(2));
+            system.print_error(line.repeat(2));
         }
         report(
             system,
@@ -128,7 +128,7 @@ fn report(system: &mut System<'_>, module: &str, text: &str) {
     let micros = system.clock().rem_euclid(1_000_000_000) / 1_000;
     let time = stamp(system.clock().div_euclid(1_000_000_000), format!("%a %b %d %H:%M:%S.{micros:06} %Y"));
     let pid = system.pid().0;
-    system.complain(format!("[{time}] [{module}:notice] [pid {pid}:tid {pid}] {text}\n"));
+    system.print_error(format!("[{time}] [{module}:notice] [pid {pid}:tid {pid}] {text}\n"));
 }
 
 impl Httpd {

@@ -98,5 +98,5 @@ pub(super) fn outcome(reply: Reply) -> Result<Value, ApiError> {
 /// A line of Go's `log` at the time of the latest answer.
 pub(crate) fn log(replay: &mut Replay<'_, '_>, text: impl fmt::Display) {
     let line = format!("{} {text}\n", stamp(replay.clock(), "%Y/%m/%d %H:%M:%S"));
-    replay.complain(line);
+    replay.print_error(line);
 }

@@ -16,7 +16,7 @@ use kernel::Duration;
 /// Ports for requests, for the admission webhook, and for probes.
 const PORTS: [u16; 4] = [80, 443, 8443, 10_254];
 /// Longest time for a reply. – nginx: proxy_read_timeout 60 s
-const PATIENCE: Duration = Duration::from_secs(60);
+const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) fn program() -> Box<dyn Program> {
     Serving::<Controller>::program()
@@ -34,7 +34,7 @@ impl Server for Controller {
         match (request.port, path(request)) {
             (10_254, "/healthz") => Answer::Reply(typed(200, "text/plain; charset=utf-8", "ok")),
             (10_254 | 8443, _) => Answer::Reply(page(system, 404)),
-            _ => Answer::Ask(Request::Ingress(request.clone()), PATIENCE),
+            _ => Answer::Ask(Request::Ingress(request.clone()), PROXY_READ_TIMEOUT),
         }
     }
 
@@ -99,7 +99,7 @@ fn end(replay: &mut Replay<'_, '_>, message: &str, error: Option<&ApiError>) -> 
     if let Some(error) = error {
         (line["level"], line["err"]) = ("fatal".into(), error.to_string().into());
     }
-    replay.complain(format!("{line}\n"));
+    replay.print_error(format!("{line}\n"));
     i32::from(error.is_some())
 }
 

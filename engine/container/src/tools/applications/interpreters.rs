@@ -120,7 +120,7 @@ impl Server for Files {
         };
         reply.headers.splice(..0, [("Server".to_owned(), "SimpleHTTP/0.6 Python/3.14.6".to_owned()), date(system)]);
         let time = stamp(system.clock().div_euclid(1_000_000_000), "%d/%b/%Y %H:%M:%S");
-        system.complain(format!(
+        system.print_error(format!(
             "{} - - [{time}] \"{} {} HTTP/1.1\" {} -\n",
             client(request),
             request.method,
@@ -131,7 +131,7 @@ impl Server for Files {
     }
 
     fn signal(&mut self, system: &mut System<'_>, _: Signal) -> Option<i32> {
-        system.complain("\nKeyboard interrupt received, exiting.\n");
+        system.print_error("\nKeyboard interrupt received, exiting.\n");
         Some(0)
     }
 }

@@ -192,7 +192,7 @@ impl<S: Server> Serving<S> {
         }
         while let Some((_, errors, line)) = self.start.lines.pop_front_if(|(after, ..)| self.began + *after <= now) {
             let line = filled(system, &line, None, 0, 0);
-            if errors { system.complain(line) } else { system.print(line) }
+            if errors { system.print_error(line) } else { system.print(line) }
         }
         if let Some(wait) = self.look_up(system)? {
             return Ok(Step::Wait(wait));
@@ -265,7 +265,7 @@ impl<S: Server> Serving<S> {
                 None => return Ok(Some(Wait::Reply(id))),
                 Some(Reply::Resolved { records, .. }) if !records.is_empty() => {}
                 Some(_) => {
-                    system.complain(message);
+                    system.print_error(message);
                     return Err(1);
                 }
             }
@@ -366,5 +366,5 @@ pub(super) fn path(request: &HttpRequest) -> &str {
 /// Time as Go's package log prints it.
 pub(super) fn go_log(system: &mut System<'_>, text: &str) {
     let line = format!("{} {text}\n", stamp(system.clock().div_euclid(1_000_000_000), "%Y/%m/%d %H:%M:%S"));
-    system.complain(line);
+    system.print_error(line);
 }

@@ -19,7 +19,7 @@ pub(super) fn check(needs: &Needs, system: &mut System<'_>) -> Result<(), i32> {
         return Ok(());
     }
     let message = filled(system, &needs.message, None, 0, 0);
-    system.complain(message);
+    system.print_error(message);
     Err(1)
 }
 
@@ -117,7 +117,7 @@ impl Server for Running {
         for line in &service.log {
             if line.after <= 0.0 {
                 let text = filled(system, &line.text, None, 0, 0);
-                if line.errors { system.complain(text) } else { system.print(text) }
+                if line.errors { system.print_error(text) } else { system.print(text) }
             } else {
                 lines.push_back((Duration::from_millis_f64(line.after * 1e3), line.errors, line.text.clone()));
             }

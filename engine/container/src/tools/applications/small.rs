@@ -29,7 +29,7 @@ impl Server for Echo {
         let args = system.argv();
         let text = flag(&args, "text").or(system.env("ECHO_TEXT").map(str::to_owned)).unwrap_or_default();
         if text.is_empty() {
-            system.complain("Missing -text option or ECHO_TEXT env var!\n");
+            system.print_error("Missing -text option or ECHO_TEXT env var!\n");
             return Err(127);
         }
         let listen = flag(&args, "listen").unwrap_or(":5678".to_owned());
@@ -217,7 +217,7 @@ impl Server for HttpBin {
     fn start(system: &mut System<'_>) -> Result<(Self, Start), i32> {
         let time = stamp(system.clock().div_euclid(1_000_000_000), "%Y-%m-%d %H:%M:%S +0000");
         for text in ["Starting gunicorn 19.9.0", "Listening at: http://0.0.0.0:80 (1)", "Using worker: gevent"] {
-            system.complain(format!("[{time}] [1] [INFO] {text}\n"));
+            system.print_error(format!("[{time}] [1] [INFO] {text}\n"));
         }
         Ok((HttpBin, Start { ports: vec![80], after: Duration::from_millis(800), ..Start::default() }))
     }

@@ -81,7 +81,7 @@ fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
             return Ok(0);
         }
         name => {
-            replay.complain(format!("Command {name} is not defined.\n"));
+            replay.print_error(format!("Command {name} is not defined.\n"));
             return Ok(1);
         }
     };
@@ -191,7 +191,7 @@ fn write_files(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let Ok(made) = serde_json::from_str::<Value>(&text) else {
         let why =
             if text.trim().is_empty() { "unexpected end of JSON input" } else { "invalid character in JSON input" };
-        replay.complain(format!("Failed to parse input: {why}\n"));
+        replay.print_error(format!("Failed to parse input: {why}\n"));
         return Ok(1);
     };
     let made = if made["result"].is_object() && line.value("bare").is_none() { made["result"].clone() } else { made };
@@ -210,7 +210,7 @@ fn write_files(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         let path = format!("{base}{ending}");
         let files = replay.system.files();
         if let Err(error) = files.write(&path, text.as_bytes()) {
-            replay.complain(format!("Failed to write {path}: open {path}: {}\n", error.to_string().to_lowercase()));
+            replay.print_error(format!("Failed to write {path}: open {path}: {}\n", error.to_string().to_lowercase()));
             return Ok(1);
         }
         files.set_mode(&path, mode).ok();
@@ -232,12 +232,12 @@ fn read(replay: &mut Replay<'_, '_>, path: &str) -> Result<String, Stop> {
 
 fn log(replay: &mut Replay<'_, '_>, text: &str) {
     let time = stamp(replay.clock(), "%Y/%m/%d %H:%M:%S");
-    replay.complain(format!("{time} [INFO] {text}\n"));
+    replay.print_error(format!("{time} [INFO] {text}\n"));
 }
 
 /// Reports a failure. Returns exit code 1.
 fn fail(replay: &mut Replay<'_, '_>, why: &str) -> i32 {
-    replay.complain(why.to_owned() + "\n");
+    replay.print_error(why.to_owned() + "\n");
     1
 }
 

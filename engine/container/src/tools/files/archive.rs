@@ -85,7 +85,7 @@ pub(super) fn tar(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         None => Ok(match replay.system.is_gnu() {
             true => {
                 replay.fail("You must specify one of the '-Acdtrux', '--delete' or '--test-label' options");
-                replay.complain("Try 'tar --help' or 'tar --usage' for more information.\n");
+                replay.print_error("Try 'tar --help' or 'tar --usage' for more information.\n");
                 2
             }
             false => replay.system.show_usage(),
@@ -119,7 +119,7 @@ fn create(replay: &mut Replay<'_, '_>, options: &Options, file: &str) -> i32 {
     }
     if options.has("v") {
         let text: String = names.iter().map(|name| format!("{name}\n")).collect();
-        if file == "-" { system.complain(text) } else { system.print(text) }
+        if file == "-" { system.print_error(text) } else { system.print(text) }
     }
     if file == "-" {
         system.print(bytes);

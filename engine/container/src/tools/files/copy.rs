@@ -30,7 +30,7 @@ const SPEC: &[&str] = &[
     "!parents",
 ];
 
-/// Sources with their destinations, or the exit code after a complaint.
+/// Sources with their destinations, or the exit code after an error.
 fn pairs(system: &mut System<'_>, options: &Options) -> Result<Vec<(String, String)>, i32> {
     let mut sources = options.operands.clone();
     let folder = match options.value("t") {

@@ -58,7 +58,7 @@ impl Program for Dd {
                 return Step::Wait(Wait::Until(until));
             }
             if run.fills {
-                complain(system, Errno::NoSpace);
+                print_error(system, Errno::NoSpace);
             }
             run.report(system);
             return Step::Exit(i32::from(run.fills));
@@ -170,7 +170,7 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     Ok(run)
 }
 
-fn complain(system: &mut System<'_>, error: Errno) {
+fn print_error(system: &mut System<'_>, error: Errno) {
     system.fail_as(format!("error writing: {error}"), format!("write error: {error}"));
 }
 
@@ -219,7 +219,7 @@ impl Run {
     }
 
     fn write(&mut self, system: &mut System<'_>, block: &[u8], complete: bool) -> Result<(), Errno> {
-        system.write_all(self.output, block).inspect_err(|error| complain(system, *error))?;
+        system.write_all(self.output, block).inspect_err(|error| print_error(system, *error))?;
         self.bytes += block.len() as u64;
         if complete {
             self.full += 1
@@ -241,7 +241,7 @@ impl Run {
             return;
         }
         let records = format!("{}+{} records", self.full, self.partial);
-        system.complain(format!("{records} in\n{records} out\n"));
+        system.print_error(format!("{records} in\n{records} out\n"));
         if !self.sums {
             return;
         }
@@ -265,7 +265,7 @@ impl Run {
             let rate = crate::tools::human_busybox(rate as u64);
             format!("{bytes} bytes ({human}B) copied, {seconds:.6} seconds, {rate}B/s\n")
         };
-        system.complain(text);
+        system.print_error(text);
     }
 }
 

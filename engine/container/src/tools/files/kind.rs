@@ -11,7 +11,7 @@ pub(super) fn file(system: &mut System<'_>) -> Result<i32, i32> {
         &["b,brief", "i,mime", "mime-type", "L,dereference", "h,no-dereference", "k,keep-going", "!f,files-from="];
     let options = Options::parse(system, spec)?;
     if options.operands.is_empty() {
-        system.complain("Usage: file [-bhiL] [--mime-type] FILE...\n");
+        system.print_error("Usage: file [-bhiL] [--mime-type] FILE...\n");
         return Err(1);
     }
     let width = options.operands.iter().map(|name| name.chars().count()).max().unwrap_or(0);

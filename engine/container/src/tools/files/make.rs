@@ -7,7 +7,7 @@ use crate::tools::options::Options;
 use crate::tools::{date, size};
 use crate::{Errno, System};
 
-/// A complaint about missing operands.
+/// An error about missing operands.
 pub(super) fn missing(system: &mut System<'_>, what: &str) -> i32 {
     if system.is_gnu() { system.misused(&format!("missing {what}operand")) } else { system.show_usage() }
 }

@@ -159,8 +159,9 @@ fn gnu_table(options: &Options, block: &str, rows: &[[String; 7]]) -> String {
         "1024-blocks" => ["Filesystem", "Type", block, "Used", "Available", "Capacity", "Mounted on"],
         _ => ["Filesystem", "Type", block, "Used", "Available", "Use%", "Mounted on"],
     };
-    let least = [14, 4, 5, 5, 5, 4, 0];
-    let width = |at: usize| rows.iter().map(|row| row[at].len()).max().unwrap_or(0).max(names[at].len()).max(least[at]);
+    let minimum = [14, 4, 5, 5, 5, 4, 0];
+    let width =
+        |at: usize| rows.iter().map(|row| row[at].len()).max().unwrap_or(0).max(names[at].len()).max(minimum[at]);
     let header = names.map(str::to_owned);
     let mut text = String::new();
     for row in std::iter::once(&header).chain(rows) {

@@ -13,7 +13,7 @@ use super::number::Number;
 use super::value::{Error, Map, ValR, Value, fail};
 
 /// Longest array that setting an element may create.
-const MOST_ELEMENTS: usize = crate::budget::MEMORY / crate::budget::ELEMENT;
+const MAX_ELEMENTS: usize = crate::budget::MEMORY / crate::budget::ELEMENT;
 
 impl Value {
     fn not_indexed(&self, index: &Value) -> Error {
@@ -178,7 +178,7 @@ impl jaq_core::ValT for Value {
                 let Some(at) = place(number, items.len()) else {
                     return Err(fail("Out of bounds negative array index").into());
                 };
-                if at >= MOST_ELEMENTS {
+                if at >= MAX_ELEMENTS {
                     return Err(fail("Array index too large").into());
                 }
                 let old = items.get_mut(at).map(std::mem::take).unwrap_or_default();

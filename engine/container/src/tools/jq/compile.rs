@@ -17,14 +17,14 @@ use super::run::Data;
 type Tree<'s> = Term<&'s str>;
 
 /// Longest program. It limits how deeply the syntax tree is nested. [bytes]
-const MOST_CODE: usize = 16 << 10;
+const MAX_CODE: usize = 16 << 10;
 
 /// Compiles a program that may use `variables`, with their dollar signs.
 ///
 /// # Errors
 /// What jq prints.
 pub(super) fn compile(code: &str, variables: &[&str]) -> Result<Filter<Data>, String> {
-    if code.len() > MOST_CODE {
+    if code.len() > MAX_CODE {
         return Err("jq: error: wavetank takes programs of jq with at most 16 KiB\njq: 1 compile error\n".to_owned());
     }
     let arena = Arena::default();

@@ -119,7 +119,7 @@ fn start(system: &mut System<'_>) -> Result<Compiled, i32> {
     match stacker::grow(STACK, || compile::compile(&plan.code, &names)) {
         Ok(filter) => Ok(Compiled { plan: Arc::new(plan), filter: Arc::new(filter) }),
         Err(text) => {
-            system.complain(text);
+            system.print_error(text);
             Err(3)
         }
     }
@@ -135,7 +135,7 @@ impl Jq {
         let next = match (plan.null_input, plan.slurp && !plan.raw_input) {
             (true, _) if self.begun => None,
             (true, _) => Some((Value::Null, Place::default())),
-            (_, true) if self.begun || self.source.mistake.is_some() => None,
+            (_, true) if self.begun || self.source.error.is_some() => None,
             (_, true) => {
                 let values = std::mem::take(&mut self.source.ready);
                 let place = values.back().map(|(_, place)| place.clone()).unwrap_or_default();
@@ -158,8 +158,8 @@ impl Jq {
     }
 
     fn finish(&mut self, system: &mut System<'_>, plan: &Plan) -> i32 {
-        if let Some(mistake) = self.source.mistake.take() {
-            system.complain(format!("jq: parse error: {mistake}\n"));
+        if let Some(error) = self.source.error.take() {
+            system.print_error(format!("jq: parse error: {error}\n"));
             return 5;
         }
         match self.latest {
@@ -182,7 +182,7 @@ impl Jq {
             inputs: &inputs,
             taken: Cell::new(0),
             steps: Cell::new(0),
-            most_steps: task.steps,
+            max_steps: task.steps,
             calls: Cell::new(0),
             largest: Cell::new(0),
             made: Cell::new(0),
@@ -207,7 +207,7 @@ impl Jq {
             }
             End::Halted(code) => return Some(Step::Exit(code)),
             End::Failed(error) => {
-                system.complain(described(&error, &compiled.plan, &task.place));
+                system.print_error(described(&error, &compiled.plan, &task.place));
                 self.latest = Latest::Error;
             }
             End::Done if self.latest == Latest::Error => self.latest = Latest::None,
@@ -220,7 +220,7 @@ impl Jq {
     fn print(&mut self, system: &mut System<'_>, plan: &Plan, what: Printed) {
         let value = match what {
             Printed::Value(value) => value,
-            Printed::Note(text) => return system.complain(text),
+            Printed::Note(text) => return system.print_error(text),
         };
         self.latest = Latest::Truth(value.is_true());
         let mut text = match value.text() {

@@ -39,9 +39,9 @@ impl Plan {
     }
 }
 
-/// Reports a mistake in the command line. Returns the exit code.
+/// Reports an error in the command line. Returns the exit code.
 fn misused(system: &mut System<'_>, text: &str) -> i32 {
-    system.complain(format!(
+    system.print_error(format!(
         "jq: {text}\nUse jq --help for help with command-line options,\nor see the jq manpage, or online docs  at \
          https://jqlang.github.io/jq\n"
     ));
@@ -196,7 +196,7 @@ impl Reading {
                 });
                 let what = if raw { "data" } else { "JSON" };
                 value.map_err(|error| {
-                    system.complain(format!("jq: Bad {what} in --{kind} {name} {text}: {error}\n"));
+                    system.print_error(format!("jq: Bad {what} in --{kind} {name} {text}: {error}\n"));
                     2
                 })?
             }
@@ -210,13 +210,13 @@ impl Reading {
             Some(path) if self.from_file => match system.files().read(&path) {
                 Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
                 Err(error) => {
-                    system.complain(format!("jq: Could not open {path}: {error}\n"));
+                    system.print_error(format!("jq: Could not open {path}: {error}\n"));
                     return Err(2);
                 }
             },
             Some(code) => code,
             None if system.is_terminal(Fd::STDIN) && system.is_terminal(Fd::STDOUT) => {
-                system.complain("Usage:\tjq [OPTIONS] FILTER [FILE]...\n");
+                system.print_error("Usage:\tjq [OPTIONS] FILTER [FILE]...\n");
                 return Err(2);
             }
             None => ".".to_owned(),

@@ -1,4 +1,4 @@
-//! Reads JSON values one after the other, byte by byte as they arrive, with jq's messages for mistakes.
+//! Reads JSON values one after the other, byte by byte as they arrive, with jq's messages for errors.
 //!
 //! Models: jq 1.7 src/jv_parse.c.
 
@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::number::Number;
-use super::value::{MOST_DEPTH, Map, Value};
+use super::value::{MAX_DEPTH, Map, Value};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reader {
@@ -144,7 +144,7 @@ impl Reader {
                 if self.next.is_some() {
                     return Err("Expected separator between values");
                 }
-                if self.open.len() >= usize::from(MOST_DEPTH) {
+                if self.open.len() >= usize::from(MAX_DEPTH) {
                     return Err("Exceeds depth limit for parsing");
                 }
                 self.open.push(if sign == b'[' { Open::Array(Vec::new()) } else { Open::Object(Map::default()) });

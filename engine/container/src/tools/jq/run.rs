@@ -18,7 +18,7 @@ use crate::budget::work::TOUCHED;
 use crate::budget::{Exceeded, JQ_DEPTH, MEMORY, TURN_STEPS};
 
 /// Steps after which a filter is ended. The earlier tries have taken as many again.
-pub(super) const MOST_STEPS: u64 = TURN_STEPS / 2;
+pub(super) const MAX_STEPS: u64 = TURN_STEPS / 2;
 /// Space on the stack that must be left before a nested call, and how much is added if it is not. [bytes]
 const RED_ZONE: usize = 256 << 10;
 const STACK: usize = 4 << 20;
@@ -68,7 +68,7 @@ pub(super) struct Run<'a> {
     pub inputs: &'a [Value],
     pub taken: Cell<usize>,
     pub steps: Cell<u64>,
-    pub most_steps: u64,
+    pub max_steps: u64,
     pub calls: Cell<u32>,
     /// The memory of the largest array or output, and of all that have been made. [bytes]
     pub largest: Cell<usize>,
@@ -93,7 +93,7 @@ impl<'a> Run<'a> {
 
     /// Whether it has used up its steps or the budget. That stays so, even if the program catches the error.
     fn is_spent(&self) -> bool {
-        self.steps.get() > self.most_steps || self.largest.get() > MEMORY || self.work() > TOUCHED * TURN_STEPS as usize
+        self.steps.get() > self.max_steps || self.largest.get() > MEMORY || self.work() > TOUCHED * TURN_STEPS as usize
     }
 
     /// The data that it has produced, counted as for other programs. [bytes]
@@ -116,7 +116,7 @@ impl<'a> Run<'a> {
         system.reserve(Held::buffered(self.largest.get())).ok();
         system.touch(self.work());
         match end {
-            End::Unfinished if self.most_steps >= MOST_STEPS => system.exceed(Exceeded::Work),
+            End::Unfinished if self.max_steps >= MAX_STEPS => system.exceed(Exceeded::Work),
             // Operators cannot reach the run, so these come as errors of jq.
             End::Failed(error) => {
                 let is = |it: &Exceeded| error.text().is_some_and(|text| text[..] == it.to_string());

@@ -22,8 +22,8 @@ pub(super) struct Source {
     pub ended: bool,
     /// A file could not be opened.
     pub missing: bool,
-    /// The message for a mistake in the input, after which nothing is read.
-    pub mistake: Option<String>,
+    /// The message for an error in the input, after which nothing is read.
+    pub error: Option<String>,
 }
 
 impl Source {
@@ -49,8 +49,8 @@ impl Source {
                 system.touch(2 * data.len());
                 let result = self.reader.feed(&data);
                 self.collect(name.as_ref());
-                if let Err(mistake) = result {
-                    (self.mistake, self.ended) = (Some(mistake), true);
+                if let Err(error) = result {
+                    (self.error, self.ended) = (Some(error), true);
                 }
             }
             Read::End | Read::Failed(_) => {
@@ -72,7 +72,7 @@ impl Source {
         match system.open(file, OpenOptions::READ) {
             Ok(fd) => self.open = Some((fd, Some(file.into()))),
             Err(error) => {
-                system.complain(format!("jq: error: Could not open file {file}: {error}\n"));
+                system.print_error(format!("jq: error: Could not open file {file}: {error}\n"));
                 self.missing = true;
             }
         }
@@ -110,7 +110,7 @@ impl Source {
             }
             return;
         }
-        self.mistake = self.reader.finish().err();
+        self.error = self.reader.finish().err();
         self.collect(None);
     }
 }

@@ -21,9 +21,9 @@ pub(super) type Error = jaq_core::Error<Value>;
 pub(super) type ValR = Result<Value, Error>;
 
 /// Arrays and objects within each other. What is deeper is lost.
-pub(super) const MOST_DEPTH: u16 = 1_000;
+pub(super) const MAX_DEPTH: u16 = 1_000;
 /// Most bytes of a string: its parts are in memory beside it.
-const MOST_LENGTH: usize = MEMORY / 2;
+const MAX_LENGTH: usize = MEMORY / 2;
 
 #[derive(Clone, Debug, Default)]
 pub(super) enum Value {
@@ -63,14 +63,14 @@ impl Value {
 
     /// An array whose deepest element has this depth.
     pub fn array_in(content: Vec<Value>, inner: u16) -> Self {
-        match inner < MOST_DEPTH {
+        match inner < MAX_DEPTH {
             true => Value::Array(Arc::new(Nested { content, depth: inner + 1 })),
             false => Value::Deep,
         }
     }
 
     pub fn object_in(content: Map, inner: u16) -> Self {
-        match inner < MOST_DEPTH {
+        match inner < MAX_DEPTH {
             true => Value::Object(Arc::new(Nested { content, depth: inner + 1 })),
             false => Value::Deep,
         }
@@ -96,7 +96,7 @@ impl Value {
         match self {
             Value::Array(array) => array.depth,
             Value::Object(object) => object.depth,
-            Value::Deep => MOST_DEPTH,
+            Value::Deep => MAX_DEPTH,
             _ => 0,
         }
     }
@@ -270,7 +270,7 @@ fn too_long() -> Error {
 /// The result of a function, unless it is too long: applied again and again, `tojson` doubles its input.
 pub(super) fn bounded(result: ValR) -> ValR {
     result.and_then(
-        |value| if value.text().is_some_and(|it| it.len() > MOST_LENGTH) { Err(too_long()) } else { Ok(value) },
+        |value| if value.text().is_some_and(|it| it.len() > MAX_LENGTH) { Err(too_long()) } else { Ok(value) },
     )
 }
 
@@ -281,7 +281,7 @@ impl std::ops::Add for Value {
         match (self, other) {
             (Value::Null, value) | (value, Value::Null) => Ok(value),
             (Value::Number(left), Value::Number(right)) => Ok(Value::from(left.value + right.value)),
-            (Value::Text(left), Value::Text(right)) => match left.len() + right.len() > MOST_LENGTH {
+            (Value::Text(left), Value::Text(right)) => match left.len() + right.len() > MAX_LENGTH {
                 true => Err(too_long()),
                 false => Ok(Value::from([&*left, &*right].concat())),
             },
@@ -347,7 +347,7 @@ impl std::ops::Mul for Value {
                     return Ok(Value::Null);
                 }
                 let times = times.value as usize;
-                match text.len().checked_mul(times).is_none_or(|length| length > MOST_LENGTH) {
+                match text.len().checked_mul(times).is_none_or(|length| length > MAX_LENGTH) {
                     true => Err(too_long()),
                     false => Ok(Value::from(text.repeat(times))),
                 }

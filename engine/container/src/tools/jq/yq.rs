@@ -22,7 +22,7 @@ use crate::tools::options::Options;
 use crate::tools::replay::{Replay, Stop};
 
 fn error(system: &mut System<'_>, text: impl std::fmt::Display) -> i32 {
-    system.complain(format!("Error: {text}\n"));
+    system.print_error(format!("Error: {text}\n"));
     1
 }
 
@@ -128,7 +128,7 @@ fn evaluate(
             inputs: &[],
             taken: Cell::new(0),
             steps: Cell::new(0),
-            most_steps: super::run::MOST_STEPS,
+            max_steps: super::run::MAX_STEPS,
             calls: Cell::new(0),
             largest: Cell::new(0),
             made: Cell::new(0),
@@ -157,7 +157,7 @@ fn evaluate(
     Ok(out)
 }
 
-/// `strenv(NAME)` and `env(NAME)` as jq has them. Null has no elements, which is no mistake.
+/// `strenv(NAME)` and `env(NAME)` as jq has them. Null has no elements, which is no error.
 fn in_jq(expression: &str) -> String {
     let replaced = |text: &str, pattern: &str, with: &str| {
         Regex::new(pattern).map_or_else(|_| text.to_owned(), |regex| regex.replace_all(text, with).into_owned())

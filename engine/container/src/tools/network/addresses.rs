@@ -27,7 +27,7 @@ pub(super) fn ip(system: &mut System<'_>) -> Result<i32, i32> {
     let action = words.next().unwrap_or("show");
     let is = |full: &str| !object.is_empty() && full.starts_with(object);
     if !["show", "list", "ls", "dev", "eth0"].contains(&action) && !"show".starts_with(action) {
-        system.complain("RTNETLINK answers: Operation not permitted\n");
+        system.print_error("RTNETLINK answers: Operation not permitted\n");
         return Err(2);
     }
     let address = own_address(system);
@@ -49,7 +49,7 @@ pub(super) fn ip(system: &mut System<'_>) -> Result<i32, i32> {
         return Ok(0);
     }
     if !is("address") && !is("link") {
-        system.complain(format!("Object \"{object}\" is unknown, try \"ip help\".\n"));
+        system.print_error(format!("Object \"{object}\" is unknown, try \"ip help\".\n"));
         return Err(if object.is_empty() { 255 } else { 1 });
     }
     let (link, gnu) = (is("link"), system.is_gnu());

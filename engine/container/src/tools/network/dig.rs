@@ -42,7 +42,7 @@ pub(super) fn dig(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
                 || arg.starts_with("+timeout=") => {}
             arg if arg.starts_with('@') => server = Some(arg[1..].to_owned()),
             arg if arg.starts_with('+') || arg.starts_with('-') => {
-                replay.complain(format!(
+                replay.print_error(format!(
                     "Invalid option: {arg}\nUsage:  dig [@global-server] [domain] [q-type] [q-class] {{q-opt}}\n"
                 ));
                 return Ok(1);

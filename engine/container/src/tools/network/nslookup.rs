@@ -8,7 +8,7 @@ use crate::{Address, NetError, Reply, Request};
 use kernel::Duration;
 
 /// Time after which an unanswered question is given up.
-const PATIENCE: Duration = Duration::from_secs(5);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// `nameserver` and `search` of `/etc/resolv.conf`.
 fn configuration(replay: &mut Replay<'_, '_>) -> (Vec<String>, Vec<String>) {
@@ -42,7 +42,7 @@ pub(super) fn question(
         record: record.to_owned(),
         server: server.map(str::to_owned),
     };
-    Ok(match replay.ask(Some(PATIENCE), request)? {
+    Ok(match replay.ask(Some(QUERY_TIMEOUT), request)? {
         Some(Reply::Resolved { server, records }) => Some(Ok((server, records))),
         Some(Reply::Failed(NetError::NotFound)) => Some(Err(())),
         _ => None,
@@ -153,7 +153,7 @@ fn searched(
 ) -> Result<Option<Found>, Stop> {
     let (name, server) = (name.to_owned(), server.map(str::to_owned));
     let request = || Request::Resolve { name, record: record.to_owned(), server };
-    Ok(match replay.ask(Some(PATIENCE), request)? {
+    Ok(match replay.ask(Some(QUERY_TIMEOUT), request)? {
         Some(Reply::Resolved { server, records }) => Some(Ok((server, records))),
         Some(Reply::Failed(NetError::NotFound)) => Some(Err(())),
         _ => None,
@@ -223,7 +223,7 @@ pub(super) fn old(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         match searched(replay, &query.name, "A", query.server.as_deref())? {
             Some(Ok((_, found))) if !found.is_empty() => found.into_iter().map(|it| it.data).collect(),
             _ => {
-                replay.complain(format!("nslookup: can't resolve '{}'\n", query.name));
+                replay.print_error(format!("nslookup: can't resolve '{}'\n", query.name));
                 return Ok(1);
             }
         }

@@ -18,9 +18,9 @@ pub(in crate::tools) struct Ping {
 struct Run {
     host: String,
     address: Option<String>,
-    most: u64,
+    maximum: u64,
     pause: Duration,
-    patience: Duration,
+    timeout: Duration,
     /// `-w`: the end, whatever was answered.
     until: Instant,
     size: u64,
@@ -60,7 +60,7 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     let options = Options::parse(system, spec)?;
     let Some(host) = options.operands.first().cloned() else {
         if system.is_gnu() {
-            system.complain("ping: usage error: Destination address required\n");
+            system.print_error("ping: usage error: Destination address required\n");
             return Err(1);
         }
         return Err(system.show_usage());
@@ -77,9 +77,9 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     let run = Run {
         address: known,
         host,
-        most: options.value("c").and_then(|text| text.parse().ok()).unwrap_or(u64::MAX),
+        maximum: options.value("c").and_then(|text| text.parse().ok()).unwrap_or(u64::MAX),
         pause: time("i").unwrap_or(Duration::from_secs(1)),
-        patience: time("W").unwrap_or(Duration::from_secs(10)),
+        timeout: time("W").unwrap_or(Duration::from_secs(10)),
         until: time("w").map_or(Instant::NEVER, |time| now + time),
         size: options.value("s").and_then(|text| text.parse::<u16>().ok()).map_or(56, u64::from),
         quiet: options.has("q"),
@@ -117,8 +117,8 @@ impl Run {
                         return Step::Exit(code);
                     }
                 }
-                None if !self.over && now < self.until && now < self.sent_at + self.patience => {
-                    let limit = self.until.min(self.sent_at + self.patience);
+                None if !self.over && now < self.until && now < self.sent_at + self.timeout => {
+                    let limit = self.until.min(self.sent_at + self.timeout);
                     return Step::Wait(Wait::Any(vec![Wait::Reply(id), Wait::Until(limit)]));
                 }
                 None if self.address.is_none() => return Step::Exit(self.unknown(system, &NetError::TimedOut)),
@@ -126,7 +126,7 @@ impl Run {
             }
         }
         let next = if self.sent == 0 { now } else { self.sent_at + self.pause };
-        if self.over || self.sent >= self.most || next.max(now) >= self.until {
+        if self.over || self.sent >= self.maximum || next.max(now) >= self.until {
             return Step::Exit(self.statistics(system));
         }
         if now < next {
@@ -136,7 +136,7 @@ impl Run {
         let id = system.ask(Request::Connect { host, port: 0 });
         (self.request, self.sent_at, self.answered) = (Some(id), now, false);
         self.sent += 1;
-        Step::Wait(Wait::Any(vec![Wait::Reply(id), Wait::Until(now + self.patience)]))
+        Step::Wait(Wait::Any(vec![Wait::Reply(id), Wait::Until(now + self.timeout)]))
     }
 
     /// Returns the exit code if the host is unknown.
@@ -195,7 +195,7 @@ impl Run {
         let milliseconds = |time: u64| format!("{}.{:03}", time / 1_000, time % 1_000);
         let sum: u64 = self.times.iter().sum();
         let range = self.times.iter().min().zip(self.times.iter().max());
-        let summary = range.map(|(least, most)| [*least, sum / got, *most].map(milliseconds).join("/"));
+        let summary = range.map(|(minimum, maximum)| [*minimum, sum / got, *maximum].map(milliseconds).join("/"));
         if system.is_gnu() {
             let time = system.now().since(self.started).as_nanos() / 1_000_000;
             text.push_str(&format!("{sent} packets transmitted, {got} received, {loss}% packet loss, time {time}ms\n"));

@@ -46,7 +46,7 @@ const SPEC: &[&str] = &[
 ];
 
 /// Time without an answer after which busybox gives up. [s]
-const PATIENCE: u64 = 900;
+const READ_TIMEOUT_SECONDS: u64 = 900;
 
 struct Download {
     options: Options,
@@ -63,7 +63,7 @@ pub(super) fn wget(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let options = Options::of(replay.system, &args, SPEC, false)?;
     if options.operands.is_empty() {
         if replay.system.is_gnu() {
-            replay.complain(
+            replay.print_error(
                 "wget: missing URL\nUsage: wget [OPTION]... [URL]...\n\nTry `wget --help' for more options.\n",
             );
             return Ok(1);
@@ -72,7 +72,11 @@ pub(super) fn wget(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     }
     let text = options.value("T").or(options.value("connect-timeout")).unwrap_or("");
     let limit = duration(text).filter(|limit| *limit > Duration::ZERO && !text.is_empty());
-    let download = Download { quiet: options.has("q"), limit: limit.unwrap_or(Duration::from_secs(PATIENCE)), options };
+    let download = Download {
+        quiet: options.has("q"),
+        limit: limit.unwrap_or(Duration::from_secs(READ_TIMEOUT_SECONDS)),
+        options,
+    };
     let mut code = 0;
     for address in download.options.operands.clone() {
         let result = if replay.system.is_gnu() {
@@ -91,7 +95,7 @@ pub(super) fn wget(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
 impl Download {
     fn note(&self, replay: &mut Replay<'_, '_>, text: &str) {
         if !self.quiet {
-            replay.complain(text);
+            replay.print_error(text);
         }
     }
 
@@ -123,7 +127,7 @@ impl Download {
             if self.options.has("S") {
                 let headers: String =
                     reply.headers.iter().map(|(name, value)| format!("  {name}: {value}\n")).collect();
-                replay.complain(format!("  {first}\n{headers}"));
+                replay.print_error(format!("  {first}\n{headers}"));
             }
             if let Some(location) = location(&reply) {
                 url = match url.join(location) {
@@ -222,7 +226,7 @@ impl Download {
         let mut url = match Url::parse(address) {
             Ok(url) => url,
             Err(scheme) => {
-                replay.complain(format!("{address}: Unsupported scheme '{scheme}'.\n"));
+                replay.print_error(format!("{address}: Unsupported scheme '{scheme}'.\n"));
                 return Ok(1);
             }
         };
@@ -291,7 +295,7 @@ impl Download {
             if target == "-" {
                 replay.print(&reply.body);
             } else if let Err(error) = replay.system.files().write(&target, &reply.body) {
-                replay.complain(format!("{target}: {error}\n"));
+                replay.print_error(format!("{target}: {error}\n"));
                 return Ok(3);
             }
             let (now, size) = (time(replay), reply.body.len());
@@ -302,7 +306,7 @@ impl Download {
             );
             return Ok(0);
         }
-        replay.complain("20 redirections exceeded.\n");
+        replay.print_error("20 redirections exceeded.\n");
         Ok(8)
     }
 }

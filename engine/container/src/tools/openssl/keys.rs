@@ -6,15 +6,12 @@ use super::{Given, fail, read, read_key, write};
 use crate::tools::replay::{Replay, Stop};
 
 /// Larger keys take too long to find.
-const MOST_BITS: usize = 4_096;
+const MAX_BITS: usize = 4_096;
 
 /// A new key. [`PrivateKey::generate`] with the container's random numbers.
 pub(super) fn new_key(replay: &mut Replay<'_, '_>, bits: usize) -> Result<PrivateKey, Stop> {
-    if !(512..=MOST_BITS).contains(&bits) {
-        return Err(Stop::Exit(fail(
-            replay,
-            format!("wavetank makes RSA keys of 512 to {MOST_BITS} bits, not {bits}"),
-        )));
+    if !(512..=MAX_BITS).contains(&bits) {
+        return Err(Stop::Exit(fail(replay, format!("wavetank makes RSA keys of 512 to {MAX_BITS} bits, not {bits}"))));
     }
     PrivateKey::generate(bits, || replay.system.random()).ok_or(Stop::Exit(1))
 }
@@ -39,7 +36,7 @@ pub(super) fn generate(replay: &mut Replay<'_, '_>, given: &Given) -> Result<i32
         return Ok(fail(replay, format!("{}: Can't parse \"{text}\" as a number", given.command)));
     };
     if given.options.iter().any(|(name, _)| name.starts_with("aes") || name == "des3") {
-        replay.complain("wavetank writes keys without a pass phrase\n");
+        replay.print_error("wavetank writes keys without a pass phrase\n");
     }
     let key = new_key(replay, bits)?;
     write_key(replay, given.value("out"), &key, given.has("traditional"))?;
@@ -72,7 +69,7 @@ pub(super) fn show(replay: &mut Replay<'_, '_>, given: &Given) -> Result<i32, St
         return Ok(0);
     }
     if given.command == "rsa" {
-        replay.complain("writing RSA key\n");
+        replay.print_error("writing RSA key\n");
     }
     let der = given.value("outform").is_some_and(|form| form.eq_ignore_ascii_case("der"));
     match private.filter(|_| !given.has("pubout")) {

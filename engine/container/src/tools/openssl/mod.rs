@@ -133,12 +133,12 @@ fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
             }
             _ => format!("Invalid command '{name}'; type \"help\" for a list."),
         };
-        replay.complain(text + "\n");
+        replay.print_error(text + "\n");
         return Ok(1);
     };
     match command.parse(&args[2..]) {
         Ok(given) => (command.run)(replay, &given),
-        Err(mistake) => Ok(fail(replay, format!("{name}: {mistake}\n{name}: Use -help for summary."))),
+        Err(error) => Ok(fail(replay, format!("{name}: {error}\n{name}: Use -help for summary."))),
     }
 }
 
@@ -165,7 +165,7 @@ impl Command {
 
 /// Reports a failure in lines of its own. Returns exit code 1.
 fn fail(replay: &mut Replay<'_, '_>, text: impl Into<String>) -> i32 {
-    replay.complain(text.into() + "\n");
+    replay.print_error(text.into() + "\n");
     1
 }
 

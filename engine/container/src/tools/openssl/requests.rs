@@ -42,12 +42,12 @@ pub(super) fn req(replay: &mut Replay<'_, '_>, given: &Given) -> Result<i32, Sto
             };
             let encrypts = !given.has("nodes") && !given.has("noenc") && setting("encrypt_key") != Some("no");
             if encrypts {
-                replay.complain("wavetank writes keys without a pass phrase\n");
+                replay.print_error("wavetank writes keys without a pass phrase\n");
             }
             let key = new_key(replay, bits)?;
             let path = given.value("keyout").or_else(|| setting("default_keyfile")).map(str::to_owned);
             write_key(replay, path.as_deref(), &key, false)?;
-            replay.complain("-----\n");
+            replay.print_error("-----\n");
             key
         }
     };
@@ -153,7 +153,7 @@ fn show(replay: &mut Replay<'_, '_>, given: &Given, request: &Request) -> Result
         if !request.verifies() {
             return Ok(fail(replay, "Certificate request self-signature verify failure"));
         }
-        replay.complain("Certificate request self-signature verify OK\n");
+        replay.print_error("Certificate request self-signature verify OK\n");
     }
     let mut text = String::new();
     for (name, _) in &given.options {

@@ -112,7 +112,7 @@ fn sign(replay: &mut Replay<'_, '_>, given: &Given, request: &Request) -> Result
     if !request.verifies() {
         return Err(Stop::Exit(fail(replay, "Certificate request self-signature did not match the contents")));
     }
-    replay.complain(format!("Certificate request self-signature ok\nsubject={}\n", request.subject()));
+    replay.print_error(format!("Certificate request self-signature ok\nsubject={}\n", request.subject()));
     if authority.as_ref().is_some_and(|certificate| certificate.public_key() != key.public()) {
         return Err(Stop::Exit(fail(replay, "CA certificate and CA private key do not match")));
     }
@@ -187,8 +187,8 @@ pub(super) fn verify(replay: &mut Replay<'_, '_>, given: &Given) -> Result<i32, 
         match chain(&certificate, &known, replay.clock()) {
             Ok(()) => replay.print(format!("{shown}: OK\n")),
             Err((depth, number, why, subject)) => {
-                replay.complain(format!("{subject}\nerror {number} at {depth} depth lookup: {why}\n"));
-                replay.complain(format!("error {shown}: verification failed\n"));
+                replay.print_error(format!("{subject}\nerror {number} at {depth} depth lookup: {why}\n"));
+                replay.print_error(format!("error {shown}: verification failed\n"));
                 code = 2;
             }
         }

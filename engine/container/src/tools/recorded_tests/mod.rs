@@ -13,7 +13,7 @@ use container_data::images::Base;
 const EPOCH: i64 = 1_792_000_000;
 
 /// Most times that a container is run until a command has ended.
-const MOST_TURNS: u32 = 10_000;
+const MAX_TURNS: u32 = 10_000;
 
 /// `more`: with the programs of a person's computer.
 fn container(flavor: Flavor, more: bool) -> Container {
@@ -43,7 +43,7 @@ fn start(container: &mut Container, argv: &[&str]) -> Pid {
 fn run(container: &mut Container, command: &str) -> String {
     let shell = if container.setup.flavor == Flavor::Gnu { "bash" } else { "sh" };
     let pid = start(container, &[shell, "-c", command]);
-    for _ in 0..MOST_TURNS {
+    for _ in 0..MAX_TURNS {
         if container.exited(pid).is_some() {
             break;
         }

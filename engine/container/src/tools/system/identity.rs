@@ -146,7 +146,7 @@ pub(super) fn getent(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         }
         "passwd" | "group" | "shadow" => format!("/etc/{database}"),
         other => {
-            replay.complain(format!("Unknown database: {other}\n"));
+            replay.print_error(format!("Unknown database: {other}\n"));
             return Ok(1);
         }
     };

@@ -111,10 +111,10 @@ pub(super) fn apt(system: &mut System<'_>) -> Result<i32, i32> {
     let options = Options::parse(system, spec)?;
     let Some((action, packages)) = options.operands.split_first() else { return Err(system.show_usage()) };
     if system.tool() == "apt" {
-        system.complain("\nWARNING: apt does not have a stable CLI interface. Use with caution in scripts.\n\n");
+        system.print_error("\nWARNING: apt does not have a stable CLI interface. Use with caution in scripts.\n\n");
     }
     let refuse = |system: &mut System<'_>, why: String| {
-        system.complain(format!("E: {why}\n"));
+        system.print_error(format!("E: {why}\n"));
         100
     };
     if system.user().uid != 0 && action != "list" {
@@ -172,7 +172,7 @@ pub(super) fn apk(system: &mut System<'_>) -> Result<i32, i32> {
     let Some((action, packages)) = options.operands.split_first() else { return Err(system.show_usage()) };
     let fetches = action == "update" || options.has("U") || options.has("no-cache") || action == "add";
     if system.user().uid != 0 && matches!(action.as_str(), "add" | "update" | "del") {
-        system.complain("ERROR: Unable to lock database: Permission denied\nERROR: Failed to open apk database: Permission denied\n");
+        system.print_error("ERROR: Unable to lock database: Permission denied\nERROR: Failed to open apk database: Permission denied\n");
         return Err(99);
     }
     let version = release(system, "VERSION_ID");
@@ -190,13 +190,13 @@ pub(super) fn apk(system: &mut System<'_>) -> Result<i32, i32> {
             if !unknown.is_empty() {
                 install_known(system, packages);
                 for package in unknown {
-                    system.complain(format!("ERROR: wavetank does not simulate the package {package}\n"));
+                    system.print_error(format!("ERROR: wavetank does not simulate the package {package}\n"));
                 }
                 return Err(1);
             }
             for (at, package) in packages.iter().enumerate() {
                 if let Err(error) = install(system, package) {
-                    system.complain(format!("ERROR: {package}: {error}\n"));
+                    system.print_error(format!("ERROR: {package}: {error}\n"));
                     return Err(1);
                 }
                 system.print(format!("({}/{}) Installing {package}\n", at + 1, packages.len()));

@@ -212,11 +212,11 @@ impl Program for Top {
         if let Some(next) = self.next.filter(|next| *next > system.now()) {
             return Step::Wait(Wait::Until(next));
         }
-        let most = options.value("n").and_then(|text| text.parse().ok()).unwrap_or(u64::MAX);
+        let maximum = options.value("n").and_then(|text| text.parse().ok()).unwrap_or(u64::MAX);
         let text = screen(system, self.shown > 0);
         system.print(text);
         self.shown += 1;
-        if self.shown >= most {
+        if self.shown >= maximum {
             return Step::Exit(0);
         }
         let default = if system.is_gnu() { "3" } else { "5" };

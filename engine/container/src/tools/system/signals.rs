@@ -85,7 +85,7 @@ pub(super) fn killall(system: &mut System<'_>) -> Result<i32, i32> {
     for name in &names {
         let found: Vec<&Row> = all.iter().filter(|row| row.name == *name).collect();
         if found.is_empty() {
-            system.complain(format!("{name}: no process {}\n", if system.is_gnu() { "found" } else { "killed" }));
+            system.print_error(format!("{name}: no process {}\n", if system.is_gnu() { "found" } else { "killed" }));
             code = 1;
         }
         for row in found {

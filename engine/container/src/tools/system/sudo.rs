@@ -51,7 +51,7 @@ pub(super) fn sudo(system: &mut System<'_>) -> Result<i32, i32> {
         if ["k", "K", "v", "l"].iter().any(|name| options.has(name)) {
             return Ok(0);
         }
-        system.complain(USAGE);
+        system.print_error(USAGE);
         return Err(1);
     }
     let name = options.value("u").unwrap_or("root").trim_start_matches('#').to_owned();
@@ -151,6 +151,6 @@ pub(super) fn time(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         ),
         _ => format!("real\t{minutes}m {rest:.2}s\nuser\t0m 0.00s\nsys\t0m 0.00s\n"),
     };
-    replay.complain(text);
+    replay.print_error(text);
     Ok(code)
 }

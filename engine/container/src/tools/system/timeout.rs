@@ -18,7 +18,7 @@ struct Run {
     until: Instant,
     signal: Signal,
     /// Time from the signal to SIGKILL.
-    patience: Option<Duration>,
+    timeout: Option<Duration>,
     expired: bool,
 }
 
@@ -42,7 +42,7 @@ impl Program for Timeout {
             let signal = if run.expired { Signal::KILL } else { run.signal };
             system.kill(run.child, signal).ok();
             run.expired = true;
-            run.until = run.patience.take().map_or(Instant::NEVER, |patience| system.now() + patience);
+            run.until = run.timeout.take().map_or(Instant::NEVER, |timeout| system.now() + timeout);
             return Step::Wait(Wait::Turn);
         }
         Step::Wait(Wait::Any(vec![Wait::Child(run.child), Wait::Until(run.until)]))
@@ -64,7 +64,7 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     let Some(signal) = Signal::named(name) else {
         return Err(system.fail_as(format!("{name}: invalid signal"), format!("unknown signal '{name}'")));
     };
-    let patience = match options.value("k") {
+    let timeout = match options.value("k") {
         Some(text) => Some(duration(text).ok_or_else(|| bad(system, text))?),
         None => None,
     };
@@ -79,7 +79,7 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     for signal in [Signal::TERM, Signal::INT, Signal::HUP] {
         system.handle(signal, Disposition::Catch);
     }
-    Ok(Run { child, until, signal, patience, expired: false })
+    Ok(Run { child, until, signal, timeout, expired: false })
 }
 
 /// Reports that a command cannot be run; returns 126 or 127.

@@ -26,7 +26,7 @@ struct Setup {
     command: Vec<String>,
     zero: bool,
     delimiter: Option<u8>,
-    most: usize,
+    maximum: usize,
     lines: usize,
     replace: Option<String>,
     parallel: usize,
@@ -66,7 +66,7 @@ impl Program for Xargs {
             && let Some(argv) = self.waiting.as_mut().and_then(VecDeque::pop_front)
         {
             if setup.shows {
-                system.complain(argv.join(" ") + "\n");
+                system.print_error(argv.join(" ") + "\n");
             }
             let name = argv[0].clone();
             match system.spawn(Spawn { argv, ..Spawn::default() }) {
@@ -132,7 +132,7 @@ fn start(system: &mut System<'_>) -> Result<Setup, i32> {
         }),
         None => Ok(or),
     };
-    let most = number(system, "n", usize::MAX)?.max(1);
+    let maximum = number(system, "n", usize::MAX)?.max(1);
     let lines = number(system, "L", 0)?;
     let parallel = match number(system, "P", 1)? {
         0 => usize::MAX,
@@ -150,7 +150,7 @@ fn start(system: &mut System<'_>) -> Result<Setup, i32> {
         command: if options.operands.is_empty() { vec!["echo".to_owned()] } else { options.operands.clone() },
         zero: options.has("0"),
         delimiter,
-        most,
+        maximum,
         lines,
         parallel,
         skips_empty: options.has("r"),
@@ -192,7 +192,7 @@ impl Setup {
         let mut commands = VecDeque::new();
         let (mut batch, mut length) = (Vec::new(), 0);
         for word in words {
-            if batch.len() >= self.most || length + word.len() > LONGEST {
+            if batch.len() >= self.maximum || length + word.len() > LONGEST {
                 commands.push_back(with(std::mem::take(&mut batch)));
                 length = 0;
             }

@@ -82,9 +82,9 @@ impl Filter for Calculator {
         match result {
             Ok(()) => {}
             Err(Halt::Quit) => return Flow::Exit(0),
-            Err(Halt::Unfinished) => system.complain(format!("(standard_in) {}: syntax error\n", self.line + 1)),
-            Err(Halt::Syntax) => system.complain(format!("(standard_in) {}: syntax error\n", self.line)),
-            Err(Halt::Failure(text)) => system.complain(text + "\n"),
+            Err(Halt::Unfinished) => system.print_error(format!("(standard_in) {}: syntax error\n", self.line + 1)),
+            Err(Halt::Syntax) => system.print_error(format!("(standard_in) {}: syntax error\n", self.line)),
+            Err(Halt::Failure(text)) => system.print_error(text + "\n"),
         }
         Flow::More
     }

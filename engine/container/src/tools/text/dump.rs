@@ -213,7 +213,7 @@ fn character(byte: u8) -> String {
 
 #[derive(Clone, Debug)]
 pub(super) struct Strings {
-    least: usize,
+    minimum: usize,
 }
 
 impl Filter for Strings {
@@ -221,13 +221,13 @@ impl Filter for Strings {
 
     fn start(system: &mut System<'_>) -> Result<(Self, Vec<String>), i32> {
         let options = Options::parse(system, &["n,bytes=", "a,all", "!f", "!o", "!t,radix="])?;
-        let least = options.value("n").and_then(|text| text.parse().ok()).unwrap_or(4);
-        Ok((Strings { least }, options.operands))
+        let minimum = options.value("n").and_then(|text| text.parse().ok()).unwrap_or(4);
+        Ok((Strings { minimum }, options.operands))
     }
 
     fn take(&mut self, system: &mut System<'_>, piece: &[u8]) -> Flow {
         let texts = piece.split(|byte| !(byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t')));
-        for text in texts.filter(|text| text.len() >= self.least.max(1)) {
+        for text in texts.filter(|text| text.len() >= self.minimum.max(1)) {
             system.print([text, b"\n"].concat());
         }
         Flow::More

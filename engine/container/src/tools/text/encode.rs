@@ -47,7 +47,7 @@ impl Filter for Base64 {
         let known = |byte: &&u8| byte.is_ascii_alphanumeric() || matches!(**byte, b'+' | b'/' | b'=');
         let kept: Vec<u8> =
             piece.iter().filter(|byte| **byte != b'\n' && (!self.ignore || known(byte))).copied().collect();
-        // What comes before the mistake is printed.
+        // What comes before the error is printed.
         let good = kept.iter().take_while(|byte| known(byte)).count();
         match BASE64_STANDARD.decode(&kept) {
             Ok(bytes) => system.print(bytes),

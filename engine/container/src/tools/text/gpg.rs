@@ -29,7 +29,7 @@ pub(super) fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         Err(error) => return Ok(replay.fail(format!("can't open '{}': {error}", input.unwrap_or_default()))),
     };
     let Some(data) = decoded(&text) else {
-        replay.complain("gpg: no valid OpenPGP data found.\n");
+        replay.print_error("gpg: no valid OpenPGP data found.\n");
         return Ok(2);
     };
     match output.filter(|path| path != "-") {

@@ -21,7 +21,7 @@ pub(super) struct Grep {
     flags: Flags,
     before: usize,
     after: usize,
-    most: u64,
+    maximum: u64,
     /// The open file, and whether its name stands before its lines.
     name: String,
     names: bool,
@@ -140,7 +140,7 @@ impl Filter for Grep {
             },
             before: number("B").unwrap_or(context),
             after: number("A").unwrap_or(context),
-            most: number("m").map_or(u64::MAX, |most| most as u64),
+            maximum: number("m").map_or(u64::MAX, |maximum| maximum as u64),
             name: String::new(),
             names: options.last(&["H", "h"]).map_or(several, |name| name == "H"),
             number: 0,
@@ -163,7 +163,7 @@ impl Filter for Grep {
     fn take(&mut self, system: &mut System<'_>, piece: &[u8]) -> Flow {
         let line = content(piece);
         self.number += 1;
-        if self.found >= self.most {
+        if self.found >= self.maximum {
             if self.trailing == 0 {
                 return self.end_of_file(system);
             }
@@ -219,7 +219,7 @@ fn context_number(args: &[String]) -> Vec<String> {
 
 fn missing_pattern(system: &mut System<'_>) -> i32 {
     if system.flavor() == Flavor::Gnu {
-        system.complain("Usage: grep [OPTION]... PATTERNS [FILE]...\n");
+        system.print_error("Usage: grep [OPTION]... PATTERNS [FILE]...\n");
     }
     system.show_usage()
 }
@@ -301,7 +301,7 @@ impl Grep {
         if !self.flags.count {
             self.show_match(system, line);
         }
-        if self.found >= self.most && self.trailing == 0 { self.end_of_file(system) } else { Flow::More }
+        if self.found >= self.maximum && self.trailing == 0 { self.end_of_file(system) } else { Flow::More }
     }
 
     fn end_of_file(&mut self, system: &mut System<'_>) -> Flow {

@@ -15,8 +15,8 @@ use crate::{Errno, Flavor, System};
 pub(super) struct Head {
     bytes: bool,
     /// Number of lines or bytes.
-    most: u64,
-    /// All but the last `most`.
+    maximum: u64,
+    /// All but the last `maximum`.
     without: bool,
     left: u64,
     /// The end that is held back, and the lengths of its lines.
@@ -43,7 +43,7 @@ impl Filter for Head {
         let options = Options::of(system, &args, spec, false)?;
         let bytes = options.last(&["n", "c"]) == Some("c");
         let text = options.value(if bytes { "c" } else { "n" }).unwrap_or("10");
-        let Some(most) = count(text.trim_start_matches('-')) else {
+        let Some(maximum) = count(text.trim_start_matches('-')) else {
             let unit = if bytes { "bytes" } else { "lines" };
             return Err(match system.flavor() {
                 Flavor::Gnu => system.fail(format!("invalid number of {unit}: '{text}'")),
@@ -55,9 +55,9 @@ impl Filter for Head {
         Ok((
             Head {
                 bytes,
-                most,
+                maximum,
                 without,
-                left: most,
+                left: maximum,
                 kept: Buffer::default(),
                 lengths: VecDeque::new(),
                 headers,
@@ -76,7 +76,7 @@ impl Filter for Head {
             system.print(header(name, self.files > 0));
         }
         self.files += 1;
-        self.left = self.most;
+        self.left = self.maximum;
         (self.kept, self.lengths) = Default::default();
     }
 
@@ -110,10 +110,10 @@ impl Head {
     fn hold_back(&mut self, system: &mut System<'_>, piece: &[u8]) -> Flow {
         self.kept.push(piece);
         let count = if self.bytes {
-            self.kept.len().saturating_sub(self.most as usize)
+            self.kept.len().saturating_sub(self.maximum as usize)
         } else {
             self.lengths.push_back(piece.len());
-            if self.lengths.len() as u64 > self.most { self.lengths.pop_front().unwrap_or(0) } else { 0 }
+            if self.lengths.len() as u64 > self.maximum { self.lengths.pop_front().unwrap_or(0) } else { 0 }
         };
         if count > 0 {
             system.print(self.kept.take(count, None));

@@ -78,9 +78,9 @@ impl Filter for Pager {
 pub(super) fn man(system: &mut System<'_>) -> Result<i32, i32> {
     let args = system.argv();
     let Some(name) = args[1..].iter().rfind(|arg| !arg.starts_with('-')) else {
-        system.complain("What manual page do you want?\nFor example, try 'man man'.\n");
+        system.print_error("What manual page do you want?\nFor example, try 'man man'.\n");
         return Err(1);
     };
-    system.complain(format!("wavetank has no manual pages; try {name} --help\n"));
+    system.print_error(format!("wavetank has no manual pages; try {name} --help\n"));
     Ok(16)
 }

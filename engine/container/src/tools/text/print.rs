@@ -44,7 +44,7 @@ pub(super) fn printf(system: &mut System<'_>) -> Result<i32, i32> {
     Ok(i32::from(!errors.is_empty()))
 }
 
-/// What `printf` prints, and its complaints about arguments.
+/// What `printf` prints, and its errors about arguments.
 pub(crate) fn render(format: &str, values: &[String]) -> (Vec<u8>, Vec<String>) {
     let mut out = Vec::new();
     let mut errors = Vec::new();

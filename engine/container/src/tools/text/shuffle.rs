@@ -7,12 +7,12 @@ use crate::tools::filter::{Filter, Flow, content};
 use crate::tools::options::Options;
 
 /// Most numbers of `-i`.
-const MOST: u64 = 1 << 20;
+const MAX_NUMBERS: u64 = 1 << 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Shuffle {
     lines: Vec<Vec<u8>>,
-    most: usize,
+    maximum: usize,
     repeats: bool,
 }
 
@@ -20,18 +20,18 @@ impl Filter for Shuffle {
     fn start(system: &mut System<'_>) -> Result<(Self, Vec<String>), i32> {
         let spec = &["n,head-count=", "i,input-range=", "e,echo", "r,repeat", "!o,output=", "!z,zero-terminated"];
         let options = Options::parse(system, spec)?;
-        let most = match options.value("n").map(str::parse) {
+        let maximum = match options.value("n").map(str::parse) {
             None => usize::MAX,
-            Some(Ok(most)) => most,
+            Some(Ok(maximum)) => maximum,
             Some(Err(_)) => {
                 let text = options.value("n").unwrap_or_default();
                 return Err(system.fail(format!("invalid line count: '{text}'")));
             }
         };
-        let mut shuffle = Shuffle { lines: Vec::new(), most, repeats: options.has("r") };
+        let mut shuffle = Shuffle { lines: Vec::new(), maximum, repeats: options.has("r") };
         if let Some(text) = options.value("i") {
             let range = text.split_once('-').and_then(|(from, to)| Some((from.parse().ok()?, to.parse().ok()?)));
-            let Some((from, to)) = range.filter(|(from, to): &(u64, u64)| from <= to && to - from < MOST) else {
+            let Some((from, to)) = range.filter(|(from, to): &(u64, u64)| from <= to && to - from < MAX_NUMBERS) else {
                 return Err(system.fail(format!("invalid input range: '{text}'")));
             };
             shuffle.lines = (from..=to).map(|number| number.to_string().into_bytes()).collect();
@@ -50,8 +50,8 @@ impl Filter for Shuffle {
 
     fn finish(&mut self, system: &mut System<'_>) -> i32 {
         let count = self.lines.len();
-        let most = if self.repeats { self.most.min(MOST as usize) } else { self.most.min(count) };
-        for at in 0..if count == 0 { 0 } else { most } {
+        let maximum = if self.repeats { self.maximum.min(MAX_NUMBERS as usize) } else { self.maximum.min(count) };
+        for at in 0..if count == 0 { 0 } else { maximum } {
             let line = if self.repeats {
                 self.lines[system.random() as usize % count].clone()
             } else {

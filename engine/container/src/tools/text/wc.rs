@@ -111,11 +111,11 @@ impl Wc {
 
 /// Digits of the sum of all sizes; at least 7 if one is unknown.
 fn width(system: &mut System<'_>, files: &[String]) -> usize {
-    let mut least = 1;
+    let mut minimum = 1;
     let mut sum = 0;
     let mut add = |size: Option<u64>| match size {
         Some(size) => sum += size,
-        None => least = 7,
+        None => minimum = 7,
     };
     if files.is_empty() {
         add(system.size_of(Fd::STDIN));
@@ -128,5 +128,5 @@ fn width(system: &mut System<'_>, files: &[String]) -> usize {
             Err(_) => {}
         }
     }
-    sum.to_string().len().max(least)
+    sum.to_string().len().max(minimum)
 }

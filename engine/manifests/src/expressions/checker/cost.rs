@@ -74,7 +74,7 @@ fn shortest(schema: &Schema) -> u64 {
 
 /// The maximum number of items, entries or bytes of a value.
 fn largest(schema: &Schema) -> u64 {
-    let characters = schema.length.1.map(|most| most.saturating_mul(4));
+    let characters = schema.length.1.map(|maximum| maximum.saturating_mul(4));
     match (schema.kind.as_str(), schema.format.as_str(), elements(schema)) {
         _ if schema.int_or_string => characters.unwrap_or(REQUEST - 2),
         ("array", _, Some(items)) => schema.count.1.unwrap_or_else(|| (REQUEST - 2) / (shortest(items) + 1)),

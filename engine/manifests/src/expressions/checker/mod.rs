@@ -54,11 +54,11 @@ pub struct CompileErrors {
 }
 
 /// The maximum number of errors that are shown.
-const MOST_ERRORS: usize = 100;
+const MAX_ERRORS: usize = 100;
 
 impl CompileErrors {
     pub(super) fn new(source: &str, mut errors: Vec<(usize, usize, String)>) -> Self {
-        errors.truncate(MOST_ERRORS);
+        errors.truncate(MAX_ERRORS);
         errors.shared_sort_by_key(|(line, column, _)| (*line, *column));
         CompileErrors { source: source.to_owned(), errors }
     }
@@ -90,7 +90,7 @@ pub fn check<'s>(text: &str, scope: &Scope<'s>) -> Result<Checked<'s>, CompileEr
         let column = before.rsplit('\n').next().unwrap_or_default().chars().count();
         (before.matches('\n').count() + 1, column + 1, message)
     };
-    let errors: Vec<_> = inference.errors().into_iter().take(MOST_ERRORS).map(placed).collect();
+    let errors: Vec<_> = inference.errors().into_iter().take(MAX_ERRORS).map(placed).collect();
     if !errors.is_empty() {
         return Err(CompileErrors::new(text, errors));
     }

@@ -29,7 +29,7 @@ use objects::custom::{self, Schema};
 
 const SPEC: Path<'static> = Path::root("spec");
 const STATUS: Path<'static> = Path::root("status");
-const MOST_SELECTABLE: usize = 8;
+const MAX_SELECTABLE: usize = 8;
 
 /// Validates a new CustomResourceDefinition.
 pub fn definition(name: &str, content: &Map<String, Value>) -> Vec<FieldError> {
@@ -365,8 +365,8 @@ fn selectable_fields(all: &[Value], schema: &Schema, path: &Path<'_>, errors: &m
             }
         }
     }
-    if seen.len() > MOST_SELECTABLE {
-        errors.too_many(path, seen.len(), MOST_SELECTABLE);
+    if seen.len() > MAX_SELECTABLE {
+        errors.too_many(path, seen.len(), MAX_SELECTABLE);
     }
 }
 

@@ -35,13 +35,13 @@ impl<'a> Place<'a> {
     /// The place of the values inside `schema`, which is at this one.
     pub fn below(self, schema: &Value, path: &'a Path<'a>) -> Self {
         let is_list = schema["type"] == "array";
-        let most = match is_list {
+        let maximum = match is_list {
             true => schema["maxItems"].as_u64(),
             false if schema["additionalProperties"].is_null() => Some(1),
             false => schema["maxProperties"].as_u64(),
         };
         let unkeyed = (is_list && schema["x-kubernetes-list-type"] != "map").then_some(path);
-        Place { times: self.times.zip(most).map(|(a, b)| a.saturating_mul(b)), unkeyed: self.unkeyed.or(unkeyed) }
+        Place { times: self.times.zip(maximum).map(|(a, b)| a.saturating_mul(b)), unkeyed: self.unkeyed.or(unkeyed) }
     }
 }
 

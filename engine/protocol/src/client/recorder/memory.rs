@@ -8,7 +8,7 @@ use kernel::sharing::OfThread;
 use kernel::{Duration, Instant, Lookup, hash_words};
 use objects::{EventObject, Name, Text};
 
-use super::{About, Said, event_name, unix};
+use super::{About, QueuedEvent, event_name, unix};
 use crate::rate_limit::TokenBucket;
 
 /// Kubernetes: defaultAggregateMaxEvents and defaultAggregateIntervalInSeconds.
@@ -62,8 +62,8 @@ struct Seen {
 
 impl Memory {
     /// The event to send, and whether as a patch; `None` if it is throttled.
-    pub(super) fn correlate(&mut self, said: Said, now: Instant) -> Option<(Box<EventObject>, bool)> {
-        let Said { mut event, mut stamp, reason, .. } = said;
+    pub(super) fn correlate(&mut self, queued: QueuedEvent, now: Instant) -> Option<(Box<EventObject>, bool)> {
+        let QueuedEvent { mut event, mut stamp, reason, .. } = queued;
         let words = Words { reason, message: event.message.clone(), field_path: event.regarding.field_path.clone() };
         let words = WORDS.with(|recent| recent.get_or(&words, &words, || Arc::new(words.clone())));
         let remembered = self.remembered(About::of(&event));

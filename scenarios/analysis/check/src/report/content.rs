@@ -23,7 +23,7 @@ pub enum Length {
 
 impl Length {
     /// The number of entries of a list of which a screen has `short`.
-    fn most(self, short: usize) -> usize {
+    fn maximum(self, short: usize) -> usize {
         if self == Length::Screen { short } else { usize::MAX }
     }
 
@@ -48,14 +48,14 @@ pub(super) fn of(check: &Check, length: Length) -> Vec<Block> {
     };
     if !survey.unanswered.is_empty() {
         let errors = survey.unanswered.iter().map(|one| format!("{}: {}", one.question, one.error));
-        blocks.extend([Block::Heading("Without an answer"), Block::List(errors.take(length.most(3)).collect())]);
+        blocks.extend([Block::Heading("Without an answer"), Block::List(errors.take(length.maximum(3)).collect())]);
     }
     // With a change, the short report is about what it changes.
     let is_shown = |cause: &&Cause| check.change.is_none() || length == Length::Whole || !cause.remedies.is_empty();
     let causes = check.causes.iter().filter(is_shown).map(|cause| cause_item(cause, survey, length));
-    blocks.extend(section("Causes", causes.collect(), length.most(6), "cause"));
+    blocks.extend(section("Causes", causes.collect(), length.maximum(6), "cause"));
     if check.change.is_none() || length == Length::Whole {
-        blocks.extend(ranking(survey, length.most(5)));
+        blocks.extend(ranking(survey, length.maximum(5)));
     }
     let short = survey.failures.first().map(|tried| &tried.verdict.short_before).filter(|short| !short.is_empty());
     blocks
@@ -66,10 +66,10 @@ pub(super) fn of(check: &Check, length: Length) -> Vec<Block> {
 }
 
 /// Nothing if there are no items.
-fn section(heading: &'static str, items: Vec<Item>, most: usize, noun: &str) -> Vec<Block> {
-    let more = rest(items.len(), most, noun);
+fn section(heading: &'static str, items: Vec<Item>, maximum: usize, noun: &str) -> Vec<Block> {
+    let more = rest(items.len(), maximum, noun);
     let heading = (!items.is_empty()).then_some(Block::Heading(heading));
-    heading.into_iter().chain(items.into_iter().take(most).map(Block::Item)).chain(more).collect()
+    heading.into_iter().chain(items.into_iter().take(maximum).map(Block::Item)).chain(more).collect()
 }
 
 fn rest(all: usize, shown: usize, noun: &str) -> Option<Block> {
@@ -109,7 +109,7 @@ fn verdict(survey: &Survey) -> String {
     format!("{}.{}{}", tally(survey), worst.unwrap_or_default(), short.unwrap_or_default())
 }
 
-fn ranking(survey: &Survey, most: usize) -> Vec<Block> {
+fn ranking(survey: &Survey, maximum: usize) -> Vec<Block> {
     let numbers = ["Outage", "Blocked", "Degraded"].map(|name| (name, Align::Right));
     let columns = [("Failure", Align::Left)].into_iter().chain(numbers).chain([("Worst", Align::Left)]).collect();
     let row = |tried: &Tried| {
@@ -117,8 +117,8 @@ fn ranking(survey: &Survey, most: usize) -> Vec<Block> {
         let worst = tried.verdict.findings.first().map_or("safe".to_owned(), what);
         [tried.failure.question.clone()].into_iter().chain(counts).chain([worst]).collect()
     };
-    let table = Block::Table { columns, rows: survey.failures.iter().take(most).map(row).collect() };
-    let more = rest(survey.failures.len(), most, "failure");
+    let table = Block::Table { columns, rows: survey.failures.iter().take(maximum).map(row).collect() };
+    let more = rest(survey.failures.len(), maximum, "failure");
     [Block::Heading("Failures by harm, with the workloads that they hit"), table].into_iter().chain(more).collect()
 }
 
@@ -158,7 +158,7 @@ fn cause_item(cause: &Cause, survey: &Survey, length: Length) -> Item {
         lines.insert(0, format!("workloads: {all}"));
     }
     let title = format!("{}: {first}", cause.cause);
-    Item { level: cause.level.name(), title, lines, commands: cause.patch().commands(length.most(2)) }
+    Item { level: cause.level.name(), title, lines, commands: cause.patch().commands(length.maximum(2)) }
 }
 
 fn compared(change: &Comparison, survey: &Survey, tried: String, length: Length) -> Vec<Block> {
@@ -188,7 +188,7 @@ fn compared(change: &Comparison, survey: &Survey, tried: String, length: Length)
     let mut blocks = vec![Block::Headline(first), Block::Text(tried)];
     blocks.extend([Block::List(lines.into_iter().chain(deleted).collect()), Block::Chart]);
     for (heading, all) in [("Worse", &change.worse), ("Better", &change.better)] {
-        blocks.extend(section(heading, all.iter().map(difference_item).collect(), length.most(8), "difference"));
+        blocks.extend(section(heading, all.iter().map(difference_item).collect(), length.maximum(8), "difference"));
     }
     blocks
 }

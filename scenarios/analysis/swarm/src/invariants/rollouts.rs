@@ -49,7 +49,7 @@ impl Recent {
     }
 
     /// Minimum within [`LAG`].
-    fn least(&self, now: Instant) -> i64 {
+    fn minimum(&self, now: Instant) -> i64 {
         let late = self.past.iter().filter(|(until, _)| now.since(*until).as_nanos() <= LAG * 1_000_000_000);
         late.map(|(_, value)| *value).fold(self.present, i64::min)
     }
@@ -89,11 +89,11 @@ impl Rollouts {
             return Ok(());
         }
         // Unavailable pods are removed first, however few remain (cleanupUnhealthyReplicas).
-        let healthy = self.available.get(&now.meta.uid).map_or(0, |recent| recent.least(ctx.now));
+        let healthy = self.available.get(&now.meta.uid).map_or(0, |recent| recent.minimum(ctx.now));
         if i64::from(now.spec.replicas) >= healthy {
             return Ok(());
         }
-        let least = i64::from(replicas - unavailable(max_unavailable, max_surge, replicas));
+        let minimum = i64::from(replicas - unavailable(max_unavailable, max_surge, replicas));
         let (mut had, mut has) = (0, 0);
         for other in ctx.objects.owned_by(deployment.meta.uid).filter_map(|object| object.as_replica_set()) {
             let healthy = self.available.get_mut(&other.meta.uid).map_or(0, |recent| recent.most(ctx.now));
@@ -103,9 +103,9 @@ impl Rollouts {
             has += healthy.min(after);
         }
         self.checked += 1;
-        if has < least.min(had) {
+        if has < minimum.min(had) {
             let text = format!(
-                "{} goes from {} to {}: {has} available pods of {had} are left, and {least} must be",
+                "{} goes from {} to {}: {has} available pods of {had} are left, and {minimum} must be",
                 now.meta.name, before.spec.replicas, now.spec.replicas
             );
             return Err(Broken::new("a rollout keeps maxUnavailable", deployment.meta.key(), text));
@@ -239,6 +239,6 @@ mod tests {
         assert_eq!((recent.most(at(11)), recent.steady(at(11))), (8, false));
         assert_eq!((recent.most(at(13)), recent.steady(at(13))), (3, true));
         recent.set(5, at(14));
-        assert_eq!((recent.least(at(15)), recent.least(at(17))), (3, 5));
+        assert_eq!((recent.minimum(at(15)), recent.minimum(at(17))), (3, 5));
     }
 }

@@ -29,8 +29,8 @@ pub fn of(table: &Table, column: usize, about: &Column) -> Option<Best> {
     let held = |one: &Configuration| {
         one.runs.iter().filter(|run| run.end == Ending::Held).count() as f64 / one.runs.len().max(1) as f64
     };
-    let most = table.configurations.iter().map(held).max_by(f64::total_cmp).filter(|most| *most > 0.0)?;
-    let is_failing = |one: &Configuration| !one.runs.is_empty() && held(one) < most;
+    let maximum = table.configurations.iter().map(held).max_by(f64::total_cmp).filter(|maximum| *maximum > 0.0)?;
+    let is_failing = |one: &Configuration| !one.runs.is_empty() && held(one) < maximum;
     let runs = |one: &Configuration| {
         let runs = one
             .runs

@@ -58,7 +58,7 @@ pub fn of(table: &Table, column: usize) -> Option<Effects> {
     }
     // Even if all configurations lie apart, the ranks within each differ. No setting could explain that part.
     let each = cells.len() as f64 / size as f64;
-    let most = total * (1.0 - (each * each - 1.0) / (count * count - 1.0));
+    let maximum = total * (1.0 - (each * each - 1.0) / (count * count - 1.0));
     let is_share = table.runs().all(|(_, run)| !matches!(run.values[column], Some(Figure::Number(_))));
     let varied: Vec<usize> = (0..levels.len()).filter(|setting| levels[*setting].len() > 1).collect();
     let between = |setting: usize| -> f64 {
@@ -79,7 +79,7 @@ pub fn of(table: &Table, column: usize) -> Option<Effects> {
         let medians = || medians(&cells, *setting, &levels[*setting], is_share);
         is_real.then(|| Effect {
             setting: table.settings[*setting].clone(),
-            share: (own / most).min(1.0),
+            share: (own / maximum).min(1.0),
             medians: medians(),
         })
     });

@@ -44,7 +44,7 @@ pub fn loosest<'a>(summaries: impl Iterator<Item = &'a Summary>) -> Option<Loose
             Spread::Numbers(numbers) => Some((numbers.median.abs(), numbers.p95.abs())),
             Spread::Share(_) => None,
         });
-        let largest = numbers.fold((0.0_f64, 0.0_f64), |most, one| (most.0.max(one.0), most.1.max(one.1)));
+        let largest = numbers.fold((0.0_f64, 0.0_f64), |maximum, one| (maximum.0.max(one.0), maximum.1.max(one.1)));
         for (configuration, spread) in summary.spreads.iter().enumerate() {
             let statistics = match spread {
                 None => Vec::new(),

@@ -172,10 +172,10 @@ fn most_important(summary: &Summary, effects: &Effects) -> String {
     }
     let by_median = |a: &&(String, f64), b: &&(String, f64)| a.1.total_cmp(&b.1);
     let ends = first.medians.iter().min_by(by_median).zip(first.medians.iter().max_by(by_median));
-    if let Some(((low, least), (high, most))) = ends.filter(|((_, least), (_, most))| least < most) {
+    if let Some(((low, minimum), (high, maximum))) = ends.filter(|((_, minimum), (_, maximum))| minimum < maximum) {
         let what = if summary.is_share() { "Shares" } else { "Medians" };
-        let (least, most) = (value(summary, *least), value(summary, *most));
-        out += &format!(".\n{what}: {least} with {setting}={low}, {most} with {setting}={high}");
+        let (minimum, maximum) = (value(summary, *minimum), value(summary, *maximum));
+        out += &format!(".\n{what}: {minimum} with {setting}={low}, {maximum} with {setting}={high}");
     }
     out + ".\n"
 }

@@ -158,16 +158,16 @@ pub(super) fn upgrade(all: &Nodes, places: &[&str], options: &mut Options<'_>) -
         array(&Vec::from_iter(nodes.iter().filter(|node| node.is_cordoned).map(|node| &node.name))),
         UPGRADE.replace("DRAIN", DRAIN).replace("NEW", &all.prefix("new"))
     );
-    let ways = [
+    let methods = [
         (surge > 0, "a node is drained 1m after its replacement has joined, and then deleted"),
         (unavailable > 0, "a node is back 3m after it was drained"),
         (true, "one that is not drained within 10 minutes is skipped"),
     ];
-    let ways: Vec<&str> = ways.into_iter().filter_map(|(holds, way)| holds.then_some(way)).collect();
+    let methods: Vec<&str> = methods.into_iter().filter_map(|(holds, method)| holds.then_some(method)).collect();
     // New machines stand in the zones of the old ones, so no zone goes away.
     Ok(Asked {
         zones: Vec::new(),
-        ..asked(places, &nodes, &steps, replacing(if surge > 0 { &nodes } else { &[] }, vec![ways.join("; ")]))
+        ..asked(places, &nodes, &steps, replacing(if surge > 0 { &nodes } else { &[] }, vec![methods.join("; ")]))
     })
 }
 
@@ -175,7 +175,7 @@ pub(super) fn interrupt(all: &Nodes, places: &[&str], options: &mut Options<'_>)
     let nodes = all.select(places)?;
     let spot = nodes.iter().find_map(|node| clouds::spot(&node.labels));
     let notice = options.take("--notice").or(spot.map(|spot| spot.notice)).unwrap_or("2m");
-    let (flag, way) = match spot.is_none_or(|spot| spot.is_drained) {
+    let (flag, method) = match spot.is_none_or(|spot| spot.is_drained) {
         true => ("", "the nodes are drained at the notice"),
         false => (" --disable-eviction", "pods are ended at the notice, whatever their budgets say"),
     };
@@ -203,7 +203,7 @@ for (node, n) in nodes {{
         time("--notice", notice)?
     );
     let assumed =
-        format!("{way}; the machines are off {notice} later, and others like them join {REPLACEMENT} after that");
+        format!("{method}; the machines are off {notice} later, and others like them join {REPLACEMENT} after that");
     Ok(asked(places, &nodes, &steps, replacing(&nodes, vec![assumed])))
 }
 
@@ -230,11 +230,11 @@ fn size(all: &Nodes, options: &mut Options<'_>) -> Result<String, QuestionError>
     };
     let mut fields = String::new();
     // The least amounts catch `--memory 32`, which would be bytes.
-    for (name, given, saved, least, example) in [
+    for (name, given, saved, minimum, example) in [
         ("cpu", cpu, model.map(|it| &*it.cpu), 1, "8"),
         ("memory", memory, model.map(|it| &*it.memory), 1 << 26, "32Gi"),
     ] {
-        if let Some(text) = given.filter(|text| !Quantity::parse(text).is_ok_and(|it| it.value() >= least)) {
+        if let Some(text) = given.filter(|text| !Quantity::parse(text).is_ok_and(|it| it.value() >= minimum)) {
             return Err(QuestionError::value(format!("--{name} {text}"), format!("write an amount such as {example}")));
         }
         if let Some(amount) = given.or(saved).filter(|amount| !amount.is_empty()) {

@@ -39,7 +39,7 @@ impl Remedies {
     }
 
     /// For the end of an answer; empty if no finding needs a remedy.
-    pub fn text(&self, most: usize) -> String {
+    pub fn text(&self, maximum: usize) -> String {
         let mut out = String::new();
         for (place, remedy) in self.worked.iter().enumerate() {
             let is_mild = remedy.verdict.findings.iter().all(|one| !one.worst.is_serious());
@@ -49,7 +49,7 @@ impl Remedies {
                 false => format!("Remedy for {}", names(&remedy.helps)),
             };
             out += format!("\n{title}, tried in the copy: {}.\n", counts(&remedy.verdict)).as_str();
-            out.extend(remedy.patch.commands(most).iter().map(|line| format!("  {line}\n")));
+            out.extend(remedy.patch.commands(maximum).iter().map(|line| format!("  {line}\n")));
             out.extend(
                 remedy.verdict.findings.first().map(|worst| format!("  # The worst that remains: {}.\n", what(worst))),
             );

@@ -276,7 +276,7 @@ impl Search<'_> {
             };
             // No pod needs more than one node.
             let pods: usize = waiting.iter().flat_map(|who| now.findings(who)).map(lacking_pods).sum();
-            let most = pods.min(MAX_NODES.max(self.facts.nodes.len()));
+            let maximum = pods.min(MAX_NODES.max(self.facts.nodes.len()));
             let mut helped = |count: usize| -> Result<Vec<&Subject>, AnswerError> {
                 let patch = steps.iter().map(|step| step.change.clone()).chain([with(count)]).collect();
                 let Some(runs) = self.trial(&patch, seeds)? else { return Ok(Vec::new()) };
@@ -285,8 +285,8 @@ impl Search<'_> {
             };
             let (mut too_few, mut enough, mut best) = (0, 1, helped(1)?);
             let mut count = 1;
-            while best.len() < waiting.len() && count < most {
-                let more = (count * 4).min(most);
+            while best.len() < waiting.len() && count < maximum {
+                let more = (count * 4).min(maximum);
                 let found = helped(more)?;
                 if found.len() > best.len() {
                     (too_few, enough, best) = (count, more, found);

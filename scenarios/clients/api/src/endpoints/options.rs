@@ -201,12 +201,12 @@ impl<'a> Check<'a> {
             return Err(bad_request(format!("parsing time {time:?} {why}")));
         }
         let both = self.parameters.contains_key("sinceTime") && self.parameters.contains_key("sinceSeconds");
-        for (field, least, why) in [
+        for (field, minimum, why) in [
             ("tailLines", 0, "must be greater than or equal to 0"),
             ("limitBytes", 1, "must be greater than 0"),
             ("sinceSeconds", if both { i64::MIN } else { 1 }, "must be greater than 0"),
         ] {
-            if let Some(number) = self.number(field)?.filter(|number| *number < least) {
+            if let Some(number) = self.number(field)?.filter(|number| *number < minimum) {
                 self.invalid(field, &number.to_string(), why);
             }
         }

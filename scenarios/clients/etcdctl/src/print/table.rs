@@ -59,12 +59,12 @@ fn wrap(cell: &str) -> Vec<String> {
         if length(from, count) <= limit {
             continue;
         }
-        let ways = (from + 1..count).map(|to| {
+        let breaks = (from + 1..count).map(|to| {
             let room = limit.abs_diff(length(from, to));
             let penalty = if length(from, to) > limit { PENALTY } else { 0 };
             (room * room + penalty + best[to].0, to)
         });
-        best[from] = ways.min().unwrap_or((PENALTY, count));
+        best[from] = breaks.min().unwrap_or((PENALTY, count));
     }
     let (mut lines, mut from) = (Vec::new(), 0);
     while from < count {

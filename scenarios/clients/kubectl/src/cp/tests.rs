@@ -45,7 +45,7 @@ fn files_and_folders_are_copied_both_ways() {
 }
 
 #[test]
-fn mistakes_have_the_messages_of_kubectl() {
+fn errors_have_the_messages_of_kubectl() {
     for (line, why) in [
         ("cp a", "error: source and destination are required\n"),
         ("cp a b", "error: one of src or dest must be a remote file specification\n"),

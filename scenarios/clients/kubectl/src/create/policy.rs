@@ -57,27 +57,28 @@ pub(crate) const BUDGET_FLAGS: &[Flag] = &[
 /// `kubectl create pdb NAME --selector=… --min-available=…`
 pub(crate) fn budget(session: &mut Session, args: &Args) -> Step<()> {
     let name = name_argument(args)?;
-    let (selector, least, most) = (args.text("selector"), args.text("min-available"), args.text("max-unavailable"));
+    let (selector, minimum, maximum) =
+        (args.text("selector"), args.text("min-available"), args.text("max-unavailable"));
     let valid = |text: &str| {
         let digits = text.strip_suffix('%').unwrap_or(text);
         !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())
     };
-    let mistake = match (least, most) {
+    let error = match (minimum, maximum) {
         _ if selector.is_empty() => "a selector must be specified",
         ("", "") => "one of min-available or max-unavailable must be specified",
-        ("", most) if !valid(most) => "invalid format specified for max-unavailable",
-        (least, "") if !valid(least) => "invalid format specified for min-available",
-        (least, most) if !least.is_empty() && !most.is_empty() => {
+        ("", maximum) if !valid(maximum) => "invalid format specified for max-unavailable",
+        (minimum, "") if !valid(minimum) => "invalid format specified for min-available",
+        (minimum, maximum) if !minimum.is_empty() && !maximum.is_empty() => {
             "min-available and max-unavailable cannot be both specified"
         }
         _ => "",
     };
-    if !mistake.is_empty() {
-        return Err(Failure::message(mistake).into());
+    if !error.is_empty() {
+        return Err(Failure::message(error).into());
     }
     let amount = |text: &str| text.parse::<i32>().map_or_else(|_| json!(text), |number| json!(number));
     let mut spec = json!({"selector": label_selector(selector)?});
-    for (field, text) in [("minAvailable", least), ("maxUnavailable", most)] {
+    for (field, text) in [("minAvailable", minimum), ("maxUnavailable", maximum)] {
         if !text.is_empty() {
             spec[field] = amount(text);
         }

@@ -52,8 +52,8 @@ pub(super) fn stateful_set(session: &mut Session, object: &Value) -> Step<String
     if let Some(partition) = integer(object, "/spec/updateStrategy/rollingUpdate/partition") {
         put(&mut out, "  Partition", partition);
         if present(object, "/spec/updateStrategy/rollingUpdate/maxUnavailable") {
-            let most = scalar_at(object, "/spec/updateStrategy/rollingUpdate/maxUnavailable");
-            put(&mut out, "  MaxUnavailable", most);
+            let maximum = scalar_at(object, "/spec/updateStrategy/rollingUpdate/maxUnavailable");
+            put(&mut out, "  MaxUnavailable", maximum);
         }
     }
     put(&mut out, "Pods Status", pods);

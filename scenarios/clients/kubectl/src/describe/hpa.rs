@@ -21,8 +21,8 @@ pub(super) fn describe(object: &Value) -> String {
     for (i, spec) in list(object, "/spec/metrics").iter().enumerate() {
         out.push_str(&format!("  {}\n", metric(spec, current.get(i).unwrap_or(&Value::Null))));
     }
-    let least = integer(object, "/spec/minReplicas").map_or("<unset>".into(), |n| n.to_string());
-    put(&mut out, "Min replicas", least);
+    let minimum = integer(object, "/spec/minReplicas").map_or("<unset>".into(), |n| n.to_string());
+    put(&mut out, "Min replicas", minimum);
     put(&mut out, "Max replicas", number(object, "/spec/maxReplicas"));
     if present(object, "/spec/behavior") {
         out.push_str("Behavior:\n");

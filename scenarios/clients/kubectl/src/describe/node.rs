@@ -183,15 +183,15 @@ fn pod_total(pod: &Value, kind: &str, resource: &str) -> Quantity {
     };
     let mut total = list(pod, "/spec/containers").iter().map(of).fold(Quantity::default(), Quantity::saturating_add);
     let mut sidecars = Quantity::default();
-    let mut most = Quantity::default();
+    let mut maximum = Quantity::default();
     for container in list(pod, "/spec/initContainers") {
         if text(container, "/restartPolicy") == "Always" {
             sidecars = sidecars.saturating_add(of(container));
-            most = sidecars.max(most);
+            maximum = sidecars.max(maximum);
         } else {
-            most = sidecars.saturating_add(of(container)).max(most);
+            maximum = sidecars.saturating_add(of(container)).max(maximum);
         }
     }
     total = total.saturating_add(sidecars);
-    most.max(total)
+    maximum.max(total)
 }

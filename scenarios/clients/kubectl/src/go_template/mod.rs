@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_reported() {
+    fn errors_are_reported() {
         assert!(printed("{{range .items}}").is_err_and(|why| why.contains("unexpected EOF")));
         assert!(printed("{{foo .}}").is_err_and(|why| why.contains("function \"foo\" not defined")));
         assert!(printed("{{.yes.a}}").is_err_and(|why| why.contains("can't evaluate field a in type")));

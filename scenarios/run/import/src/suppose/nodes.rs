@@ -45,9 +45,9 @@ fn node(name: &str, pods: &[&Value], domains: &Domains<'_>) -> (Value, String, S
     let sum = |resource: &str| active().map(|pod| request(pod, resource)).sum::<i64>();
     let cpus = (sum("cpu").saturating_mul(2) / 1000).max(MIN_CPUS).unsigned_abs().next_power_of_two();
     let memory = ((sum("memory").saturating_mul(2) / 1000) >> 30).max(MIN_MEMORY).unsigned_abs().next_power_of_two();
-    let most = MIN_PODS.max(active().count().next_power_of_two());
+    let maximum = MIN_PODS.max(active().count().next_power_of_two());
     let since = pods.iter().map(|pod| created(pod)).min().unwrap_or_default();
-    let mut amounts = json!({"cpu": cpus.to_string(), "memory": format!("{memory}Gi"), "pods": most.to_string(),
+    let mut amounts = json!({"cpu": cpus.to_string(), "memory": format!("{memory}Gi"), "pods": maximum.to_string(),
         "ephemeral-storage": "100Gi"});
     let containers = active().flat_map(|pod| list(&pod["spec"]["containers"]));
     let requested = containers.flat_map(|container| map(&container["resources"]["requests"])).map(|(name, _)| &**name);

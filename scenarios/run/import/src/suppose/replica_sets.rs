@@ -146,8 +146,8 @@ pub(super) fn deployment(owner: &Owner, cluster: &mut Cluster) -> Value {
         let set = cluster.at_mut(at);
         latest = revision(set).max(latest + 1);
         if annotation(set, REVISION).is_empty() {
-            let most = replicas + surge(&Value::Null, replicas);
-            for (key, number) in [(REVISION, latest), (DESIRED, replicas), (MAX, most)] {
+            let maximum = replicas + surge(&Value::Null, replicas);
+            for (key, number) in [(REVISION, latest), (DESIRED, replicas), (MAX, maximum)] {
                 put(set, &["metadata", "annotations", key], number.to_string());
             }
         }
@@ -163,8 +163,8 @@ fn describe(owner: &Owner, set: &Value, all: i64) -> Value {
     let number = |key: &str| annotation(set, key).parse::<i64>().ok();
     let replicas = number(DESIRED).unwrap_or(all);
     let mut strategy = json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"}});
-    if let Some(most) = number(MAX).filter(|most| *most != replicas + surge(&strategy, replicas)) {
-        strategy["rollingUpdate"]["maxSurge"] = (most - replicas).max(0).into();
+    if let Some(maximum) = number(MAX).filter(|maximum| *maximum != replicas + surge(&strategy, replicas)) {
+        strategy["rollingUpdate"]["maxSurge"] = (maximum - replicas).max(0).into();
     }
     let without_hash = |value: &Value, path: &str| {
         let mut value = value.clone();

@@ -18,7 +18,7 @@ use crate::untyped::MISSING;
 
 /// Most files that are included within each other, and in all.
 const DEEPEST: usize = 16;
-const MOST_FILES: usize = 1_000;
+const MAX_FILES: usize = 1_000;
 /// Largest page with all that it includes. [bytes]
 const LARGEST: usize = 8 << 20;
 /// Most folders between a page and the root of its site.
@@ -44,7 +44,7 @@ impl fmt::Display for TooLarge {
         let (TooLarge { file, line }, size) = (self, LARGEST >> 20);
         write!(
             f,
-            "{file}:{line}: the page is beyond its maximum of {size} MiB, {MOST_FILES} included files, or {DEEPEST} \
+            "{file}:{line}: the page is beyond its maximum of {size} MiB, {MAX_FILES} included files, or {DEEPEST} \
              within each other"
         )
     }
@@ -78,7 +78,7 @@ impl Written {
     /// Counts a text towards the limit.
     fn count(&mut self, bytes: usize, at: At<'_>) -> Result<(), TooLarge> {
         self.size += bytes;
-        let fits = self.size <= LARGEST && self.files <= MOST_FILES && at.depth <= DEEPEST;
+        let fits = self.size <= LARGEST && self.files <= MAX_FILES && at.depth <= DEEPEST;
         if fits { Ok(()) } else { Err(TooLarge { file: at.file.to_owned(), line: at.line }) }
     }
 

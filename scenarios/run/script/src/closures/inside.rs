@@ -229,12 +229,12 @@ pub(super) fn register(engine: &mut Engine, slot: &Slot, zero: Instant, vocabula
             On::Cache => Some(TypeId::of::<Cache>()),
             On::Nothing => None,
         };
-        let mut ways: Vec<Vec<TypeId>> =
+        let mut overloads: Vec<Vec<TypeId>> =
             (0..=6).map(|count| receiver.into_iter().chain(vec![TypeId::of::<Dynamic>(); count]).collect()).collect();
         if function.name == "print" {
-            ways.extend(crate::values::printed_by_rhai().map(|kind| vec![kind]));
+            overloads.extend(crate::values::printed_by_rhai().map(|kind| vec![kind]));
         }
-        for types in ways {
+        for types in overloads {
             let slot = slot.clone();
             engine.register_raw_fn(function.name, types, move |context, args| {
                 let args: Vec<Dynamic> =
@@ -435,7 +435,7 @@ fn answer(outcome: Outcome) -> Fallible<Dynamic> {
 }
 
 /// Shortest delay for `requeue_after`; a shorter one would only be a busy loop.
-const LEAST_WAIT: Duration = Duration::from_millis(1);
+const MIN_WAIT: Duration = Duration::from_millis(1);
 
 fn requeue_after(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> {
     let value = arg(args, 0);
@@ -451,7 +451,7 @@ fn requeue_after(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynami
             .into());
     }
     let wait = Duration::from_nanos(nanoseconds as u64);
-    if wait < LEAST_WAIT {
+    if wait < MIN_WAIT {
         return Err(Problem::new(
             "a key that is reconciled again at once would be reconciled forever at the same instant",
         )

@@ -32,7 +32,7 @@ use simulation::files::Folder;
 use simulation::number::with_commas;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::Text;
-use wavetank_engine::scripted::{Again, End, Mistake, Place as At, Ran, Reconcile, Scripts, SeenNode, SeenPod};
+use wavetank_engine::scripted::{Again, End, Place as At, Ran, Reconcile, ScriptError, Scripts, SeenNode, SeenPod};
 
 use self::run::{ApiError, Resumed, Run};
 use crate::convert::{to_json, to_script};
@@ -144,9 +144,9 @@ impl Closures {
         this: &mut Dynamic,
         run: Run,
         args: Vec<Dynamic>,
-    ) -> (Run, Result<Dynamic, Mistake>) {
+    ) -> (Run, Result<Dynamic, ScriptError>) {
         let Some(registered) = self.functions.get(&(role, name.to_owned())) else {
-            return (run, Err(Mistake::unknown("function for", name)));
+            return (run, Err(ScriptError::unknown("function for", name)));
         };
         let runner = lock(&self.idle).pop().unwrap_or_else(|| self.runner());
         runner.operations.store(0, Ordering::Relaxed);
@@ -159,7 +159,7 @@ impl Closures {
         let result = closure.call_as_method::<Dynamic>(&runner.engine, &self.program.ast, this, args);
         let run = lock(&runner.slot).take().unwrap_or(spare);
         lock(&self.idle).push(runner);
-        let result = result.map_err(|error| self.mistake(&error, registered));
+        let result = result.map_err(|error| self.script_error(&error, registered));
         let changed = registered.closure.iter_curry().zip(&captured).any(|(before, after)| {
             let (before, after) = (to_json(before), to_json(&after.flatten_clone()));
             before.is_ok() && before != after
@@ -173,7 +173,7 @@ impl Closures {
     }
 
     /// Converts an error of Rhai for the engine.
-    fn mistake(&self, error: &EvalAltResult, registered: &Registered) -> Mistake {
+    fn script_error(&self, error: &EvalAltResult, registered: &Registered) -> ScriptError {
         let program = &self.program;
         let Report { message, mut place, hint, .. } =
             explain(error, &program.main, &lock(&program.texts), &program.names);
@@ -192,14 +192,14 @@ impl Closures {
         self.at(problem, &place, bug)
     }
 
-    fn at(&self, problem: Problem, place: &Place, bug: bool) -> Mistake {
+    fn at(&self, problem: Problem, place: &Place, bug: bool) -> ScriptError {
         let number = |number: usize| u32::try_from(number).unwrap_or(0);
         let place = At { file: place.file.clone().into(), line: number(place.line), column: number(place.column) };
-        Mistake { message: problem.message.into(), place, hint: problem.hint.unwrap_or_default().into(), bug }
+        ScriptError { message: problem.message.into(), place, hint: problem.hint.unwrap_or_default().into(), bug }
     }
 
     /// The error of a result of the wrong type.
-    fn misfit(&self, role: Role, name: &str, problem: Problem) -> Mistake {
+    fn misfit(&self, role: Role, name: &str, problem: Problem) -> ScriptError {
         let given_at = self.functions.get(&(role, name.to_owned())).map(|registered| registered.given_at.clone());
         self.at(problem, &given_at.unwrap_or(Place { file: String::new(), line: 0, column: 0 }), true)
     }
@@ -250,13 +250,14 @@ impl Closures {
             Ok(_) => None,
             Err(problem) => {
                 let problem = Problem::new(format!("`this` does not hold plain data: {problem}"));
-                let mistake = self.misfit(Role::Reconcile, controller, problem.hint("text, numbers, arrays, maps"));
-                return Ran { logged, end: End::Failed(mistake), memory: None };
+                let script_error =
+                    self.misfit(Role::Reconcile, controller, problem.hint("text, numbers, arrays, maps"));
+                return Ran { logged, end: End::Failed(script_error), memory: None };
             }
         };
         let end = match result {
             Ok(_) => End::Done { again },
-            Err(mistake) => End::Failed(mistake),
+            Err(script_error) => End::Failed(script_error),
         };
         Ran { logged, end, memory }
     }
@@ -289,19 +290,19 @@ impl Scripts for Closures {
         ran.unwrap_or_else(|| Ran { logged: Vec::new(), end: End::Done { again: Again::No }, memory: None })
     }
 
-    fn filter(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<Option<Text>>, Mistake> {
+    fn filter(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<Option<Text>>, ScriptError> {
         let args = plugin::arguments(pod, nodes);
         let (_, answer) = self.call(Role::Filter, plugin, &mut Dynamic::from(Map::new()), Run::default(), args);
         plugin::reasons(&answer?, nodes.len()).map_err(|problem| self.misfit(Role::Filter, plugin, problem))
     }
 
-    fn score(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<i64>, Mistake> {
+    fn score(&self, plugin: &str, pod: &SeenPod, nodes: &Arc<[SeenNode]>) -> Result<Vec<i64>, ScriptError> {
         let args = plugin::arguments(pod, nodes);
         let (_, answer) = self.call(Role::Score, plugin, &mut Dynamic::from(Map::new()), Run::default(), args);
         plugin::scores(&answer?, nodes).map_err(|problem| self.misfit(Role::Score, plugin, problem))
     }
 
-    fn admit(&self, name: &str, request: &Arc<Value>) -> Result<Value, Mistake> {
+    fn admit(&self, name: &str, request: &Arc<Value>) -> Result<Value, ScriptError> {
         let args = vec![to_script(request)];
         let (_, answer) = self.call(Role::Webhook, name, &mut Dynamic::from(Map::new()), Run::default(), args);
         webhook::response(&answer?).map_err(|error| match *error {

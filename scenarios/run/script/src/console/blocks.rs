@@ -75,7 +75,7 @@ impl Stage {
         self.written.add_steps(page, self.next_line..end);
         let mut is_done = true;
         while let Err(report) = self.run_lines(page, end) {
-            is_done = self.complain(&report);
+            is_done = self.print_error(&report);
         }
         is_done
     }

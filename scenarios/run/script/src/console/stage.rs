@@ -183,7 +183,7 @@ impl Stage {
     pub fn evaluate(&mut self, code: &str) -> bool {
         let ast = match self.engine.compile_with_scope(&self.scope, code) {
             Ok(ast) => self.functions.merge(&ast),
-            Err(error) => return self.complain(&self.report(&error.into())),
+            Err(error) => return self.print_error(&self.report(&error.into())),
         };
         self.functions = ast.clone_functions_only();
         let variables = self.scope.len();
@@ -194,7 +194,7 @@ impl Stage {
                 self.say(Kind::Output, &value.to_string());
             }
             Ok(_) => {}
-            Err(report) => return self.complain(&report),
+            Err(report) => return self.print_error(&report),
         }
         true
     }
@@ -212,7 +212,7 @@ impl Stage {
     }
 
     /// Shows an error without its place, which is none that the user has written. Always false.
-    pub fn complain(&self, report: &Report) -> bool {
+    pub fn print_error(&self, report: &Report) -> bool {
         self.say(Kind::Failed, &format!("error: {}", report.message));
         report.hint.iter().for_each(|hint| self.say(Kind::Simulator, &format!("help: {hint}")));
         false

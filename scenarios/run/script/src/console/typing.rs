@@ -11,7 +11,7 @@ use super::stage::Stage;
 use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::Fallible;
-use crate::functions::page_steps::{self, PATIENCE, line_lasts, program_lasts};
+use crate::functions::page_steps::{self, COMMAND_TIMEOUT, line_lasts, program_lasts};
 use crate::host::borrow;
 
 /// [ns]
@@ -77,7 +77,7 @@ impl Stage {
             terminal.wait(call, SECOND)?;
             let running = borrow(call.host).session()?.running_at(terminal.at);
             let lasts = line_lasts(&line) || running.iter().any(|words| program_lasts(words));
-            terminal.wait(call, if lasts { 0 } else { PATIENCE })
+            terminal.wait(call, if lasts { 0 } else { COMMAND_TIMEOUT })
         });
         // A shell that has just opened in a container has printed its prompt.
         self.prompt().iter().filter(|_| self.is_away().0).for_each(|prompt| self.unsay(prompt));

@@ -14,7 +14,7 @@ use super::Unreadable;
 
 pub(crate) const INDEX: &str = "index.json";
 const ASSETS: &str = "assets";
-const MOST_PARTS: usize = 200;
+const MAX_PARTS: usize = 200;
 
 /// Parts of the names of backends, and their nodes.
 const BACKENDS: [(&str, &str); 4] = [
@@ -46,8 +46,8 @@ pub(super) fn read(folder: &Folder, text: &str) -> Result<Scenario, Unreadable> 
     let parts = [(&details["intro"], "Introduction".to_owned())].into_iter().chain(steps);
     let parts: Vec<_> =
         parts.chain([(&details["finish"], "Finish".to_owned())]).filter(|(part, _)| part.is_object()).collect();
-    if parts.is_empty() || parts.len() > MOST_PARTS {
-        let why = format!("a scenario has from 1 to {MOST_PARTS} of `intro`, `steps` and `finish` below `details`");
+    if parts.is_empty() || parts.len() > MAX_PARTS {
+        let why = format!("a scenario has from 1 to {MAX_PARTS} of `intro`, `steps` and `finish` below `details`");
         return Err(Unreadable::Index(1, why));
     }
     let backend = all["backend"]["imageid"].as_str().unwrap_or_default();
@@ -101,7 +101,7 @@ impl Index<'_> {
 
     /// A directive for each file that a pattern selects. One without any gets a directive too, which reports it.
     fn assets<'v>(&self, assets: impl Iterator<Item = &'v Value>) -> Result<Vec<(usize, String)>, Unreadable> {
-        let mut assets = assets.take(MOST_PARTS).peekable();
+        let mut assets = assets.take(MAX_PARTS).peekable();
         let files = assets.peek().map(|_| self.folder.below(Path::new(ASSETS), &|_| false)).unwrap_or_default();
         let files: Vec<&str> =
             files.iter().filter_map(|(path, _)| path.strip_prefix(ASSETS)?.strip_prefix('/')).collect();

@@ -95,14 +95,14 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     let main: Arc<str> = main.into();
     for function in all() {
         let extra = usize::from(function.receiver == Receiver::Cluster);
-        let mut ways: Vec<Vec<TypeId>> = Vec::new();
-        ways.extend(
+        let mut overloads: Vec<Vec<TypeId>> = Vec::new();
+        overloads.extend(
             (*function.arity.start()..=function.arity.end() + extra).map(|count| vec![TypeId::of::<Dynamic>(); count]),
         );
         if function.name == "print" {
-            ways.extend(printed_by_rhai().map(|kind| vec![kind]));
+            overloads.extend(printed_by_rhai().map(|kind| vec![kind]));
         }
-        for types in ways {
+        for types in overloads {
             let (host, main) = (host.clone(), main.clone());
             engine.register_raw_fn(function.name, types, move |context, args| {
                 call(function, &context, &host, &main, args)

@@ -9,7 +9,7 @@ use super::of_program;
 
 const SCRIPT: &str = "/opt/lesson/check.sh";
 /// How long a command in a copy may take. [ns]
-const PATIENCE: Nanos = 300_000_000_000;
+const CHECK_TIMEOUT: Nanos = 300_000_000_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
@@ -73,7 +73,7 @@ fn run(copy: &mut Session, at: TerminalId, check: &Check, folder: &Folder) -> Ve
 
 /// Types a command in a copy of the cluster. Returns its result if it ends, and a program that is not simulated.
 pub(crate) fn in_copy(copy: &mut Session, at: TerminalId, command: &str) -> (Option<Exit>, Option<String>) {
-    let (process, deadline) = (copy.type_command(at, command), copy.now() + PATIENCE);
+    let (process, deadline) = (copy.type_command(at, command), copy.now() + CHECK_TIMEOUT);
     while copy.poll(process).is_none() && copy.now() < deadline {
         match copy.awaited(at) {
             Some(Awaited::Input) => copy.end_input(at),

@@ -174,13 +174,13 @@ pub(super) fn compile(script: &Script, seed: Option<u64>, sources: &Sources) -> 
         let seed = seed.or(page.seed()).unwrap_or(1);
         page.for_seed(seed)
     };
-    let page = Page::parse(&script.text).and_then(for_seed).map_err(|mistakes| {
-        let report = |mistake: page::Mistake| {
-            let hint = Some(mistake.hint).filter(|hint| !hint.is_empty());
-            let place = Place { file: script.name.clone(), line: mistake.line, column: 0 };
-            Report::at(Problem { message: mistake.text, hint }, place, sources)
+    let page = Page::parse(&script.text).and_then(for_seed).map_err(|errors| {
+        let report = |error: page::DirectiveError| {
+            let hint = Some(error.hint).filter(|hint| !hint.is_empty());
+            let place = Place { file: script.name.clone(), line: error.line, column: 0 };
+            Report::at(Problem { message: error.text, hint }, place, sources)
         };
-        mistakes.into_iter().map(report).collect::<Vec<_>>()
+        errors.into_iter().map(report).collect::<Vec<_>>()
     })?;
     let source = source::of(&page);
     Ok(Compiled { page: Arc::new(page), source })

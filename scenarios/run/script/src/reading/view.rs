@@ -101,10 +101,10 @@ impl View {
     fn note(&mut self, key: &StoredKey) {
         work::count(|work| work.members += 1);
         self.log.push_back(key.clone());
-        let most = self.objects.len().max(MIN_LOG);
-        if self.log.len() > 2 * most {
-            self.log.drain(..most);
-            self.dropped += most as u64;
+        let maximum = self.objects.len().max(MIN_LOG);
+        if self.log.len() > 2 * maximum {
+            self.log.drain(..maximum);
+            self.dropped += maximum as u64;
         }
     }
 

@@ -398,9 +398,9 @@ fn errors_are_answered_in_plain_words() {
         ),
         ("cluster(#{ nodes: 3, kubelet: #{ sandbox: 500 } });", "x.rhai:1:34", "not 500"),
     ];
-    for (script, message, way_out) in cases {
+    for (script, message, hint) in cases {
         let text = error_of(script);
-        assert!(text.contains(message) && text.contains(way_out), "{script}\n{text}");
+        assert!(text.contains(message) && text.contains(hint), "{script}\n{text}");
     }
 }
 
@@ -433,9 +433,9 @@ fn a_runaway_script_is_stopped_with_the_bound_and_how_to_raise_it() {
             "waiting",
         ),
     ];
-    for (limit, script, message, way_out) in cases {
+    for (limit, script, message, hint) in cases {
         let text = bounded(limit, script);
-        assert!(text.contains(message) && text.contains(way_out), "{script}\n{text}");
+        assert!(text.contains(message) && text.contains(hint), "{script}\n{text}");
     }
 }
 

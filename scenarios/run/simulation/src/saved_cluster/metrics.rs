@@ -46,10 +46,10 @@ fn total(spec: &MetricSpec, current: &MetricValueStatus, pods: i64) -> Option<i6
     if !is_average {
         return milli(&current.value);
     }
-    let most = milli(&current.average_value)?.checked_mul(pods).filter(|_| pods > 0)?;
+    let maximum = milli(&current.average_value)?.checked_mul(pods).filter(|_| pods > 0)?;
     // The average was rounded up: 10 messages for 3 pods are 3334m each, and 10002m would need one more pod.
-    let whole = most / 1_000 * 1_000;
-    Some(if most - whole < pods { whole } else { most })
+    let whole = maximum / 1_000 * 1_000;
+    Some(if maximum - whole < pods { whole } else { maximum })
 }
 
 #[cfg(test)]

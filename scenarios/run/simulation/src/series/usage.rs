@@ -46,8 +46,8 @@ fn lines<K: ToString>(all: impl Iterator<Item = (K, Vec<Point>)>) -> Vec<Line> {
     let line = |(key, points): (K, Vec<Point>)| Line { subject: key.to_string(), points, ..Line::default() };
     let mut lines: Vec<Line> = all.map(line).collect();
     while lines.len() > LINES {
-        let least = (0..lines.len()).min_by_key(|place| lines[*place].values().max()).unwrap_or(0);
-        lines.remove(least);
+        let minimum = (0..lines.len()).min_by_key(|place| lines[*place].values().max()).unwrap_or(0);
+        lines.remove(minimum);
     }
     for (number, line) in (0..).zip(&mut lines) {
         line.hue = Hue::Member(number % 7);

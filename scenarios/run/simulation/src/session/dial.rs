@@ -134,7 +134,7 @@ impl Dial {
         }
         let setup = world.setup();
         let latency = setup.link(Endpoint::ApiServer(0), Endpoint::Kubelet(0));
-        let draw = |way| setup.draw(latency, "kubectl", way, &self.pod.meta().name, number);
+        let draw = |direction| setup.draw(latency, "kubectl", direction, &self.pod.meta().name, number);
         Some(world.now() + draw("dial") + draw("dial-back"))
     }
 

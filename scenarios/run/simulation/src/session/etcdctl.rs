@@ -16,7 +16,7 @@ use wavetank_engine::world::EtcdMail;
 
 use super::etcd_terms as terms;
 use super::machine::Received;
-use super::process::Asked;
+use super::process::Pending;
 use super::suspended::{Output, Suspended};
 
 #[derive(Clone)]
@@ -32,7 +32,7 @@ pub(super) struct Etcdctl {
     /// Result of a file operation that still takes time.
     file: Option<Result<FileReply, FileError>>,
     requests: u64,
-    outbox: Asked,
+    outbox: Pending,
 }
 
 #[derive(Clone)]
@@ -66,7 +66,7 @@ impl Etcdctl {
             received: Vec::new(),
             file: None,
             requests: 0,
-            outbox: Asked::default(),
+            outbox: Pending::default(),
         }
     }
 
@@ -189,9 +189,9 @@ impl Etcdctl {
     }
 
     /// The requests, timers and file operations that the program now waits for.
-    pub(super) fn asked(&mut self, next: &mut u64, world: &World) -> Asked {
+    pub(super) fn asked(&mut self, next: &mut u64, world: &World) -> Pending {
         let now = world.now();
-        let mut asked = Asked::default();
+        let mut asked = Pending::default();
         match self.program.waiting.clone() {
             None => {}
             Some(Call::Sleep { ns }) => asked.timer = Some(now + Duration::from_nanos(ns)),
@@ -206,7 +206,7 @@ impl Etcdctl {
         asked
     }
 
-    fn send(&mut self, requests: Vec<Request>, next: &mut u64, world: &World, asked: &mut Asked) {
+    fn send(&mut self, requests: Vec<Request>, next: &mut u64, world: &World, asked: &mut Pending) {
         let now = world.now();
         for request in requests {
             self.requests += 1;
@@ -235,7 +235,7 @@ impl Etcdctl {
     }
 
     /// What is to be sent while the program waits: see [`super::process::Running::asked_besides`].
-    pub(super) fn asked_besides(&mut self) -> Asked {
+    pub(super) fn asked_besides(&mut self) -> Pending {
         std::mem::take(&mut self.outbox)
     }
 
@@ -248,7 +248,7 @@ impl Etcdctl {
         self.program.end();
         self.in_flight.clear();
         self.unread.clear();
-        self.outbox = Asked::default();
+        self.outbox = Pending::default();
     }
 }
 

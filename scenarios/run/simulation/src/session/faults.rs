@@ -216,8 +216,8 @@ impl Session {
             true => format!("{from} cut off from {to}"),
             false => format!("{from} cannot send to {to}"),
         };
-        let ways = |(a, b)| [Some(Fault::Cut { from: a, to: b }), both.then_some(Fault::Cut { from: b, to: a })];
-        self.begin_fault(&name, pairs.into_iter().flat_map(ways).flatten().collect());
+        let directions = |(a, b)| [Some(Fault::Cut { from: a, to: b }), both.then_some(Fault::Cut { from: b, to: a })];
+        self.begin_fault(&name, pairs.into_iter().flat_map(directions).flatten().collect());
         Ok(if both { format!("network partition: {name}") } else { name })
     }
 
@@ -233,8 +233,8 @@ impl Session {
             };
             self.replace(links);
         }
-        let ways = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
-        self.begin_fault(&name, pairs.iter().copied().flat_map(ways).collect());
+        let directions = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
+        self.begin_fault(&name, pairs.iter().copied().flat_map(directions).collect());
         Ok(name)
     }
 

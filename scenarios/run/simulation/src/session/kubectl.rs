@@ -14,7 +14,7 @@ use wavetank_engine::objects::{Kind, json, versions};
 use wavetank_engine::world::Mail;
 
 use super::dial::{self, Dial};
-use super::process::Asked;
+use super::process::Pending;
 use super::programs::ExecRule;
 use super::saved::LocalFiles;
 use super::suspended::{Output, Suspended};
@@ -210,10 +210,10 @@ impl Kubectl {
     }
 
     /// The requests and timers that the program now waits for.
-    pub(super) fn asked(&mut self, next: &mut u64, agent: Agent, world: &World) -> Asked {
+    pub(super) fn asked(&mut self, next: &mut u64, agent: Agent, world: &World) -> Pending {
         let now = world.now();
         let unix = super::wall(world, now);
-        let mut asked = Asked::default();
+        let mut asked = Pending::default();
         match self.program.waiting.clone() {
             None => {}
             Some(Call::Sleep { ns }) => asked.timer = Some(now + Duration::from_nanos(ns)),
@@ -276,14 +276,14 @@ impl Kubectl {
     }
 
     /// What is to be sent or awaited while the program waits: a kubelet's answer, new lines of a log.
-    pub(super) fn asked_besides(&mut self, world: &World) -> Asked {
+    pub(super) fn asked_besides(&mut self, world: &World) -> Pending {
         let job = self.dial.as_mut().and_then(|dial| dial.job(world.now()));
         let timer = match (&mut self.dial, &self.program.waiting) {
             (Some(dial), _) => dial.timer(self.requests, world),
             (None, Some(Call::Follow { .. })) => Some(world.now() + dial::FOLLOW),
             _ => None,
         };
-        Asked { timer, job, ..Asked::default() }
+        Pending { timer, job, ..Pending::default() }
     }
 
     /// What its command in a container has printed since the last call.

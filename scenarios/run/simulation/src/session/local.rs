@@ -11,7 +11,7 @@ use super::process::{Program, Running};
 use super::{Exit, ProcessId, Session, etcd_http, wall};
 
 /// How long a client waits for a reply.
-const PATIENCE: Duration = Duration::from_secs(30);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Session {
     /// A GET request to a local port, as curl sends it; `None` if no command listens there.
@@ -65,7 +65,7 @@ impl Session {
             ..HttpRequest::default()
         };
         self.world.request_pod(node, Uid::parse(&listener.uid)?, listener.port, request, number);
-        let deadline = self.world.now() + PATIENCE;
+        let deadline = self.world.now() + REPLY_TIMEOUT;
         loop {
             if let Some(reply) = self.world.take_reply(number) {
                 return Some(reply);

@@ -75,7 +75,7 @@ use self::kubectl::Kubectl;
 use self::load::Load;
 pub use self::load::LoadFigures;
 pub use self::machine::Machine;
-use self::process::{Asked, Program, Running, Wake};
+use self::process::{Pending, Program, Running, Wake};
 use self::programs::ExecRule;
 pub use self::programs::{PodSelector, Pods};
 use self::recording::Recording;
@@ -490,7 +490,7 @@ impl Session {
         at_once
     }
 
-    fn carry_out(&mut self, process: ProcessId, asked: Asked) {
+    fn carry_out(&mut self, process: ProcessId, asked: Pending) {
         let Some(running) = self.processes.get_mut(&process) else { return };
         let record = running.record;
         if let Some(at) = asked.timer {

@@ -56,7 +56,7 @@ pub(super) enum Program {
 
 /// What a process waits for.
 #[derive(Clone, Default)]
-pub(super) struct Asked {
+pub(super) struct Pending {
     /// A request to the API server, with its number.
     pub(super) request: Option<(u64, Request)>,
     /// Requests to members of etcd, with their numbers.
@@ -159,22 +159,22 @@ impl Running {
     }
 
     /// The requests and timers that the program waits for; `next` is the number of its next request.
-    pub(super) fn asked(&mut self, next: &mut u64, world: &World) -> Asked {
+    pub(super) fn asked(&mut self, next: &mut u64, world: &World) -> Pending {
         let asked = match &mut self.program {
             Program::Kubectl(kubectl) => kubectl.asked(next, self.agent, world),
             Program::Etcdctl(etcdctl) => etcdctl.asked(next, world),
-            Program::Typed(_) => Asked::default(),
+            Program::Typed(_) => Pending::default(),
         };
         self.wake += u64::from(asked.at_once);
         asked
     }
 
     /// What is to be sent while the program waits: a retry at the next member, the next deadline.
-    pub(super) fn asked_besides(&mut self, world: &World) -> Asked {
+    pub(super) fn asked_besides(&mut self, world: &World) -> Pending {
         match &mut self.program {
             Program::Kubectl(kubectl) => kubectl.asked_besides(world),
             Program::Etcdctl(etcdctl) => etcdctl.asked_besides(),
-            Program::Typed(_) => Asked::default(),
+            Program::Typed(_) => Pending::default(),
         }
     }
 

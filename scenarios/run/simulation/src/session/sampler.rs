@@ -208,8 +208,8 @@ impl Sampler {
     fn look(&mut self, world: &World) {
         let members = world.etcd();
         self.pending.resize(members.len(), 0);
-        for (most, member) in self.pending.iter_mut().zip(members) {
-            *most = (*most).max(member.proposals_pending());
+        for (maximum, member) in self.pending.iter_mut().zip(members) {
+            *maximum = (*maximum).max(member.proposals_pending());
         }
         // A partitioned leader does not know yet that there is one with a higher term.
         let leading = members.iter().filter(|member| member.running() && member.raft().is_leader());

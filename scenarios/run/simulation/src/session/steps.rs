@@ -46,13 +46,13 @@ struct Origin {
 }
 
 /// A step in words.
-struct Said {
+struct Description {
     weight: Weight,
     text: String,
 }
 
-fn said(weight: Weight, text: impl Into<String>) -> Option<Said> {
-    Some(Said { weight, text: text.into() })
+fn described(weight: Weight, text: impl Into<String>) -> Option<Description> {
+    Some(Description { weight, text: text.into() })
 }
 
 impl Steps {
@@ -81,7 +81,7 @@ impl Steps {
         if let What::Request { from, .. } = &note.what {
             origin.by = Some(*from);
         }
-        if let Some(said) = self.say(record) {
+        if let Some(described) = self.say(record) {
             let agent = match (&note.what, origin.by) {
                 (What::Committed { .. }, Some(by)) => by,
                 _ => note.by,
@@ -96,8 +96,8 @@ impl Steps {
                 let table = tables.rows(*kind, world, history).table;
                 history.object(table, &key.namespace, &key.name)
             });
-            let text = history.text(&said.text);
-            let step = Step { at, weight: said.weight, by, object, text, cause: origin.step };
+            let text = history.text(&described.text);
+            let step = Step { at, weight: described.weight, by, object, text, cause: origin.step };
             origin.step = history.step(step).or(origin.step);
             if history.has_too_many_steps() {
                 let moved = history.drop_lightest();
@@ -114,15 +114,15 @@ impl Steps {
     }
 
     /// A record in words; `None` if it is not shown.
-    fn say(&mut self, record: &Record) -> Option<Said> {
+    fn say(&mut self, record: &Record) -> Option<Description> {
         let note = &record.note;
         match &note.what {
-            What::Command { line } => said(Weight::Script, format!("$ {line}")),
+            What::Command { line } => described(Weight::Script, format!("$ {line}")),
             What::Exited { code: 0 } => None,
-            What::Exited { code } => said(Weight::Notable, format!("exited with code {code}")),
-            What::Mark { text } => said(Weight::Script, format!("mark: {text}")),
-            What::FaultBegan { fault } => said(Weight::Script, format!("fault begins: {fault}")),
-            What::FaultEnded { fault } => said(Weight::Script, format!("fault ends: {fault}")),
+            What::Exited { code } => described(Weight::Notable, format!("exited with code {code}")),
+            What::Mark { text } => described(Weight::Script, format!("mark: {text}")),
+            What::FaultBegan { fault } => described(Weight::Script, format!("fault begins: {fault}")),
+            What::FaultEnded { fault } => described(Weight::Script, format!("fault ends: {fault}")),
             What::Committed { revision, change } => {
                 let (kind, key) = note.object.as_ref()?;
                 if self.is_first_report(note.by, *kind, *revision) { self.change(*kind, key, change) } else { None }
@@ -136,28 +136,31 @@ impl Steps {
                     _ => false,
                 };
                 let weight = if *kind == EventType::Normal { Weight::Detail } else { Weight::Notable };
-                if repeats { None } else { said(weight, format!("{reason}: {message}")) }
+                if repeats { None } else { described(weight, format!("{reason}: {message}")) }
             }
             What::Schedule(decision) => match &decision.node {
-                Some(node) => said(Weight::Detail, format!("chose {node}")),
-                None => said(Weight::Notable, format!("found no node: {}", decision.message)),
+                Some(node) => described(Weight::Detail, format!("chose {node}")),
+                None => described(Weight::Notable, format!("found no node: {}", decision.message)),
             },
             What::Pod { step, detail } => pod_step(*step, detail),
-            What::Leading => said(Weight::Notable, "became the leader"),
-            What::Started => said(Weight::Notable, "started"),
-            What::Ended { how } => said(Weight::Notable, format!("ended: {}", how.as_str())),
+            What::Leading => described(Weight::Notable, "became the leader"),
+            What::Started => described(Weight::Notable, "started"),
+            What::Ended { how } => described(Weight::Notable, format!("ended: {}", how.as_str())),
             What::Scaling(scaling) if scaling.current != scaling.replicas => {
-                said(Weight::Change, format!("scales from {} to {}", scaling.current, scaling.replicas))
+                described(Weight::Change, format!("scales from {} to {}", scaling.current, scaling.replicas))
             }
             What::Traffic(passing) => match passing.step {
-                TrafficStep::Begins => said(Weight::Notable, format!("requests of {} begin", passing.flow)),
-                TrafficStep::Loses => said(Weight::Notable, format!("requests of {} are lost", passing.flow)),
+                TrafficStep::Begins => described(Weight::Notable, format!("requests of {} begin", passing.flow)),
+                TrafficStep::Loses => described(Weight::Notable, format!("requests of {} are lost", passing.flow)),
                 TrafficStep::Lost => {
                     let count: u64 = passing.lost.iter().sum();
-                    said(Weight::Notable, format!("no more losses; {count} requests of {} were lost", passing.flow))
+                    described(
+                        Weight::Notable,
+                        format!("no more losses; {count} requests of {} were lost", passing.flow),
+                    )
                 }
             },
-            What::Webhook(call) => said(Weight::Detail, format!("webhook {}: {}", call.webhook, call.outcome)),
+            What::Webhook(call) => described(Weight::Detail, format!("webhook {}: {}", call.webhook, call.outcome)),
             What::Etcd(step) => etcd_step(note.by, *step),
             _ => None,
         }
@@ -177,13 +180,13 @@ impl Steps {
     }
 
     /// A write to the store; `None` if nothing visible has changed.
-    fn change(&mut self, kind: Kind, key: &Key, change: &Change) -> Option<Said> {
+    fn change(&mut self, kind: Kind, key: &Key, change: &Change) -> Option<Description> {
         if matches!(kind, Kind::Lease | Kind::Event) {
             return None;
         }
         match change {
-            Change::Created => said(Weight::Change, "created"),
-            Change::Modified => said(Weight::Change, "updated"),
+            Change::Created => described(Weight::Change, "created"),
+            Change::Modified => described(Weight::Change, "updated"),
             Change::Deleted => {
                 match kind {
                     Kind::Pod => {
@@ -196,53 +199,55 @@ impl Steps {
                         self.replicas.remove(&(kind, key.clone()));
                     }
                 }
-                said(Weight::Change, "deleted")
+                described(Weight::Change, "deleted")
             }
             Change::Workload { created, replicas } => {
                 let before = self.replicas.insert((kind, key.clone()), *replicas);
                 match before.is_some_and(|before| before != *replicas) {
-                    true => said(Weight::Change, format!("scaled to {replicas}")),
-                    false => said(Weight::Change, if *created { "created" } else { "updated" }),
+                    true => described(Weight::Change, format!("scaled to {replicas}")),
+                    false => described(Weight::Change, if *created { "created" } else { "updated" }),
                 }
             }
             Change::Node { created, condition, schedulable } => {
                 let before = self.nodes.insert(key.clone(), (*condition, *schedulable));
                 let (was_ready, was_open) = before.unwrap_or((ConditionStatus::True, true));
                 match (was_ready == *condition, was_open == *schedulable) {
-                    _ if *created => said(Weight::Change, "created"),
-                    (false, _) if *condition == ConditionStatus::True => said(Weight::Notable, "is ready"),
-                    (false, _) => said(Weight::Notable, "is not ready"),
-                    (_, false) => said(Weight::Notable, if *schedulable { "is uncordoned" } else { "is cordoned" }),
+                    _ if *created => described(Weight::Change, "created"),
+                    (false, _) if *condition == ConditionStatus::True => described(Weight::Notable, "is ready"),
+                    (false, _) => described(Weight::Notable, "is not ready"),
+                    (_, false) => {
+                        described(Weight::Notable, if *schedulable { "is uncordoned" } else { "is cordoned" })
+                    }
                     _ => None,
                 }
             }
             Change::Pod { created, state, node, .. } => {
                 let before = self.pods.insert(key.clone(), (*state, node.clone())).map(|before| before.0);
                 match before {
-                    _ if *created => said(Weight::Change, "created"),
+                    _ if *created => described(Weight::Change, "created"),
                     Some(before) => pod_change(before, *state, node),
-                    None => said(Weight::Change, "updated"),
+                    None => described(Weight::Change, "updated"),
                 }
             }
         }
     }
 }
 
-fn pod_change(before: PodState, now: PodState, node: &str) -> Option<Said> {
+fn pod_change(before: PodState, now: PodState, node: &str) -> Option<Description> {
     let ended = now.phase.terminal();
     match () {
-        () if now.bound && !before.bound => said(Weight::Change, format!("bound to {node}")),
-        () if now.deleting && !before.deleting => said(Weight::Change, "is to be deleted"),
-        () if now.phase != before.phase && ended => said(Weight::Notable, now.phase.as_str()),
-        () if now.failing && !before.failing => said(Weight::Notable, "a container fails"),
-        () if now.ready && !before.ready => said(Weight::Change, "is ready"),
-        () if before.ready && !now.ready => said(Weight::Notable, "is not ready any more"),
-        () if now.phase != before.phase => said(Weight::Change, now.phase.as_str()),
+        () if now.bound && !before.bound => described(Weight::Change, format!("bound to {node}")),
+        () if now.deleting && !before.deleting => described(Weight::Change, "is to be deleted"),
+        () if now.phase != before.phase && ended => described(Weight::Notable, now.phase.as_str()),
+        () if now.failing && !before.failing => described(Weight::Notable, "a container fails"),
+        () if now.ready && !before.ready => described(Weight::Change, "is ready"),
+        () if before.ready && !now.ready => described(Weight::Notable, "is not ready any more"),
+        () if now.phase != before.phase => described(Weight::Change, now.phase.as_str()),
         () => None,
     }
 }
 
-fn pod_step(step: PodStep, detail: &str) -> Option<Said> {
+fn pod_step(step: PodStep, detail: &str) -> Option<Description> {
     let (weight, words) = match step {
         PodStep::Seen => (Weight::Detail, "received"),
         PodStep::Admitted => (Weight::Detail, "admitted"),
@@ -257,22 +262,22 @@ fn pod_step(step: PodStep, detail: &str) -> Option<Said> {
         PodStep::Killing => (Weight::Detail, "stops container"),
         PodStep::Terminated => (Weight::Detail, "stopped"),
     };
-    said(weight, format!("{words} {detail}").trim_end())
+    described(weight, format!("{words} {detail}").trim_end())
 }
 
-fn etcd_step(by: Agent, step: EtcdNote) -> Option<Said> {
+fn etcd_step(by: Agent, step: EtcdNote) -> Option<Description> {
     match step {
-        EtcdNote::Campaigned { term } => said(Weight::Notable, format!("campaigns for term {term}")),
+        EtcdNote::Campaigned { term } => described(Weight::Notable, format!("campaigns for term {term}")),
         EtcdNote::Leader { member, term } if by == Agent::Etcd(member) => {
-            said(Weight::Notable, format!("leads in term {term}"))
+            described(Weight::Notable, format!("leads in term {term}"))
         }
-        EtcdNote::LeaderLost { .. } => said(Weight::Notable, "has lost its leader"),
-        EtcdNote::Started => said(Weight::Notable, "started"),
-        EtcdNote::Stopped => said(Weight::Notable, "ended"),
-        EtcdNote::SnapshotInstalled { .. } => said(Weight::Detail, "has installed a snapshot"),
-        EtcdNote::Compacted { revision } => said(Weight::Detail, format!("compacted up to revision {revision}")),
-        EtcdNote::Defragmented { .. } => said(Weight::Detail, "defragmented its database"),
-        EtcdNote::NoSpace => said(Weight::Notable, "has no space left"),
+        EtcdNote::LeaderLost { .. } => described(Weight::Notable, "has lost its leader"),
+        EtcdNote::Started => described(Weight::Notable, "started"),
+        EtcdNote::Stopped => described(Weight::Notable, "ended"),
+        EtcdNote::SnapshotInstalled { .. } => described(Weight::Detail, "has installed a snapshot"),
+        EtcdNote::Compacted { revision } => described(Weight::Detail, format!("compacted up to revision {revision}")),
+        EtcdNote::Defragmented { .. } => described(Weight::Detail, "defragmented its database"),
+        EtcdNote::NoSpace => described(Weight::Notable, "has no space left"),
         _ => None,
     }
 }

@@ -85,13 +85,13 @@ impl Session {
         Ok(records)
     }
 
-    /// The causes of a record, from the nearest: at most `most`.
+    /// The causes of a record, from the nearest: at most `maximum`.
     ///
     /// # Errors
     /// When the temporary file cannot be read.
-    pub fn causes(&self, record: &Record, most: usize) -> io::Result<Vec<Record>> {
+    pub fn causes(&self, record: &Record, maximum: usize) -> io::Result<Vec<Record>> {
         let mut chain: Vec<Record> = Vec::new();
-        while chain.len() < most {
+        while chain.len() < maximum {
             let id = chain.last().unwrap_or(record).cause;
             let Some(cause) = self.record(id)? else { break };
             chain.push(cause);

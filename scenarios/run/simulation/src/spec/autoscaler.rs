@@ -80,7 +80,7 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
         let wrong = || format!("`scale_down_utilization_threshold` is a part like 0.5, not {threshold}");
         settings.scale_down_utilization_threshold = (part.ok_or_else(wrong)? * 1_000.0).round() as u32;
     }
-    settings.max_nodes_total = number(map, "max_nodes_total")?.map_or(max_nodes_total, |most| most as usize);
+    settings.max_nodes_total = number(map, "max_nodes_total")?.map_or(max_nodes_total, |maximum| maximum as usize);
     for (key, setting) in [
         ("scale_down_enabled", &mut settings.scale_down_enabled),
         ("skip_nodes_with_system_pods", &mut settings.skip_nodes_with_system_pods),

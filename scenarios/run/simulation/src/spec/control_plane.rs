@@ -8,7 +8,7 @@ use wavetank_engine::objects::Name;
 use wavetank_engine::process::Process;
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::scheduler::framework::Ties;
-use wavetank_engine::setup::{MOST_REPLICAS, SchedulerSpec, Setup};
+use wavetank_engine::setup::{MAX_REPLICAS, SchedulerSpec, Setup};
 
 use super::{Context, keys, known, text};
 use crate::files::Folder;
@@ -119,9 +119,9 @@ fn program(value: &Value, folder: &Folder, has_default: bool, before: &[Program]
 fn replicas(map: &Map<String, Value>, key: &str, default: u8) -> Result<u8, String> {
     let Some(value) = map.get(key) else { return Ok(default) };
     let number = value.as_u64().and_then(|number| u8::try_from(number).ok());
-    number.filter(|number| (1..=MOST_REPLICAS).contains(number)).ok_or_else(|| {
+    number.filter(|number| (1..=MAX_REPLICAS).contains(number)).ok_or_else(|| {
         let list = if key == "schedulers" { ", or a list of maps like #{ name: \"my-scheduler\", … }" } else { "" };
-        format!("`{key}` is a whole number from 1 to {MOST_REPLICAS}{list}, not {value}")
+        format!("`{key}` is a whole number from 1 to {MAX_REPLICAS}{list}, not {value}")
     })
 }
 
@@ -134,9 +134,9 @@ fn processes(programs: &[Program]) -> Result<Vec<SchedulerSpec>, String> {
             all.push(SchedulerSpec { process, replica, configuration: configuration.clone() });
         }
     }
-    match all.len() <= usize::from(MOST_REPLICAS) {
+    match all.len() <= usize::from(MAX_REPLICAS) {
         true => Ok(all),
-        false => Err(format!("`schedulers` asks for {} processes; the maximum is {MOST_REPLICAS}", all.len())),
+        false => Err(format!("`schedulers` asks for {} processes; the maximum is {MAX_REPLICAS}", all.len())),
     }
 }
 

@@ -26,10 +26,10 @@ pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Resu
     if let Some(namespace) = text(map, "namespace")?.filter(|namespace| *namespace != "*") {
         spec.namespace = namespace.into();
     }
-    let small = |key: &str, least: u64, most: u64, usual: u64| match number(map, key)? {
+    let small = |key: &str, minimum: u64, maximum: u64, usual: u64| match number(map, key)? {
         None => Ok(usual),
-        Some(value) if (least..=most).contains(&value) => Ok(value),
-        Some(value) => Err(format!("`{key}` is {least} to {most}, not {value}")),
+        Some(value) if (minimum..=maximum).contains(&value) => Ok(value),
+        Some(value) => Err(format!("`{key}` is {minimum} to {maximum}, not {value}")),
     };
     spec.workers = small("workers", 1, 1_000, 1)? as usize;
     spec.qps = small("qps", 0, 1_000_000, 20)? as u32;

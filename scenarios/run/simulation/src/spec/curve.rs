@@ -108,13 +108,13 @@ impl<'a> Amounts<'a> {
         let choice = Choice { name: name.as_deref(), sum: flag(map, "sum")?, start: text(map, "start")?, decimal };
         let read = samples::read(self.folder, file, measure, &choice).map_err(|error| error.to_string())?;
         let values = || read.points.iter().map(|(_, value)| value * times);
-        let (least, most) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
-        if most * units(measure) >= i64::MAX as f64 {
-            return Err(format!("{file}: the value {most:e} is too large for `{key}`"));
+        let (minimum, maximum) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
+        if maximum * units(measure) >= i64::MAX as f64 {
+            return Err(format!("{file}: the value {maximum:e} is too large for `{key}`"));
         }
         let mut words =
             format!("from {file}{}", read.name.as_ref().map(|name| format!(", {name}")).unwrap_or_default());
-        let (least, most) = (shown(least, measure), shown(most, measure));
+        let (minimum, maximum) = (shown(minimum, measure), shown(maximum, measure));
         words += &match read.points[..] {
             [_, .., (last, _)] => {
                 let count = with_commas(read.points.len() as u64);
@@ -123,9 +123,9 @@ impl<'a> Amounts<'a> {
                 } else {
                     String::new()
                 };
-                format!(" ({least} to {most}; {count} samples in {}{missing})", duration::text(last))
+                format!(" ({minimum} to {maximum}; {count} samples in {}{missing})", duration::text(last))
             }
-            _ => format!(" ({most})"),
+            _ => format!(" ({maximum})"),
         };
         let point =
             |(at, value): &(u64, f64)| (Duration::from_nanos(*at), (value * times * units(measure)).round() as u64);

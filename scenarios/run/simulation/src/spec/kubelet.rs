@@ -21,9 +21,9 @@ pub(super) fn configure(
     for (key, value) in map {
         match key.as_str() {
             "max_parallel_pulls" => {
-                let most = whole(key, value)?;
-                into.max_parallel_image_pulls = Some(most);
-                if most > 1 {
+                let maximum = whole(key, value)?;
+                into.max_parallel_image_pulls = Some(maximum);
+                if maximum > 1 {
                     if map.get("serialize_pulls") == Some(&Value::Bool(true)) {
                         return Err(
                             "`max_parallel_pulls` above 1 and `serialize_pulls: true` exclude each other".into()

@@ -55,8 +55,8 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
         Some(other) => return Err(format!("`network` is a map like #{{ policies: true }}, not {other}")),
     };
     known("`network`", map, NETWORK)?;
-    let bounded = |key: &str, most: u64| match number(map, key)? {
-        Some(count) if !(1..=most).contains(&count) => Err(format!("`{key}` is 1 to {most}, not {count}")),
+    let bounded = |key: &str, maximum: u64| match number(map, key)? {
+        Some(count) if !(1..=maximum).contains(&count) => Err(format!("`{key}` is 1 to {maximum}, not {count}")),
         count => Ok(count),
     };
     settings.policies = map.contains_key("policies").then(|| flag(map, "policies")).transpose()?;

@@ -14,18 +14,18 @@ pub(crate) const KUBELET: Duration = Duration::from_millis(10);
 /// For compactions and interrupted watches: each causes many requests.
 pub const DISTURBANCE: Duration = Duration::from_millis(100);
 
-/// Parses a period of at least `least`.
-pub(super) fn period(key: &str, value: &Value, least: Duration) -> Result<Duration, String> {
+/// Parses a period of at least `minimum`.
+pub(super) fn period(key: &str, value: &Value, minimum: Duration) -> Result<Duration, String> {
     let period = Duration::from_nanos(time(key, value)?);
-    check(key, period, least).map(|()| period)
+    check(key, period, minimum).map(|()| period)
 }
 
 /// Returns an error for a period that is too short.
-pub fn check(key: &str, period: Duration, least: Duration) -> Result<(), String> {
+pub fn check(key: &str, period: Duration, minimum: Duration) -> Result<(), String> {
     match period {
         Duration::ZERO => Err(format!("`{key}` must be longer than 0s")),
-        short if short < least => {
-            Err(format!("`{key}` is at least {}, not {}", text(least.as_nanos()), text(short.as_nanos())))
+        short if short < minimum => {
+            Err(format!("`{key}` is at least {}, not {}", text(minimum.as_nanos()), text(short.as_nanos())))
         }
         _ => Ok(()),
     }

@@ -83,10 +83,10 @@ pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
     if !via.is_empty() && !outside {
         return Err("`via` names the nodes for requests from outside: use it with `from: \"outside\"`".to_owned());
     }
-    let bounded = |key: &str, default: u32, least: u64, most: u64| match number(map, key)? {
+    let bounded = |key: &str, default: u32, minimum: u64, maximum: u64| match number(map, key)? {
         None => Ok(default),
-        Some(count) if (least..=most).contains(&count) => Ok(count as u32),
-        Some(count) => Err(format!("`{key}` is {least} to {most}, not {count}")),
+        Some(count) if (minimum..=maximum).contains(&count) => Ok(count as u32),
+        Some(count) => Err(format!("`{key}` is {minimum} to {maximum}, not {count}")),
     };
     Ok(TrafficSpec {
         name: text(map, "name")?.map(str::to_owned),

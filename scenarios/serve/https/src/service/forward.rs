@@ -42,7 +42,7 @@ const CONNECTIONS: usize = 256;
 /// Pieces of a connection that wait to be read.
 const QUEUE: usize = 16;
 /// Time in which a client sends something. Those of databases, for example, may wait for a greeting.
-const PATIENCE: Duration = Duration::from_secs(10);
+const FIRST_BYTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The pod behind the connections.
 pub struct Pod {
@@ -89,7 +89,7 @@ impl Pod {
         outgoing: &Sender<Vec<u8>>,
         packed: impl Fn(&[u8]) -> Vec<u8>,
     ) -> Option<String> {
-        let first = match timeout(PATIENCE, input.recv()).await {
+        let first = match timeout(FIRST_BYTE_TIMEOUT, input.recv()).await {
             Ok(Some(first)) if is_http(&first) => first,
             Ok(None) => return None,
             sent => {

@@ -75,8 +75,8 @@ fn ports_of(asked: &Asked) -> Result<Vec<u16>, String> {
     let ports: Vec<u16> = values.iter().flat_map(|value| value.split(',')).map(port).collect::<Result<_, _>>()?;
     match ports.len() {
         0 => Err("query parameter \"port\" is required".to_owned()),
-        1..=MOST_PORTS => Ok(ports),
-        _ => Err(format!("a WebSocket can forward at most {MOST_PORTS} ports")),
+        1..=MAX_PORTS => Ok(ports),
+        _ => Err(format!("a WebSocket can forward at most {MAX_PORTS} ports")),
     }
 }
 
@@ -227,4 +227,4 @@ async fn forwarded(wire: Upgraded, framing: Framing, ports: Option<Vec<u16>>, po
 }
 
 /// Each has two numbers of a byte.
-const MOST_PORTS: usize = 127;
+const MAX_PORTS: usize = 127;

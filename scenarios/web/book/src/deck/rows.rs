@@ -7,8 +7,8 @@ use crate::highlight::{self, Token};
 use crate::terminal::is_row;
 
 /// Rows of an output that a command keeps however long it is itself, and the most that it gets.
-const OUTPUT_AT_LEAST: usize = 5;
-const OUTPUT_AT_MOST: usize = 15;
+const MIN_OUTPUT_LINES: usize = 5;
+const MAX_OUTPUT_LINES: usize = 15;
 /// Maximum number of rows of a comment or a note.
 const REMARK: usize = 2;
 
@@ -58,8 +58,8 @@ pub(super) fn of_command(comment: &str, command: &Command, columns: usize, room:
         }
     };
     let (printed, room) = (output(printed, columns), room.saturating_sub(comment.len() + notes.len()));
-    let typed = at_most(typed(command, columns), room.saturating_sub(printed.len().min(OUTPUT_AT_LEAST)));
-    let printed = at_most_of_tables(printed, room.saturating_sub(typed.len()).min(OUTPUT_AT_MOST));
+    let typed = at_most(typed(command, columns), room.saturating_sub(printed.len().min(MIN_OUTPUT_LINES)));
+    let printed = at_most_of_tables(printed, room.saturating_sub(typed.len()).min(MAX_OUTPUT_LINES));
     [comment, typed, printed, notes].concat()
 }
 

@@ -9,7 +9,7 @@ use crate::{HttpReply, HttpRequest, NetError, Protocol, Read, Reply, Request};
 use kernel::Duration;
 
 /// Time after which the clients give up.
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A result with the text of Go's error, which the commands pass on.
 pub(super) type Outcome<T> = Result<Result<T, String>, Stop>;
@@ -43,7 +43,7 @@ pub(super) fn request(method: &str, host: &str, port: u16, path: &str) -> HttpRe
 
 pub(super) fn send(replay: &mut Replay<'_, '_>, request: &HttpRequest) -> Outcome<HttpReply> {
     let place = format!("{}:{}", request.host, request.port);
-    let why = match replay.ask(Some(PATIENCE), || Request::Http(request.clone()))? {
+    let why = match replay.ask(Some(CLIENT_TIMEOUT), || Request::Http(request.clone()))? {
         Some(Reply::Http(reply)) => return Ok(Ok(reply)),
         Some(Reply::Failed(NetError::Reset)) => "EOF".to_owned(),
         Some(Reply::Failed(error)) => format!("dial tcp {place}: {}", refusal(&error)),

@@ -57,7 +57,7 @@ pub(super) fn exists(command: &str) -> bool {
 pub(super) fn without_command(system: &mut System<'_>) -> i32 {
     let args = system.argv();
     if let Some(unknown) = command(&args).filter(|name| *name != "help") {
-        system.complain(format!("Error: unknown command {} for \"app\"\n", quote(unknown)));
+        system.print_error(format!("Error: unknown command {} for \"app\"\n", quote(unknown)));
         return 1;
     }
     if args.iter().any(|arg| arg == "--version") {
@@ -108,7 +108,7 @@ impl Given {
         let given = match Line::parse(words, &find) {
             Ok(line) => Given(line),
             Err(why) => {
-                system.complain(format!("{}\nError: {why}\n", usage(name, flags)));
+                system.print_error(format!("{}\nError: {why}\n", usage(name, flags)));
                 return Err(1);
             }
         };
@@ -118,8 +118,8 @@ impl Given {
         }
         let count = given.arguments().len();
         if count != arguments {
-            let most = if arguments == 0 { "at most " } else { "" };
-            system.complain(format!("Error: accepts {most}{arguments} arg(s), received {count}\n"));
+            let maximum = if arguments == 0 { "at most " } else { "" };
+            system.print_error(format!("Error: accepts {maximum}{arguments} arg(s), received {count}\n"));
             return Err(1);
         }
         Ok(given)

@@ -15,7 +15,7 @@ pub(super) fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let texts = ["protocol", "sctp-data", "udp-data"].map(|name| flag(name, Takes::Text));
     let given = Given::read(replay.system, &[&texts[..], &[flag("timeout", Takes::Duration)]].concat(), 1)?;
     let Some(error) = attempt(replay, &given)? else { return Ok(0) };
-    replay.complain(error + "\n");
+    replay.print_error(error + "\n");
     Ok(1)
 }
 

@@ -19,7 +19,7 @@ fn values(system: &mut System<'_>, key: &str) -> Result<i32, i32> {
     let text = system.files().read("/etc/resolv.conf").unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let Some(line) = text.lines().find(|line| line.starts_with(key)) else {
-        system.complain("panic: Could not find DNS search list!\n");
+        system.print_error("panic: Could not find DNS search list!\n");
         return Err(2);
     };
     system.print(line.split(' ').skip(1).collect::<Vec<_>>().join(",") + "\n");

@@ -16,7 +16,7 @@ pub(super) fn entrypoint_tester(system: &mut System<'_>) -> Result<i32, i32> {
 pub(super) fn etc_hosts(system: &mut System<'_>) -> Result<i32, i32> {
     Given::read(system, &[], 0)?;
     let text = system.files().read("/etc/hosts").map_err(|error| {
-        system.complain(format!("panic: open /etc/hosts: {}\n", go_error(error)));
+        system.print_error(format!("panic: open /etc/hosts: {}\n", go_error(error)));
         2
     })?;
     system.print([&text[..], b"\n"].concat());

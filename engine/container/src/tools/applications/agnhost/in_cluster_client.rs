@@ -40,7 +40,7 @@ impl Program for Client {
         let own = match InCluster::of(system) {
             Ok(own) => own,
             Err(error) => {
-                system.complain(format!("err: {error}\n"));
+                system.print_error(format!("err: {error}\n"));
                 return Step::Exit(1);
             }
         };

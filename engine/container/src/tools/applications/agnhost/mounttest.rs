@@ -103,8 +103,8 @@ impl MountTest {
 }
 
 /// The line that a step prints, as an error if it has failed.
-type Said = Result<String, String>;
-type Check<'a> = &'a dyn Fn(&mut System<'_>, &str) -> Said;
+type StepOutput = Result<String, String>;
+type Check<'a> = &'a dyn Fn(&mut System<'_>, &str) -> StepOutput;
 
 impl Reading {
     /// Reads the file once; returns whether the loop is over.
@@ -140,19 +140,19 @@ fn read(system: &mut System<'_>, path: &str) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn content(system: &mut System<'_>, path: &str) -> Said {
+fn content(system: &mut System<'_>, path: &str) -> StepOutput {
     let text = read(system, path).map_err(|why| format!("error reading file content for {path:?}: {why}"))?;
     Ok(format!("content of file {path:?}: {text}"))
 }
 
-fn new_file(system: &mut System<'_>, path: &str, mode: u32) -> Said {
+fn new_file(system: &mut System<'_>, path: &str, mode: u32) -> StepOutput {
     let failed = |call: &str, error| format!("error writing new file {path:?}: {call} {path}: {}", go_error(error));
     system.files().create(path, mode, false).map_err(|error| failed("open", error))?;
     system.files().write(path, CONTENT.as_bytes()).map_err(|error| failed("write", error))?;
     content(system, path)
 }
 
-fn file_system(system: &mut System<'_>, path: &str) -> Said {
+fn file_system(system: &mut System<'_>, path: &str) -> StepOutput {
     let kind = system.files().file_system(path);
     // The numbers are those of `statfs`.
     let kind = match kind.map_err(|error| format!("error from statfs({path:?}): {}", go_error(error)))? {
@@ -169,7 +169,7 @@ fn status(system: &mut System<'_>, path: &str) -> Result<Stat, String> {
     system.files().stat(path).map_err(|error| format!("error from Stat({path:?}): stat {path}: {}", go_error(error)))
 }
 
-fn owner(system: &mut System<'_>, path: &str) -> Said {
+fn owner(system: &mut System<'_>, path: &str) -> StepOutput {
     let stat = system.files().stat(path).map_err(|error| format!("error from stat({path:?}): {}", go_error(error)))?;
     Ok(format!("owner UID of {path:?}: {}\nowner GID of {path:?}: {}", stat.uid, stat.gid))
 }

@@ -8,7 +8,7 @@ use go::pflag::{Flag, Takes};
 use go::strconv::{atoi, quote};
 use serde_json::{Value, json};
 
-use super::client::{self, PATIENCE, log};
+use super::client::{self, CLIENT_TIMEOUT, log};
 use super::command_line::{Given, INT, flag};
 use super::go_http::{self, LISTENS, error, written};
 use crate::runtime::network::Accepted;
@@ -31,7 +31,7 @@ const FLAGS: [Flag; 8] = [
 ];
 
 /// Most tries of one request to `/dial`.
-const MOST_TRIES: i64 = 1_000;
+const MAX_TRIES: i64 = 1_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Netexec {
@@ -247,9 +247,9 @@ fn dial(replay: &mut Replay<'_, '_>, request: &HttpRequest) -> Result<HttpReply,
     let [host, port, protocol, text, tries] = names.map(|name| parameter(request, name).unwrap_or_default());
     log(replay, format!("GET /dial?host={host}&protocol={protocol}&port={port}&request={text}&tries={tries}"));
     let tries = match if tries.is_empty() { Ok(1) } else { atoi(&tries) } {
-        Ok(..=MOST_TRIES) if text.is_empty() => return Ok(error(400, "request parameter not specified. <nil>")),
-        Ok(tries @ ..=MOST_TRIES) => tries,
-        Ok(_) => return Ok(error(400, format!("wavetank simulates at most {MOST_TRIES} tries"))),
+        Ok(..=MAX_TRIES) if text.is_empty() => return Ok(error(400, "request parameter not specified. <nil>")),
+        Ok(tries @ ..=MAX_TRIES) => tries,
+        Ok(_) => return Ok(error(400, format!("wavetank simulates at most {MAX_TRIES} tries"))),
         Err(why) => return Ok(error(400, format!("tries parameter is invalid. {why}"))),
     };
     let is_udp = match protocol.to_lowercase().as_str() {
@@ -265,7 +265,7 @@ fn dial(replay: &mut Replay<'_, '_>, request: &HttpRequest) -> Result<HttpReply,
     let (mut responses, mut errors, mut answered) = (Vec::new(), Vec::new(), false);
     for _ in 0..tries {
         let result = match is_udp {
-            true => client::exchange(replay, &place, &text, Some(PATIENCE))?
+            true => client::exchange(replay, &place, &text, Some(CLIENT_TIMEOUT))?
                 .map_err(|why| format!("reading from udp connection failed. err:'{why}'")),
             false => client::get(replay, &place, &text)?,
         };

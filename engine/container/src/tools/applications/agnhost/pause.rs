@@ -30,7 +30,7 @@ impl Program for Pause {
         }
         let Some(signal) = system.take_signal() else { return Step::Wait(Wait::Signal) };
         if !self.of_agnhost {
-            system.complain("Shutting down, got signal: Terminated\n");
+            system.print_error("Shutting down, got signal: Terminated\n");
             return Step::Exit(0);
         }
         let (name, code) = if signal == Signal::INT { ("interrupt", 1) } else { ("terminated", 2) };

@@ -11,7 +11,7 @@ use crate::{Fd, Protocol, Read, Wait};
 use kernel::Duration;
 
 /// Most chunks, and the longest one. [bytes]
-const MOST: (u64, u64) = (1_000, 1 << 20);
+const MAX_CHUNKS: (u64, u64) = (1_000, 1 << 20);
 
 pub(super) fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     Given::read(replay.system, &[], 0)?;
@@ -28,12 +28,12 @@ pub(super) fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let fd = Fd(replay.once(|system| system.accept_any().map_or(-1, |it| it.fd.0.cast_signed())).cast_unsigned());
     replay.print("Accepted client connection\n");
     check(replay, fd, variable("EXPECTED_CLIENT_DATA"))?;
-    let mut number = |name: &str, most: u64| match atoi(variable(name)).map(|number| number.max(0).unsigned_abs()) {
-        Ok(number) if number <= most => Ok(number),
-        Ok(_) => Err(fail(replay, 1, format!("wavetank simulates {name} up to {most}"))),
+    let mut number = |name: &str, maximum: u64| match atoi(variable(name)).map(|number| number.max(0).unsigned_abs()) {
+        Ok(number) if number <= maximum => Ok(number),
+        Ok(_) => Err(fail(replay, 1, format!("wavetank simulates {name} up to {maximum}"))),
         Err(why) => Err(fail(replay, 1, format!("Error parsing {name} {}: {why}", quote(variable(name))))),
     };
-    let (chunks, size) = (number("CHUNKS", MOST.0)?, number("CHUNK_SIZE", MOST.1)?);
+    let (chunks, size) = (number("CHUNKS", MAX_CHUNKS.0)?, number("CHUNK_SIZE", MAX_CHUNKS.1)?);
     let (interval, chunk) = (number("CHUNK_INTERVAL", u32::MAX.into())?, vec![b'x'; size as usize]);
     for at in 1..=chunks {
         let mut written = 0;

@@ -45,7 +45,7 @@ impl Log {
     pub(super) fn write(system: &mut System<'_>, severity: char, place: &str, text: &str) {
         let (seconds, nanos) = (system.clock().div_euclid(1_000_000_000), system.clock().rem_euclid(1_000_000_000));
         let (time, pid) = (stamp(seconds, "%m%d %H:%M:%S"), system.pid().0);
-        system.complain(format!("{severity}{time}.{:06} {pid:>7} {place}] {text}\n", nanos / 1_000));
+        system.print_error(format!("{severity}{time}.{:06} {pid:>7} {place}] {text}\n", nanos / 1_000));
     }
 
     /// Returns the exit code.
@@ -70,7 +70,7 @@ impl<H: Handlers> Server for Reviewing<H> {
         let chain = key_pair(system, &given).map_err(|why| Log::fatal(system, "config.go:34", &why))?;
         let port = given.number("port", 443);
         let Ok(port) = u16::try_from(port) else {
-            system.complain(format!("panic: listen tcp: {}\n", go_http::bad_port(&port.to_string())));
+            system.print_error(format!("panic: listen tcp: {}\n", go_http::bad_port(&port.to_string())));
             return Err(2);
         };
         Ok((

@@ -94,7 +94,7 @@ impl Server for Nginx {
             match arg.as_str() {
                 "-v" | "-V" => {
                     let version = version(system);
-                    system.complain(format!("nginx version: nginx/{version}\n"));
+                    system.print_error(format!("nginx version: nginx/{version}\n"));
                     return Err(0);
                 }
                 "-t" => tests = true,
@@ -105,7 +105,7 @@ impl Server for Nginx {
                 "-s" => signal = Some(rest.next().map_or("", String::as_str)),
                 "-p" | "-e" => drop(rest.next()),
                 other => {
-                    system.complain(format!("nginx: invalid option: \"{other}\"\n"));
+                    system.print_error(format!("nginx: invalid option: \"{other}\"\n"));
                     return Err(1);
                 }
             }
@@ -125,14 +125,14 @@ impl Server for Nginx {
             if !tests {
                 log(system, "/var/log/nginx/error.log", &format!("{time} [emerg] {pid}#{pid}: {why}\n"));
             }
-            system.complain(format!("nginx: [emerg] {why}\n"));
+            system.print_error(format!("nginx: [emerg] {why}\n"));
             if tests {
-                system.complain(format!("nginx: configuration file {path} test failed\n"));
+                system.print_error(format!("nginx: configuration file {path} test failed\n"));
             }
             1
         })?;
         if tests {
-            system.complain(format!(
+            system.print_error(format!(
                 "nginx: the configuration file {path} syntax is ok\nnginx: configuration file {path} test is successful\n"
             ));
             if shows {
@@ -304,7 +304,7 @@ fn ports(server: &[Directive]) -> Vec<u16> {
     if named.is_empty() || plain { named.into_iter().chain([80]).collect() } else { named }
 }
 
-/// Mistakes that nginx finds although the syntax is right.
+/// Errors that nginx finds although the syntax is right.
 fn check(whole: &[Directive]) -> Result<(), String> {
     if all(whole, "events").next().is_none() {
         return Err("no \"events\" section in configuration".into());
@@ -320,7 +320,7 @@ fn signal_master(system: &mut System<'_>, name: &str, pid_file: &str) -> i32 {
         "reload" => Signal::HUP,
         "reopen" => Signal::USR1,
         _ => {
-            system.complain(format!("nginx: invalid option: \"-s {name}\"\n"));
+            system.print_error(format!("nginx: invalid option: \"-s {name}\"\n"));
             return 1;
         }
     };
@@ -328,7 +328,7 @@ fn signal_master(system: &mut System<'_>, name: &str, pid_file: &str) -> i32 {
     let pid = String::from_utf8_lossy(&text).trim().parse().map(Pid);
     let sent = pid.is_ok_and(|pid| system.kill(pid, signal).is_ok());
     if !sent {
-        system.complain(format!("nginx: [error] invalid PID number \"\" in \"{pid_file}\"\n"));
+        system.print_error(format!("nginx: [error] invalid PID number \"\" in \"{pid_file}\"\n"));
     }
     i32::from(!sent)
 }

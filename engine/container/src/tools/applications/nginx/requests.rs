@@ -14,7 +14,7 @@ use crate::{HttpReply, HttpRequest, NetError, Reply, Request, System};
 use kernel::Duration;
 
 /// Time after which another server is given up: `proxy_read_timeout`.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What holds for a request: the directives of its location, server and `http`, the nearest first.
 pub(super) struct Scope<'a> {
@@ -161,7 +161,7 @@ impl Nginx {
             headers,
             body: request.body.clone(),
         };
-        Answer::Ask(Request::Http(forward), PATIENCE)
+        Answer::Ask(Request::Http(forward), PROXY_READ_TIMEOUT)
     }
 
     /// What another server has replied.

@@ -47,7 +47,7 @@ pub(super) fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         Ok(()) => Err(Stop::Wait(crate::Wait::Turn)),
         Err(error) => {
             let name = argv.first().cloned().unwrap_or_default();
-            replay.complain(format!(
+            replay.print_error(format!(
                 "{me}: exec: line 47: {name}: {}\n",
                 if error == Errno::NotFound { "not found" } else { error.text() }
             ));

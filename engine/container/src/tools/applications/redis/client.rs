@@ -113,7 +113,7 @@ impl Client {
                     return Err(0);
                 }
                 other if other.starts_with('-') => {
-                    system.complain(format!("Unrecognized option or bad number of args for: '{other}'\n"));
+                    system.print_error(format!("Unrecognized option or bad number of args for: '{other}'\n"));
                     return Err(1);
                 }
                 other => {
@@ -123,7 +123,7 @@ impl Client {
             }
         }
         if args.iter().any(|arg| arg == "-a") && !args.iter().any(|arg| arg == "--no-auth-warning") {
-            system.complain(
+            system.print_error(
                 "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n",
             );
         }
@@ -160,7 +160,7 @@ impl Client {
                     }
                     Err(_) => {
                         self.code = 1;
-                        system.complain("Error: Protocol error, got \"H\" as reply type byte\n");
+                        system.print_error("Error: Protocol error, got \"H\" as reply type byte\n");
                     }
                 }
                 return;
@@ -175,12 +175,12 @@ impl Client {
             NetError::NoServer => "Temporary failure in name resolution",
             NetError::TimedOut => "Connection timed out",
             NetError::Reset => {
-                system.complain("Error: Server closed the connection\n");
+                system.print_error("Error: Server closed the connection\n");
                 return;
             }
             _ => "No route to host",
         };
-        system.complain(format!("Could not connect to Redis at {}:{}: {why}\n", setup.host, setup.port));
+        system.print_error(format!("Could not connect to Redis at {}:{}: {why}\n", setup.host, setup.port));
     }
 }
 

@@ -70,8 +70,8 @@ impl Number {
 
 pub(super) struct Parsed {
     pub test: Test,
-    pub most: usize,
-    pub least: usize,
+    pub maximum: usize,
+    pub minimum: usize,
     pub bottom_up: bool,
     pub follow: bool,
     acts: bool,
@@ -90,7 +90,7 @@ pub(super) fn parse(system: &mut System<'_>, args: Vec<String>) -> Result<Parsed
         return Err(system.fail(format!("more than wavetank's maximum of {MAX_WORDS} arguments")));
     }
     let found =
-        Parsed { test: Test::Is(true), most: usize::MAX, least: 0, bottom_up: false, follow: false, acts: false };
+        Parsed { test: Test::Is(true), maximum: usize::MAX, minimum: 0, bottom_up: false, follow: false, acts: false };
     let mut parser = Parser { system, args: args.into_iter(), found };
     if !parser.args.as_slice().is_empty() {
         parser.found.test = parser.list(0)?;
@@ -285,11 +285,11 @@ impl Parser<'_, '_> {
             }
             "-links" => Test::Links(Number::read(value)?),
             "-maxdepth" => {
-                self.found.most = value.parse().ok()?;
+                self.found.maximum = value.parse().ok()?;
                 Test::Is(true)
             }
             _ => {
-                self.found.least = value.parse().ok()?;
+                self.found.minimum = value.parse().ok()?;
                 Test::Is(true)
             }
         })

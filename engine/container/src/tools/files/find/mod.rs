@@ -74,7 +74,7 @@ fn start(system: &mut System<'_>) -> Result<Search, i32> {
     }
     let parsed = parse(system, args)?;
     Ok(Search {
-        depths: (parsed.most, parsed.least),
+        depths: (parsed.maximum, parsed.minimum),
         bottom_up: parsed.bottom_up,
         follow: follow || parsed.follow,
         test: parsed.test,

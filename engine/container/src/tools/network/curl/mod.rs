@@ -95,7 +95,7 @@ const SPEC: Spec = &[
 ];
 
 /// Time after which the system gives up a connection without an answer.
-const PATIENCE: Duration = Duration::from_secs(134);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(134);
 
 /// An exit code with its message.
 type Failure = (i32, String);
@@ -110,8 +110,9 @@ pub(super) fn curl(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let urls: Vec<String> =
         options.operands.iter().map(String::as_str).chain(options.values("url")).map(str::to_owned).collect();
     if urls.is_empty() {
-        replay
-            .complain("curl: (2) no URL specified\ncurl: try 'curl --help' or 'curl --manual' for more information\n");
+        replay.print_error(
+            "curl: (2) no URL specified\ncurl: try 'curl --help' or 'curl --manual' for more information\n",
+        );
         return Ok(2);
     }
     let body = body(replay, &options)?;
@@ -142,7 +143,7 @@ fn body(replay: &mut Replay<'_, '_>, options: &Options) -> Result<Option<(Vec<u8
             ("d" | "data-binary" | "json", Some(path)) => match replay.whole(path)? {
                 Ok(text) => text,
                 Err(_) => {
-                    replay.complain(format!("curl: option {value}: error encountered when reading a file\n"));
+                    replay.print_error(format!("curl: option {value}: error encountered when reading a file\n"));
                     return Err(Stop::Exit(26));
                 }
             },
@@ -198,14 +199,14 @@ fn transfer(
         if let Err((code, why)) = &result
             && !transfer.silent
         {
-            replay.complain(format!("curl: ({code}) {why}\n"));
+            replay.print_error(format!("curl: ({code}) {why}\n"));
         }
         let wait = fixed.unwrap_or(pause);
         if !options.has("s") {
             let seconds = wait.as_nanos() / 1_000_000_000;
             let plural = |count: u64| if count == 1 { "" } else { "s" };
             let retries = if left == 1 { "1 retry".to_owned() } else { format!("{left} retries") };
-            replay.complain(format!(
+            replay.print_error(format!(
                 "Warning: Problem: {problem}. Will retry in {seconds} second{}. {retries} left.\n",
                 plural(seconds)
             ));
@@ -239,7 +240,7 @@ fn perform(
         let sign = if url.path.contains('?') { '&' } else { '?' };
         url.path = format!("{}{sign}{}", url.path, String::from_utf8_lossy(&query));
     }
-    let most = options.value("max-redirs").and_then(|text| text.parse().ok()).unwrap_or(50);
+    let maximum = options.value("max-redirs").and_then(|text| text.parse().ok()).unwrap_or(50);
     transfer.begin(replay);
     loop {
         transfer.url = Some(url.clone());
@@ -256,8 +257,8 @@ fn perform(
         let target = location(&reply).filter(|_| options.has("L")).map(|target| url.join(target));
         transfer.received(replay, &reply, target.is_none());
         let Some(target) = target else { return Ok(Ok(())) };
-        if transfer.redirects >= most {
-            return Ok(Err((47, format!("Maximum ({most}) redirects followed"))));
+        if transfer.redirects >= maximum {
+            return Ok(Err((47, format!("Maximum ({maximum}) redirects followed"))));
         }
         transfer.redirects += 1;
         url = match target {
@@ -280,7 +281,7 @@ fn exchange(
 ) -> Result<Result<HttpReply, Failure>, Stop> {
     let (started, began) = (replay.now(), transfer.started);
     let limit = |now: Instant| {
-        let total = options.value("m").and_then(duration).map(|most| (began + most).since(now));
+        let total = options.value("m").and_then(duration).map(|maximum| (began + maximum).since(now));
         let connect = options.value("connect-timeout").and_then(duration);
         total.into_iter().chain(connect).min()
     };
@@ -326,7 +327,8 @@ fn exchange(
     }
     let content = body.as_ref().map_or(Vec::new(), |(content, _)| content.clone());
     let limit = limit(replay.now());
-    let reply = replay.ask(Some(limit.unwrap_or(PATIENCE)), || Request::Http(url.request(method, all, content)))?;
+    let reply =
+        replay.ask(Some(limit.unwrap_or(CONNECT_TIMEOUT)), || Request::Http(url.request(method, all, content)))?;
     let time = transfer.milliseconds(replay);
     let place = format!("{} port {} after {time} ms", url.host, url.port);
     Ok(match reply {

@@ -73,13 +73,13 @@ impl Transfer {
 
     pub fn begin(&self, replay: &mut Replay<'_, '_>) {
         if self.meter {
-            replay.complain(format!("{METER}{}", meter(0, 0, 0)));
+            replay.print_error(format!("{METER}{}", meter(0, 0, 0)));
         }
     }
 
     fn note(&self, replay: &mut Replay<'_, '_>, text: String) {
         if self.verbose {
-            replay.complain(text);
+            replay.print_error(text);
         }
     }
 
@@ -124,7 +124,7 @@ impl Transfer {
             }
         }
         if last && !failed && self.verbose && !reply.body.is_empty() && (self.output.is_some() || !seen(replay)) {
-            replay.complain(format!("{{ [{} bytes data]\n", reply.body.len()));
+            replay.print_error(format!("{{ [{} bytes data]\n", reply.body.len()));
         }
         self.reply = Some(reply.clone());
     }
@@ -158,7 +158,7 @@ impl Transfer {
             Ok(()) => 0,
             Err((code, why)) => {
                 if !self.silent {
-                    replay.complain(format!("curl: ({code}) {why}\n"));
+                    replay.print_error(format!("curl: ({code}) {why}\n"));
                 }
                 code
             }
@@ -171,7 +171,7 @@ impl Transfer {
             let size = if result.is_ok() { size as u64 } else { 0 };
             let line = meter(size, if size > 0 { speed } else { 0 }, self.milliseconds(replay) / 1_000);
             let end = if matches!(result, Err((6, _))) { "" } else { "\n" };
-            replay.complain(format!("{line}{end}"));
+            replay.print_error(format!("{line}{end}"));
         }
         if let (Ok(()), Some(url)) = (result, &self.url) {
             self.note(replay, format!("* Connection #0 to host {} left intact\n", url.host));

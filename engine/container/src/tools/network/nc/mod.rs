@@ -14,7 +14,7 @@ use crate::{Fd, NetError, Program, Protocol, Reply, Request, Spawn, Step, System
 use kernel::{Duration, Instant};
 
 /// Time after which the kernel gives up a connection without an answer.
-const PATIENCE: Duration = Duration::from_secs(134);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(134);
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::tools) struct Nc(Option<Box<Running>>);
@@ -143,7 +143,7 @@ impl Running {
         let Settings { kind, protocol, timeout, .. } = self.settings;
         if !self.settings.listens {
             let fd = system.connect(protocol, &self.target, self.port);
-            self.state = State::Connecting(fd, system.now() + timeout.unwrap_or(PATIENCE));
+            self.state = State::Connecting(fd, system.now() + timeout.unwrap_or(CONNECT_TIMEOUT));
             return Ok(());
         }
         if let Err(error) = system.bind(protocol, self.port, self.address.starts_with("127.")) {
@@ -156,9 +156,9 @@ impl Running {
         let (address, port) = (if self.address.is_empty() { "0.0.0.0" } else { &self.address }, self.port);
         match (kind, protocol) {
             _ if self.settings.verbose == 0 => {}
-            (Kind::OpenBsd, Protocol::Tcp) => system.complain(format!("Listening on {address} {port}\n")),
-            (Kind::OpenBsd, Protocol::Udp) => system.complain(format!("Bound on {address} {port}\n")),
-            _ => system.complain(format!("listening on {address}:{port} ...\n")),
+            (Kind::OpenBsd, Protocol::Tcp) => system.print_error(format!("Listening on {address} {port}\n")),
+            (Kind::OpenBsd, Protocol::Udp) => system.print_error(format!("Bound on {address} {port}\n")),
+            _ => system.print_error(format!("listening on {address}:{port} ...\n")),
         }
         self.listen(system.now());
         Ok(())
@@ -183,10 +183,10 @@ impl Running {
         }
         match kind {
             _ if self.settings.verbose == 0 => {}
-            Kind::OpenBsd => system.complain(format!("Connection received on {}\n", client.replace(':', " "))),
+            Kind::OpenBsd => system.print_error(format!("Connection received on {}\n", client.replace(':', " "))),
             _ => {
                 let own = if client.starts_with("127.") { "127.0.0.1".to_owned() } else { super::own_address(system) };
-                system.complain(format!("connect to {own}:{port} from {client} ({client})\n"));
+                system.print_error(format!("connect to {own}:{port} from {client} ({client})\n"));
             }
         }
         if *kind == Kind::Busybox || *protocol == Protocol::Udp && !keeps {
@@ -219,12 +219,12 @@ impl Running {
         match self.settings.kind {
             Kind::Telnet => system.print(format!("Connected to {host}\n")),
             _ if self.settings.verbose == 0 || !certain => {}
-            Kind::Busybox => system.complain(format!("{host} ({address}:{port}) open\n")),
+            Kind::Busybox => system.print_error(format!("{host} ({address}:{port}) open\n")),
             Kind::OpenBsd => {
                 let is_listed = |port: u16| self.settings.protocol == Protocol::Tcp || port == 53;
                 let service = SERVICES.iter().find(|it| it.1 == port && is_listed(port)).map_or("*", |it| it.0);
                 let (place, protocol) = (self.place(), self.settings.protocol.name().to_lowercase());
-                system.complain(format!("Connection to {place} {port} port [{protocol}/{service}] succeeded!\n"));
+                system.print_error(format!("Connection to {place} {port} port [{protocol}/{service}] succeeded!\n"));
             }
         }
         self.code = 0;

@@ -32,7 +32,7 @@ impl Relay {
     pub fn advance(&mut self, system: &mut System<'_>, settings: &Settings) -> Option<Wait> {
         while self.receive(system, settings) | self.send(system, settings) {
             self.active = system.now();
-            if settings.packets.is_some_and(|most| self.packets >= most) {
+            if settings.packets.is_some_and(|maximum| self.packets >= maximum) {
                 return None;
             }
             if system.pauses() {

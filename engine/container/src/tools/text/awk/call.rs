@@ -320,7 +320,7 @@ impl Machine {
         }
         match target.as_str() {
             "/dev/stdout" | "-" => system.print(text),
-            "/dev/stderr" => system.complain(text),
+            "/dev/stderr" => system.print_error(text),
             path => {
                 let fresh = !self.outputs.iter().any(|open| open == path);
                 let files = system.files();

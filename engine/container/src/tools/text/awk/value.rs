@@ -31,8 +31,8 @@ impl Value {
             Value::Unset => String::new(),
             Value::Text(text) | Value::Input(text) => text.clone(),
             Value::Number(number) => {
-                let most = if mawk { 2_147_483_647.0 } else { 1e16 };
-                if *number == number.trunc() && number.abs() <= most {
+                let maximum = if mawk { 2_147_483_647.0 } else { 1e16 };
+                if *number == number.trunc() && number.abs() <= maximum {
                     return format!("{}", *number as i64);
                 }
                 match parts(format).into_iter().next() {

@@ -146,15 +146,15 @@ impl Machine {
             return Vec::new();
         }
         // So many parts exceed the budget already.
-        let most = MEMORY / ELEMENT + 1;
+        let maximum = MEMORY / ELEMENT + 1;
         let mut characters = separator.chars();
         match (characters.next(), characters.next()) {
-            (None, _) => text.chars().take(most).map(String::from).collect(),
-            (Some(' '), None) => text.split_ascii_whitespace().take(most).map(str::to_owned).collect(),
-            (Some(single), None) if single != '\\' => text.split(single).take(most).map(str::to_owned).collect(),
+            (None, _) => text.chars().take(maximum).map(String::from).collect(),
+            (Some(' '), None) => text.split_ascii_whitespace().take(maximum).map(str::to_owned).collect(),
+            (Some(single), None) if single != '\\' => text.split(single).take(maximum).map(str::to_owned).collect(),
             _ => match self.pattern(separator) {
                 Some(pattern) => {
-                    let parts = pattern.split(text.as_bytes()).take(most);
+                    let parts = pattern.split(text.as_bytes()).take(maximum);
                     parts.map(|part| String::from_utf8_lossy(part).into_owned()).collect()
                 }
                 None => vec![text.to_owned()],

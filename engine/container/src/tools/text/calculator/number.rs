@@ -83,9 +83,9 @@ impl Number {
         Some(Number { digits: self.scaled(scale)?.checked_add(other.scaled(scale)?)?, scale })
     }
 
-    pub fn multiply(&self, other: &Self, most: u32) -> Option<Self> {
+    pub fn multiply(&self, other: &Self, maximum: u32) -> Option<Self> {
         let full = self.scale + other.scale;
-        let scale = full.min(most.max(self.scale).max(other.scale));
+        let scale = full.min(maximum.max(self.scale).max(other.scale));
         Some(Number { digits: product(self.digits, other.digits, ten(full - scale)?)?, scale })
     }
 
@@ -105,16 +105,16 @@ impl Number {
         Some(Number { digits: self.scaled(full)?.checked_sub(taken.scaled(full)?)?, scale: full })
     }
 
-    pub fn power(&self, exponent: &Self, most: u32) -> Option<Self> {
+    pub fn power(&self, exponent: &Self, maximum: u32) -> Option<Self> {
         let exponent = exponent.whole();
         let count = u32::try_from(exponent.unsigned_abs()).ok()?;
-        let scale = (self.scale * count).min(most.max(self.scale));
+        let scale = (self.scale * count).min(maximum.max(self.scale));
         let mut value = Number::of(1);
         for _ in 0..count {
             value = Number { digits: value.digits.checked_mul(self.digits)?, scale: value.scale + self.scale };
         }
         if exponent < 0 {
-            Number::of(1).divide(&value, most)
+            Number::of(1).divide(&value, maximum)
         } else {
             Some(Number { digits: value.scaled(scale)?, scale })
         }

@@ -149,7 +149,7 @@ impl Filter for Sed {
     }
 }
 
-/// Busybox's words for a mistake in a script.
+/// Busybox's words for an error in a script.
 fn busybox(why: &str) -> String {
     let why = why.split_once(": ").map_or(why, |(_, why)| why);
     match why.strip_prefix("unknown command: `") {

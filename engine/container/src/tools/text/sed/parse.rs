@@ -57,7 +57,7 @@ struct Reader<'a> {
     extended: bool,
 }
 
-/// Parses a script. The error says where the mistake is.
+/// Parses a script. The error says where the error is.
 pub(super) fn parse(script: &str, extended: bool) -> Result<Vec<Command>, String> {
     let mut reader = Reader { text: script, at: 0, extended };
     let mut commands = Vec::new();

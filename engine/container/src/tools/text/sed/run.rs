@@ -331,7 +331,7 @@ impl Machine {
         let text = [&self.pattern[..], b"\n"].concat();
         match path {
             "/dev/stdout" => system.print(text),
-            "/dev/stderr" => system.complain(text),
+            "/dev/stderr" => system.print_error(text),
             path => {
                 if let Err(error) = system.files().append(path, &text) {
                     system.fail(format!("couldn't open file {path}: {error}"));

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_name_their_field() {
+    fn errors_name_their_field() {
         let wrong = |value: Value| read(Some(&value)).unwrap_err().to_string();
         assert!(
             wrong(json!({"leaseDuration": "15"})).starts_with("leaderElection.leaseDuration: Invalid value: \"15\"")

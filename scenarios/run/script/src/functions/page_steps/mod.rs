@@ -31,7 +31,7 @@ use crate::host::borrow;
 use crate::page::{Following, Open, Outcome, is_about_policies, readable, wait_before};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
-pub(crate) const PATIENCE: Nanos = 900_000_000_000;
+pub(crate) const COMMAND_TIMEOUT: Nanos = 900_000_000_000;
 /// How long a command that keeps running has the reader's attention. [ns]
 const LOOK: Nanos = 10_000_000_000;
 /// Time for what a command prints in the background. [ns]
@@ -378,7 +378,7 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
         borrow(call.host).collect()?;
         return Ok(poll(call, process)?.is_none());
     }
-    wait_for_prompt(call, at, process, deadline(PATIENCE))?;
+    wait_for_prompt(call, at, process, deadline(COMMAND_TIMEOUT))?;
     Ok(poll(call, process)?.is_none())
 }
 

@@ -10,7 +10,7 @@ use simulation::transcript::Kind;
 use super::lasting::line_lasts;
 use super::settle::settle;
 use super::terminals::terminal_for;
-use super::{LONG_LOOK, PATIENCE, missing_program, report_guesses, with};
+use super::{COMMAND_TIMEOUT, LONG_LOOK, missing_program, report_guesses, with};
 use crate::call::Call;
 use crate::drive::{pass_to, poll};
 use crate::errors::{Fallible, Problem};
@@ -55,7 +55,7 @@ fn set_up(call: &Call<'_>, text: &str) -> Fallible<()> {
         let session = host.session()?;
         session.work_on_node(0);
         session.save_file(at, &path, text.as_bytes().to_vec());
-        (session.world().revision(), session.now().saturating_add(PATIENCE))
+        (session.world().revision(), session.now().saturating_add(COMMAND_TIMEOUT))
     };
     let process = type_in(call, at, &format!("bash -e {path}"))?;
     wait_for_prompt(call, at, process, deadline)?;
@@ -118,8 +118,8 @@ fn run(call: &Call<'_>, at: TerminalId, how: &str, file: &str) -> Fallible<Optio
     let path = format!("{SCRIPTS}/{}", file.replace("../", "").trim_start_matches("./"));
     let Some(script) = copy(call, file, &path)? else { return Ok(None) };
     let process = type_in(call, at, &format!("{how} {}", quoted(&path)))?;
-    let patience = if line_lasts(&String::from_utf8_lossy(&script)) { LONG_LOOK } else { PATIENCE };
-    let deadline = borrow(call.host).now().saturating_add(patience);
+    let timeout = if line_lasts(&String::from_utf8_lossy(&script)) { LONG_LOOK } else { COMMAND_TIMEOUT };
+    let deadline = borrow(call.host).now().saturating_add(timeout);
     wait_for_prompt(call, at, process, deadline)?;
     let exit = poll(call, process)?;
     let mut host = borrow(call.host);

@@ -15,7 +15,7 @@ use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{TerminalId, plugins};
 use crate::files::decode;
 use crate::session::callers::HttpClient;
-use crate::session::process::Asked;
+use crate::session::process::Pending;
 use crate::session::saved::SavedFiles;
 use crate::session::{ProcessId, Session};
 
@@ -171,7 +171,7 @@ impl Session {
                     Caller::Program(_) => Caller::Program(program),
                 };
                 if let Some((process, at)) = self.client_io().pass_input(caller, data) {
-                    self.carry_out(process, Asked { timer: Some(at), ..Asked::default() });
+                    self.carry_out(process, Pending { timer: Some(at), ..Pending::default() });
                 }
             }
             request => {

@@ -1,10 +1,10 @@
 //! Tables as these programs draw them.
 
-/// Rows in columns of at least `least` characters, with three blanks between them. Go: text/tabwriter.
-pub(super) fn aligned(rows: &[Vec<String>], least: usize) -> String {
+/// Rows in columns of at least `minimum` characters, with three blanks between them. Go: text/tabwriter.
+pub(super) fn aligned(rows: &[Vec<String>], minimum: usize) -> String {
     let count = rows.iter().map(Vec::len).max().unwrap_or(0);
     let width = |at: usize| rows.iter().filter_map(|row| row.get(at)).map(|cell| cell.chars().count() + 3).max();
-    let widths: Vec<usize> = (0..count).map(|at| width(at).unwrap_or(0).max(least)).collect();
+    let widths: Vec<usize> = (0..count).map(|at| width(at).unwrap_or(0).max(minimum)).collect();
     let mut out = String::new();
     for row in rows {
         for (at, cell) in row.iter().enumerate() {
