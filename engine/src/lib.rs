@@ -24,11 +24,11 @@ pub use self::exports::addons::{metrics_server, proxy, traffic};
 pub use self::exports::controllers::custom;
 pub use self::exports::protocol::process::{Ending, Process};
 pub use self::exports::protocol::setup::Setup;
+pub use self::exports::protocol::{assumption, process, profiles, setup, trace};
 #[doc(hidden)]
 pub use self::exports::protocol::{
     client, distribution, event, image_registry as registry, inside, pod_network, scripted, shortcut,
 };
-pub use self::exports::protocol::{process, profiles, setup, trace};
 pub use self::exports::*;
 pub use faults::{Fault, FaultId};
 pub use world::World;

@@ -15,6 +15,7 @@ mod active_faults;
 mod api_access;
 mod api_clients;
 mod api_services;
+mod assumptions;
 mod balancer;
 mod certificates;
 mod component_logs;
@@ -35,7 +36,6 @@ mod packets;
 mod processes;
 mod renewals;
 mod saved;
-mod shortcuts;
 mod start_problems;
 mod startup;
 mod stored;
@@ -163,7 +163,7 @@ pub struct World {
     /// What containers leave outside of themselves: replies, requests to the host, files on volumes.
     outside: Option<Box<inside::Outside>>,
     /// What the run has assumed instead of simulating it.
-    shortcuts: shortcuts::Shortcuts,
+    assumptions: assumptions::Assumptions,
 }
 
 /// Running a cluster.
@@ -218,7 +218,7 @@ impl World {
             operators: VecDeque::new(),
             messages: Vec::new(),
             outside: None,
-            shortcuts: shortcuts::Shortcuts::default(),
+            assumptions: assumptions::Assumptions::default(),
 
             setup,
         };

@@ -228,7 +228,7 @@ impl EtcdClient {
         self.open.insert(id, Open { group, request, sent, member });
     }
 
-    /// The revision of the next write, unless another one overtakes it or fails. Among many, that is a mere guess.
+    /// The revision of the next write, unless another one overtakes it or fails. Among many, that is only an estimate.
     pub fn likely_revision(&self) -> u64 {
         let writes = self.open.values().take(16).filter(|open| matches!(open.request, Request::Txn(_))).count();
         self.revision + writes as u64 + 1

@@ -13,11 +13,11 @@ use super::{ApiServer, ApiServerEvent};
 use etcd::{Reply, Response};
 use kernel::{Duration, Endpoint, Instant, Payload};
 use objects::Kind;
+use protocol::assumption::AssumptionKind;
 use protocol::capacity::ApiWork;
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::request::{Body, ListOptions, Request, Subresource, Verb};
 use protocol::setup::Setup;
-use protocol::shortcut::Shortcut;
 
 /// Reading and sending objects takes time of its own from this length on. Less is part of the profile's latencies.
 const LONG: Duration = Duration::from_millis(5);
@@ -185,7 +185,7 @@ impl ApiServer {
 
     fn report_size(&mut self, size: String, out: &mut Effects) {
         if !std::mem::replace(&mut self.working.reported, true) {
-            Shortcut::ApiServerSize.taken("kube-apiserver".to_owned()).detail(size).report(out);
+            AssumptionKind::ApiServerSize.about("kube-apiserver".to_owned()).detail(size).report(out);
         }
     }
 

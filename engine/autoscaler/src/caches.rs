@@ -1,4 +1,4 @@
-//! The autoscaler's view of the cluster: its informers' caches, and a supposed cluster made from them.
+//! The autoscaler's view of the cluster: its informers' caches, and a hypothetical cluster made from them.
 
 use std::sync::Arc;
 
@@ -43,8 +43,8 @@ impl<'a> Caches<'a> {
         pods.into_iter().filter(|object| object.as_pod().is_some_and(|pod| !pod.status.phase.terminal()))
     }
 
-    /// A supposed cluster like the real one, without the nodes that `without` selects.
-    pub fn supposed(self, without: &dyn Fn(&str) -> bool) -> Fitting {
+    /// A hypothetical cluster like the real one, without the nodes that `without` selects.
+    pub fn hypothetical(self, without: &dyn Fn(&str) -> bool) -> Fitting {
         let mut fitting = Fitting::default();
         let cache = &mut fitting.cache;
         for object in self.objects(Kind::Namespace) {

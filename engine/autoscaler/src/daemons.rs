@@ -57,7 +57,7 @@ impl Template {
         Template { terms, capacity, daemons }
     }
 
-    /// Adds such a node to a supposed cluster.
+    /// Adds such a node to a hypothetical cluster.
     pub fn join(&self, name: &Name, cluster: &mut Fitting) {
         let mut terms = self.terms.clone();
         Arc::make_mut(&mut terms.labels).insert(HOSTNAME.into(), name.clone());

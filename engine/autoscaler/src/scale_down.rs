@@ -128,8 +128,8 @@ fn limit(known: usize, settings: &Settings) -> usize {
     (known + 2 * MAX_REMOVALS).min(MAX_REMOVALS * scans.max(1) as usize + MAX_REMOVALS)
 }
 
-/// Moves pods away from a node of the supposed cluster, which then has no such node. False if some pod fits nowhere:
-/// nothing has changed then.
+/// Moves pods away from a node of the hypothetical cluster, which then has no such node. False if some pod fits
+/// nowhere: nothing has changed then.
 fn can_move(pods: &[&Arc<Object>], node: &Name, cluster: &mut Fitting, others: &BTreeSet<Name>) -> bool {
     let gone: Vec<_> = pods.iter().filter_map(|pod| cluster.cache.remove_pod(node, pod.meta().uid)).collect();
     let mut placed: Vec<(Name, Uid)> = Vec::with_capacity(gone.len());

@@ -1,6 +1,6 @@
 //! Scale-up: which group grows, and by how many nodes.
 //!
-//! For each group, waiting pods are packed onto supposed new nodes, large ones first; an expander chooses among the
+//! For each group, waiting pods are packed onto hypothetical new nodes, large ones first; an expander chooses among the
 //! groups that help.
 //!
 //! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/scaleup/{orchestrator,equivalence},

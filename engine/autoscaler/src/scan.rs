@@ -51,13 +51,13 @@ pub(crate) fn scan(settings: &Settings, run: &Reconcile<'_>, mut memory: Memory)
         true => candidates(settings, caches, &sizes, &memory, now),
         false => Vec::new(),
     };
-    // Most scans find nothing to do, and need no supposed cluster.
+    // Most scans find nothing to do, and need no hypothetical cluster.
     if !waiting.is_empty() || !idle.is_empty() {
         let is_away = |name: &str| {
             memory.booting.contains_key(name)
                 || memory.removal(name).is_some_and(|removal| removal.step == Step::Delete)
         };
-        let mut cluster = caches.supposed(&is_away);
+        let mut cluster = caches.hypothetical(&is_away);
         for (name, machine) in &memory.booting {
             if let Some(group) = settings.groups.iter().position(|group| *group.name == *machine.group) {
                 Template::of(group, settings, caches, &memory).join(&name.as_str().into(), &mut cluster);

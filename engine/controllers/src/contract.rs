@@ -13,12 +13,12 @@ use super::caches::Caches;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::{Key, Kind, ObjectReference, Text};
+use protocol::assumption::AssumptionReport;
 use protocol::client::expectations::Expectations;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Routine, Step};
 use protocol::client::{Agent, WorkQueue};
 use protocol::setup::Setup;
-use protocol::shortcut::Taken;
 
 pub trait Controller {
     /// The component that sends its requests and events.
@@ -84,7 +84,7 @@ pub trait Controller {
     }
 
     /// What a completed reconcile has relied on that is not simulated.
-    fn shortcuts(_outcome: &Self::Outcome) -> &[Taken] {
+    fn shortcuts(_outcome: &Self::Outcome) -> &[AssumptionReport] {
         &[]
     }
 

@@ -175,7 +175,7 @@ impl<C: Controller> Running<C> {
         self.inputs[place] = None;
         let (outcome, result) = match result {
             Ok(outcome) => {
-                C::shortcuts(&outcome).iter().for_each(|taken| taken.clone().report(ctx.out));
+                C::shortcuts(&outcome).iter().for_each(|report| report.clone().report(ctx.out));
                 let complaint = C::complaint(&outcome);
                 let result = if complaint.is_empty() { Ok(()) } else { Err(Interrupt::Dropped(complaint)) };
                 (Some(outcome), result)

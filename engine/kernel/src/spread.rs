@@ -81,10 +81,10 @@ impl Spread {
     fn add(&mut self, class: u16, count: u32) {
         // Around the middle there are seldom gaps, so the distance from there is usually the place.
         let half = self.classes.len() / 2;
-        let guess =
+        let assumption =
             self.classes.get(half).and_then(|(middle, _)| (half + usize::from(class)).checked_sub((*middle).into()));
-        let guess = guess.filter(|place| self.classes.get(*place).is_some_and(|(found, _)| *found == class));
-        match guess.map_or_else(|| self.classes.binary_search_by_key(&class, |(class, _)| *class), Ok) {
+        let assumption = assumption.filter(|place| self.classes.get(*place).is_some_and(|(found, _)| *found == class));
+        match assumption.map_or_else(|| self.classes.binary_search_by_key(&class, |(class, _)| *class), Ok) {
             Ok(place) => {
                 if let Some((_, sum)) = self.classes.get_mut(place) {
                     *sum = sum.saturating_add(count);

@@ -6,9 +6,9 @@ use container::images::Hog;
 use k8s_openapi::api::core::v1 as api;
 use kernel::Instant;
 use objects::{Key, Kind, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::event::Effects;
 use protocol::setup::Setup;
-use protocol::shortcut::{Shortcut, object_name};
 use protocol::work::{CORE, MILLI, PodCpu, allowed};
 
 use super::Kubelet;
@@ -92,7 +92,7 @@ impl Kubelet {
         let computes = |it: &Container| it.program.computes > 0 || !it.program.hogs.is_empty();
         let busy = self.pods.values().filter(|worker| worker.containers().any(computes));
         if busy.filter_map(|worker| worker.cpu(cores, now)).map(|cpu| cpu.busy).sum::<u64>() >= cores.max(1) {
-            let taken = Shortcut::CpuShortage.taken(object_name(Kind::Node, &Key::new("", &node.name)));
+            let taken = AssumptionKind::CpuShortage.about(object_name(Kind::Node, &Key::new("", &node.name)));
             taken.detail(format!("its pods want all its {}m", cores / MILLI)).report(out);
         }
     }

@@ -7,7 +7,7 @@
 //! process, or of the machine), `adoption` (saved nodes and pods), `other_watches` (only counted). Programs in
 //! containers: `container_run` (when a program ends), `program` (predicts what its command does), `inside` (simulates
 //! it), `listening`, `health`, `memory`, `cpu`, `load`, `logs`, with annotations of the pod (`schedule`); `components`
-//! has those that run a part of the cluster itself, and `guesses` reports what is not known about them. Pods are
+//! has those that run a part of the cluster itself, and `assumptions` reports what is not known about them. Pods are
 //! terminated by the node in `eviction` with `ranking`, `local_storage`, `system_oom` and `image_gc`, `preemption`,
 //! `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
 //! `pod_network` has the network plugin and addresses, `name_server` the containers that answer lookups,
@@ -20,6 +20,7 @@
 mod admission;
 mod adoption;
 mod annotations;
+mod assumptions;
 mod components;
 mod container_run;
 mod containers;
@@ -28,7 +29,6 @@ mod disks;
 mod ephemeral;
 mod eviction;
 pub mod exec;
-mod guesses;
 pub mod health;
 mod hooks;
 mod image_gc;

@@ -238,7 +238,7 @@ impl Kubelet {
 impl Container {
     fn has_settled(&self, now: Instant) -> bool {
         matches!(self.run, Run::Running { .. })
-            && (!self.program.is_doubtful_agent || self.program.begun + SETTLED <= now)
+            && (!self.program.is_assumed_agent || self.program.begun + SETTLED <= now)
     }
 }
 
@@ -261,7 +261,7 @@ impl PodWorker {
         let may_end = container.program.ending.is_some() || is_script();
         if may_end && self.agents().any(|(agent, _)| agent.name == container.name) {
             ctx.after(SETTLED, self.uid, PodEvent::Listening(n as u16, container.program.number));
-            self.container_mut(n).program.is_doubtful_agent = true;
+            self.container_mut(n).program.is_assumed_agent = true;
         }
     }
 

@@ -9,6 +9,7 @@
 
 use crate::api_clients::ApiClientsEvent;
 use crate::api_server::ApiServerEvent;
+use crate::assumption::AssumptionReport;
 use crate::controller_manager::ControllerManagerEvent;
 use crate::custom::CustomEvent;
 use crate::distribution::ContainerStep;
@@ -21,7 +22,6 @@ use crate::process::Process;
 use crate::proxy::ProxyEvent;
 use crate::request::{Delivery, Request};
 use crate::scheduler::SchedulerEvent;
-use crate::shortcut::Taken;
 use crate::trace::Note;
 use crate::traffic::TrafficEvent;
 use etcd::{EtcdEvent, Response};
@@ -91,7 +91,7 @@ pub enum Event {
     Operator(u64, Box<Response<EtcdValue>>),
 
     /// The run relies on something that is not simulated. This is never queued, so reporting it changes no run.
-    Shortcut(Box<Taken>),
+    Shortcut(Box<AssumptionReport>),
 }
 
 /// An event in the queue.
@@ -201,8 +201,8 @@ impl Queued {
     }
 }
 
-impl Taken {
-    /// Hands the shortcut to the world.
+impl AssumptionReport {
+    /// Hands the assumption to the world.
     pub fn report(self, out: &mut Effects) {
         out.after(Duration::ZERO, Event::Shortcut(Box::new(self)));
     }

@@ -15,11 +15,12 @@
 //! - [`machines`]: nodes, and orders to their provider. [`inside`]: messages to and from simulated containers.
 //! - [`pod_network`]: settings of the network between pods.
 //! - [`curve`]: load over time. [`custom_metrics`]: the values that a metrics adapter gives to autoscalers.
-//! - [`trace`]: records of what happened, each with its cause. [`shortcut`]: what a run has only assumed.
+//! - [`trace`]: records of what happened, each with its cause. [`assumption`]: what a run has only assumed.
 
 pub mod agent;
 pub mod api_clients;
 pub mod api_server;
+pub mod assumption;
 pub mod backoff;
 mod call;
 pub mod capacity;
@@ -47,7 +48,6 @@ pub mod request;
 pub mod scheduler;
 pub mod scripted;
 pub mod setup;
-pub mod shortcut;
 pub mod store;
 pub mod trace;
 pub mod traffic;

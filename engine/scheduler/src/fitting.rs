@@ -12,7 +12,7 @@ use super::framework::{Profile, passes};
 use super::plugins::{self, Candidate, Halt};
 use objects::Name;
 
-/// A supposed cluster.
+/// A hypothetical cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Fitting {
     pub cache: Cache,

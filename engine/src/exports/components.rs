@@ -571,8 +571,9 @@ pub mod addons {
     }
     pub mod traffic {
         pub use addons::traffic::{
-            Arrivals, Attempt, Bucket, Call, Context, Costs, Delays, Flow, FlowSpec, Gap, Guess, History, Loss,
-            Obstacle, Path, PodLoad, PodServer, RATE_UNIT, Stopped, Tally, Traffic, TrafficEvent, Window,
+            Arrivals, AssumedFrom as Guess, Attempt, Bucket, Call, Context, Costs, Delays, Flow, FlowSpec, Gap,
+            History, Loss, Obstacle, Path, PodLoad, PodServer, RATE_UNIT, Stopped, Tally, Traffic, TrafficEvent,
+            Window,
         };
     }
 }

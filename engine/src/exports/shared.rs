@@ -491,7 +491,11 @@ pub mod protocol {
     }
     #[doc(hidden)]
     pub mod shortcut {
-        pub use protocol::shortcut::{Shortcut, Taken, object_name};
+        pub use protocol::assumption::{AssumptionKind as Shortcut, AssumptionReport as Taken, object_name};
+    }
+    /// What a run relied on that is not simulated.
+    pub mod assumption {
+        pub use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
     }
     /// The records of a run.
     pub mod trace {

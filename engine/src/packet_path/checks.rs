@@ -15,10 +15,10 @@ use super::{Cluster, Notice, Out, PacketPath, dns_service};
 use kernel::{Duration, Instant};
 use kubelet::KubeletEvent;
 use objects::{Key, Kind, Name, Object, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::kubelet::PodEvent;
 use protocol::pod_network::Plugin;
 use protocol::process::Process;
-use protocol::shortcut::{Shortcut, object_name};
 
 const INTERVAL: Duration = Duration::from_secs(30);
 /// A shorter time without an agent is that of a join, a boot or a rollout.
@@ -89,7 +89,7 @@ impl PacketPath {
         let has_had = self.checks.has_had_reflectors || !reflectors.is_empty() || at_first();
         self.checks.has_had_reflectors = has_had;
         if !has_had {
-            out.report(Shortcut::NoReflector.taken(String::new()));
+            out.report(AssumptionKind::NoReflector.about(String::new()));
         }
     }
 
@@ -158,7 +158,7 @@ impl PacketPath {
             self.checks.lacking.insert(node, since);
             if since + AGENT_GRACE_PERIOD <= cluster.now {
                 let node = object_name(Kind::Node, &Key::new("", name));
-                out.report(Shortcut::PluginAgent.taken(node).subject(""));
+                out.report(AssumptionKind::PluginAgent.about(node).subject(""));
             }
         }
     }

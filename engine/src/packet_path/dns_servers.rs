@@ -14,9 +14,9 @@ use super::{Action, Cluster, FirstPacket, Notice, Out, PacketPath, Receiver, Sen
 use container::{Corefile, Protocol};
 use kernel::{Duration, Endpoint, Instant};
 use objects::{Key, Kind, Object, Uid};
+use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::process::Process;
 use protocol::proxy::Tables;
-use protocol::shortcut::{Shortcut, Taken, object_name};
 use protocol::work::MILLI;
 
 /// CPU time of a query. – measured there: 33,669 queries a second on 1.9 cores.
@@ -175,7 +175,7 @@ impl PacketPath {
         };
 
         let name = cluster.pod_on(node, pod).map(|pod| object_name(Kind::Pod, &pod.key())).unwrap_or_default();
-        out.report(Shortcut::NameServerData.taken(name).subject(obstacle).detail(obstacle));
+        out.report(AssumptionKind::NameServerData.about(name).subject(obstacle).detail(obstacle));
     }
 
     /// Ends a second of traffic: the metrics server learns what the pods have used, and they get their part of their
@@ -268,7 +268,7 @@ impl Cluster<'_> {
     }
 
     /// Follows the Corefile of a server, and returns what is assumed about it. With a wrong file it goes on as before.
-    fn read_corefile(&self, server: &mut Server, to: Receiver) -> Option<Taken> {
+    fn read_corefile(&self, server: &mut Server, to: Receiver) -> Option<AssumptionReport> {
         server.reloads = Some(self.now + RELOAD);
         let pod = self.pod_on(to.node, to.pod)?;
         let unusual = if self.setup.objects.is_empty() {
@@ -289,7 +289,7 @@ impl Cluster<'_> {
             })?;
             "has a change since the cluster was saved".to_owned()
         };
-        Some(Shortcut::Corefile.taken(object_name(Kind::Pod, &pod.key())).subject(unusual))
+        Some(AssumptionKind::Corefile.about(object_name(Kind::Pod, &pod.key())).subject(unusual))
     }
 
     fn working_api_servers(&self) -> impl Iterator<Item = u8> {

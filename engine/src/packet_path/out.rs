@@ -10,8 +10,8 @@ use std::sync::Arc;
 use container::{HttpRequest, Request};
 use kernel::Duration;
 use objects::Uid;
+use protocol::assumption::AssumptionReport;
 use protocol::inside::{Caller, InsideEvent, Place};
-use protocol::shortcut::Taken;
 
 /// Collects the requests of a handler.
 #[derive(Clone, Debug, Default)]
@@ -44,7 +44,7 @@ pub(crate) enum Action {
     UseCpu { pod: Uid, cpu: u64 },
 
     /// Report what the run has only assumed.
-    Report(Taken),
+    Report(AssumptionReport),
     /// A pod has accepted a connection: report it if the unknown CPU time of that matters.
     Reached { node: u32, pod: Uid },
 }
@@ -82,7 +82,7 @@ impl Out {
         self.push(Action::Kubelet(node, notice));
     }
 
-    pub(super) fn report(&mut self, taken: Taken) {
-        self.push(Action::Report(taken));
+    pub(super) fn report(&mut self, report: AssumptionReport) {
+        self.push(Action::Report(report));
     }
 }

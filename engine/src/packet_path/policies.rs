@@ -17,9 +17,9 @@ use super::{Cluster, FirstPacket, Out, PacketPath, Receiver, Sender};
 use container::Protocol;
 use objects::selector::Selector;
 use objects::{Key, Kind, Labels, Object, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::distribution::Distribution;
 use protocol::pod_network::Plugin;
-use protocol::shortcut::{Shortcut, object_name};
 
 /// The usual pods of a DNS server: their namespace, a label and their port. The first whose namespace exists counts.
 const DNS_SERVERS: [(&str, (&str, &str), u16); 2] = [
@@ -140,7 +140,7 @@ impl Cluster<'_> {
         let of_lookup = || self.against(&lookup, "Egress").filter(|_| looks_up).map(|it| (it, "the name server"));
         let found = self.against(&request, "Egress").map(|policy| (policy, name.as_str())).or_else(of_lookup);
         if let Some((policy, name)) = found.filter(|_| self.enforces_policies()) {
-            out.report(Shortcut::UnknownClient.taken(object_name(Kind::NetworkPolicy, &policy)).detail(name));
+            out.report(AssumptionKind::UnknownClient.about(object_name(Kind::NetworkPolicy, &policy)).detail(name));
         }
     }
 
@@ -171,14 +171,14 @@ impl Cluster<'_> {
         let may_pass = address.is_none() && self.policy_against(&Connection { from, ..connection }).is_none();
         let enforces = self.enforces_policies();
         if enforces && may_pass {
-            out.report(Shortcut::UnknownClient.taken(object).detail(name));
+            out.report(AssumptionKind::UnknownClient.about(object).detail(name));
         } else if !may_pass && self.setup.network.policies.is_none() {
             let client = client.as_ref().map_or("a client".to_owned(), |pod| object_name(Kind::Pod, &pod.key()));
             let detail = format!("{client} to reach {name}");
             if !enforces {
-                out.report(Shortcut::NetworkPolicy.taken(object).detail(detail));
+                out.report(AssumptionKind::NetworkPolicy.about(object).detail(detail));
             } else if !self.setup.objects.is_empty() && self.plugin_enforces().is_none() {
-                out.report(Shortcut::UnknownPlugin.taken(object).subject("").detail(detail));
+                out.report(AssumptionKind::UnknownPlugin.about(object).subject("").detail(detail));
             }
         }
 

@@ -4,8 +4,8 @@ use std::net::Ipv4Addr;
 
 use super::{Cluster, Out};
 use objects::{Key, Kind, Object, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::inside::Place;
-use protocol::shortcut::{Shortcut, object_name};
 
 /// Last parts of names inside the cluster, besides namespaces.
 const OWN_DOMAINS: [&str; 5] = ["local", "cluster", "svc", "pod", "arpa"];
@@ -23,7 +23,7 @@ impl Cluster<'_> {
             }
         };
         if is_outside {
-            out.report(Shortcut::OutsideHost.taken(name_of(&client)).subject(host));
+            out.report(AssumptionKind::OutsideHost.about(name_of(&client)).subject(host));
         }
     }
 
@@ -36,7 +36,7 @@ impl Cluster<'_> {
         let server = server.and_then(|(node, pod)| self.pod_on(node, pod));
         let server = server.map_or_else(|| "the API server".to_owned(), |pod| name_of(&pod));
         if let Some(client) = self.pod_on(place.node, place.pod) {
-            out.report(Shortcut::UnansweredData.taken(name_of(&client)).subject(server));
+            out.report(AssumptionKind::UnansweredData.about(name_of(&client)).subject(server));
         }
     }
 }

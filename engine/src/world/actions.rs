@@ -52,7 +52,7 @@ impl World {
                     let (takes, event) = self.registries.serve(&request, at);
                     self.push(at + takes, from, Queued { event, cause, incarnation });
                 }
-                Action::Timer { event: Event::Shortcut(taken), .. } => self.report_shortcut(*taken),
+                Action::Timer { event: Event::Shortcut(report), .. } => self.report_assumption(*report),
                 Action::Timer { at, event: event @ Event::Retry(_), cause } => self.plan_retry(at, event, cause),
                 // A provider carries out an order also after its client has crashed.
                 Action::Timer { at, event: event @ Event::Machine(_), cause } => {

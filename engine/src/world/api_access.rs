@@ -11,11 +11,11 @@ use container::{HttpRequest, Reply};
 use kernel::out::RecordId;
 use kubelet::inside::MountedToken;
 use objects::{Key, Kind, Pod, Uid};
+use protocol::assumption::AssumptionKind;
 use protocol::capacity::ApiServerSize;
 use protocol::event::Event;
 use protocol::inside::{Caller, InsideEvent};
 use protocol::process::Process;
-use protocol::shortcut::Shortcut;
 use protocol::status::Status;
 use protocol::user::User;
 
@@ -85,9 +85,9 @@ impl World {
             Some(Caller::Program(place, _)) => self.kubelets.get(place.node as usize).and_then(|it| it.pod(place.pod)),
             _ => None,
         };
-        let name = pod.map(|pod| protocol::shortcut::object_name(Kind::Pod, &pod.key()));
-        let taken = Shortcut::ApiFromPod.taken(name.unwrap_or_else(|| "a command".to_owned()));
-        self.report_shortcut(taken.subject("").detail(path));
+        let name = pod.map(|pod| protocol::assumption::object_name(Kind::Pod, &pod.key()));
+        let taken = AssumptionKind::ApiFromPod.about(name.unwrap_or_else(|| "a command".to_owned()));
+        self.report_assumption(taken.subject("").detail(path));
     }
 
     /// The tokens that the volumes of a pod have now. They follow from the time, so it makes no difference when a

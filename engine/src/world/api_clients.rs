@@ -343,7 +343,7 @@ impl World {
             *count += 1;
             if *count == 1 && matches!(status.code, 401 | 403 | 404) {
                 let (kind, key) = &all.spec.workload;
-                let by = protocol::shortcut::object_name(*kind, key).into();
+                let by = protocol::assumption::object_name(*kind, key).into();
                 self.messages.push(ScriptMessage { at: self.now, by, what: MessageKind::Line(status.message.clone()) });
             }
             client.version = client.version.filter(|_| status.code != 410);

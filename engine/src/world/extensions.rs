@@ -106,6 +106,7 @@ impl World {
     }
 
     /// The kinds of extensions in use.
+    #[deprecated(note = "the simulator does not use it")]
     pub fn extended_by(&self) -> &[Kind] {
         &self.extensions.begun
     }

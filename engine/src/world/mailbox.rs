@@ -48,7 +48,7 @@ impl World {
     /// Whether anything waits to be taken: by clients outside the cluster, or by the host of the run.
     pub fn has_output(&self) -> bool {
         !(self.mailbox.is_empty() && self.operators.is_empty() && self.messages.is_empty())
-            || self.shortcuts.has_new()
+            || self.assumptions.has_new()
             || self.outside.as_ref().is_some_and(|outside| outside.has_output())
     }
 

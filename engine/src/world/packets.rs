@@ -169,7 +169,7 @@ impl World {
                     }
                 }
 
-                Action::Report(taken) => self.report_shortcut(taken),
+                Action::Report(report) => self.report_assumption(report),
                 Action::Reached { node, pod } => self.check_reached(node, pod),
             }
         }

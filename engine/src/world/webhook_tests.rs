@@ -120,7 +120,7 @@ fn a_pod_denies_writes_deletions_evictions_and_connections() {
         let refused = cluster.ask_part(verb, Kind::Pod, part, Key::new("default", "gate"), body).expect_err("denied");
         assert!(refused.message.ends_with("this webhook denies all requests"), "{}", refused.message);
     }
-    assert_eq!(cluster.world.take_shortcuts(), []);
+    assert_eq!(cluster.world.take_assumptions(), []);
 }
 
 #[test]

@@ -176,9 +176,9 @@ impl<'a> Log<'a> {
     fn place(&self, id: u64) -> Option<Place> {
         // Ids count up by one, unless a record of an unknown type was skipped.
         let first = self.entries.first()?.id;
-        let guess = usize::try_from(id.checked_sub(first)?).ok()?;
-        match self.entries.get(guess) {
-            Some(entry) if entry.id == id => Some(guess),
+        let assumption = usize::try_from(id.checked_sub(first)?).ok()?;
+        match self.entries.get(assumption) {
+            Some(entry) if entry.id == id => Some(assumption),
             _ => self.entries.binary_search_by_key(&id, |entry| entry.id).ok(),
         }
     }

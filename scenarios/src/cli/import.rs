@@ -138,7 +138,7 @@ fn summary(saved: &Saved, verbose: bool) -> String {
     let _ = writeln!(out, "objects  {}", all.join(", "));
     if !saved.supposed.is_empty() {
         let _ = writeln!(out, "\nMissing and assumed ({}):", saved.supposed.len());
-        let mut kinds: BTreeMap<&str, Vec<&import::Supposed>> = BTreeMap::new();
+        let mut kinds: BTreeMap<&str, Vec<&import::Inferred>> = BTreeMap::new();
         saved.supposed.iter().for_each(|one| kinds.entry(&one.kind).or_default().push(one));
         for (kind, all) in kinds {
             let shown = if verbose { all.len() } else { 1 };

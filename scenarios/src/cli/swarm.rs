@@ -62,8 +62,8 @@ pub(super) struct SwarmArgs {
     #[arg(long)]
     shrink: bool,
     /// Also check that lease renewals in one step, and predicted scripts, leave the same history as simulating them
-    #[arg(long, alias = "compare-renewals")]
-    compare_shortcuts: bool,
+    #[arg(long, alias = "compare-renewals", alias = "compare-shortcuts")]
+    compare_fast_paths: bool,
     #[command(flatten)]
     json: JsonFlag,
     /// Print a line for each seed
@@ -97,7 +97,7 @@ fn length(text: &str) -> Result<Nanos, String> {
 /// Runs the command; returns the exit code.
 pub(super) fn swarm(args: &SwarmArgs) -> u8 {
     let choice = Choice { only: args.only.clone(), without: args.without.clone() };
-    let options = Options { length: args.length, choice, renewals: args.compare_shortcuts };
+    let options = Options { length: args.length, choice, renewals: args.compare_fast_paths };
     if let Some(name) = options.choice.unknown() {
         let known: Vec<&str> = swarm::plan::kinds().map(|kind| kind.name).collect();
         let hint = simulation::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();

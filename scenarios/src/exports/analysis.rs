@@ -121,7 +121,8 @@ pub mod explore {
 
 #[doc(hidden)]
 pub mod swarm {
-    pub use swarm::{Choice, Failure, LENGTH, Options, Outcome, Plan, Summary, run, run_kept};
+    pub use swarm::run::run;
+    pub use swarm::{Choice, Failure, LENGTH, Options, Outcome, Plan, Summary, run_kept};
 
     pub mod cluster {
         pub use swarm::cluster::{Shape, draw, node};

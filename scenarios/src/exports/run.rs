@@ -89,7 +89,7 @@ pub mod transcript {
 
 /// What a run relied on that is not simulated.
 pub mod assumptions {
-    pub use simulation::assumptions::{Added, Assumption, Assumptions, Guess, markdown};
+    pub use simulation::assumptions::{Added, Assumption, Assumptions, LessonAssumption as Guess, markdown};
 }
 
 #[doc(hidden)]

@@ -22,7 +22,8 @@ const MAX_PODS: i32 = 100;
 /// Time from the start of a cluster to the first syncs of its controllers.
 const FIRST_SYNC: Duration = Duration::from_millis(1_200);
 
-/// Compares the calls of a kind for which `play` gives a result and the expected one; there have to be `minimum` of them.
+/// Compares the calls of a kind for which `play` gives a result and the expected one; there have to be `minimum` of
+/// them.
 fn compare(kind: &str, minimum: usize, play: impl Fn(&Value, &Value) -> Option<(Value, Value)>) {
     let (folder, is_own) = folder();
     let all = vectors(folder);

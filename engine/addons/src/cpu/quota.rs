@@ -108,8 +108,8 @@ impl Pace {
         })
     }
 
-    /// Runs work whose amount is a guess. It books nothing, so it is only slowed by a lack that other work has caused.
-    pub fn run_guessed(&self, work: Duration, is_in_background: bool, now: Instant) -> Progress {
+    /// Runs work whose amount is assumed. It books nothing, so it is only slowed by a lack that other work has caused.
+    pub fn run_assumed(&self, work: Duration, is_in_background: bool, now: Instant) -> Progress {
         let speed = if is_in_background || !self.is_crowded { self.background_speed } else { self.speed };
         if self.open == LENGTH && speed >= 1.0 {
             return Progress { until: now + work, left: Duration::ZERO };
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn a_background_above_the_limit_stretches_its_work() {
         let pace = Pace::of(Supply { limit: 100 * MILLI, background: 800 * MILLI, ..FREE });
-        let progress = pace.run_guessed(Duration::from_millis(20), true, Instant::START);
+        let progress = pace.run_assumed(Duration::from_millis(20), true, Instant::START);
         assert_eq!(progress.until.as_nanos(), 107_500_000);
     }
 }

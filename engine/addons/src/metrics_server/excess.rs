@@ -7,10 +7,10 @@ use super::meter::limit;
 use objects::quantity::Quantity;
 use objects::selector::Selector;
 use objects::{Key, Kind, Object, Pod, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::event::Effects;
 use protocol::kubelet::ProbeKind;
 use protocol::setup::Setup;
-use protocol::shortcut::{Shortcut, object_name};
 use protocol::work::MILLI;
 
 /// Whether a pod has a probe that its program has to answer.
@@ -34,13 +34,18 @@ impl MetricsServer {
         is_wanted: impl Fn(&Pod) -> bool,
     ) -> Option<&Object> {
         let meters = self.measured(which).into_iter().map(|(_, _, meter)| meter);
-        let mut pods = meters.filter(|meter| !meter.is_known || meter.is_guessed).map(|meter| &*meter.object);
+        let mut pods = meters.filter(|meter| !meter.is_known || meter.is_assumed).map(|meter| &*meter.object);
         pods.find(|pod| pod.as_pod().is_some_and(&is_wanted) && !self.has_demand(pod.meta().uid))
     }
 
-    /// Whether the CPU of a pod contains a guess for its requests.
+    /// Whether the CPU of a pod contains an assumption for its requests.
+    pub fn is_assumed(&self, pod: Uid) -> bool {
+        self.meters.get(&pod).is_some_and(|meter| meter.is_assumed)
+    }
+
+    #[deprecated(note = "use `is_assumed`")]
     pub fn is_guessed(&self, pod: Uid) -> bool {
-        self.meters.get(&pod).is_some_and(|meter| meter.is_guessed)
+        self.is_assumed(pod)
     }
 
     /// Whether the latest scrape has found memory in a pod.
@@ -56,7 +61,7 @@ impl MetricsServer {
             let mut wanted = meters.map(|it| (it, workload.demand.cpu_wanted(at, it.ready.then_some(workload.ready))));
             if let Some((meter, wanted)) = wanted.find(|(it, wanted)| *wanted > it.cap && is_probed(&it.object)) {
                 let detail = format!("a pod with probes wants {}m of {}m", wanted / MILLI, meter.cap / MILLI);
-                Shortcut::CpuShortage.taken(object_name(*kind, key)).detail(detail).report(out);
+                AssumptionKind::CpuShortage.about(object_name(*kind, key)).detail(detail).report(out);
             }
         }
     }
@@ -76,7 +81,7 @@ impl MetricsServer {
             }
             if let Some((wanted, limit)) = too_large {
                 let detail = format!("{wanted}Mi against {limit}Mi");
-                Shortcut::MemoryLimit.taken(object_name(*kind, key)).detail(detail).report(out);
+                AssumptionKind::MemoryLimit.about(object_name(*kind, key)).detail(detail).report(out);
             }
         }
         for (node, memory) in nodes {
@@ -85,7 +90,7 @@ impl MetricsServer {
             if memory > bytes {
                 let (name, detail) =
                     (Key::new("", &node.name), format!("{}Mi against {}Mi", memory >> 20, bytes >> 20));
-                Shortcut::NodeCapacity.taken(object_name(Kind::Node, &name)).detail(detail).report(out);
+                AssumptionKind::NodeCapacity.about(object_name(Kind::Node, &name)).detail(detail).report(out);
             }
         }
     }

@@ -41,9 +41,9 @@ pub struct Meter {
     /// What its programs use, and its requests. [10^-9 CPU]
     pub busy: u64,
     pub serving: u64,
-    /// Whether one of them has used an amount that is known, or that is guessed.
+    /// Whether one of them has used an amount that is known, or that is assumed.
     pub is_known: bool,
-    pub is_guessed: bool,
+    pub is_assumed: bool,
     /// The container to which its CPU is attributed.
     pub busiest: usize,
     /// Whether it has had requests.
@@ -97,7 +97,7 @@ impl Meter {
             busy: 0,
             serving: 0,
             is_known: false,
-            is_guessed: false,
+            is_assumed: false,
             busiest: 0,
             has_served: false,
             held: 0,

@@ -7,9 +7,9 @@ use super::{MetricsServer, SYSTEM};
 use crate::cpu::sharing::{Claim, divide};
 use kernel::Instant;
 use objects::{Key, Kind, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::event::Effects;
 use protocol::setup::Setup;
-use protocol::shortcut::{Shortcut, object_name};
 use protocol::work::{MILLI, PodCpu};
 
 impl MetricsServer {
@@ -27,14 +27,14 @@ impl MetricsServer {
         names_cpu.then(|| demand.cpu_wanted(now.since(workload.began), sharers))
     }
 
-    /// Sets the CPU that the requests of a pod use from now on: as far as it is known, and guessed. [10^-9 CPU]
-    pub fn set_serving(&mut self, pod: Uid, (cpu, guessed): (u64, u64), now: Instant, setup: &Setup) {
+    /// Sets the CPU that the requests of a pod use from now on: as far as it is known, and assumed. [10^-9 CPU]
+    pub fn set_serving(&mut self, pod: Uid, (cpu, assumed): (u64, u64), now: Instant, setup: &Setup) {
         let workload = self.workload_of(pod).and_then(|target| self.workloads.get(&target));
         let work = workload.map(|it| Work { demand: &it.demand, began: it.began, sharers: it.ready });
         if let Some(meter) = self.meters.get_mut(&pod) {
             meter.settle(work, now, setup);
-            (meter.serving, meter.has_served) = (cpu.saturating_add(guessed), true);
-            meter.is_guessed |= guessed > 0;
+            (meter.serving, meter.has_served) = (cpu.saturating_add(assumed), true);
+            meter.is_assumed |= assumed > 0;
             meter.is_known |= cpu > 0;
         }
     }
@@ -90,7 +90,7 @@ impl MetricsServer {
             let Some(spec) = setup.nodes.get(node as usize) else { continue };
             let cores = setup.cores(node).saturating_sub(SYSTEM.0);
             if wanted > cores {
-                let taken = Shortcut::CpuShortage.taken(object_name(Kind::Node, &Key::new("", &spec.name)));
+                let taken = AssumptionKind::CpuShortage.about(object_name(Kind::Node, &Key::new("", &spec.name)));
                 taken.detail(format!("its pods want all its {}m", setup.cores(node) / MILLI)).report(out);
                 short.insert(node, (cores, Vec::new(), Vec::new()));
             }

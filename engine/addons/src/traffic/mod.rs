@@ -41,7 +41,7 @@ pub use self::path::{Attempt, Delays, Obstacle, Path, Stopped};
 use self::requests::{Origin, Request};
 use self::server::{Server, Ticket};
 pub use self::serving::Costs;
-pub use self::usage::{Guess, PodLoad};
+pub use self::usage::{AssumedFrom, PodLoad};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use protocol::curve::Curve;

@@ -63,8 +63,8 @@ pub(super) struct Job {
     /// The CPU time that it still needs, and the time that it takes after that.
     pub cpu: Duration,
     pub rest: Duration,
-    /// Whether its CPU time is a guess, and whether that has been made final.
-    pub is_guess: bool,
+    /// Whether its CPU time is assumed, and whether that has been made final.
+    pub is_assumed: bool,
     pub has_begun: bool,
     /// [bytes]
     pub memory: u64,
@@ -262,7 +262,7 @@ mod tests {
             deadline: ms(deadline),
             cpu: Duration::ZERO,
             rest: Duration::ZERO,
-            is_guess: false,
+            is_assumed: false,
             has_begun: false,
             memory: 3 << 19,
             concurrency: 2,

@@ -19,8 +19,8 @@ use protocol::work::WorkEvent;
 /// What a request costs its pod.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Costs {
-    /// The part of its service time in which it computes. `None`: a guess. That is its part of the pod's demand; or its
-    /// service time divided by the number of workers, at least ten, so that a pod uses at most a core.
+    /// The part of its service time in which it computes. `None`: it is assumed to be its part of the pod's demand; or
+    /// its service time divided by the number of workers, at least ten, so that a pod uses at most a core.
     pub cpu: Option<Latency>,
     /// What it holds while it waits in the queue, if that is known. [bytes]
     pub memory: Option<u64>,
@@ -87,7 +87,7 @@ impl Traffic {
             let changed = server.changed;
             return self.fail(ticket, now + link, (Loss::Refused, changed), out);
         }
-        let is_guess = cpu.is_none();
+        let is_assumed = cpu.is_none();
         let cpu = match cpu {
             None => Duration::from_nanos(takes.as_nanos() / u64::from(spec.concurrency.max(10))),
             Some(cpu) => cpu.sample(&mut ctx.setup.seed.rng(STREAM, flow.rng, tries.into(), origin.number)),
@@ -99,7 +99,7 @@ impl Traffic {
             deadline,
             cpu,
             rest: takes.max(cpu) - cpu,
-            is_guess,
+            is_assumed,
             has_begun: false,
             memory: memory.unwrap_or(0),
             concurrency: spec.concurrency,
@@ -119,7 +119,7 @@ impl Traffic {
         match taken {
             Taken::By(worker) if is_plain => {
                 job.worker = worker;
-                server.usage.guessed += cpu;
+                server.usage.assumed += cpu;
                 server.finish(&job, now + takes, now);
                 let peer = server.container.map(|container| Peer { address, container });
                 self.answer(&job, peer, now + takes, None, out);

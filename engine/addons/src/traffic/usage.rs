@@ -1,7 +1,7 @@
 //! The CPU of pods that have requests: what they get of their nodes, and what they have used.
 //!
 //! A node is divided with its first request, and then once a second, from what all pods there wanted in the second
-//! before. A request whose CPU time is a guess never makes a pod short of CPU. So a node on which nothing else uses any
+//! before. A request whose CPU time is assumed never makes a pod short of CPU. So a node on which nothing else uses any
 //! is calm: it is not divided, and its pods are only followed for the metrics server or for their queues.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,10 +31,10 @@ pub(super) struct Usage {
     wanted: Duration,
     /// The CPU time of the last second, as far as it is known.
     used: Duration,
-    /// The CPU time that is guessed for the requests of this second.
-    pub guessed: Duration,
-    /// What was guessed for requests that were slowed in this second.
-    slowed: Option<Guess>,
+    /// The CPU time that is assumed for the requests of this second.
+    pub assumed: Duration,
+    /// What was assumed for requests that were slowed in this second.
+    slowed: Option<AssumedFrom>,
     /// The stream of the latest request, and its time.
     latest: Option<(u32, Instant)>,
     /// The moving average of the time between requests. [ns]
@@ -72,12 +72,12 @@ pub struct PodLoad {
     /// Number of requests in it, if their memory is not known.
     pub waiting_unsized: u64,
     /// Set if requests were short of CPU whose CPU time is not known.
-    pub slowed: Option<Guess>,
+    pub slowed: Option<AssumedFrom>,
 }
 
-/// Of what the guessed CPU time of a request is a part.
+/// Of what the assumed CPU time of a request is a part.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Guess {
+pub enum AssumedFrom {
     Demand,
     ServiceTime,
 }
@@ -130,11 +130,11 @@ impl Traffic {
             node.servers.insert(address);
             return (now, false);
         }
-        if job.is_guess && !std::mem::replace(&mut job.has_begun, true) {
+        if job.is_assumed && !std::mem::replace(&mut job.has_begun, true) {
             let takes = job.cpu + job.rest;
             match pace.and_then(|(_, demand)| demand) {
                 Some(demand) => job.cpu = usage.part_of(demand).min(takes),
-                None => usage.guessed += job.cpu,
+                None => usage.assumed += job.cpu,
             }
             job.rest = takes - job.cpu;
         }
@@ -142,11 +142,11 @@ impl Traffic {
         let until;
         match pace.filter(|_| work > Duration::ZERO) {
             None => until = now + work,
-            Some((pace, demand)) if job.is_guess => {
-                let progress = pace.run_guessed(work, demand.is_some(), now);
+            Some((pace, demand)) if job.is_assumed => {
+                let progress = pace.run_assumed(work, demand.is_some(), now);
                 (until, job.cpu) = (progress.until, progress.left);
                 if until.since(now) > (work - job.cpu).fraction(11, 10) {
-                    usage.slowed = Some(if demand.is_some() { Guess::Demand } else { Guess::ServiceTime });
+                    usage.slowed = Some(if demand.is_some() { AssumedFrom::Demand } else { AssumedFrom::ServiceTime });
                 }
             }
             Some((pace, _)) => {
@@ -233,20 +233,20 @@ impl Traffic {
                 let (is_idle, waiting) = (server.is_idle(now), server.waiting());
                 let usage = &mut server.usage;
                 (usage.used, usage.wanted) = (usage.ledger.take_used(now), std::mem::take(&mut usage.runnable));
-                let (used, guessed) = (usage.used.as_nanos(), std::mem::take(&mut usage.guessed).as_nanos());
+                let (used, assumed) = (usage.used.as_nanos(), std::mem::take(&mut usage.assumed).as_nanos());
                 loads.push(PodLoad {
                     node: *node,
                     uid: server.uid,
                     flow: number,
                     cause: flow.record,
                     used,
-                    guessed,
+                    guessed: assumed,
                     backlog: (std::mem::replace(&mut usage.backlog, backlog) != backlog).then_some(backlog),
                     waiting_unsized: if flow.costs.memory.is_none() { waiting } else { 0 },
                     slowed: usage.slowed.take(),
                 });
                 // The metrics server has to learn that it uses no more.
-                usage.is_followed = !is_idle || used > 0 || guessed > 0 || usage.wanted > Duration::ZERO;
+                usage.is_followed = !is_idle || used > 0 || assumed > 0 || usage.wanted > Duration::ZERO;
                 usage.is_followed
             });
             let kept = if of_node.is_calm { super::SECOND } else { IDLE };

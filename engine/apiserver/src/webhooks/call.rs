@@ -16,12 +16,12 @@ use crate::{ApiServer, ApiServerEvent, InFlight};
 use kernel::{Duration, hash_bytes};
 use objects::Uid;
 use objects::custom::Webhook;
+use protocol::assumption::AssumptionKind;
 use protocol::client::Agent;
 use protocol::custom::{MessageKind, ScriptMessage};
 use protocol::event::{Effects, Event};
 use protocol::scripted::ScriptError;
 use protocol::setup::Setup;
-use protocol::shortcut::Shortcut;
 use protocol::trace::note::WebhookCall;
 use protocol::trace::{Note, What};
 use protocol::webhook::{ANSWERED, Posted};
@@ -123,8 +123,8 @@ fn failed(why: &str) -> WebhookAnswer {
 }
 
 /// Reports what is assumed of a program that is not simulated.
-fn report(webhook: &Webhook, guess: &str, out: &mut Effects) {
-    Shortcut::Webhook.taken(webhook.name.to_string()).detail(guess).report(out);
+fn report(webhook: &Webhook, assumption: &str, out: &mut Effects) {
+    AssumptionKind::Webhook.about(webhook.name.to_string()).detail(assumption).report(out);
 }
 
 /// Computes the time and result of a call of a script's function, and an error in it that would recur.

@@ -16,10 +16,10 @@ use kernel::Duration;
 use manifests::validation;
 use objects::custom::{ClientConfig, Custom};
 use objects::{Kind, Name, Object, Uid, json as api_json};
+use protocol::assumption::AssumptionKind;
 use protocol::client::Agent;
 use protocol::event::{Effects, Event};
 use protocol::setup::Setup;
-use protocol::shortcut::Shortcut;
 use protocol::status::Status;
 use protocol::trace::note::WebhookCall;
 use protocol::trace::{Note, What};
@@ -93,7 +93,7 @@ impl ApiServer {
         let kind = conversion.kind;
         if result == Posted::NotSent || conversion.is_assumed && matches!(result, Posted::Response { status: 200, .. })
         {
-            let taken = Shortcut::Webhook.taken(format!("that converts {}", kind.qualified()));
+            let taken = AssumptionKind::Webhook.about(format!("that converts {}", kind.qualified()));
             taken.detail("change nothing but the apiVersion").report(out);
             return self.renamed(conversion, setup, out);
         }

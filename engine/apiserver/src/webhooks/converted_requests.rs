@@ -17,11 +17,11 @@ use crate::webhook_state::Then;
 use crate::{ApiServer, ApiServerEvent, InFlight, cache, versioned_reads};
 use kernel::Duration;
 use objects::{Name, Object};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::client::Agent;
 use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Body, ListOptions, Patch};
 use protocol::setup::Setup;
-use protocol::shortcut::{Shortcut, object_name};
 use protocol::status::Status;
 
 impl ApiServer {
@@ -68,7 +68,7 @@ impl ApiServer {
         if let (Body::Patch(Patch::Apply { .. }), Some(managers)) = (&request.body, &current.meta().managers)
             && let Some(other) = managers.other_version(&version)
         {
-            let taken = Shortcut::ApplyVersions.taken(object_name(kind, &request.key));
+            let taken = AssumptionKind::ApplyVersions.about(object_name(kind, &request.key));
             taken.subject(kind.qualified()).detail(format!("{version} and {other}")).report(out);
         }
         if converted.current.is_some() || !differs(&current, &version) {

@@ -31,12 +31,12 @@ use super::contract::{Controller, View, Wake};
 use kernel::{Duration, Instant};
 use objects::selector::Selector;
 use objects::{Key, Kind, Name, Object, ObjectReference, Resource, Text, labels};
+use protocol::assumption::AssumptionReport;
 use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::custom_metrics::{CustomMetrics, Query};
 use protocol::label_index::SelectorIndex;
-use protocol::shortcut::Taken;
 
 /// Delay of a key; Kubernetes: --horizontal-pod-autoscaler-sync-period, 15 s.
 const PERIOD: Duration = Duration::from_secs(15);
@@ -71,7 +71,7 @@ pub struct Outcome {
     history: History,
     /// The error to report; empty if there is none.
     error: Text,
-    shortcuts: Vec<Taken>,
+    assumptions: Vec<AssumptionReport>,
 }
 
 impl Controller for HorizontalPodAutoscalerController {
@@ -130,15 +130,15 @@ impl Controller for HorizontalPodAutoscalerController {
             Err(Interrupt::Failed(error) | Interrupt::Dropped(error)) => error,
         };
         routine.ask(|| Effect::RequeueAfter(PERIOD));
-        Ok(Outcome { history: sync.history, error, shortcuts: sync.shortcuts })
+        Ok(Outcome { history: sync.history, error, assumptions: sync.assumptions })
     }
 
     fn complaint(outcome: &Outcome) -> Text {
         outcome.error.clone()
     }
 
-    fn shortcuts(outcome: &Outcome) -> &[Taken] {
-        &outcome.shortcuts
+    fn shortcuts(outcome: &Outcome) -> &[AssumptionReport] {
+        &outcome.assumptions
     }
 
     fn reconciled(&mut self, key: &Key, outcome: Option<Outcome>, _: Instant) {

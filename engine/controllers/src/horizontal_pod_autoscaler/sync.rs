@@ -15,10 +15,10 @@ use super::status::{ABLE, ACTIVE, LIMITED, set_condition};
 use objects::event::EventType;
 use objects::selector::Selector;
 use objects::{Key, Kind, Object, Text, moment};
+use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
 use protocol::request::{Answer, Body, Subresource, Verb};
-use protocol::shortcut::{Shortcut, Taken, object_name};
 use protocol::status::Status;
 use protocol::trace::What;
 use protocol::trace::note::Scaling;
@@ -29,7 +29,7 @@ pub(super) struct Sync<'a> {
     status: HorizontalPodAutoscalerStatus,
     /// The history, including this sync.
     pub(super) history: History,
-    pub(super) shortcuts: Vec<Taken>,
+    pub(super) assumptions: Vec<AssumptionReport>,
 }
 
 /// The combined result of all metrics.
@@ -55,7 +55,7 @@ pub(super) struct Scale {
 impl<'a> Sync<'a> {
     pub(super) fn new(inputs: &'a Inputs) -> Self {
         let status = inputs.hpa.api.status.clone().unwrap_or_default();
-        Sync { inputs, status, history: inputs.history.clone(), shortcuts: Vec::new() }
+        Sync { inputs, status, history: inputs.history.clone(), assumptions: Vec::new() }
     }
 
     fn spec(&self) -> &'a HorizontalPodAutoscalerSpec {
@@ -183,10 +183,10 @@ impl<'a> Sync<'a> {
         let inputs = self.inputs;
         for (spec, custom) in specs.iter().zip(&inputs.custom) {
             if let Some((query, None)) = custom {
-                let taken =
-                    Shortcut::UnsetMetric.taken(object_name(Kind::HorizontalPodAutoscaler, &inputs.hpa.meta.key()));
-                let subject = format!("{} {}", taken.object, query.metric);
-                self.shortcuts.push(taken.subject(subject).detail(query.metric.clone()));
+                let report = AssumptionKind::UnsetMetric
+                    .about(object_name(Kind::HorizontalPodAutoscaler, &inputs.hpa.meta.key()));
+                let subject = format!("{} {}", report.object, query.metric);
+                self.assumptions.push(report.subject(subject).detail(query.metric.clone()));
             }
             let value = custom.as_ref().and_then(|(_, value)| *value);
             match self.metric(spec, value, scale, &selector, routine)? {

@@ -4,7 +4,7 @@
 //! pkg/kubelet/kuberuntime/kuberuntime_container_linux.go sets; `execve` with too long arguments.
 
 use container::budget::{Exceeded, Overrun};
-use protocol::shortcut::Shortcut;
+use protocol::assumption::AssumptionKind;
 
 use crate::Context;
 use crate::state::{Ending, KILLED, PodWorker};
@@ -16,7 +16,7 @@ impl PodWorker {
     /// A program of the n-th container has exceeded a maximum.
     pub(super) fn overrun(&mut self, n: usize, overrun: &Overrun, ctx: &mut Context<'_, '_>) {
         if overrun.exceeded.is_budget() {
-            self.shortcut(n, Shortcut::Budget).subject(overrun.to_string()).report(ctx.out);
+            self.assumption(n, AssumptionKind::Budget).subject(overrun.to_string()).report(ctx.out);
         }
         let at = ctx.out.now();
         match overrun.exceeded {

@@ -8,7 +8,7 @@ use container::files::{Files, Mount, Node, SHM, Tree};
 use container::images::{Image, Writes};
 use k8s_openapi::api::core::v1 as api;
 use objects::quantity::Quantity;
-use protocol::shortcut::Shortcut;
+use protocol::assumption::AssumptionKind;
 
 use super::cgroup;
 use crate::resources::Amounts;
@@ -89,10 +89,10 @@ impl PodWorker {
     /// Reports a server with a read-only root of which it is not known what it writes.
     pub(crate) fn report_read_only_root(&self, n: usize, ctx: &mut Context<'_, '_>) {
         let Some(container) = self.spec_of(n).filter(|container| has_read_only_root(container)) else { return };
-        let is_guessed = writes(container, ctx) != Writes::Nothing && !self.may_fail_to_write(n, ctx);
+        let is_assumed = writes(container, ctx) != Writes::Nothing && !self.may_fail_to_write(n, ctx);
         let is_described = program::is_described(self.meta_of(n), &container.name);
-        if is_guessed && !is_described && !ctx.precedents.ran_with(self.pod(), container, has_read_only_root) {
-            self.shortcut(n, Shortcut::ReadOnlyRoot).subject(&*self.locate(n).1.image).report(ctx.out);
+        if is_assumed && !is_described && !ctx.precedents.ran_with(self.pod(), container, has_read_only_root) {
+            self.assumption(n, AssumptionKind::ReadOnlyRoot).subject(&*self.locate(n).1.image).report(ctx.out);
         }
     }
 

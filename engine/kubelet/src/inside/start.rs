@@ -72,7 +72,7 @@ impl PodWorker {
             Err(overrun) => return self.overrun(n, &overrun, ctx),
         };
         let run = &self.locate(n).1.program;
-        recipe.runs = !run.is_guessed && (recipe.runs || run.awaited && !recipe.argv.is_empty());
+        recipe.runs = !run.is_assumed && (recipe.runs || run.awaited && !recipe.argv.is_empty());
         let is_only_observed = !run.awaited && !run.opening;
         let mut files = Files::new(recipe.tree.clone());
         for (path, text) in host_files {

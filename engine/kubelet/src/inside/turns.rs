@@ -109,10 +109,10 @@ impl PodWorker {
         let ends = ended.filter(|_| inside.decides || program.signalled.is_none());
         inside.stopped_at.take_if(|_| ended.is_none());
         let end = inside.stopped_at.map_or(now, |at| at.max(now));
-        let is_guess = (is_stuck || is_discarded) && std::mem::take(&mut inside.decides);
-        program.is_guessed |= is_guess || is_discarded;
+        let is_assumed = (is_stuck || is_discarded) && std::mem::take(&mut inside.decides);
+        program.is_assumed |= is_assumed || is_discarded;
         program.inside = Some(inside).filter(|_| !is_discarded);
-        if is_guess {
+        if is_assumed {
             self.plan_predicted_end(n, ctx);
         } else if is_discarded {
             self.report_discarded(n, ctx);

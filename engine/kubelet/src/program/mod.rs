@@ -2,7 +2,7 @@
 //!
 //! There is one shell, that of the crate `container`, and [`inside`](crate::inside) runs every script in it, except
 //! those whose [forecast](container::shell::Forecast) is certain: running them gives the same. The end of a program
-//! that is not simulated is a guess, which `guesses` reports.
+//! that is not simulated is an assumption, which `assumptions` reports.
 //!
 //! An annotation of the pod comes first: `wavetank.dev/run: "5s exit 1"` or `wavetank.dev/run: forever`, with the
 //! suffix `.NAME` for one container. `wavetank.dev/stop: 20s` or `never` sets the time from SIGTERM to the end.
@@ -172,8 +172,8 @@ pub(super) fn needs_simulation(
         || lacks_others(container, images)
 }
 
-/// Whether the end of a command that is not run is a guess.
-pub(super) fn is_guessed(container: &Container, images: &Images) -> bool {
+/// Whether the end of a command that is not run is an assumption.
+pub(super) fn is_assumed(container: &Container, images: &Images) -> bool {
     match words(container).as_slice() {
         [] => false,
         [shell] if is_shell(shell) => false,

@@ -54,9 +54,9 @@ pub(crate) struct ContainerRun {
     /// Whether `inside` prints its log.
     pub(crate) prints: bool,
     /// Whether its simulated program has failed or ended in a way that does not count, and is not run again.
-    pub(crate) is_guessed: bool,
+    pub(crate) is_assumed: bool,
     /// Whether it is the agent of a network plugin, and may end before it has done its work.
-    pub(crate) is_doubtful_agent: bool,
+    pub(crate) is_assumed_agent: bool,
     /// The memory that its command line tells it to take; 0 for most programs. [bytes]
     pub(crate) takes: i64,
     /// The CPU that its command line tells it to use. [1/1000 CPU]

@@ -6,26 +6,26 @@ use super::inside::{create, exec, shell, state};
 use super::shown;
 use crate::tests::cluster::Cluster;
 use objects::{Key, Kind};
+use protocol::assumption::AssumptionKind;
 use protocol::profiles;
 use protocol::request::Propagation;
 use protocol::setup::Setup;
-use protocol::shortcut::Shortcut;
 
 const UNKNOWN: &str = "example.com/app:1";
 
-/// The exit code of a container, and whether it is reported as a guess.
+/// The exit code of a container, and whether it is reported as an assumption.
 fn end_of(container: Value, mut spec: Value) -> (Value, bool) {
     let mut cluster = Cluster::new();
     spec["restartPolicy"] = "Never".into();
     create(&mut cluster, "box", container, spec);
     cluster.run(40_000);
-    let is_guessed = cluster.world.take_shortcuts().iter().any(|it| it.shortcut == Shortcut::GuessedProgram);
-    (state(&cluster, "box")["state"]["terminated"]["exitCode"].clone(), is_guessed)
+    let is_assumed = cluster.world.take_assumptions().iter().any(|it| it.shortcut == AssumptionKind::GuessedProgram);
+    (state(&cluster, "box")["state"]["terminated"]["exitCode"].clone(), is_assumed)
 }
 
 #[test]
 fn a_script_fails_unless_it_has_missed_what_the_real_image_may_have() {
-    for (image, script, code, is_guessed) in [
+    for (image, script, code, is_assumed) in [
         (UNKNOWN, "curl -fsS http://nowhere/api/x -o /var/tmp/x", 6, false),
         (UNKNOWN, "echo /etc/app.conf is wrong; date; exit 1", 1, false),
         (UNKNOWN, "touch /ready; cat /tmp/none", 1, false),
@@ -42,7 +42,7 @@ fn a_script_fails_unless_it_has_missed_what_the_real_image_may_have() {
         ("busybox:1.36", "echo never > /sys/kernel/mm/transparent_hugepage/enabled", 0, true),
     ] {
         let container = json!({"image": image, "command": shell(script)});
-        assert_eq!(end_of(container, json!({})), (json!(code), is_guessed), "{script}");
+        assert_eq!(end_of(container, json!({})), (json!(code), is_assumed), "{script}");
     }
 }
 
@@ -68,7 +68,7 @@ fn a_probe_follows_the_files_of_the_script_and_not_those_of_the_image() {
     }
     cluster.run(20_000);
     assert_eq!(["made", "shipped"].map(|name| state(&cluster, name)["ready"].clone()), [false, true]);
-    let checks = cluster.world.take_shortcuts().into_iter().filter(|it| it.shortcut == Shortcut::GuessedCheck);
+    let checks = cluster.world.take_assumptions().into_iter().filter(|it| it.shortcut == AssumptionKind::GuessedCheck);
     assert_eq!(checks.map(|it| it.subject).collect::<Vec<_>>(), ["cat /app/VERSION"]);
     cluster.run(30_000);
     assert_eq!(state(&cluster, "made")["ready"], true);

@@ -290,7 +290,7 @@ fn word<T: Copy>(all: &[T], spelling: fn(T) -> &'static str, text: &str) -> Resu
     all.iter().copied().find(|value| spelling(*value) == text).ok_or(Missing::Unknown)
 }
 
-/// A kind added by a CustomResourceDefinition. The trace has only its name; the plural is guessed as upstream does.
+/// A kind added by a CustomResourceDefinition. The trace has only its name; the plural is derived as upstream does.
 ///
 /// Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/api/meta/restmapper.go (UnsafeGuessKindToResource).
 fn custom(name: &str, namespaced: bool) -> Kind {

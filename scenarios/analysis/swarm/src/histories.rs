@@ -1,4 +1,4 @@
-//! Compares the writes of two runs of a plan, one with a shortcut and one without.
+//! Compares the writes of two runs of a plan, one with a fast path and one without.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use wavetank_engine::objects::Object;
 use super::Plan;
 use super::failure::Failure;
 
-/// A shortcut that must change no history.
+/// A fast path that must change no history.
 pub(super) struct Comparison {
     pub invariant: &'static str,
     /// What the report counts.
     pub counted: &'static str,
     /// Whether a plan can be compared.
     pub applies: fn(&Plan) -> bool,
-    /// The plan's cluster; with `true` it does not take the shortcut.
+    /// The plan's cluster; with `true` it does not take the fast path.
     pub session: fn(&Plan, bool) -> Result<Session, String>,
 }
 

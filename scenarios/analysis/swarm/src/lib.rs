@@ -43,7 +43,7 @@ pub struct Options {
     pub length: Nanos,
     /// The enabled kinds of steps.
     pub choice: Choice,
-    /// Whether seeds are also compared with runs without shortcuts: with each step of each lease [renewal](renewals),
+    /// Whether seeds are also compared with runs without fast paths: with each step of each lease [renewal](renewals),
     /// and with every script run.
     pub renewals: bool,
 }

@@ -126,7 +126,7 @@ pub fn replay(seed: u64, options: &Options) -> String {
         line += &format!(" --virtual-time {}", duration::text(options.length));
     }
     if options.renewals {
-        line += " --compare-shortcuts";
+        line += " --compare-fast-paths";
     }
     for (flag, list) in [("only", &options.choice.only), ("without", &options.choice.without)] {
         if !list.is_empty() {

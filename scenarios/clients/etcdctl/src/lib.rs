@@ -1,8 +1,8 @@
 //! etcdctl and etcdutl, the command-line tools of etcd.
 //!
 //! As with kubectl, a process is a straight-line program: [`run`] executes it from the start with the answers recorded
-//! so far, and stops at the first call that has none; [`::replay::converse`] continues with each answer as it arrives. A
-//! process is therefore plain data and can be forked together with the simulated cluster. It waits for [`Call`]s:
+//! so far, and stops at the first call that has none; [`::replay::converse`] continues with each answer as it arrives.
+//! A process is therefore plain data and can be forked together with the simulated cluster. It waits for [`Call`]s:
 //! requests to etcd members in etcd's own terms (keys and values are bytes), sleeps, and operations on files
 //! (snapshots, data directories), which the host stores. This crate does not depend on the engine.
 //!

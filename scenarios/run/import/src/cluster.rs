@@ -6,7 +6,7 @@ use kernel::hash_bytes;
 use objects::{Kind, Uid};
 use serde_json::{Value, json};
 
-use crate::Supposed;
+use crate::Inferred;
 use crate::times;
 use crate::value::{created, group, kind, list, map_at, name, namespace, text, uid};
 
@@ -20,14 +20,14 @@ pub(crate) struct Cluster {
     covered: BTreeSet<(String, String)>,
     /// Group and kind of custom resources that have a definition, and whether they are namespaced.
     definitions: BTreeMap<(String, String), bool>,
-    supposed: Vec<Supposed>,
+    inferred: Vec<Inferred>,
 }
 
 fn key(api_version: &str, kind: &str, namespace: &str, name: &str) -> String {
     format!("{}/{kind}/{namespace}/{name}", group(api_version))
 }
 
-/// The uid of a supposed object, which depends only on its name.
+/// The uid of an inferred object, which depends only on its name.
 pub(crate) fn new_uid(kind: Kind, namespace: &str, name: &str) -> String {
     uid_by_name(kind.api_version(), kind.name(), namespace, name)
 }
@@ -75,12 +75,12 @@ impl Cluster {
     }
 
     /// Adds an object of a built-in kind that must have existed. `object` has at least a name.
-    pub(crate) fn suppose(&mut self, kind: Kind, object: Value, created: &str, reason: String) {
-        self.suppose_as((kind.api_version(), kind.name()), object, created, reason);
+    pub(crate) fn infer(&mut self, kind: Kind, object: Value, created: &str, reason: String) {
+        self.infer_as((kind.api_version(), kind.name()), object, created, reason);
     }
 
-    /// Like [`Cluster::suppose`], with apiVersion and name of the kind.
-    pub(crate) fn suppose_as(&mut self, of: (&str, &str), mut object: Value, created: &str, reason: String) {
+    /// Like [`Cluster::infer`], with apiVersion and name of the kind.
+    pub(crate) fn infer_as(&mut self, of: (&str, &str), mut object: Value, created: &str, reason: String) {
         let (version, kind) = of;
         (object["apiVersion"], object["kind"]) = (version.into(), kind.into());
         let (namespace, name) = (namespace(&object).to_owned(), name(&object).to_owned());
@@ -90,7 +90,7 @@ impl Cluster {
             metadata.entry("creationTimestamp").or_insert_with(|| created.into());
         }
         self.insert(key, object);
-        self.supposed.push(Supposed { kind: kind.to_owned(), namespace, name, reason });
+        self.inferred.push(Inferred { kind: kind.to_owned(), namespace, name, reason });
     }
 
     /// Removes an object; positions of the others stay.
@@ -177,8 +177,8 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn take_supposed(&mut self) -> Vec<Supposed> {
-        std::mem::take(&mut self.supposed)
+    pub(crate) fn take_inferred(&mut self) -> Vec<Inferred> {
+        std::mem::take(&mut self.inferred)
     }
 
     /// All objects by position; removed ones are `null`.

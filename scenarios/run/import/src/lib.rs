@@ -5,7 +5,7 @@
 //! the content.
 //!
 //! Reading order: [`read`], `source` (files, folders and archives), `stream` (documents in a text), `collection`
-//! (objects in documents), `suppose` (objects that others refer to and that the files lack), `facts` (time, version and
+//! (objects in documents), `infer` (objects that others refer to and that the files lack), `facts` (time, version and
 //! address ranges), `order`. Everything takes time linear in the size of the files.
 //!
 //! Values of Secrets are replaced while reading; see `secrets`. [`Dump`] writes a file again without them.
@@ -14,6 +14,7 @@ mod cluster;
 mod collection;
 mod dump;
 mod facts;
+mod infer;
 mod left_out;
 mod old_versions;
 mod order;
@@ -21,7 +22,6 @@ mod ranges;
 mod secrets;
 mod source;
 mod stream;
-mod suppose;
 #[cfg(test)]
 mod tests;
 pub mod text;
@@ -36,11 +36,11 @@ use collection::{Collected, Collection};
 pub use collection::{built_in, is_custom_group};
 pub use dump::{Dump, DumpError, may_have_objects};
 use facts::Facts;
+pub use infer::manifests::unmet_references;
 pub use left_out::LeftOut;
 pub use ranges::Range;
 pub use secrets::SecretValues;
 pub use source::{Files, MAX_BYTES};
-pub use suppose::manifests::unmet_references;
 
 /// The command that saves a cluster with everything that is read, except Secrets. For help texts and errors.
 pub const SAVE_COMMAND: &str = "kubectl get all,nodes,ns,cm,sa,pvc,pv,sc,pc,pdb,quota,limits,leases,controllerrevisions \
@@ -57,7 +57,7 @@ pub struct Saved {
     /// Objects without a uid, in the order of the files: they have never been in a cluster and can be applied.
     pub manifests: Vec<Value>,
     /// Those of `objects` or `manifests` that the files lack and others refer to.
-    pub supposed: Vec<Supposed>,
+    pub supposed: Vec<Inferred>,
     /// What the files contain and the result does not.
     pub left_out: Vec<LeftOut>,
     /// The name that kubeadm or OpenShift gave the cluster.
@@ -72,7 +72,8 @@ pub struct Saved {
 
 /// An object that was not saved, but must have existed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Supposed {
+#[doc(alias = "Supposed")]
+pub struct Inferred {
     /// `ConfigMap`
     pub kind: String,
     /// Empty for cluster-scoped kinds.
@@ -115,15 +116,15 @@ fn collected(limit: u64, paths: &[PathBuf], files: &dyn Files) -> Result<Collect
 fn completed(found: Collected) -> Saved {
     let Collected { mut cluster, custom, mut manifests, undefined, times, mut left_out } = found;
     cluster.complete_times(&times.newest_text());
-    suppose::suppose(&mut cluster, &mut left_out);
+    infer::infer(&mut cluster, &mut left_out);
     let facts = Facts::of(&cluster, &custom);
-    let supposed = match cluster.is_empty() {
-        true => suppose::manifests::suppose(&mut manifests, &undefined),
-        false => cluster.take_supposed(),
+    let inferred = match cluster.is_empty() {
+        true => infer::manifests::infer(&mut manifests, &undefined),
+        false => cluster.take_inferred(),
     };
     Saved {
         time: times.saved(),
-        supposed,
+        supposed: inferred,
         objects: order::ordered(cluster),
         manifests,
         left_out: left_out.list(),

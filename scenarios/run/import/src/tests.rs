@@ -285,7 +285,7 @@ fn values_of_secrets_stay_in_the_reader() {
 }
 
 #[test]
-fn owners_come_first_and_everything_supposed_is_valid() {
+fn owners_come_first_and_everything_inferred_is_valid() {
     let daemon = |name: &str| {
         pod(name, json!({"app": "agent", "controller-revision-hash": "59588d6ff5"}), ("DaemonSet", "agent"))
     };
@@ -322,18 +322,18 @@ fn a_missing_object_of_a_saved_kind_was_missing() {
     pod["spec"]["containers"][0]["envFrom"] = json!([{"configMapRef": {"name": "lost"}}, {"secretRef": {"name": "gone"}}, {"secretRef": {"name": "maybe", "optional": true}}]);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kube-root-ca.crt", "namespace": "shop", "uid": "0f"}});
     let saved = of(list(&[pod.clone(), map]).to_string()).expect("read");
-    let supposed = |saved: &Saved| -> Vec<String> {
+    let inferred = |saved: &Saved| -> Vec<String> {
         let data = saved.supposed.iter().filter(|one| ["ConfigMap", "Secret"].contains(&&*one.kind));
         data.map(|one| format!("{} {}: {}", one.kind, one.name, one.reason)).collect()
     };
-    assert_eq!(supposed(&saved), ["Secret gone: pod shop/web-5ccdb6ffb4-a reads it"]);
+    assert_eq!(inferred(&saved), ["Secret gone: pod shop/web-5ccdb6ffb4-a reads it"]);
     pod["status"] = json!({"phase": "Pending", "containerStatuses": [
         {"name": "a", "state": {"waiting": {"message": "secret \"gone\" not found"}}}]});
-    assert_eq!(supposed(&of(pod.to_string()).expect("read")), ["ConfigMap lost: pod shop/web-5ccdb6ffb4-a reads it"]);
+    assert_eq!(inferred(&of(pod.to_string()).expect("read")), ["ConfigMap lost: pod shop/web-5ccdb6ffb4-a reads it"]);
 }
 
 #[test]
-fn a_deployment_finds_its_template_in_a_supposed_replica_set() {
+fn a_deployment_finds_its_template_in_a_inferred_replica_set() {
     let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment",
         "metadata": {"name": "web", "namespace": "shop", "uid": "0a", "creationTimestamp": "2026-03-01T08:59:59Z",
             "annotations": {"deployment.kubernetes.io/revision": "3", "team": "a"}},
@@ -366,8 +366,8 @@ fn revisions_have_the_text_that_the_controller_compares() {
         "metadata": {"name": "agent", "namespace": "shop", "uid": "0c-agent", "creationTimestamp": "2026-03-01T08:59:59Z"},
         "spec": {"selector": {"matchLabels": {"app": "agent"}}, "template": template}, "status": {}});
     let pod = pod("agent-a", json!({"app": "agent", "controller-revision-hash": "59588d6ff5"}), ("DaemonSet", "agent"));
-    let supposed = of(list(&[set.clone(), pod]).to_string()).expect("read");
-    let revision = found(&supposed, "ControllerRevision", "shop/agent-59588d6ff5");
+    let inferred = of(list(&[set.clone(), pod]).to_string()).expect("read");
+    let revision = found(&inferred, "ControllerRevision", "shop/agent-59588d6ff5");
     assert_eq!(revision["metadata"]["labels"]["controller-revision-hash"], "59588d6ff5");
     let template_in = |revision: &Value| revision["data"]["spec"]["template"].clone();
     assert_eq!(template_in(revision)["metadata"], json!({"labels": {"app": "agent"}}));
@@ -385,7 +385,7 @@ fn revisions_have_the_text_that_the_controller_compares() {
 }
 
 #[test]
-fn what_lost_an_owner_that_cannot_be_supposed_is_left_out() {
+fn what_lost_an_owner_that_cannot_be_inferred_is_left_out() {
     let slice = json!({"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": {"name": "web-1", "namespace": "shop",
         "uid": "0a", "ownerReferences": [{"apiVersion": "v1", "kind": "Service", "name": "web", "uid": "0b"}]}});
     let saved = of(list(&[slice, node("n1")]).to_string()).expect("read");

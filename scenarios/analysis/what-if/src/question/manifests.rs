@@ -35,8 +35,8 @@ impl Manifests {
             return Ok(Manifests::default());
         }
         let saved = saved_cluster::read_change(&UserFiles::real(), paths).map_err(QuestionError::Unreadable)?;
-        let supposed: BTreeSet<_> = saved.supposed.iter().map(|it| (&*it.kind, &*it.namespace, &*it.name)).collect();
-        let given = saved.objects.iter().chain(&saved.manifests).filter(|it| !supposed.contains(&identity(it)));
+        let inferred: BTreeSet<_> = saved.supposed.iter().map(|it| (&*it.kind, &*it.namespace, &*it.name)).collect();
+        let given = saved.objects.iter().chain(&saved.manifests).filter(|it| !inferred.contains(&identity(it)));
         let mut objects: Vec<Value> = given.cloned().collect();
         for object in &mut objects {
             if let Some(metadata) = object["metadata"].as_object_mut() {

@@ -1,4 +1,4 @@
-//! Pages as courses write them: what keeps running, and what is guessed for their readers.
+//! Pages as courses write them: what keeps running, and what is assumed for their readers.
 
 use super::tests::{outcomes, page};
 use crate::Run;
@@ -7,7 +7,7 @@ fn commands(text: &str) -> Run {
     page(&format!("```sh\n{text}\n```\n"))
 }
 
-fn guesses(run: &Run) -> Vec<(usize, &str)> {
+fn assumptions(run: &Run) -> Vec<(usize, &str)> {
     run.notices.assumptions.all().iter().filter_map(|it| Some((it.line()?, it.id.as_str()))).collect()
 }
 
@@ -22,7 +22,7 @@ fn a_watch_in_a_container_shows_later_writes_as_text() {
     assert!(watch.output.starts_with("PUT\n/registry/configmaps/default/news\nk8s..v1..ConfigMap.."), "{watch:?}");
     assert!(watch.output.contains("news..default") && !watch.output.contains('\0'), "{watch:?}");
     assert!(watch.stdout.contains("k8s\0") && run.transcript.text().contains("[1] k8s..v1..ConfigMap"));
-    assert_eq!(guesses(&run), [(2, "placeholder")]);
+    assert_eq!(assumptions(&run), [(2, "placeholder")]);
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn etcd_serves_its_metrics_and_the_lack_of_tls_is_an_assumption() {
     let all = outcomes(&run);
     assert!(all[1].stdout.contains("etcd_disk_wal_fsync") && all[2].stdout.contains("true"), "{all:?}");
     assert!(all[3].stdout.starts_with("compacted revision"), "{all:?}");
-    assert_eq!(guesses(&run), [(3, "etcd-tls"), (5, "placeholder"), (5, "etcd-tls")]);
+    assert_eq!(assumptions(&run), [(3, "etcd-tls"), (5, "placeholder"), (5, "etcd-tls")]);
 }
 
 #[test]
@@ -65,7 +65,10 @@ fn the_control_plane_has_the_name_that_the_page_uses() {
     let run = commands("kubectl describe node controlplane | grep Taints # as usual\nkubectl get nodes -o name");
     let all = outcomes(&run);
     assert!(all[0].stdout.contains("control-plane:NoSchedule"), "{all:?}");
-    assert_eq!((all[1].stdout.as_str(), guesses(&run)), ("node/controlplane\nnode/node01\n", vec![(2, "node-name")]));
+    assert_eq!(
+        (all[1].stdout.as_str(), assumptions(&run)),
+        ("node/controlplane\nnode/node01\n", vec![(2, "node-name")])
+    );
 }
 
 #[test]
@@ -76,18 +79,18 @@ fn an_excerpt_changes_its_file_and_an_unused_block_is_counted() {
          # More\n\n```yaml\nsize: huge\n```\n",
     );
     assert_eq!(outcomes(&run)[0].stdout, "large");
-    assert_eq!(guesses(&run), [(17, "retyped"), (17, "file-content"), (17, "file-edit")]);
+    assert_eq!(assumptions(&run), [(17, "retyped"), (17, "file-content"), (17, "file-edit")]);
     assert_eq!(run.page.unwrap().page.untyped.iter().map(|it| it.line).collect::<Vec<_>>(), [23]);
 }
 
 #[test]
-fn the_node_of_a_command_after_an_open_ssh_is_reported_as_a_guess() {
+fn the_node_of_a_command_after_an_open_ssh_is_reported_as_an_assumption() {
     let run = page(
         "<!-- wavetank: nodes: controlplane node01 -->\n\n```sh\nssh node01\nkubectl get nodes\n\
          ls /etc/kubernetes/manifests\nls /etc/kubernetes/manifests/etcd.yaml\n\
          ssh node01 ls /etc/kubernetes/manifests\n```\n",
     );
-    assert_eq!(guesses(&run), [(6, "node-shell"), (7, "node-shell")]);
+    assert_eq!(assumptions(&run), [(6, "node-shell"), (7, "node-shell")]);
     let assumed: Vec<&str> = run.notices.assumptions.all().iter().map(|it| it.assumed.as_str()).collect();
     assert!(assumed[0].contains("node01") && assumed[1].contains("controlplane"), "{assumed:?}");
     assert_eq!(outcomes(&run)[2].output, "");

@@ -3,7 +3,7 @@
 
 use page::Step;
 use serde_json::Value;
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
@@ -55,7 +55,7 @@ impl Following {
         let Some((shown_at, text)) = shown else { return false };
         session.save_file(at, path, text.into_bytes());
         self.written.remove(name);
-        self.note_saved(path, shown_at, Guess::FileEdit);
+        self.note_saved(path, shown_at, LessonAssumption::FileEdit);
         true
     }
 
@@ -82,12 +82,12 @@ impl Following {
         };
         let Some(mut text) = old.filter(|old| is_whole(old)) else { return false };
         if let Some(whole) = whole {
-            self.note_saved(path, shown[whole].0, Guess::FileContent);
+            self.note_saved(path, shown[whole].0, LessonAssumption::FileContent);
         }
         for (shown_at, excerpt, _) in excerpts {
             if let Some(new) = changed(&text, excerpt) {
                 text = new;
-                self.note_saved(path, *shown_at, Guess::FileEdit);
+                self.note_saved(path, *shown_at, LessonAssumption::FileEdit);
             }
         }
         session.save_file(at, path, text.into_bytes());
@@ -112,7 +112,7 @@ impl Following {
         };
         let Some(content) = content else { return false };
         session.save_file(at, path, content.into_bytes());
-        self.note_saved(path, shown_at, Guess::FileEdit);
+        self.note_saved(path, shown_at, LessonAssumption::FileEdit);
         true
     }
 }

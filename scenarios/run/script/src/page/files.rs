@@ -2,7 +2,7 @@
 //! elsewhere in its project.
 
 use page::Step;
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
@@ -35,13 +35,13 @@ impl Following {
             }
             if let Some((line, content)) = shown {
                 session.save_file(at, &path, content.into_bytes());
-                self.note_saved(&path, line, Guess::FileContent);
+                self.note_saved(&path, line, LessonAssumption::FileContent);
             } else {
                 // An earlier command may have written it where the terminals start.
                 let other = self.elsewhere(&path).unwrap_or_else(|| path.clone());
                 session.copy_project_file(at, &other, &path);
                 if other != path && session.has_file(at, &path) {
-                    self.guess(Guess::FileContent, &path, &format!("the project's {other}"));
+                    self.assume(LessonAssumption::FileContent, &path, &format!("the project's {other}"));
                 }
             }
         }
@@ -67,7 +67,7 @@ impl Following {
             None => {}
         }
         if session.has_file(at, path) {
-            self.guess(Guess::FileContent, path, &format!("the project's folder {name}"));
+            self.assume(LessonAssumption::FileContent, path, &format!("the project's folder {name}"));
         }
     }
 

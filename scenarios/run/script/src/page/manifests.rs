@@ -1,7 +1,7 @@
 //! Manifests that a page shows and leaves to the reader to apply: "After the Pod's creation, check its state".
 
 use page::{Command, Place, Step};
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 use wavetank_engine::objects::Kind;
@@ -71,8 +71,8 @@ impl Following {
         }
         self.used.insert(line);
         self.applied.insert(object);
-        self.guess(
-            Guess::Applied,
+        self.assume(
+            LessonAssumption::Applied,
             &format!("{}/{name}", kind.to_lowercase()),
             &format!("the block at {}", self.place(line)),
         );

@@ -5,7 +5,7 @@
 //! this script calls are in `functions::page_steps`.
 //!
 //! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
-//! * `nodes` – the nodes that it names; `guesses` – what is assumed for its reader; `report` – what became of it.
+//! * `nodes` – the nodes that it names; `assumptions` – what is assumed for its reader; `report` – what became of it.
 //! * `blanks` – placeholders that their command explains; `readable` – outputs as text.
 //! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
@@ -15,6 +15,7 @@
 //! * `check` – the check of an exercise, in a copy of the cluster.
 //! * `moment` – how long a reader waits for the state that the page shows.
 
+mod assumptions;
 mod blanks;
 mod check;
 mod cluster;
@@ -24,7 +25,6 @@ mod course_tests;
 mod desk;
 mod edits;
 mod files;
-mod guesses;
 #[cfg(test)]
 mod lesson_tests;
 mod lookup;
@@ -50,7 +50,7 @@ use std::sync::Arc;
 
 use page::Page;
 use serde::Serialize;
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
@@ -116,9 +116,9 @@ pub(super) struct Following {
     pub run: PageRun,
     /// The name of its file.
     pub name: String,
-    /// What has been guessed for the command that is being typed, with subject and detail.
-    guesses: Vec<(Guess, String, String)>,
-    /// Nodes that are guessed and that no command has named yet, with what they are taken for.
+    /// What has been assumed for the command that is being typed, with subject and detail.
+    assumptions: Vec<(LessonAssumption, String, String)>,
+    /// Nodes that are assumed and that no command has named yet, with what they are taken for.
     nodes: Vec<(String, &'static str)>,
     /// Lines of the blocks that were saved.
     used: BTreeSet<usize>,
@@ -190,8 +190,8 @@ impl Following {
     pub fn new(page: Arc<Page>, name: &str) -> Self {
         Following {
             name: name.to_owned(),
-            guesses: Vec::new(),
-            nodes: if source::describes_cluster(&page) { Vec::new() } else { nodes::Nodes::of(&page).guessed() },
+            assumptions: Vec::new(),
+            nodes: if source::describes_cluster(&page) { Vec::new() } else { nodes::Nodes::of(&page).assumed() },
             used: BTreeSet::new(),
             applied: BTreeSet::new(),
             variables: page::open_variables(&page),

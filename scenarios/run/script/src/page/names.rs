@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use page::{Command, Place};
 use regex::Regex;
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::is_program;
 use wavetank_engine::distribution::STATIC_PODS;
@@ -54,7 +54,7 @@ impl Following {
             (straight.is_none() && text != translated, "the backticks"),
         ] {
             if is_retyped {
-                self.guess(Guess::Retyped, what, "");
+                self.assume(LessonAssumption::Retyped, what, "");
             }
         }
         let text = self.with_own_context(command, text);
@@ -66,7 +66,7 @@ impl Following {
             let found = found.or_else(|| look_up(session, placeholder.object.filter(|_| alone)?));
             match found.or_else(|| blanks::part_of_name(session, &placeholder)) {
                 Some(value) => {
-                    self.guess(Guess::Placeholder, &text[placeholder.range.clone()], &value);
+                    self.assume(LessonAssumption::Placeholder, &text[placeholder.range.clone()], &value);
                     filled.replace_range(placeholder.range.clone(), &value);
                 }
                 None => return Err(format!("nothing printed so far fits `{}`", &text[placeholder.range])),
@@ -76,7 +76,7 @@ impl Following {
             for variable in page::variables(&filled.clone(), &self.variables).into_iter().rev() {
                 let found = page::fill(&variable, &self.printed);
                 if let Some(value) = found.or_else(|| look_up(session, variable.object?)) {
-                    self.guess(Guess::Placeholder, &format!("${}", variable.text), &value);
+                    self.assume(LessonAssumption::Placeholder, &format!("${}", variable.text), &value);
                     filled.replace_range(variable.range, &value);
                 }
             }
@@ -101,7 +101,7 @@ impl Following {
         for (flag, own) in [("--cluster", "kubernetes"), ("--user", "kubernetes-admin")] {
             let given = format!("{flag}={current}");
             if text.split_whitespace().any(|word| word == given) {
-                self.guess(Guess::Renamed, &given, own);
+                self.assume(LessonAssumption::Renamed, &given, own);
                 text = text.replace(&given, &format!("{flag}={own}"));
             }
         }

@@ -63,8 +63,8 @@ impl Nodes {
         Nodes { control_plane, workers, are_all, are_known: false }
     }
 
-    /// Those that are guessed, each with what it is taken for.
-    pub fn guessed(self) -> Vec<(String, &'static str)> {
+    /// Those that are assumed, each with what it is taken for.
+    pub fn assumed(self) -> Vec<(String, &'static str)> {
         let plane = self.control_plane.map(|name| (name, "the control plane"));
         let all = plane.into_iter().chain(self.workers.into_iter().map(|name| (name, "a worker")));
         all.filter(|(name, _)| !self.are_known && name != "minikube").collect()

@@ -35,10 +35,10 @@ fn policies_stop_connections_also_in_a_lesson_for_minikube() {
              ```console\n$ kubectl exec c -- wget -q -T 1 --spider web\n```\n"
         )
     };
-    for (first, guesses) in [("minikube status", 1), ("kubectl get nodes", 0)] {
+    for (first, assumptions) in [("minikube status", 1), ("kubectl get nodes", 0)] {
         let (all, ids) = printed(&text(first));
         assert!(all[3].is_empty() && all[5].contains("timed out"), "{all:?}");
-        assert_eq!(ids, vec!["policies"; guesses]);
+        assert_eq!(ids, vec!["policies"; assumptions]);
     }
 }
 

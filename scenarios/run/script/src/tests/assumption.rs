@@ -1,4 +1,4 @@
-//! Each shortcut is reported by a script that takes it, and not by the nearest script that does not.
+//! Each assumption is reported by a script that relies on it, and not by the nearest script that does not.
 
 use serde_json::{Value, json};
 

@@ -66,7 +66,7 @@ fn a_demand_above_the_limit_slows_requests_and_includes_their_cpu() {
 }
 
 #[test]
-fn a_guessed_cost_reaches_no_limit_and_says_so() {
+fn an_assumed_cost_reaches_no_limit_and_says_so() {
     let text = check(
         "",
         r#"serve("small", #{ resources: #{ limits: #{ cpu: "100m" } } });
@@ -87,7 +87,7 @@ fn a_guessed_cost_reaches_no_limit_and_says_so() {
 }
 
 #[test]
-fn a_busy_program_slows_guessed_requests_and_the_run_says_what_it_does_not_slow() {
+fn a_busy_program_slows_assumed_requests_and_the_run_says_what_it_does_not_slow() {
     let text = transcript(&format!(
         r#"{HELPERS}cluster(#{{ nodes: 1 }});
         serve("web", #{{}});

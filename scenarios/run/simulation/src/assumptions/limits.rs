@@ -1,6 +1,6 @@
 //! The manual's page about limits: the text of `limits.txt`, with the tables from which runs take their messages.
 
-use super::guesses;
+use super::lessons;
 use super::table::ROWS;
 use crate::budget;
 use crate::ignored::{self, Row};
@@ -8,9 +8,9 @@ use crate::ignored::{self, Row};
 /// The page `docs/reference/limits.md`.
 pub fn markdown() -> String {
     let setting = |setting: Option<&str>| setting.unwrap_or_default().to_owned();
-    let guesses = guesses::ROWS.iter().map(|row| (row.id, row.manual, row.setting));
-    let shortcuts = ROWS.iter().map(|row| (row.id, row.manual, row.setting)).chain(guesses);
-    let shortcuts = shortcuts.map(|(id, (when, assumed), change)| {
+    let lessons = lessons::ROWS.iter().map(|row| (row.id, row.manual, row.setting));
+    let assumptions = ROWS.iter().map(|row| (row.id, row.manual, row.setting)).chain(lessons);
+    let assumptions = assumptions.map(|(id, (when, assumed), change)| {
         vec![format!("`{id}`"), when.to_owned(), assumed.to_owned(), setting(change)]
     });
     let (kinds, fields): (Vec<&Row>, Vec<&Row>) = ignored::rows().iter().partition(|row| row.whole_kind);
@@ -21,7 +21,7 @@ pub fn markdown() -> String {
     let budget = budget::rows().into_iter().map(|row| vec![row.what.to_owned(), row.maximum, row.beyond.to_owned()]);
     include_str!("limits.txt")
         .replace("{budget}\n", &table(&["what", "maximum", "beyond it"], budget))
-        .replace("{shortcuts}\n", &table(&["type", "when", "assumed", "to change that"], shortcuts))
+        .replace("{assumptions}\n", &table(&["type", "when", "assumed", "to change that"], assumptions))
         .replace("{kinds}\n", &table(&["kind", "assumed", "to change that"], kinds))
         .replace("{fields}\n", &table(&["of", "field", "assumed", "to change that"], fields))
 }

@@ -1,18 +1,18 @@
 //! What a run relied on that is not simulated, in words for users.
 //!
-//! Components report shortcuts where they take them, and `table` has the words for these. Parts of manifests come from
-//! [`ignored`]. `guesses` has those about lessons. `limits` makes the manual's page of these tables.
+//! Components report assumptions where they make them, and `table` has the words for these. Parts of manifests come
+//! from [`ignored`]. `lessons` has those about lessons. `limits` makes the manual's page of these tables.
 
-mod guesses;
+mod lessons;
 mod limits;
 mod table;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use wavetank_engine::shortcut::Taken;
+use wavetank_engine::assumption::AssumptionReport;
 
-pub use self::guesses::Guess;
+pub use self::lessons::LessonAssumption;
 pub use self::limits::markdown;
 use crate::ignored::{self, Ignored};
 
@@ -62,17 +62,17 @@ impl Assumption {
     }
 }
 
-impl From<Taken> for Assumption {
-    fn from(taken: Taken) -> Self {
-        let row = table::row(taken.shortcut);
-        let values = [("object", &*taken.object), ("subject", &*taken.subject), ("detail", &*taken.detail)];
+impl From<AssumptionReport> for Assumption {
+    fn from(report: AssumptionReport) -> Self {
+        let row = table::row(report.shortcut);
+        let values = [("object", &*report.object), ("subject", &*report.subject), ("detail", &*report.detail)];
         Assumption {
             id: row.id.to_owned(),
             what: filled(row.what, &values),
             assumed: filled(row.assumed, &values),
             setting: row.setting.map(str::to_owned),
-            subject: quoted(&taken.subject),
-            object: quoted(&taken.object),
+            subject: quoted(&report.subject),
+            object: quoted(&report.object),
             ignored: None,
         }
     }
@@ -214,12 +214,12 @@ impl FromIterator<Assumption> for Assumptions {
 
 #[cfg(test)]
 mod tests {
-    use wavetank_engine::shortcut::Shortcut;
+    use wavetank_engine::assumption::AssumptionKind;
 
     use super::*;
 
     fn program(command: &str) -> Assumption {
-        Shortcut::GuessedProgram.taken("pod/a".to_owned()).subject(command).detail("end with exit code 0").into()
+        AssumptionKind::GuessedProgram.about("pod/a".to_owned()).subject(command).detail("end with exit code 0").into()
     }
 
     #[test]
@@ -234,7 +234,7 @@ mod tests {
         let mut all = Assumptions::default();
         let added = ["a", "b", "a", "c", "d", "e"].map(|command| all.add(program(command)));
         assert_eq!(added, [Added::Shown, Added::Shown, Added::Known, Added::Shown, Added::Counted, Added::Counted]);
-        all.add(Shortcut::NodeRanges.taken("node/a".to_owned()).into());
+        all.add(AssumptionKind::NodeRanges.about("node/a".to_owned()).into());
         let lines = all.lines();
         assert_eq!((all.all().len(), lines.len()), (6, 5));
         assert_eq!(lines[4], "… and 2 more of the type guessed-program; --json lists all");

@@ -1,10 +1,10 @@
-//! The words for each shortcut: in messages, and in the manual.
+//! The words for each assumption: in messages, and in the manual.
 
-use wavetank_engine::shortcut::Shortcut;
+use wavetank_engine::assumption::AssumptionKind;
 
-/// In `what` and `assumed`, `{object}`, `{subject}` and `{detail}` stand for the parts of the shortcut's report.
+/// In `what` and `assumed`, `{object}`, `{subject}` and `{detail}` stand for the parts of the assumption's report.
 pub(super) struct Row {
-    pub shortcut: Shortcut,
+    pub kind: AssumptionKind,
     pub id: &'static str,
     /// For the manual: when a run relies on it, and what it assumes then.
     pub manual: (&'static str, &'static str),
@@ -13,14 +13,14 @@ pub(super) struct Row {
     pub setting: Option<&'static str>,
 }
 
-pub(super) fn row(shortcut: Shortcut) -> &'static Row {
-    &ROWS[shortcut as usize]
+pub(super) fn row(kind: AssumptionKind) -> &'static Row {
+    &ROWS[kind as usize]
 }
 
-/// In the order of [`Shortcut`].
-pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
+/// In the order of [`AssumptionKind`].
+pub(super) const ROWS: [Row; AssumptionKind::DuplicateManifest as usize + 1] = [
     Row {
-        shortcut: Shortcut::UnknownImage,
+        kind: AssumptionKind::UnknownImage,
         id: "unknown-image",
         manual: (
             "a container starts with an image that is not [known](images.md)",
@@ -31,7 +31,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`images` of `cluster`, the annotation `wavetank.dev/run`, or `registry_lacks`"),
     },
     Row {
-        shortcut: Shortcut::UnknownTag,
+        kind: AssumptionKind::UnknownTag,
         id: "unknown-tag",
         manual: (
             "the tag of a known image has an unusual word, or a newer version than wavetank knows",
@@ -42,7 +42,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`registry_lacks`"),
     },
     Row {
-        shortcut: Shortcut::GuessedProgram,
+        kind: AssumptionKind::GuessedProgram,
         id: "guessed-program",
         manual: (
             "the command of a container calls a program that is not simulated",
@@ -53,7 +53,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("the annotation `wavetank.dev/run`"),
     },
     Row {
-        shortcut: Shortcut::MissingProgram,
+        kind: AssumptionKind::MissingProgram,
         id: "missing-program",
         manual: ("a typed command calls a program that is not simulated", "it fails and changes nothing"),
         what: "`{subject}` is not simulated in {object}",
@@ -61,7 +61,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::GuessedCheck,
+        kind: AssumptionKind::GuessedCheck,
         id: "guessed-check",
         manual: ("a probe or hook asks a program that is not simulated", "it succeeds"),
         what: "the probe or hook `{subject}` of {object} is not simulated",
@@ -69,7 +69,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("the annotation `wavetank.dev/health`"),
     },
     Row {
-        shortcut: Shortcut::ProgramMemory,
+        kind: AssumptionKind::ProgramMemory,
         id: "program-memory",
         manual: (
             "such a program is `stress-ng` or the like with a memory limit, or its arguments name more than it can get",
@@ -80,7 +80,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("the annotation `wavetank.dev/memory`"),
     },
     Row {
-        shortcut: Shortcut::ReadOnlyRoot,
+        kind: AssumptionKind::ReadOnlyRoot,
         id: "read-only-root",
         manual: (
             "a known server other than the official nginx has `readOnlyRootFilesystem`",
@@ -91,7 +91,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("the annotation `wavetank.dev/run`"),
     },
     Row {
-        shortcut: Shortcut::Budget,
+        kind: AssumptionKind::Budget,
         id: "budget",
         manual: ("a program uses up the [budget](#budget) before a limit of the cluster", "it ends there"),
         what: "in {object}, {subject}",
@@ -99,7 +99,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::NetworkPolicy,
+        kind: AssumptionKind::NetworkPolicy,
         id: "network-policy",
         manual: (
             "a NetworkPolicy forbids a connection in a cluster with flannel, or with minikube's bridge",
@@ -110,7 +110,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`network: #{ policies: true }` of `cluster`"),
     },
     Row {
-        shortcut: Shortcut::UnknownClient,
+        kind: AssumptionKind::UnknownClient,
         id: "unknown-client",
         manual: (
             "a NetworkPolicy allows only some pods or addresses, and those of a client are not known",
@@ -121,7 +121,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`from` of `traffic` with the clients' pods"),
     },
     Row {
-        shortcut: Shortcut::UnknownPlugin,
+        kind: AssumptionKind::UnknownPlugin,
         id: "unknown-plugin",
         manual: (
             "a NetworkPolicy forbids a connection in a saved cluster whose network plugin is not known",
@@ -132,7 +132,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`network: #{ policies: false }` of `cluster`"),
     },
     Row {
-        shortcut: Shortcut::NameServerData,
+        kind: AssumptionKind::NameServerData,
         id: "name-server-data",
         manual: (
             "a CoreDNS pod gets its first query while a NetworkPolicy or a missing role keeps it from the API server",
@@ -143,7 +143,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::Corefile,
+        kind: AssumptionKind::Corefile,
         id: "corefile",
         manual: (
             "CoreDNS gets a query, and its Corefile has something else that can change answers, such as `rewrite`",
@@ -154,7 +154,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::PluginAgent,
+        kind: AssumptionKind::PluginAgent,
         id: "plugin-agent",
         manual: (
             "a node lacks the pod of the network plugin for a minute, and what follows from that is not simulated",
@@ -165,7 +165,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`pod_network_down`"),
     },
     Row {
-        shortcut: Shortcut::NoReflector,
+        kind: AssumptionKind::NoReflector,
         id: "no-reflector",
         manual: ("a packet is sent, and `route_reflectors` has never selected a node", "pods reach no other node"),
         what: "`route_reflectors` of `network` selects no node",
@@ -173,7 +173,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("that label on some nodes"),
     },
     Row {
-        shortcut: Shortcut::UnansweredData,
+        kind: AssumptionKind::UnansweredData,
         id: "unanswered-data",
         manual: (
             "a program such as `nc` sends data to a server whose protocol is not simulated",
@@ -184,7 +184,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::OutsideHost,
+        kind: AssumptionKind::OutsideHost,
         id: "outside-host",
         manual: ("a program in a pod asks for a host outside the cluster", "it does not exist"),
         what: "{object} asks for {subject}, and hosts outside the cluster are not simulated",
@@ -192,7 +192,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::ApiFromPod,
+        kind: AssumptionKind::ApiFromPod,
         id: "api-from-pod",
         manual: (
             "`curl`, `wget` or `kubectl get --raw` watches objects or follows a log",
@@ -203,7 +203,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`timeoutSeconds` in the query"),
     },
     Row {
-        shortcut: Shortcut::NodeRanges,
+        kind: AssumptionKind::NodeRanges,
         id: "node-ranges",
         manual: (
             "a cluster like kind, kubeadm or minikube has more than 256 nodes",
@@ -214,7 +214,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`network: #{ node_ranges: 256 }` of `cluster`"),
     },
     Row {
-        shortcut: Shortcut::MemoryLimit,
+        kind: AssumptionKind::MemoryLimit,
         id: "memory-limit",
         manual: (
             "the memory that an autoscaler of a saved cluster has measured, shared by fewer pods, is above their limit",
@@ -225,7 +225,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`demand`"),
     },
     Row {
-        shortcut: Shortcut::NodeCapacity,
+        kind: AssumptionKind::NodeCapacity,
         id: "node-capacity",
         manual: ("that memory is above what a node has", "no pod is evicted"),
         what: "the measured memory of the pods on {object} is above what it has ({detail})",
@@ -233,7 +233,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`demand`"),
     },
     Row {
-        shortcut: Shortcut::RequestLoad,
+        kind: AssumptionKind::RequestLoad,
         id: "request-load",
         manual: (
             "requests without `cpu` reach a pod that has a HorizontalPodAutoscaler and no `demand`",
@@ -244,7 +244,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`cpu` of `traffic`, or `demand`"),
     },
     Row {
-        shortcut: Shortcut::RequestLimit,
+        kind: AssumptionKind::RequestLimit,
         id: "request-limit",
         manual: (
             "`traffic` without `cpu` is slowed by a lack of CPU, or takes more time in a pod than its CPU limit gives it",
@@ -256,7 +256,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`cpu` of `traffic`"),
     },
     Row {
-        shortcut: Shortcut::RequestMemory,
+        kind: AssumptionKind::RequestMemory,
         id: "request-memory",
         manual: (
             "requests without `memory` wait in a pod, and at 64Ki each they would exceed its memory limit",
@@ -267,7 +267,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`memory` of `traffic`"),
     },
     Row {
-        shortcut: Shortcut::CpuShortage,
+        kind: AssumptionKind::CpuShortage,
         id: "cpu-shortage",
         manual: (
             "pods want all the CPU of their node, or a pod with probes and without `traffic` has a `demand` above its limit",
@@ -278,7 +278,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`traffic`, `health`, or `slow_cpu` for the kubelet"),
     },
     Row {
-        shortcut: Shortcut::Usage,
+        kind: AssumptionKind::Usage,
         id: "usage",
         manual: (
             "`kubectl top` shows a pod whose use neither a `demand`, `traffic` with `cpu`, a program nor an annotation \
@@ -290,7 +290,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`demand`"),
     },
     Row {
-        shortcut: Shortcut::UnsetMetric,
+        kind: AssumptionKind::UnsetMetric,
         id: "unset-metric",
         manual: (
             "an autoscaler reads a Pods, Object or External metric that neither the script nor a saved status gives",
@@ -301,7 +301,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`external_metric` or `custom_metric`"),
     },
     Row {
-        shortcut: Shortcut::ApiServerSize,
+        kind: AssumptionKind::ApiServerSize,
         id: "api-server-size",
         manual: (
             "a request waits a second for an API server whose size is not given, or that runs out of memory",
@@ -312,7 +312,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`api_server`"),
     },
     Row {
-        shortcut: Shortcut::Webhook,
+        kind: AssumptionKind::Webhook,
         id: "webhook",
         manual: (
             "a webhook is called that is not of the script, of `agnhost`, or a real one under `serve`",
@@ -324,7 +324,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`webhook`"),
     },
     Row {
-        shortcut: Shortcut::Certificates,
+        kind: AssumptionKind::Certificates,
         id: "certificates",
         manual: (
             "a clock is set a year ahead or back; that of an API server whose certificates can expire, before their \
@@ -336,7 +336,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`certificates_expire`"),
     },
     Row {
-        shortcut: Shortcut::ApplyVersions,
+        kind: AssumptionKind::ApplyVersions,
         id: "apply-versions",
         manual: (
             "a server-side apply meets fields that were written in another version of a kind with a conversion webhook",
@@ -347,7 +347,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::LoadRate,
+        kind: AssumptionKind::LoadRate,
         id: "load-rate",
         manual: (
             "a `load` sends less than half of its `rate`, and `at_once` is not given or is above `objects`",
@@ -358,7 +358,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`at_once` of `load`, with at least as many `objects`"),
     },
     Row {
-        shortcut: Shortcut::NodeSetting,
+        kind: AssumptionKind::NodeSetting,
         id: "node-setting",
         manual: (
             "a flag, field or file on a node is changed that is not among [those that count](../guides/nodes.md)",
@@ -369,7 +369,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::UnknownFlag,
+        kind: AssumptionKind::UnknownFlag,
         id: "unknown-flag",
         manual: (
             "a component on a node gets a flag that is neither known nor like a known one",
@@ -380,7 +380,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: None,
     },
     Row {
-        shortcut: Shortcut::RestoreRestarts,
+        kind: AssumptionKind::RestoreRestarts,
         id: "restore-restarts",
         manual: (
             "etcd on a node is [restored](../guides/nodes.md#restore-etcd) to a lower revision",
@@ -391,7 +391,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
         setting: Some("`--bump-revision 1000000000 --mark-compacted` of `etcdutl snapshot restore`"),
     },
     Row {
-        shortcut: Shortcut::DuplicateManifest,
+        kind: AssumptionKind::DuplicateManifest,
         id: "duplicate-manifest",
         manual: (
             "two [manifests](../guides/nodes.md#the-control-plane) describe one static pod differently",
@@ -406,7 +406,7 @@ pub(super) const ROWS: [Row; Shortcut::DuplicateManifest as usize + 1] = [
 const _: () = {
     let mut place = 0;
     while place < ROWS.len() {
-        assert!(ROWS[place].shortcut as usize == place, "the rows are in the order of the shortcuts");
+        assert!(ROWS[place].kind as usize == place, "the rows are in the order of the shortcuts");
         place += 1;
     }
 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use import::{Saved, Supposed};
+use import::{Inferred, Saved};
 use serde_json::Value;
 use wavetank_engine::addons::stand_in::operators::{Operators, pods_of_nodes};
 use wavetank_engine::addons::stand_in::readiness_gates::ReadinessGates;
@@ -35,7 +35,7 @@ pub fn unknowns(saved: &Saved) -> Vec<String> {
         lines.extend(line(import::unmet_references(&saved.manifests).into_iter(), |names| {
             format!("the manifests lack {names}, so the pods that need them do not start")
         }));
-        lines.extend(line(supposed(saved, "Secret").map(qualified), |names| {
+        lines.extend(line(inferred(saved, "Secret").map(qualified), |names| {
             format!("{names} exist from the start: a program of the manifests or an operator creates them")
         }));
         return lines;
@@ -95,7 +95,7 @@ fn of_kind<'a>(saved: &'a Saved, kind: &'a str) -> impl Iterator<Item = &'a Valu
     saved.objects.iter().filter(move |object| object["kind"] == kind)
 }
 
-fn supposed<'a>(saved: &'a Saved, kind: &'a str) -> impl Iterator<Item = &'a Supposed> {
+fn inferred<'a>(saved: &'a Saved, kind: &'a str) -> impl Iterator<Item = &'a Inferred> {
     saved.supposed.iter().filter(move |it| it.kind == kind)
 }
 
@@ -106,7 +106,7 @@ fn is_thorough(saved: &Saved) -> bool {
 }
 
 fn is_saved(saved: &Saved, kind: &str) -> bool {
-    of_kind(saved, kind).count() > supposed(saved, kind).count()
+    of_kind(saved, kind).count() > inferred(saved, kind).count()
 }
 
 fn budgets(saved: &Saved) -> Option<String> {
@@ -132,7 +132,7 @@ fn failed_pulls(saved: &Saved) -> Option<String> {
 }
 
 fn volumes(saved: &Saved) -> Option<String> {
-    let missing: BTreeSet<&str> = supposed(saved, "PersistentVolume").map(|it| it.name.as_str()).collect();
+    let missing: BTreeSet<&str> = inferred(saved, "PersistentVolume").map(|it| it.name.as_str()).collect();
     let volumes = of_kind(saved, "PersistentVolume");
     let claims = volumes.filter(|it| missing.contains(text(&it["metadata"]["name"]))).map(|volume| {
         let claim = &volume["spec"]["claimRef"];
@@ -148,7 +148,7 @@ fn volumes(saved: &Saved) -> Option<String> {
 }
 
 fn nodes(saved: &Saved) -> Option<String> {
-    line(supposed(saved, "Node").map(|node| node.name.clone()), |nodes| {
+    line(inferred(saved, "Node").map(|node| node.name.clone()), |nodes| {
         format!(
             "the nodes {nodes} were not saved: their size is guessed, without zones, taints or labels that their pods \
              do not need; {}",
@@ -191,10 +191,10 @@ fn stood_in(saved: &Saved, objects: &[Arc<Object>]) -> [Option<String>; 5] {
 fn configuration(saved: &Saved) -> Option<String> {
     let mut doubtful = Vec::new();
     for kind in ["ConfigMap", "Secret"] {
-        let missing: BTreeSet<(&str, &str)> = supposed(saved, kind).map(|it| (&*it.namespace, &*it.name)).collect();
+        let missing: BTreeSet<(&str, &str)> = inferred(saved, kind).map(|it| (&*it.namespace, &*it.name)).collect();
         let all = of_kind(saved, kind).map(|it| (text(&it["metadata"]["namespace"]), text(&it["metadata"]["name"])));
         let covered: BTreeSet<&str> = all.filter(|key| !missing.contains(key)).map(|key| key.0).collect();
-        doubtful.extend(supposed(saved, kind).filter(|it| covered.contains(&*it.namespace)).map(qualified));
+        doubtful.extend(inferred(saved, kind).filter(|it| covered.contains(&*it.namespace)).map(qualified));
     }
     line(doubtful.into_iter(), |names| {
         format!("{names} still exist, although the files have only others; if not, their pods do not start again")
@@ -202,7 +202,7 @@ fn configuration(saved: &Saved) -> Option<String> {
 }
 
 /// `shop:secret/db`
-fn qualified(object: &Supposed) -> String {
+fn qualified(object: &Inferred) -> String {
     format!("{}:{}/{}", object.namespace, object.kind.to_lowercase(), object.name)
 }
 

@@ -1,10 +1,10 @@
-//! Collects what a session assumes: the shortcuts of its world, and the parts without effect of what was written.
+//! Collects what a session assumes: the reports of its world, and the parts without effect of what was written.
 
 use std::collections::BTreeSet;
 
+use wavetank_engine::assumption::object_name;
 use wavetank_engine::objects::{Kind, Uid, json};
 use wavetank_engine::process::Process;
-use wavetank_engine::shortcut::object_name;
 
 use super::process::Program;
 use super::{ProcessId, Session};
@@ -45,7 +45,7 @@ impl Session {
         if !self.assuming.held.is_empty() && !self.only_stores() {
             all.append(&mut self.assuming.held);
         }
-        all.extend(self.world.take_shortcuts().into_iter().map(Assumption::from));
+        all.extend(self.world.take_assumptions().into_iter().map(Assumption::from));
         all
     }
 

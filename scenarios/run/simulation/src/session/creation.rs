@@ -110,7 +110,7 @@ impl Session {
         }
         let zero = if saved { saved_cluster::zero() } else { now + START_DELAY };
         let mut session = Session::at(zero, world, seed.0, folder);
-        session.world.forget_shortcuts();
+        session.world.forget_assumptions();
         Ok(session)
     }
 

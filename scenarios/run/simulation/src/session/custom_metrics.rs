@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use wavetank_engine::assumption::object_name;
 use wavetank_engine::objects::{Key, Kind, Name};
 use wavetank_engine::protocol::custom_metrics::{CustomMetrics, Described, Query, Series};
-use wavetank_engine::shortcut::object_name;
 
 use super::Session;
 use crate::spec::metric::MetricSpec;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use wavetank_engine::apiserver::request::{Body, Delivery, Reply, Request, Subresource, Verb, WriteOptions};
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
@@ -13,7 +14,6 @@ use wavetank_engine::objects::meta::ObjectMeta;
 use wavetank_engine::objects::{ConfigMap, Key, Kind, Object};
 use wavetank_engine::protocol::api_clients::counted_error;
 use wavetank_engine::protocol::user::User;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::{Nanos, Session};
 use crate::files::Folder;
@@ -263,7 +263,7 @@ impl Session {
         let Some(load) = self.loads.get_mut(number) else { return };
         load.handle_reply(delivery, now, at);
         if let Some(detail) = load.shortfall(now) {
-            self.world.report_shortcut(Shortcut::LoadRate.taken(format!("load#{}", number + 1)).detail(detail));
+            self.world.report_assumption(AssumptionKind::LoadRate.about(format!("load#{}", number + 1)).detail(detail));
         }
     }
 

@@ -9,7 +9,7 @@ mod terminals;
 use page::{Command, Directive, Place, Step};
 use regex::Regex;
 use rhai::Dynamic;
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
@@ -125,7 +125,9 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     };
     let closed = with_closed_documents(&text);
     if closed != text {
-        with(call, |following| following.guess(Guess::Retyped, "the indented end of the here-document", ""))?;
+        with(call, |following| {
+            following.assume(LessonAssumption::Retyped, "the indented end of the here-document", "")
+        })?;
     }
     let text = closed;
     wait_for_shown(call, at, command, &text)?;
@@ -149,7 +151,9 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         if !lacks_metrics(call, process, &text)? {
             break;
         }
-        with(call, |following| following.guess(Guess::Retry, "the metrics server has no figures yet", "try again"))?;
+        with(call, |following| {
+            following.assume(LessonAssumption::Retry, "the metrics server has no figures yet", "try again")
+        })?;
         let later = borrow(call.host).now().saturating_add(METRICS_WAIT);
         pass_to(call, later)?;
         process = type_in(call, at, &text)?;
@@ -175,7 +179,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
             .map(|known| readable(&known.output).into_owned())
             .unwrap_or_default();
     }
-    report_guesses(call, command)?;
+    report_assumptions(call, command)?;
     let missing = missing_program(call, process, missed)?;
     let missing = missing.as_deref();
     let unsimulated = with(call, |following| following.unsimulated.reason(command, missing, &outcome.output))?;
@@ -228,7 +232,7 @@ fn without_waiting(call: &Call<'_>, text: String, number: usize) -> Fallible<Str
         if !(is_seen && is_plain && text.starts_with("kubectl delete ")) {
             return text;
         }
-        following.guess(Guess::Meanwhile, "kubectl delete", "");
+        following.assume(LessonAssumption::Meanwhile, "kubectl delete", "");
         format!("{text} --wait=false")
     })
 }
@@ -238,15 +242,15 @@ fn enforce_policies(call: &Call<'_>) -> Fallible<()> {
     if !with(call, |following| following.printed.is_empty() && is_about_policies(&following.run.page))? {
         return Ok(());
     }
-    let is_guessed = {
+    let is_assumed = {
         let mut host = borrow(call.host);
         let world = host.session()?.world_mut();
         let before = world.enforces_policies();
         world.enforce_policies();
         world.enforces_policies() && !before
     };
-    if is_guessed {
-        with(call, |following| following.guess(Guess::Policies, "NetworkPolicies", ""))?;
+    if is_assumed {
+        with(call, |following| following.assume(LessonAssumption::Policies, "NetworkPolicies", ""))?;
     }
     Ok(())
 }
@@ -291,17 +295,17 @@ fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: String
     borrow(call.host).say(Kind::Simulator, &format!("· left out: {first}   ({reason})"))?;
     outcome.skipped = Some(reason);
     with(call, |following| {
-        following.forget_guesses();
+        following.forget_assumptions();
         following.run.outcomes.insert(number, outcome);
     })
 }
 
-/// Shows what was guessed for a command that has been typed.
-fn report_guesses(call: &Call<'_>, command: &Command) -> Fallible<()> {
+/// Shows what was assumed for a command that has been typed.
+fn report_assumptions(call: &Call<'_>, command: &Command) -> Fallible<()> {
     let without_tls = borrow(call.host).session()?.take_without_tls();
     let assumptions = with(call, |following| {
-        without_tls.into_iter().for_each(|client| following.guess(Guess::EtcdTls, client, ""));
-        following.take_guesses(command)
+        without_tls.into_iter().for_each(|client| following.assume(LessonAssumption::EtcdTls, client, ""));
+        following.take_assumptions(command)
     })?;
     assumptions.into_iter().try_for_each(|assumption| borrow(call.host).assume(assumption))
 }

@@ -2,7 +2,7 @@
 
 use go::shellescape;
 use page::{Command, Directive};
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
@@ -10,7 +10,7 @@ use simulation::transcript::Kind;
 use super::lasting::line_lasts;
 use super::settle::settle;
 use super::terminals::terminal_for;
-use super::{COMMAND_TIMEOUT, LONG_LOOK, missing_program, report_guesses, with};
+use super::{COMMAND_TIMEOUT, LONG_LOOK, missing_program, report_assumptions, with};
 use crate::call::Call;
 use crate::drive::{pass_to, poll};
 use crate::errors::{Fallible, Problem};
@@ -149,15 +149,17 @@ fn verify(call: &Call<'_>, file: &str, line: usize) -> Fallible<()> {
         let Some(pause) = pauses.next().filter(|_| exit.as_ref().is_some_and(|exit| exit.code != 0)) else {
             break exit;
         };
-        with(call, |following| following.guess(Guess::Retry, &format!("{file} fails at first"), "wait and try again"))?;
+        with(call, |following| {
+            following.assume(LessonAssumption::Retry, &format!("{file} fails at first"), "wait and try again")
+        })?;
         let later = borrow(call.host).now().saturating_add(pause);
         pass_to(call, later)?;
     };
     let holds = exit.as_ref().is_some_and(|exit| exit.code == 0);
     if !holds {
-        with(call, |following| following.forget_guesses())?;
+        with(call, |following| following.forget_assumptions())?;
     }
-    report_guesses(call, &Command { line, ..Command::default() })?;
+    report_assumptions(call, &Command { line, ..Command::default() })?;
     borrow(call.host).checked(holds, &format!("{file} succeeds"), &remark(exit), call.place(), None)
 }
 

@@ -1,7 +1,7 @@
 //! In which terminal a command of a page is typed, and the end of those that keep running.
 
 use page::{Command, Place};
-use simulation::assumptions::Guess;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::Nanos;
 use simulation::session::workstation::TerminalId;
 
@@ -63,7 +63,7 @@ pub(super) fn choose_node(call: &Call<'_>, text: &str) -> Fallible<()> {
     let Some(left) = left else { return Ok(()) };
     let setup = borrow(call.host).session()?.world().setup().clone();
     let name = |node: u32| setup.nodes.get(node as usize).map_or("", |node| &*node.name);
-    with(call, |following| following.guess(Guess::NodeShell, name(left), name(node)))
+    with(call, |following| following.assume(LessonAssumption::NodeShell, name(left), name(node)))
 }
 
 /// Opens a terminal whose shell knows what that of `like` knows, for this command and those after it.
@@ -108,7 +108,7 @@ fn reopen_shell(call: &Call<'_>, command: &Command, at: TerminalId) -> Fallible<
     }
     with(call, |following| {
         let again = format!("repeat the command at {}", following.place(opener.line));
-        following.guess(Guess::Retry, "no shell in the container is free", &again);
+        following.assume(LessonAssumption::Retry, "no shell in the container is free", &again);
     })?;
     let process = type_in(call, at, &text)?;
     wait(call, at, process, &text, opener)?;

@@ -5,11 +5,11 @@
 
 use serde_json::Value;
 use wavetank_engine::World;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::Request;
 use wavetank_engine::container::files::{Files, Node};
 use wavetank_engine::objects::{Kind, json};
 use wavetank_engine::setup::Setup;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::machine::{absolute, clock};
 use super::{TERMINAL, Workstation};
@@ -31,7 +31,8 @@ impl Hosts<'_> {
 
         let requests = self.station.machine.run(now);
         for overrun in self.station.machine.take_overruns().iter().filter(|overrun| overrun.exceeded.is_budget()) {
-            self.world.report_shortcut(Shortcut::Budget.taken(TERMINAL.to_owned()).subject(overrun.to_string()));
+            self.world
+                .report_assumption(AssumptionKind::Budget.about(TERMINAL.to_owned()).subject(overrun.to_string()));
         }
 
         self.follow_node_files();
@@ -54,7 +55,7 @@ impl Hosts<'_> {
         let command = own.and_then(|terminal| terminal.command.or(terminal.last)).or_else(latest);
 
         self.station.missing.push((command, name.to_owned()));
-        self.world.report_shortcut(Shortcut::MissingProgram.taken(TERMINAL.to_owned()).subject(name));
+        self.world.report_assumption(AssumptionKind::MissingProgram.about(TERMINAL.to_owned()).subject(name));
     }
 
     /// Notes that a client has reached etcd without TLS, which an installer's etcd refuses.

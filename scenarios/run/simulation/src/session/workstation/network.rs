@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use kubectl::Listener;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::{Address, HttpReply, HttpRequest, NetError, Packet, Protocol, Reply, Request};
 use wavetank_engine::objects::{Kind, Uid, json};
-use wavetank_engine::shortcut::Shortcut;
 
 use super::hosts::Hosts;
 use super::{TERMINAL, downloads};
@@ -78,8 +78,8 @@ impl Network<'_> {
                 failure => failure,
             },
             Request::Send(Packet::Data(_)) => {
-                let unanswered = Shortcut::UnansweredData.taken(TERMINAL.to_owned());
-                self.hosts.world.report_shortcut(unanswered.subject("a server"));
+                let unanswered = AssumptionKind::UnansweredData.about(TERMINAL.to_owned());
+                self.hosts.world.report_assumption(unanswered.subject("a server"));
                 Reply::Packet(Packet::Close)
             }
             Request::Send(Packet::Finish) => Reply::Packet(Packet::Close),

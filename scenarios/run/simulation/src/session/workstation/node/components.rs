@@ -7,10 +7,10 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::{Content, Files};
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::setup::Setup;
-use wavetank_engine::shortcut::Shortcut;
 use wavetank_engine::world::{StartEffect, StartProblem};
 
 use super::flags::{self, Flags, Wrong};
@@ -45,7 +45,7 @@ struct Checking<'a> {
     installed: &'a BTreeMap<String, Content>,
     /// Whether the API server looks for etcd at a port at which that listens.
     ports_agree: bool,
-    doubts: Vec<(Shortcut, String)>,
+    assumptions: Vec<(AssumptionKind, String)>,
     /// The files of the node that were looked at.
     paths: Vec<String>,
 }
@@ -66,11 +66,18 @@ impl Hosts<'_> {
             let (Some(process), Some(pod)) = (setup.process_of(node, name), manifests.of_component(name)) else {
                 continue;
             };
-            let mut checking =
-                Checking { setup: &setup, node, files, installed: &installed, ports_agree, doubts: Vec::new(), paths };
+            let mut checking = Checking {
+                setup: &setup,
+                node,
+                files,
+                installed: &installed,
+                ports_agree,
+                assumptions: Vec::new(),
+                paths,
+            };
             let problem = checking.check(name, pod, manifests.as_installed(name)).err();
             paths = checking.paths;
-            self.report_settings(name, node, checking.doubts);
+            self.report_settings(name, node, checking.assumptions);
             self.world.set_start_problem(process, problem);
             if let Some(folder) = flag(name, "data-dir") {
                 let folder = on_host(pod, &folder).map(|(path, _)| path);
@@ -141,7 +148,7 @@ impl Checking<'_> {
         for flag in flags::changed(&component.before.1, &component.flags) {
             let counts = UNDERSTOOD.contains(&flag) || names_file(flag) || flag == LISTENS && !self.ports_agree;
             if !counts || !component.flags.contains_key(flag) {
-                self.doubts.push((Shortcut::NodeSetting, format!("--{flag}")));
+                self.assumptions.push((AssumptionKind::NodeSetting, format!("--{flag}")));
             }
         }
         for (flag, path) in component.flags.iter().filter(|(flag, path)| names_file(flag) && !path.is_empty()) {
@@ -159,7 +166,7 @@ impl Checking<'_> {
             (Wrong::Operand(word), _) => format!("Error: {name:?} does not take any arguments, got [{word:?}]"),
         };
         if let Wrong::Unknown { flag, is_misspelt: false } = wrong {
-            self.doubts.push((Shortcut::UnknownFlag, format!("--{flag}")));
+            self.assumptions.push((AssumptionKind::UnknownFlag, format!("--{flag}")));
         }
         problem(StartEffect::Exits(if name == ETCD { 2 } else { 1 }), [line])
     }
@@ -195,7 +202,7 @@ impl Checking<'_> {
             _ => false,
         };
         if !is_as_before {
-            self.doubts.push((Shortcut::NodeSetting, path.to_owned()));
+            self.assumptions.push((AssumptionKind::NodeSetting, path.to_owned()));
         }
         Ok(())
     }
@@ -241,7 +248,7 @@ impl Checking<'_> {
         };
         let is_missed = misses("startupProbe") || misses("livenessProbe");
         if !is_missed && misses("readinessProbe") {
-            self.doubts.push((Shortcut::NodeSetting, "readinessProbe".to_owned()));
+            self.assumptions.push((AssumptionKind::NodeSetting, "readinessProbe".to_owned()));
         }
         let log = [format!("I secure_serving.go:214] Serving securely on [::]:{port}")];
         match (component.name == API_SERVER && port != port_of(&component.before.1), is_missed) {

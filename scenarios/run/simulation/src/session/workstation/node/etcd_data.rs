@@ -4,11 +4,11 @@
 //! and `rm` work on it. A copy of a member's directory is therefore no backup: it names the same data.
 
 use etcdctl::{FileCall, FileError, FileReply};
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::{Content, Files, Node};
 use wavetank_engine::distribution::Distribution;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::process::Process;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::super::machine::absolute;
 use crate::session::machine::{DATABASE, Received};
@@ -93,9 +93,11 @@ impl Hosts<'_> {
             let before = self.revision_on(node);
             match name.filter(|name| self.etcd_files.install(name, self.world).is_ok()) {
                 Some(name) => self.node_machine_mut(node).into_iter().for_each(|it| it.etcd.current.clone_from(&name)),
-                None => {
-                    self.report_settings("etcd", node, vec![(Shortcut::NodeSetting, "the data directory".to_owned())])
-                }
+                None => self.report_settings(
+                    "etcd",
+                    node,
+                    vec![(AssumptionKind::NodeSetting, "the data directory".to_owned())],
+                ),
             }
             if self.revision_on(node) < before {
                 self.restart_clients_of_etcd(node);
@@ -114,7 +116,8 @@ impl Hosts<'_> {
                 self.world.start(process);
             }
         }
-        self.world.report_shortcut(Shortcut::RestoreRestarts.taken(format!("etcd on {}", self.node_name(node))));
+        self.world
+            .report_assumption(AssumptionKind::RestoreRestarts.about(format!("etcd on {}", self.node_name(node))));
     }
 
     /// Writes a snapshot in the directory of a node in which its client runs.

@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::{Content, Files};
 use wavetank_engine::setup::Setup;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::flags::{self, Flags, Wrong};
 use super::installed::KUBELET_CONFIG;
@@ -63,7 +63,7 @@ pub(super) struct Starting<'a> {
     pub files: &'a Files,
     pub installed: &'a BTreeMap<String, Content>,
     pub runtime_runs: bool,
-    pub doubts: Vec<(Shortcut, String)>,
+    pub assumptions: Vec<(AssumptionKind, String)>,
 }
 
 /// The command line of a unit with its drop-ins. Models: systemd.service(5), systemd.exec(5).
@@ -131,14 +131,14 @@ impl Starting<'_> {
     fn flags(&mut self, words: &[String]) -> Result<Flags, Failure> {
         let flags = flags::read("kubelet", words).map_err(|wrong| match wrong {
             Wrong::Unknown { flag, is_misspelt } => {
-                self.doubts.extend((!is_misspelt).then(|| (Shortcut::UnknownFlag, format!("--{flag}"))));
+                self.assumptions.extend((!is_misspelt).then(|| (AssumptionKind::UnknownFlag, format!("--{flag}"))));
                 Failure::Flag(flag)
             }
             Wrong::Operand(word) => Failure::Operand(word),
         })?;
         let counts = |name: &str| FILES.contains(&name) || FIELDS.iter().any(|(_, flag)| *flag == name);
         let others = flags.keys().filter(|name| !counts(name));
-        self.doubts.extend(others.map(|name| (Shortcut::NodeSetting, format!("--{name}"))));
+        self.assumptions.extend(others.map(|name| (AssumptionKind::NodeSetting, format!("--{name}"))));
         Ok(flags)
     }
 
@@ -163,7 +163,7 @@ impl Starting<'_> {
         let names: BTreeSet<&String> =
             [&now, &before].into_iter().filter_map(Value::as_object).flat_map(|it| it.keys()).collect();
         let changed = names.into_iter().filter(|name| now[name] != before[name]);
-        self.doubts.extend(changed.map(|name| (Shortcut::NodeSetting, name.clone())));
+        self.assumptions.extend(changed.map(|name| (AssumptionKind::NodeSetting, name.clone())));
         Ok(config)
     }
 
@@ -180,7 +180,7 @@ impl Starting<'_> {
         })?;
         let installed = self.as_installed("/etc/kubernetes/kubelet.conf");
         match kubeconfig::check(self.setup, self.node, path, &content, &installed) {
-            Ok(is_same) => self.doubts.extend((!is_same).then(|| (Shortcut::NodeSetting, path.clone()))),
+            Ok(is_same) => self.assumptions.extend((!is_same).then(|| (AssumptionKind::NodeSetting, path.clone()))),
             Err(wrong @ kubeconfig::Wrong::Server(_)) => return Ok(Some(wrong.to_string())),
             Err(wrong) => return Err(Failure::Kubeconfig(wrong.to_string())),
         }

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::Content;
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::kubelet::read_static_pod;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::installed::MANIFESTS;
 use crate::session::faults::DOWN;
@@ -101,8 +101,8 @@ impl Hosts<'_> {
             let key = (pod["metadata"]["namespace"].as_str().unwrap_or("default"), pod["metadata"]["name"].as_str());
             let (last_name, last) = *chosen.entry(key).or_insert((name, file));
             if last.1 != file.1 {
-                let overridden = Shortcut::DuplicateManifest.taken(format!("{name} on {}", self.node_name(node)));
-                self.world.report_shortcut(overridden.detail(last_name));
+                let overridden = AssumptionKind::DuplicateManifest.about(format!("{name} on {}", self.node_name(node)));
+                self.world.report_assumption(overridden.detail(last_name));
             }
         }
         chosen.into_values().map(|(name, file)| (name.clone(), file.clone())).collect()

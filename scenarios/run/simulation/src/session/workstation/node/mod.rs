@@ -22,9 +22,9 @@ mod services;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::{Content, Node, Tree};
 use wavetank_engine::kernel::Instant;
-use wavetank_engine::shortcut::Shortcut;
 
 use self::journal::Journal;
 pub(super) use self::services::{State, Unit};
@@ -132,10 +132,10 @@ impl Hosts<'_> {
     }
 
     /// Reports the settings of a component that were not understood.
-    fn report_settings(&mut self, component: &str, node: u32, doubts: Vec<(Shortcut, String)>) {
-        for (shortcut, subject) in doubts {
+    fn report_settings(&mut self, component: &str, node: u32, assumptions: Vec<(AssumptionKind, String)>) {
+        for (kind, subject) in assumptions {
             let object = format!("{component} on {}", self.node_name(node));
-            self.world.report_shortcut(shortcut.taken(object).subject(subject));
+            self.world.report_assumption(kind.about(object).subject(subject));
         }
     }
 }

@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 
 use wavetank_engine::FaultId;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::Files;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::process::Process;
-use wavetank_engine::shortcut::Shortcut;
 
 use super::NodeMachine;
 use super::kubelet::{self, Failure, Started, Starting};
@@ -130,7 +130,7 @@ impl Hosts<'_> {
         let names = Unit::ALL.into_iter().filter(|unit| disabled[*unit as usize]).map(Unit::name);
         let subjects = names.map(|name| format!("`systemctl disable {name}`"));
         let subjects = subjects.chain(has_failed.then(|| "the kubelet's files".to_owned()));
-        self.report_settings("a boot", node, subjects.map(|subject| (Shortcut::NodeSetting, subject)).collect());
+        self.report_settings("a boot", node, subjects.map(|subject| (AssumptionKind::NodeSetting, subject)).collect());
     }
 
     /// `systemctl daemon-reload`
@@ -208,7 +208,11 @@ impl Hosts<'_> {
         self.note_change(node, unit, "Started");
         if unit == Unit::Containerd {
             if self.files_of(node, "/").exists(RUNTIME_CONFIG) {
-                self.report_settings("containerd", node, vec![(Shortcut::NodeSetting, RUNTIME_CONFIG.to_owned())]);
+                self.report_settings(
+                    "containerd",
+                    node,
+                    vec![(AssumptionKind::NodeSetting, RUNTIME_CONFIG.to_owned())],
+                );
             }
             self.world.fault_ended(&self.runtime_fault(node));
             return self.world.set_runtime(node, true);
@@ -219,9 +223,10 @@ impl Hosts<'_> {
         let Some(machine) = self.node_machine_mut(node) else { return };
         machine.services.command = kubelet::command_line(&machine.services.loaded, &files);
         let installed = &machine.installed;
-        let mut starting = Starting { setup: &setup, node, files: &files, installed, runtime_runs, doubts: Vec::new() };
-        let (result, doubts) = (starting.start(&machine.services.command), starting.doubts);
-        self.report_settings("the kubelet", node, doubts);
+        let mut starting =
+            Starting { setup: &setup, node, files: &files, installed, runtime_runs, assumptions: Vec::new() };
+        let (result, assumptions) = (starting.start(&machine.services.command), starting.assumptions);
+        self.report_settings("the kubelet", node, assumptions);
         match result {
             Ok(started) => self.run_kubelet(node, started),
             Err(failure) => self.kubelet_failed(node, &failure),

@@ -29,8 +29,8 @@ impl Program {
         let every = || self.commands.iter().flat_map(|(_, flags)| flags.split(' ')).chain(self.global.split(' '));
         let valued: Vec<&str> =
             every().filter_map(|flag| flag.strip_suffix('=')).flat_map(|it| it.split('/')).collect();
-        let guess = Line::of(args, &valued, usize::MAX).operands.join(" ") + " ";
-        let called = |name: &str| guess.strip_prefix(name).is_some_and(|rest| rest.starts_with(' '));
+        let assumption = Line::of(args, &valued, usize::MAX).operands.join(" ") + " ";
+        let called = |name: &str| assumption.strip_prefix(name).is_some_and(|rest| rest.starts_with(' '));
         let commands = self.commands.iter().filter(|(name, _)| called(name));
         let Some((command, own)) = commands.max_by_key(|(name, _)| name.len()) else {
             return Ok(Line::of(args, &valued, usize::MAX));

@@ -3,7 +3,7 @@
 //! A controller compares the text of its template with those in its revisions, and replaces all pods if there is none.
 //! Revisions are in few files, and other versions of Kubernetes write the same template with other fields, such as
 //! `creationTimestamp: null`. So all revisions are written anew as the simulated controllers write them, and the
-//! current one is supposed if there is none.
+//! current one is inferred if there is none.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/history/controller_history.go (EqualRevision),
 //! pkg/controller/daemon/update.go (constructHistory, snapshot), pkg/controller/statefulset/stateful_set_utils.go
@@ -24,19 +24,19 @@ use crate::value::{created, label, list, name, namespace, put, text, uid};
 /// The label with the revision of a pod: a hash in DaemonSets, the name of the revision in StatefulSets.
 const OF_REVISION: &str = "controller-revision-hash";
 
-pub(super) fn suppose(cluster: &mut Cluster) {
+pub(super) fn infer(cluster: &mut Cluster) {
     let with_revisions = rewrite(cluster);
     let in_use = in_use(cluster);
-    let mut supposed = Vec::new();
+    let mut inferred = Vec::new();
     for kind in [Kind::DaemonSet, Kind::StatefulSet] {
         for (_, set) in cluster.of_kind(kind).filter(|(_, set)| !with_revisions.contains(uid(set))) {
             let in_use = in_use.get(uid(set)).map(|(_, revision)| &**revision);
             let object = revision(kind, set, in_use);
-            supposed.extend(object.map(|object| (object, created(set).to_owned(), subject(set, "has this template"))));
+            inferred.extend(object.map(|object| (object, created(set).to_owned(), subject(set, "has this template"))));
         }
     }
-    for (object, since, reason) in supposed {
-        cluster.suppose(Kind::ControllerRevision, object, &since, reason);
+    for (object, since, reason) in inferred {
+        cluster.infer(Kind::ControllerRevision, object, &since, reason);
     }
 }
 

@@ -41,7 +41,7 @@ pub(super) struct Want {
     pub(super) class: Value,
 }
 
-pub(super) fn suppose(cluster: &mut Cluster) {
+pub(super) fn infer(cluster: &mut Cluster) {
     let missing = not_found(cluster);
     let mut wants: BTreeMap<(Kind, String, String), Want> = BTreeMap::new();
     for (_, object) in cluster.all() {
@@ -73,7 +73,7 @@ pub(super) fn suppose(cluster: &mut Cluster) {
     }
     for ((kind, namespace, name), want) in wants {
         let object = object(kind, &namespace, &name, &want);
-        cluster.suppose(kind, object, &want.since, want.reason);
+        cluster.infer(kind, object, &want.since, want.reason);
     }
 }
 

@@ -1,7 +1,7 @@
 //! PersistentVolumeClaims, their volumes and StorageClasses that the files lack.
 //!
 //! A claim without its volume is lost, and a volume without its claim is released and deleted. So both sides of each
-//! binding are supposed, with the annotations and finalizers that the controllers would add.
+//! binding are inferred, with the annotations and finalizers that the controllers would add.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/persistentvolume/pv_controller.go (syncBoundClaim, syncVolume),
 //! pkg/controller/volume/{pvcprotection,pvprotection}.
@@ -26,7 +26,7 @@ const ZONES: [&str; 2] = ["topology.kubernetes.io/zone", "failure-domain.beta.ku
 const LOCAL: [&str; 3] = ["local", "hostpath", "lvm"];
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 
-pub(super) fn suppose(cluster: &mut Cluster) {
+pub(super) fn infer(cluster: &mut Cluster) {
     of_volumes(cluster);
     let users = users(cluster);
     of_pods(cluster, &users);
@@ -92,7 +92,7 @@ fn of_volumes(cluster: &mut Cluster) {
         missing.push((object, created(volume).to_owned(), subject(volume, "is bound to it")));
     }
     for (object, since, reason) in missing {
-        cluster.suppose(Kind::PersistentVolumeClaim, object, &since, reason);
+        cluster.infer(Kind::PersistentVolumeClaim, object, &since, reason);
     }
 }
 
@@ -122,7 +122,7 @@ fn of_pods(cluster: &mut Cluster, users: &Users) {
             true => pending(&of, &claim),
             false => bound(&of, &claim, &format!("pvc-{of}-{claim}"), spec),
         };
-        cluster.suppose(Kind::PersistentVolumeClaim, object, &since, reason);
+        cluster.infer(Kind::PersistentVolumeClaim, object, &since, reason);
     }
 }
 
@@ -173,7 +173,7 @@ fn volumes(cluster: &mut Cluster, users: &Users) {
         }
     }
     for (object, since, reason) in missing {
-        cluster.suppose(Kind::PersistentVolume, object, &since, reason);
+        cluster.infer(Kind::PersistentVolume, object, &since, reason);
     }
 }
 
@@ -222,6 +222,6 @@ fn classes(cluster: &mut Cluster) {
         missing.insert(class.to_owned(), (object, created(claim).to_owned(), subject(claim, "has it")));
     }
     for (object, since, reason) in missing.into_values() {
-        cluster.suppose(Kind::StorageClass, object, &since, reason);
+        cluster.infer(Kind::StorageClass, object, &since, reason);
     }
 }

@@ -1,11 +1,11 @@
-//! What is guessed for a lesson, in the place of its reader.
+//! What is assumed for a lesson, in the place of its reader.
 
 use super::{Assumption, filled, quoted};
 
 /// A decision that a lesson leaves to its reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Guess {
+pub enum LessonAssumption {
     NodeName,
     FileContent,
     FileEdit,
@@ -20,7 +20,7 @@ pub enum Guess {
     NodeShell,
 }
 
-/// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the guess.
+/// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the assumption.
 pub(super) struct Row {
     pub id: &'static str,
     /// For the manual: when it is made, and what is assumed then.
@@ -30,8 +30,8 @@ pub(super) struct Row {
     pub setting: Option<&'static str>,
 }
 
-/// In the order of [`Guess`].
-pub(super) const ROWS: [Row; Guess::NodeShell as usize + 1] = [
+/// In the order of [`LessonAssumption`].
+pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
     Row {
         id: "node-name",
         manual: ("a lesson names a node and does not describe its cluster", "the cluster has it"),
@@ -124,10 +124,10 @@ pub(super) const ROWS: [Row; Guess::NodeShell as usize + 1] = [
     },
 ];
 
-/// How the subject of a guess begins, before the line.
+/// How the subject of an assumption begins, before the line.
 const LINE: &str = "line ";
 
-impl Guess {
+impl LessonAssumption {
     /// The assumption for the command in a `line` of a lesson's text, which is at `place` for its author: `lab.md:12`.
     pub fn made(self, line: usize, place: &str, subject: &str, detail: &str) -> Assumption {
         let row = &ROWS[self as usize];
@@ -145,7 +145,7 @@ impl Guess {
 }
 
 impl Assumption {
-    /// For a [`Guess`], the line of its command in the text of the lesson.
+    /// For a [`LessonAssumption`], the line of its command in the text of the lesson.
     pub fn line(&self) -> Option<usize> {
         let subject = self.subject.strip_prefix(LINE).filter(|_| ROWS.iter().any(|row| row.id == self.id))?;
         subject.split(':').next()?.parse().ok()

@@ -72,7 +72,7 @@ fn claim_to_pods(object: &Value) -> Option<String> {
 enum Target {
     /// With its position.
     Saved(usize),
-    /// With the uid that it will be supposed to have.
+    /// With the uid that the inferred object will have.
     Missing(String),
 }
 

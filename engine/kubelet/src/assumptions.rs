@@ -1,16 +1,16 @@
-//! Reports what the kubelet guesses about a container: that its image exists, how its program ends, that its probes and
+//! Reports what the kubelet assumes about a container: that its image exists, how its program ends, that its probes and
 //! hooks succeed, and that it stays within its memory.
 //!
-//! What a user has described is no guess: by annotations, by the size of an image, or by a saved cluster in which the
-//! program has run.
+//! What a user has described is no assumption: by annotations, by the size of an image, or by a saved cluster in which
+//! the program has run.
 
 use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
 use objects::Kind;
 use objects::pod_terms::with_tag;
 use objects::quantity::Quantity;
+use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::kubelet::ProbeKind;
-use protocol::shortcut::{Shortcut, Taken, object_name};
 
 use super::inside::own_commands::Own;
 use super::memory::MEMORY;
@@ -22,22 +22,25 @@ use super::{Context, images};
 const ANNOTATIONS: &str = "wavetank.dev/";
 
 impl PodWorker {
-    /// A shortcut for the n-th container.
-    pub(super) fn shortcut(&self, n: usize, shortcut: Shortcut) -> Taken {
-        let taken = shortcut.taken(object_name(Kind::Pod, &self.object.key()));
-        Taken { image: self.locate(n).1.image.to_string(), ..taken }
+    /// An assumption for the n-th container.
+    pub(super) fn assumption(&self, n: usize, assumption_kind: AssumptionKind) -> AssumptionReport {
+        let report = assumption_kind.about(object_name(Kind::Pod, &self.object.key()));
+        AssumptionReport { image: self.locate(n).1.image.to_string(), ..report }
     }
 
     /// The n-th container has started, and its end is planned.
     pub(super) fn report_start(&self, n: usize, ctx: &mut Context<'_, '_>) {
         self.report_read_only_root(n, ctx);
-        let Some(spec) = self.spec_to_guess(n, ctx) else { return };
+        let Some(spec) = self.undescribed_spec(n, ctx) else { return };
         self.report_memory(n, spec, ctx);
         let is_mounted = |volume: &&api::Volume| spec.volume_mounts.iter().flatten().any(|it| it.name == volume.name);
         let of_images = self.pod().spec.api.volumes.iter().flatten().filter(|it| it.image.is_some()).filter(is_mounted);
         for image in of_images.filter_map(|volume| volume.image.as_ref()?.reference.as_deref()) {
             if ctx.setup.kubelet.images.outline(image).is_none() {
-                self.shortcut(n, Shortcut::UnknownImage).subject(image).detail(", without files").report(ctx.out);
+                self.assumption(n, AssumptionKind::UnknownImage)
+                    .subject(image)
+                    .detail(", without files")
+                    .report(ctx.out);
             }
         }
         if self.is_made_up(n, ctx) {
@@ -46,13 +49,13 @@ impl PodWorker {
         let image = &*self.locate(n).1.image;
         match ctx.setup.kubelet.images.may_have_tag(image) {
             None => {
-                self.shortcut(n, Shortcut::UnknownImage).subject(image).report(ctx.out);
+                self.assumption(n, AssumptionKind::UnknownImage).subject(image).report(ctx.out);
                 // Only the checks of a script that is run could be expected to run, too.
                 if !program::has_known_commands(&program::words(spec)) {
                     return;
                 }
             }
-            Some(false) => self.shortcut(n, Shortcut::UnknownTag).subject(image).report(ctx.out),
+            Some(false) => self.assumption(n, AssumptionKind::UnknownTag).subject(image).report(ctx.out),
             Some(true) => {}
         }
         self.report_checks(n, spec, ctx);
@@ -60,27 +63,30 @@ impl PodWorker {
 
     /// The end of the n-th container's program is predicted, not simulated. `code`: its exit code, if it ends.
     pub(super) fn report_prediction(&self, n: usize, program: Program, code: Option<i32>, ctx: &mut Context<'_, '_>) {
-        let Some(spec) = self.spec_to_guess(n, ctx) else { return };
+        let Some(spec) = self.undescribed_spec(n, ctx) else { return };
         let (image, images) = (&*self.locate(n).1.image, &ctx.setup.kubelet.images);
-        let guessed = program == Program::Unknown || program::is_guessed(spec, images);
-        if !(guessed || self.locate(n).1.program.is_guessed) || program::is_described(self.meta_of(n), &spec.name) {
+        let assumed = program == Program::Unknown || program::is_assumed(spec, images);
+        if !(assumed || self.locate(n).1.program.is_assumed) || program::is_described(self.meta_of(n), &spec.name) {
             return;
         }
         let words = program::words(spec);
-        let guess = code.map_or("run until it is stopped".to_owned(), |code| format!("end with exit code {code}"));
+        let assumption = code.map_or("run until it is stopped".to_owned(), |code| format!("end with exit code {code}"));
         // A server does not end, unless its options say when.
         let is_told = code.is_none() || program::hog(spec).is_some_and(|hog| hog.lasts.is_some());
-        let taken = match (images.outline(image), words.first()) {
+        let report = match (images.outline(image), words.first()) {
             // The image of a script that has run is reported already, without its end.
-            (None, _) if !self.is_made_up(n, ctx) && !self.locate(n).1.program.is_guessed => {
-                self.shortcut(n, Shortcut::UnknownImage).subject(image).detail(format!(", and its program to {guess}"))
-            }
+            (None, _) if !self.is_made_up(n, ctx) && !self.locate(n).1.program.is_assumed => self
+                .assumption(n, AssumptionKind::UnknownImage)
+                .subject(image)
+                .detail(format!(", and its program to {assumption}")),
             (None, None) => return,
             (Some(_), Some(first)) if is_told && images.has_server(image, first) => return,
-            (Some(_), None) => self.shortcut(n, Shortcut::GuessedProgram).subject(image).detail(guess),
-            (_, Some(_)) => self.shortcut(n, Shortcut::GuessedProgram).subject(words.join(" ")).detail(guess),
+            (Some(_), None) => self.assumption(n, AssumptionKind::GuessedProgram).subject(image).detail(assumption),
+            (_, Some(_)) => {
+                self.assumption(n, AssumptionKind::GuessedProgram).subject(words.join(" ")).detail(assumption)
+            }
         };
-        taken.report(ctx.out);
+        report.report(ctx.out);
     }
 
     /// The program of the n-th container ends when it is run to be looked at, but was not expected to.
@@ -91,20 +97,23 @@ impl PodWorker {
 
     /// A simulated program of the n-th container calls one that is not. That waits if it is the container's own.
     pub(super) fn report_call(&self, n: usize, argv: &[String], waits: bool, ctx: &mut Context<'_, '_>) {
-        if waits && self.spec_to_guess(n, ctx).is_none() {
+        if waits && self.undescribed_spec(n, ctx).is_none() {
             return;
         }
-        let taken = match waits {
-            true => {
-                self.shortcut(n, Shortcut::GuessedProgram).subject(argv.join(" ")).detail("run until it is stopped")
+        let report = match waits {
+            true => self
+                .assumption(n, AssumptionKind::GuessedProgram)
+                .subject(argv.join(" "))
+                .detail("run until it is stopped"),
+            false => {
+                self.assumption(n, AssumptionKind::MissingProgram).subject(argv.first().cloned().unwrap_or_default())
             }
-            false => self.shortcut(n, Shortcut::MissingProgram).subject(argv.first().cloned().unwrap_or_default()),
         };
-        taken.report(ctx.out);
+        report.report(ctx.out);
     }
 
     /// The spec of the n-th container, unless programs are switched off or a saved cluster shows what it does.
-    fn spec_to_guess(&self, n: usize, ctx: &Context<'_, '_>) -> Option<&api::Container> {
+    fn undescribed_spec(&self, n: usize, ctx: &Context<'_, '_>) -> Option<&api::Container> {
         let kubelet = &ctx.setup.kubelet;
         // Another tag may not exist.
         let is_new = |spec: &&api::Container| {
@@ -125,7 +134,8 @@ impl PodWorker {
 
     /// Reports probes and hooks that no simulated program answers.
     fn report_checks(&self, n: usize, spec: &api::Container, ctx: &mut Context<'_, '_>) {
-        let mut report = |check: String| self.shortcut(n, Shortcut::GuessedCheck).subject(check).report(ctx.out);
+        let mut report =
+            |check: String| self.assumption(n, AssumptionKind::GuessedCheck).subject(check).report(ctx.out);
         let (images, of) = (&ctx.setup.kubelet.images, (&self.pod().spec.api, spec));
         let is_partly_known = program::is_partly_known(spec, images);
         for command in Own::ALL.into_iter().filter_map(|own| own.command(spec)) {
@@ -160,7 +170,7 @@ impl PodWorker {
         let program = if first.starts_with('-') { &self.locate(n).1.image } else { first };
         let named = too_large.map(|(_, word)| word).or_else(|| limit.map(|_| program).filter(|it| Images::is_hog(it)));
         if let Some(named) = named.filter(|_| program::annotation_of(self.meta_of(n), MEMORY, &spec.name).is_none()) {
-            self.shortcut(n, Shortcut::ProgramMemory)
+            self.assumption(n, AssumptionKind::ProgramMemory)
                 .subject(format!("{named}, and {whose} {maximum}"))
                 .report(ctx.out);
         }

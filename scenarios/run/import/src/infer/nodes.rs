@@ -1,6 +1,6 @@
 //! Nodes that pods run on.
 //!
-//! Capacity is not in the files, so a supposed node has the next usual size above twice the requests of its pods. It
+//! Capacity is not in the files, so an inferred node has the next usual size above twice the requests of its pods. It
 //! has the labels and devices that its pods need, and no taint that would have kept them away.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +21,7 @@ const MIN_MEMORY: i64 = 16;
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 
-pub(super) fn suppose(cluster: &mut Cluster) {
+pub(super) fn infer(cluster: &mut Cluster) {
     let mut missing: BTreeMap<&str, Vec<&Value>> = BTreeMap::new();
     for (_, pod) in cluster.of_kind(Kind::Pod) {
         let node = text(&pod["spec"]["nodeName"]);
@@ -33,9 +33,9 @@ pub(super) fn suppose(cluster: &mut Cluster) {
     let covered = cluster.covers(Kind::Node, "");
     missing.retain(|_, pods| !covered || pods.iter().any(|pod| is_ready(pod)));
     let domains = domains(missing.values().flatten().copied());
-    let supposed: Vec<_> = missing.into_iter().map(|(name, pods)| node(name, &pods, &domains)).collect();
-    for (node, since, reason) in supposed {
-        cluster.suppose(Kind::Node, node, &since, reason);
+    let inferred: Vec<_> = missing.into_iter().map(|(name, pods)| node(name, &pods, &domains)).collect();
+    for (node, since, reason) in inferred {
+        cluster.infer(Kind::Node, node, &since, reason);
     }
 }
 

@@ -131,7 +131,7 @@ fn surge(strategy: &Value, replicas: i64) -> i64 {
     replicas.saturating_mul(percent).saturating_add(99) / 100
 }
 
-/// A Deployment with the ReplicaSets that name it. Those that were supposed get its annotations.
+/// A Deployment with the ReplicaSets that name it. Those that were inferred get its annotations.
 pub(super) fn deployment(owner: &Owner, cluster: &mut Cluster) -> Value {
     let revision = |set: &Value| annotation(set, REVISION).parse::<i64>().unwrap_or(0);
     let mut sets = owner.dependents.clone();

@@ -1,6 +1,6 @@
-//! Shortcuts: places at which a run relies on something that is not simulated.
+//! Assumptions: places at which a run relies on something that is not simulated.
 //!
-//! A component reports one where it takes it. The report is no event and no record of the trace, so it changes nothing
+//! A component reports one where it makes it. The report is no event and no record of the trace, so it changes nothing
 //! in the run. The words for users are in the crate `simulation`.
 
 use objects::{Key, Kind};
@@ -8,12 +8,12 @@ use objects::{Key, Kind};
 /// What is not simulated.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
-pub enum Shortcut {
+pub enum AssumptionKind {
     /// An image that is not in the table.
     UnknownImage,
     /// A tag that a known image probably does not have.
     UnknownTag,
-    /// The program of a container is not run; its end is guessed.
+    /// The program of a container is not run; its end is assumed.
     GuessedProgram,
     /// A command calls a program that is not simulated, and fails.
     MissingProgram,
@@ -83,13 +83,13 @@ pub enum Shortcut {
     DuplicateManifest,
 }
 
-/// A shortcut that a run has taken.
+/// An assumption that a run has made.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Taken {
-    pub shortcut: Shortcut,
+pub struct AssumptionReport {
+    pub shortcut: AssumptionKind,
     /// The object that it concerns, as [`object_name`] writes it.
     pub object: String,
-    /// A shortcut counts once for each subject, such as an image.
+    /// An assumption counts once for each subject, such as an image.
     pub subject: String,
     /// Figures or a phrase for the message.
     pub detail: String,
@@ -97,20 +97,31 @@ pub struct Taken {
     pub image: String,
 }
 
-impl Shortcut {
-    /// This shortcut, taken for an object, which is also its subject.
-    pub fn taken(self, object: String) -> Taken {
-        Taken { shortcut: self, subject: object.clone(), object, detail: String::new(), image: String::new() }
+impl AssumptionKind {
+    /// This assumption, made about an object, which is also its subject.
+    pub fn about(self, object: String) -> AssumptionReport {
+        AssumptionReport {
+            shortcut: self,
+            subject: object.clone(),
+            object,
+            detail: String::new(),
+            image: String::new(),
+        }
+    }
+
+    #[deprecated(note = "use `about`")]
+    pub fn taken(self, object: String) -> AssumptionReport {
+        self.about(object)
     }
 }
 
-impl Taken {
+impl AssumptionReport {
     pub fn subject(self, subject: impl Into<String>) -> Self {
-        Taken { subject: subject.into(), ..self }
+        AssumptionReport { subject: subject.into(), ..self }
     }
 
     pub fn detail(self, detail: impl Into<String>) -> Self {
-        Taken { detail: detail.into(), ..self }
+        AssumptionReport { detail: detail.into(), ..self }
     }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! `kubectl get all` prints neither ConfigMaps nor classes, and a dump has no ControllerRevisions. A simulated cluster
 //! needs them: pods would not start again, the garbage collector would delete what has lost its owner, and controllers
-//! would roll out templates whose revision they do not find. What is supposed here is such that controllers have
-//! nothing to change. Of a kind that the files do have in a namespace nothing is supposed: there a missing object was
+//! would roll out templates whose revision they do not find. What is inferred here is such that controllers have
+//! nothing to change. Of a kind that the files do have in a namespace nothing is inferred: there a missing object was
 //! missing in the cluster as well, unless a ready pod uses it and the list is a selection.
 //! Optional references count for nothing.
 
@@ -27,13 +27,13 @@ use crate::cluster::Cluster;
 use crate::left_out::LeftOuts;
 use crate::value::{created, kind, namespace, place};
 
-pub(crate) fn suppose(cluster: &mut Cluster, left_out: &mut LeftOuts) {
+pub(crate) fn infer(cluster: &mut Cluster, left_out: &mut LeftOuts) {
     copies::separate(cluster, left_out);
-    nodes::suppose(cluster);
-    owners::suppose(cluster, left_out);
-    revisions::suppose(cluster);
-    references::suppose(cluster);
-    claims::suppose(cluster);
+    nodes::infer(cluster);
+    owners::infer(cluster, left_out);
+    revisions::infer(cluster);
+    references::infer(cluster);
+    claims::infer(cluster);
     namespaces(cluster);
 }
 
@@ -54,7 +54,7 @@ fn namespaces(cluster: &mut Cluster) {
             "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}},
             "spec": {"finalizers": ["kubernetes"]}, "status": {"phase": "Active"},
         });
-        cluster.suppose(Kind::Namespace, object, &since, reason);
+        cluster.infer(Kind::Namespace, object, &since, reason);
     }
 }
 

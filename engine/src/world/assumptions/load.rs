@@ -1,17 +1,17 @@
-//! Shortcuts of traffic and metrics: the CPU time and the memory of requests are not known.
+//! Assumptions of traffic and metrics: the CPU time and the memory of requests are not known.
 
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::Container;
 
 use crate::World;
 use addons::metrics_server::limit;
-use addons::traffic::{Flow, FlowSpec, Guess, PodLoad};
+use addons::traffic::{AssumedFrom, Flow, FlowSpec, PodLoad};
 use kernel::Duration;
 use objects::quantity::Quantity;
 use objects::selector::Selector;
 use objects::{Key, Kind, Object, Pod, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::request::{Request, Subresource};
-use protocol::shortcut::{Shortcut, object_name};
 use protocol::work::PERIOD;
 
 /// Interval at which the pods behind a stream of requests are checked, after its first seconds. [s]
@@ -62,9 +62,9 @@ impl World {
         let outlasts = milli < 1_000 && time > PERIOD.fraction(milli, 1_000);
         let exceeds = time > spec.every.times(pods as u64).fraction(milli, 1_000);
         if (outlasts || exceeds) && !self.has_cpu_demand(pod) {
-            let taken = Shortcut::RequestLimit.taken(self.workload_name(pod));
-            self.report_shortcut(
-                taken.detail(format!("it is assumed to be too little to reach the limit of {milli}m")),
+            let report = AssumptionKind::RequestLimit.about(self.workload_name(pod));
+            self.report_assumption(
+                report.detail(format!("it is assumed to be too little to reach the limit of {milli}m")),
             );
         }
     }
@@ -83,18 +83,18 @@ impl World {
             return;
         }
         let Some(pod) = self.view().pod_on(load.node, load.uid) else { return };
-        if let Some(guess) = load.slowed {
-            let guess = match guess {
-                Guess::Demand => "it is assumed to be their part of the `demand`",
-                Guess::ServiceTime => "it is assumed to be at most a tenth of their `service_time`",
+        if let Some(assumption) = load.slowed {
+            let assumption = match assumption {
+                AssumedFrom::Demand => "it is assumed to be their part of the `demand`",
+                AssumedFrom::ServiceTime => "it is assumed to be at most a tenth of their `service_time`",
             };
             let name = self.workload_name(&pod);
-            let subject = format!("{name}: {guess}");
-            self.report_shortcut(Shortcut::RequestLimit.taken(name).subject(subject).detail(guess));
+            let subject = format!("{name}: {assumption}");
+            self.report_assumption(AssumptionKind::RequestLimit.about(name).subject(subject).detail(assumption));
         }
         if limit(&pod, "memory", Quantity::value).is_some_and(|limit| load.waiting_unsized * REQUEST_MEMORY > limit) {
-            let taken = Shortcut::RequestMemory.taken(self.workload_name(&pod));
-            self.report_shortcut(taken.detail(load.waiting_unsized.to_string()));
+            let report = AssumptionKind::RequestMemory.about(self.workload_name(&pod));
+            self.report_assumption(report.detail(load.waiting_unsized.to_string()));
         }
     }
 
@@ -108,7 +108,7 @@ impl World {
             let Some(scaler) = object.as_resource::<HorizontalPodAutoscaler>() else { continue };
             let target = &scaler.api.spec.scale_target_ref;
             if self.owners(pod).iter().any(|(kind, key)| kind.name() == target.kind && *key.name == *target.name) {
-                self.report_shortcut(Shortcut::RequestLoad.taken(name_of(&object)));
+                self.report_assumption(AssumptionKind::RequestLoad.about(name_of(&object)));
             }
         }
     }
@@ -140,16 +140,16 @@ impl World {
         is_memory_enough: bool,
         is_read: impl Fn(&Pod) -> bool,
     ) {
-        let is_reported = self.shortcuts.subjects.contains_key(&Shortcut::Usage);
+        let is_reported = self.assumptions.subjects.contains_key(&AssumptionKind::Usage);
         let Some(server) = self.metrics_server.as_ref().filter(|_| !is_reported) else { return };
         let assumed = |pod: &Pod| match () {
-            () if server.is_guessed(pod.meta.uid) => Some("CPU for at most a tenth of the `service_time` of `traffic`"),
+            () if server.is_assumed(pod.meta.uid) => Some("CPU for at most a tenth of the `service_time` of `traffic`"),
             () if server.has_memory(pod) => (!is_memory_enough).then_some("no CPU"),
             () => Some("none"),
         };
         if let Some(pod) = server.without_demand(which, |pod| is_read(pod) && assumed(pod).is_some()) {
             let detail = pod.as_pod().and_then(assumed).unwrap_or_default();
-            self.report_shortcut(Shortcut::Usage.taken(name_of(pod)).subject("").detail(detail));
+            self.report_assumption(AssumptionKind::Usage.about(name_of(pod)).subject("").detail(detail));
         }
     }
 }

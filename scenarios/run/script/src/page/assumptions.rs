@@ -1,30 +1,31 @@
-//! The guesses that are made for the reader of a page. Each becomes an assumption at its command.
+//! The assumptions that are made for the reader of a page. Each is reported at its command.
 
 use page::{Command, Step};
-use simulation::assumptions::{Assumption, Guess};
+use simulation::assumptions::{Assumption, LessonAssumption};
 use simulation::session::Session;
 
 use super::{Following, nodes};
 
 impl Following {
-    /// Notes a guess for the command that is being typed.
-    pub fn guess(&mut self, guess: Guess, subject: &str, detail: &str) {
-        self.guesses.push((guess, subject.to_owned(), detail.to_owned()));
+    /// Notes an assumption for the command that is being typed.
+    pub fn assume(&mut self, assumption: LessonAssumption, subject: &str, detail: &str) {
+        self.assumptions.push((assumption, subject.to_owned(), detail.to_owned()));
     }
 
     /// Forgets those for a command that is left out after all.
-    pub fn forget_guesses(&mut self) {
-        self.guesses.clear();
+    pub fn forget_assumptions(&mut self) {
+        self.assumptions.clear();
     }
 
-    /// Takes the guesses since the last call, as assumptions about a command.
-    pub fn take_guesses(&mut self, command: &Command) -> Vec<Assumption> {
+    /// Takes the assumptions since the last call, which are about this command.
+    pub fn take_assumptions(&mut self, command: &Command) -> Vec<Assumption> {
         let named: Vec<_> = self.nodes.extract_if(.., |(node, _)| nodes::mentions(&command.text, node)).collect();
-        named.iter().for_each(|(node, role)| self.guess(Guess::NodeName, node, role));
+        named.iter().for_each(|(node, role)| self.assume(LessonAssumption::NodeName, node, role));
         let place = self.place(command.line);
-        let made =
-            |(guess, subject, detail): (Guess, String, String)| guess.made(command.line, &place, &subject, &detail);
-        std::mem::take(&mut self.guesses).into_iter().map(made).collect()
+        let made = |(assumption, subject, detail): (LessonAssumption, String, String)| {
+            assumption.made(command.line, &place, &subject, &detail)
+        };
+        std::mem::take(&mut self.assumptions).into_iter().map(made).collect()
     }
 
     /// A line as its author knows it: `lab.md:12`.
@@ -33,14 +34,14 @@ impl Following {
         format!("{file}:{line}")
     }
 
-    /// Notes that a file has got what the page shows in a line: a guess, unless a directive names the file.
-    pub(super) fn note_saved(&mut self, path: &str, line: usize, guess: Guess) {
+    /// Notes that a file has got what the page shows in a line: an assumption, unless a directive names the file.
+    pub(super) fn note_saved(&mut self, path: &str, line: usize, assumption: LessonAssumption) {
         let is_new = self.saved.insert(path.to_owned(), line).is_none();
         self.used.insert(line);
         let is_named = |step: &Step| matches!(step, Step::File { line: at, named: true, .. } if *at == line);
         if !self.run.page.steps.iter().any(is_named) {
             let block = format!("the block at {}", self.place(line));
-            self.guess(if is_new { guess } else { Guess::FileEdit }, path, &block);
+            self.assume(if is_new { assumption } else { LessonAssumption::FileEdit }, path, &block);
         }
     }
 
@@ -56,7 +57,7 @@ impl Following {
     pub(super) fn note_renamed(&mut self, written: &str, typed: &str) {
         let apart = |c: char| !c.is_alphanumeric() && !matches!(c, '-' | '.' | '_');
         for (old, new) in written.split(apart).zip(typed.split(apart)).filter(|(old, new)| old != new) {
-            self.guess(Guess::Renamed, old, new);
+            self.assume(LessonAssumption::Renamed, old, new);
         }
     }
 }

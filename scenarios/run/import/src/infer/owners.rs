@@ -1,7 +1,7 @@
 //! Owners that objects name and the files lack.
 //!
 //! Without its owner an object is deleted. The owner gets the uid by which it is named. Owners of kinds that the
-//! cluster does not serve are no reason for a deletion, so nothing is supposed for them.
+//! cluster does not serve are no reason for a deletion, so nothing is inferred for them.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/garbagecollector/garbagecollector.go (attemptToDeleteItem).
 
@@ -54,7 +54,7 @@ impl Owner {
     }
 }
 
-pub(super) fn suppose(cluster: &mut Cluster, left_out: &mut LeftOuts) {
+pub(super) fn infer(cluster: &mut Cluster, left_out: &mut LeftOuts) {
     for _ in 0..LEVELS {
         let missing = missing(cluster);
         if missing.is_empty() {
@@ -81,7 +81,7 @@ pub(super) fn suppose(cluster: &mut Cluster, left_out: &mut LeftOuts) {
             let Some(first) = owner.dependents.first() else { continue };
             let reason = subject(cluster.at(*first), "has it as owner");
             let since = owner.since(cluster);
-            cluster.suppose_as((&owner.api_version, &owner.kind_name), object, &since, reason);
+            cluster.infer_as((&owner.api_version, &owner.kind_name), object, &since, reason);
         }
     }
 }

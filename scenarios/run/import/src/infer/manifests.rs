@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::references::{Want, object, pod_spec, references};
 use super::subject;
-use crate::Supposed;
+use crate::Inferred;
 use crate::value::{kind, list, name, namespace, text};
 
 /// Namespaces that every cluster has.
@@ -24,7 +24,7 @@ fn place_of(manifest: &Value) -> &str {
 }
 
 /// Adds the Namespaces and Secrets that would be there. `undefined` are the custom resources that are left out.
-pub(crate) fn suppose(manifests: &mut Vec<Value>, undefined: &[Value]) -> Vec<Supposed> {
+pub(crate) fn infer(manifests: &mut Vec<Value>, undefined: &[Value]) -> Vec<Inferred> {
     let mut added = Vec::new();
     let mut known: BTreeSet<&str> = manifests.iter().filter(|it| kind(it) == "Namespace").map(name).collect();
     known.extend(OWN_NAMESPACES);
@@ -49,7 +49,7 @@ pub(crate) fn suppose(manifests: &mut Vec<Value>, undefined: &[Value]) -> Vec<Su
         (object["apiVersion"], object["kind"]) = (kind.api_version().into(), kind.name().into());
         let (namespace, name) = (namespace(&object).to_owned(), name(&object).to_owned());
         manifests.push(object);
-        Supposed { kind: kind.name().to_owned(), namespace, name, reason }
+        Inferred { kind: kind.name().to_owned(), namespace, name, reason }
     };
     added.into_iter().map(add).collect()
 }
