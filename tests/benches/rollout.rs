@@ -1,4 +1,4 @@
-//! Runs one Deployment with many pods on many nodes: `big NODES PODS` prints events, wall time and peak memory.
+//! Runs one Deployment with many pods on many nodes, and prints events, wall time and peak memory.
 
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
@@ -17,8 +17,11 @@ fn clock() -> std::time::Instant {
 }
 
 fn main() {
-    let mut numbers = std::env::args().skip(1).map(|text| text.parse::<usize>().unwrap_or_else(|_| usage()));
-    let (Some(nodes), Some(pods)) = (numbers.next(), numbers.next()) else { usage() };
+    let arguments = std::env::args().skip(1).filter(|argument| argument != "--bench");
+    let mut numbers = arguments.map(|text| text.parse::<usize>().unwrap_or_else(|_| usage()));
+    let nodes = numbers.next().unwrap_or(1_000);
+    let pods = numbers.next().unwrap_or(10_000);
+
     let mut setup = Setup::new(1, nodes, 1, profiles::production());
     setup.trace = TraceLevel::FingerprintOnly;
     // Each pod requests a tenth of a CPU, so the usual four hold 40.
@@ -52,7 +55,7 @@ fn main() {
 }
 
 fn usage() -> ! {
-    eprintln!("usage: big NODES PODS");
+    eprintln!("usage: cargo bench --bench rollout -- [NODES [PODS]]");
     std::process::exit(2)
 }
 
