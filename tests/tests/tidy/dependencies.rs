@@ -7,6 +7,9 @@ use super::{File, assert_none, contains_word, manifests, sources};
 /// The package whose dependencies are all that it has.
 const FEATURES: &str = "tests/features";
 
+/// The package that compiles the unit tests of others.
+const UNIT: &str = "tests/unit";
+
 /// The package outside the workspace, which shares no build with the others.
 const FUZZ: &str = "tests/fuzz";
 
@@ -33,7 +36,7 @@ const APART: &[(&str, &[&str])] = &[
 #[test]
 fn every_dependency_is_used() {
     let mut found = Vec::new();
-    for manifest in manifests().iter().filter(|manifest| manifest.folder() != FEATURES) {
+    for manifest in manifests().iter().filter(|manifest| ![FEATURES, UNIT].contains(&manifest.folder())) {
         let own = sources().iter().filter(|source| source.package() == manifest.folder());
         let lines: Vec<&str> =
             own.flat_map(|source| source.text.lines()).filter(|line| !line.trim_start().starts_with("//")).collect();
@@ -46,6 +49,26 @@ fn every_dependency_is_used() {
             if !lines.iter().any(|line| contains_word(line, &word)) {
                 found.push(format!("{}: no source uses the dependency {name}; remove it", manifest.name));
             }
+        }
+    }
+    assert_none(&found);
+}
+
+#[test]
+fn cargo_test_tests_every_package_once() {
+    let (_, rest) = include_str!("../../../Cargo.toml").split_once("\ndefault-members = [").unwrap();
+    let (default_members, _) = rest.split_once(']').unwrap();
+    let unit = include_str!("../../unit/Cargo.toml");
+
+    let mut found = Vec::new();
+    for folder in manifests().iter().map(File::folder).filter(|folder| *folder != FUZZ) {
+        let is_default = default_members.contains(&format!("\"{folder}\""));
+        let is_in_unit = unit.contains(&format!("\"../../{folder}/src/lib.rs\""));
+        if is_default == is_in_unit {
+            found.push(format!("{folder}: name it either in default-members or in {UNIT}"));
+        }
+        if is_in_unit && sources().iter().any(|source| source.name.starts_with(&format!("{folder}/tests/"))) {
+            found.push(format!("{folder}/tests: cargo test would not run these; move them into src"));
         }
     }
     assert_none(&found);
