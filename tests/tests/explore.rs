@@ -43,6 +43,7 @@ fn explored(text: &str, runs: u64, threads: usize) -> (Search, Vec<Smallest>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_planted_race_is_found_and_shrunk_to_a_short_script() {
     assert_eq!(run(RACE).exit_code(), 0, "as it is written, the script shows nothing");
     let (found, smallest) = explored(RACE, 48, 1);

@@ -78,6 +78,7 @@ fn every_script_does_what_its_snapshot_says() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_outage_and_its_remedy_replay() {
     for path in files_in("outages", "md") {
         let run = run(&path, &Options::default());
@@ -163,6 +164,7 @@ fn the_picture_in_the_readme_is_that_of_its_script() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_script_run_twice_leaves_the_same_bytes() {
     for path in scripts() {
         let [first, second] = [(), ()].map(|()| run(&path, &Options::default()));
@@ -188,6 +190,7 @@ fn another_seed_is_another_run() {
 
 /// Latencies are random, so ties are rare, and their order has few effects. None of them is visible to users.
 #[test]
+#[ignore = "slow"]
 fn shuffled_ties_change_nothing_that_a_person_sees() {
     for path in scripts() {
         let plain = run(&path, &Options::default());

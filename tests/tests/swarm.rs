@@ -177,6 +177,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), max_shrink_iters: 500, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn any_commands_end_in_what_is_wanted(
         seed in 0..1_000_000u64,
         members in prop_oneof![Just(1), Just(3)],

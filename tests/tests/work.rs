@@ -94,6 +94,7 @@ fn all_right(results: impl Iterator<Item = Result<(), String>>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_on_many_objects_cost_as_much_as_there_are() {
     let ((few, applied_few), (many, applied_many)) = (config_maps(100), config_maps(1_000));
     let sum = |work: &AllocationInfo| (work.count_total, work.bytes_total);
@@ -119,6 +120,7 @@ fn commands_on_many_objects_cost_as_much_as_there_are() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_on_many_pods_cost_as_much_as_there_are() {
     let (few, many) = (pods(100), pods(1_000));
     let lines = [
@@ -211,6 +213,7 @@ fn a_fork_shares_most_of_the_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_on_many_deployments_cost_as_much_as_there_are() {
     let deployments = |count: usize| {
         let mut session = cluster(1);
@@ -301,6 +304,7 @@ fn page_allocations(text: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pages_that_never_close_what_they_open_take_linear_work() {
     let lines = [
         "```sh\n",

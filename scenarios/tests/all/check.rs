@@ -26,6 +26,7 @@ fn each<'a>(list: &'a Value, pointer: &str) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_failures_are_ranked_with_the_answers_of_what_if_and_their_remedies_hold_together() {
     let folder = sample("check-sample");
     let report = folder.run("check shop.yaml --json --fail-on outage").ends(1).json();

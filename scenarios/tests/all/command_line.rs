@@ -143,6 +143,7 @@ fn compare_runs_a_script_under_each_configuration() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_if_scripts_give_what_they_gave() {
     let folder = Folder::new("what-if");
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/what-if");

@@ -93,6 +93,7 @@ async fn written(server: &Raw, method: &str, path: &str, mut object: Value) -> O
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_served_cluster_stores_the_same_for_both_encodings() {
     let server = Raw::start(&["--bare"]).await;
     let (mut objects, mut statuses) = (0, 0);

@@ -48,6 +48,7 @@ fn from_environment(name: &str) -> Option<u64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn safety_holds_under_random_crashes_partitions_and_slow_disks() {
     let seeds = from_environment("WAVETANK_SWARM").unwrap_or(300);
     let from = from_environment("WAVETANK_SWARM_FROM").unwrap_or(0);

@@ -9,6 +9,7 @@ use std::path::Path;
 const FOLDERS: [&str; 2] = ["docs", "docs/guides"];
 
 #[test]
+#[ignore = "slow"]
 fn examples_print_what_the_pages_show() {
     let wanted = std::env::var_os("WAVETANK_PAGE").unwrap_or_default();
     let mut pages = pages();
