@@ -158,9 +158,9 @@ async fn measure_the_full_load() {
     let time = Duration::from_secs(60);
     let loaded = run(Load { clients: 200, rate: 500.0, time }).await;
     for (name, figures) in [("1 client", &alone), ("200 clients", &loaded)] {
-        let [half, maximum] = [50, 99].map(|percent| figures.percentile(percent).as_secs_f64() * 1000.0);
+        let [median, p99] = [50, 99].map(|percent| figures.percentile(percent).as_secs_f64() * 1000.0);
         println!(
-            "{name:12} {:6} requests, p50 {half:.1} ms, p99 {maximum:.1} ms, {} events, {} MB",
+            "{name:12} {:6} requests, p50 {median:.1} ms, p99 {p99:.1} ms, {} events, {} MB",
             figures.took.len(),
             figures.events,
             figures.memory

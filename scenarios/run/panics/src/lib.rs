@@ -74,10 +74,11 @@ pub fn is_reported_in(message: &str) -> bool {
     message.contains(HEADING)
 }
 
-/// Without the folders above, which depend on the machine on which the program was built.
+/// An absolute path loses its first folders, which depend on the machine on which the program was built.
 fn source(place: &Location<'_>) -> String {
     let parts: Vec<&str> = place.file().split(['/', '\\']).collect();
-    format!("{}:{}", parts[parts.len().saturating_sub(4)..].join("/"), place.line())
+    let first = if std::path::Path::new(place.file()).is_relative() { 0 } else { parts.len().saturating_sub(4) };
+    format!("{}:{}", parts[first..].join("/"), place.line())
 }
 
 impl Crash {
