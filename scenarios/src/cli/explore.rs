@@ -11,6 +11,7 @@ use indicatif::ProgressBar;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, Script};
 use simulation::duration;
+use simulation::files::InputRecord;
 use simulation::session::Nanos;
 use sweep::copy::{Copies, Secrets};
 
@@ -173,7 +174,7 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
         findings.push(Finding { broken: broken.clone(), smallest, found_file: None, smallest_file: None });
     }
     bar.finish_and_clear();
-    let files = write(&mut findings, found.crashed.as_deref(), script, &args.set, place)?;
+    let files = write(&mut findings, found.crashed.as_deref(), script, place)?;
     if args.json.is_set() {
         print_json(&report::json(&script.name, &found, &findings));
     } else {
@@ -203,33 +204,27 @@ fn flags(args: &ExploreArgs) -> String {
 }
 
 /// Writes the scripts, and the files that they read; returns the exit code.
-fn write(
-    findings: &mut [Finding],
-    crashed: Option<&str>,
-    script: &Script,
-    settings: &[(String, String)],
-    place: &Place,
-) -> Result<u8, String> {
+fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place: &Place) -> Result<u8, String> {
     if findings.is_empty() && crashed.is_none() {
         return Ok(FINE);
     }
-    let copies = Copies::of(script, &Vec::from_iter(settings.iter().map(|(_, value)| value.as_str())));
-    let place = place.clone().keeping(copies.files.keys().map(|name| copies.folder.join(name)).collect());
-    let mut output = Output::open(&place, EXPLORE).map_err(|problem| format!("error: {problem}"))?;
+    let copies = Copies::of_inputs(script, &InputRecord::command_inputs());
+    let mut output = Output::open(place, EXPLORE).map_err(|problem| format!("error: {problem}"))?;
     let mut names = Vec::new();
     for (number, finding) in findings.iter().enumerate() {
         let ending = if number == 0 { String::new() } else { format!("-{}", number + 1) };
         let smallest = finding.smallest.as_ref().map(|smallest| &smallest.text);
         for (name, text) in [("found", Some(&finding.broken.text)), ("smallest", smallest)] {
             let Some(text) = text else { continue };
-            output.add(&format!("{name}{ending}.rhai"), |out| out.write_all(text.as_bytes()));
+            output.add(&copies.beside(script, &format!("{name}{ending}.rhai")), |out| out.write_all(text.as_bytes()));
             names.push((number, name));
         }
     }
     if let Some(text) = crashed {
-        output.add(CRASH, |out| out.write_all(text.as_bytes()));
+        output.add(&copies.beside(script, CRASH), |out| out.write_all(text.as_bytes()));
     }
-    for (name, file) in copies.files.iter().filter(|(name, _)| !EXPLORE.files.contains(&name.as_str())) {
+    let own: Vec<String> = EXPLORE.files.iter().map(|name| copies.beside(script, name)).collect();
+    for (name, file) in copies.files.iter().filter(|(name, _)| !own.contains(name)) {
         output.add(name, |out| out.write_all(&file.content));
         if file.executable {
             output.make_executable(name);

@@ -49,6 +49,7 @@ mod why;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use simulation::files::{InputRecord, Role};
 use terminal::{print, print_json, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster, driven by scripts
@@ -163,6 +164,7 @@ fn error_code(problem: &str) -> u8 {
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
+    let read = InputRecord::start_command();
     let matches = overview::with_headings(Cli::command()).try_get_matches();
     let code = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => contained(|| run_command(cli.command)),
@@ -172,12 +174,24 @@ pub fn main() -> ExitCode {
             u8::try_from(answer.exit_code()).unwrap_or(ERROR)
         }
     };
+    note_removed_secrets(read);
     match terminal::unwritten() {
         Some(problem) if code <= ERROR => {
             write_stderr(&format!("error: cannot write to standard output: {problem}"));
             ExitCode::from(ERROR)
         }
         _ => ExitCode::from(code),
+    }
+}
+
+/// An author who has saved a Secret for a lesson would otherwise wonder where its values are.
+fn note_removed_secrets(read: &InputRecord) {
+    for (path, _) in read.inputs().iter().filter(|(_, input)| input.roles.contains(&Role::StoredSecrets)) {
+        write_stderr(&format!(
+            "note: {} was read without the values of its Secrets, because it was saved from a cluster; to keep them, \
+             remove their uid and creationTimestamp",
+            path.file_name().unwrap_or_default().display()
+        ));
     }
 }
 

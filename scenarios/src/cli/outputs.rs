@@ -6,7 +6,7 @@ use artifacts::stored::Stored;
 use artifacts::{Overwrites, files, keep_inputs};
 use script::Script;
 use simulation::files::UserFiles;
-use sweep::named_files::named_files;
+use sweep::copy::named_files;
 
 /// Checks that `output` is neither a script nor a file that it names. A text may mention its own report, so a named
 /// file may be replaced if `is_earlier` recognises its content.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use artifacts::Written;
+use artifacts::{Written, files};
 use page::{Command, Directive, Page, Place, Step};
 use script::page::Form;
 use script::{PageRun, Script};
@@ -60,7 +60,7 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> 
         return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run))
             .map_err(|why| cannot(&why));
     }
-    let bytes = std::fs::read(path).map_err(|error| cannot(&error))?;
+    let bytes = files::bytes(path, files::MAX_FILE).map_err(|error| cannot(&error))?;
     let text = String::from_utf8(bytes).map_err(|_| cannot(&"it is not text in UTF-8; save it as UTF-8"))?;
     let new = updated(run, &text).map_err(|why| cannot(&why))?;
     if new == text {

@@ -42,7 +42,8 @@ pub(super) fn write(folder: &Path, origins: &Origins, edits: &[Edit], renamed: &
     let mut changed = Vec::new();
     for (file, (edits, renamed)) in files {
         let path = folder.join(file);
-        let bytes = std::fs::read(&path).map_err(|error| format!("{file}: {error}"))?;
+        let bytes =
+            artifacts::files::bytes(&path, artifacts::files::MAX_FILE).map_err(|error| format!("{file}: {error}"))?;
         let old = String::from_utf8(bytes).map_err(|_| format!("{file} is not text in UTF-8; save it as UTF-8"))?;
         let new = edited(&old, edits, &renamed);
         changed.extend((new != old).then_some((path, new)));

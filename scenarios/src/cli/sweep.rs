@@ -1,5 +1,7 @@
 //! `wavetank sweep`: runs a script with many seeds and settings, and reports what they have in common.
 
+mod trials;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -229,7 +231,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         sweep: FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         script: args.script.display().to_string(),
-        sha256: inputs::digest(&script),
+        sha256: inputs::digest_of(script.text.as_bytes()),
         arguments,
         schedulers: files,
         profile_is_latency: grid.names().any(|name| name == PROFILE) && !has_profile,
@@ -269,20 +271,6 @@ impl Prepared {
         }
         options
     }
-
-    /// Refuses results that do not belong to this sweep.
-    fn check(&self, results: &Results) -> Result<(), String> {
-        for source in &results.sources {
-            self.header.check_same_runs(&source.header).map_err(|why| {
-                format!(
-                    "the results in {} {why}\nhelp: keep them and choose another folder with --out, or delete them with \
-                     --restart",
-                    source.path.display()
-                )
-            })?;
-        }
-        Ok(())
-    }
 }
 
 fn swept(args: &SweepArgs) -> Result<u8, String> {
@@ -290,7 +278,7 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     if args.json && args.cluster.returns_early() {
         return Err("--json prints the report, so with --on it needs --wait".to_owned());
     }
-    let prepared = prepare(args)?;
+    let mut prepared = prepare(args)?;
     let folders = [prepared.folder.clone()];
     if args.restart {
         results::delete(&prepared.folder)?;
@@ -300,8 +288,10 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
         Output::open(&prepared.place, SWEEP)?.finish();
     }
     let results = Results::read(&folders)?;
-    prepared.check(&results)?;
     let all = tasks(&prepared.header.grid, &prepared.seeds, args.shard);
+    let pool = pool(args.jobs)?;
+    pool.install(|| trials::check_results(&mut prepared, &results, &all))?;
+
     let mut open = Vec::new();
     let found = results.finder(&prepared.header.grid);
     for task in &all {
@@ -321,7 +311,6 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     let is_new = results.is_empty();
     drop(found);
     drop(results);
-    let pool = pool(args.jobs)?;
     // Before other machines run a new sweep, one run is made here: most errors show in it.
     let handed = if args.cluster.are_used() {
         open.split_off(args.cluster.runs_here(is_new).min(open.len()))
@@ -366,6 +355,10 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
 
 /// Submits the sweep to Slurm or Kubernetes.
 fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: &[Task], pool: &rayon::ThreadPool) -> Result<Handed, String> {
+    if args.cluster.copies_inputs() {
+        pool.install(|| trials::read_inputs(prepared, runs));
+    }
+
     let trial = |script: &Script| {
         let (task, interrupt) = (*runs.first()?, &prepared.options.interrupt);
         Some(pool.install(|| sweep::run::run(script, || prepared.options(&task), interrupt, task))?.0)

@@ -72,7 +72,7 @@ pub mod sweep {
         pub use sweep::lines::{LOST, Line, MAX_POINTS as MOST, READY, of, step};
     }
     pub mod named_files {
-        pub use sweep::named_files::named_files;
+        pub use sweep::copy::named_files;
     }
     pub mod plan {
         pub use sweep::plan::{Plan, Planned, Shard, tasks};

@@ -15,6 +15,13 @@ pub struct Content(Form);
 enum Form {
     Known(Bytes),
     Later(Arc<LazyLock<Bytes, Box<dyn FnOnce() -> Bytes + Send + UnwindSafe>>>),
+    Watched(Arc<Watched>),
+}
+
+#[derive(Debug)]
+struct Watched {
+    bytes: Bytes,
+    first_read: LazyLock<(), Box<dyn FnOnce() + Send + UnwindSafe>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -50,6 +57,22 @@ impl Content {
         Content(Form::Later(Arc::new(LazyLock::new(Box::new(|| Bytes::of(make()))))))
     }
 
+    /// Content that calls `on_read` when its bytes are first read or changed. Asking for the length is no read.
+    #[doc(hidden)]
+    pub fn watched(data: Vec<u8>, on_read: impl FnOnce() + Send + UnwindSafe + 'static) -> Self {
+        let watched = Watched { bytes: Bytes::of(data), first_read: LazyLock::new(Box::new(on_read)) };
+        Content(Form::Watched(Arc::new(watched)))
+    }
+
+    /// Tells the watcher, if there is one, that a program has used the bytes.
+    #[doc(hidden)]
+    pub fn mark_read(&self) -> &Self {
+        if let Form::Watched(watched) = &self.0 {
+            LazyLock::force(&watched.first_read);
+        }
+        self
+    }
+
     /// Whether it is content for [later](Content::later) that nothing has asked for yet.
     pub fn is_pending(&self) -> bool {
         matches!(&self.0, Form::Later(bytes) if LazyLock::get(bytes).is_none())
@@ -59,16 +82,17 @@ impl Content {
         match &self.0 {
             Form::Known(bytes) => bytes,
             Form::Later(bytes) => bytes,
+            Form::Watched(watched) => &watched.bytes,
         }
     }
 
     fn known_mut(&mut self) -> &mut Bytes {
-        if let Form::Later(_) = self.0 {
-            self.0 = Form::Known(self.known().clone());
+        if !matches!(self.0, Form::Known(_)) {
+            self.0 = Form::Known(self.mark_read().known().clone());
         }
         match &mut self.0 {
             Form::Known(bytes) => bytes,
-            Form::Later(_) => unreachable!("it has just been made"),
+            Form::Later(_) | Form::Watched(_) => unreachable!("it has just been made"),
         }
     }
 
@@ -95,6 +119,7 @@ impl Content {
 
     /// At most `maximum` bytes from `offset`.
     pub fn read(&self, offset: u64, maximum: u64) -> Vec<u8> {
+        self.mark_read();
         let end = offset.saturating_add(maximum).min(self.len());
         if offset >= end {
             return Vec::new();
@@ -134,6 +159,11 @@ impl Content {
 
     /// Cuts the file, or extends it with zeros.
     pub fn truncate(&mut self, length: u64) {
+        if length == 0 {
+            // A file that is overwritten has not been read.
+            *self = Content::default();
+            return;
+        }
         let file = self.known_mut();
         if length < file.data.len() as u64 {
             Arc::make_mut(&mut file.data).truncate(length as usize);
@@ -144,8 +174,10 @@ impl Content {
 
     /// Cuts the file, or extends it with a hole.
     pub fn resize(&mut self, length: u64) {
-        let file = self.known_mut();
-        file.holes += length.saturating_sub(file.length);
+        if length > self.len() {
+            let file = self.known_mut();
+            file.holes += length - file.length;
+        }
         self.truncate(length);
     }
 }

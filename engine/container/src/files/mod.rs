@@ -379,7 +379,7 @@ impl Files {
     pub fn content(&self, path: &str) -> Result<Content, Errno> {
         let node = self.readable(path)?;
         match &node.kind {
-            Kind::File(content) => Ok(content.clone()),
+            Kind::File(content) => Ok(content.mark_read().clone()),
             Kind::Directory(_) => Err(Errno::IsDirectory),
             Kind::Device(Device::Null) => Ok(Content::default()),
             _ => Err(Errno::Invalid),

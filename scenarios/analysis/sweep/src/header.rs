@@ -17,7 +17,7 @@ pub struct Header {
     pub version: String,
     /// The script as it was named on the command line.
     pub script: String,
-    /// Digest of the script and of the files that it names.
+    /// Digest of the script. In older results, whose runs do not list their inputs, it covers those too.
     pub sha256: String,
     /// Further arguments that change runs, such as `--until 10m`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -65,7 +65,7 @@ impl Header {
         if self.version != other.version {
             Err(format!("were made by wavetank {}, and this is {}", other.version, self.version))
         } else if self.sha256 != other.sha256 {
-            Err(format!("are of another script, or of {} before it or a file that it names was changed", other.script))
+            Err(format!("are of another script, or of {} before it or a file that it reads was changed", other.script))
         } else if let Some((name, _)) = scheduler {
             Err(format!("are of the scheduler configuration {name} before it was changed"))
         } else if self.arguments != other.arguments {

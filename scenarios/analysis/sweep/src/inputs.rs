@@ -1,16 +1,73 @@
-//! The digest of a script and of the files that it names, to recognise results of another version of it.
+//! Digests of the files that runs have read, to recognise results of another version of them.
+//!
+//! They are those of the copies, so that other machines find the same, and no Secret can be guessed from them.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use artifacts::relative;
 use script::Script;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use simulation::files::{Input, Inputs, Role, UserFiles, copies, without_dots};
+use simulation::session::workstation::saved_pages;
 
 use crate::copy::Copies;
 
-/// The digest of a script and of the files that it names. It is that of their copies, so that other machines
-/// find the same.
+/// By the paths from the script's folder.
+pub type Versions = BTreeMap<String, Version>;
+
+/// A file as a run has read it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Version {
+    pub sha256: String,
+    roles: BTreeSet<Role>,
+}
+
+/// The present versions of a script's inputs.
+pub fn versions(script: &Script, inputs: &Inputs) -> Versions {
+    let files = UserFiles::real();
+    let own = files.resolved(&script.folder);
+
+    let mut versions = Versions::new();
+    for (path, copy) in copies(&files, inputs) {
+        let Ok(copy) = copy else { continue };
+        let version = Version { sha256: digest_of(&copy.content), roles: inputs[&path].roles.clone() };
+        versions.insert(relative(&own, &own.join(path)), version);
+    }
+    versions
+}
+
+/// The first of these files that has changed or is gone.
+pub fn changed<'a>(script: &Script, stored: &'a Versions) -> Option<&'a String> {
+    let files = UserFiles::real();
+    let own = files.resolved(&script.folder);
+    let locate = |(name, version): (&String, &Version)| {
+        let path = without_dots(&own.join(name));
+        let places: Vec<PathBuf> = if version.roles.contains(&Role::WebPage) {
+            saved_pages(&files, &own).iter().map(|folder| folder.with_file_name(name)).collect()
+        } else {
+            vec![path.clone()]
+        };
+        let real = places.into_iter().find(|place| files.has_file(place))?;
+        Some((path, Input { real, roles: version.roles.clone() }))
+    };
+
+    let present = versions(script, &stored.iter().filter_map(locate).collect());
+    stored.keys().find(|name| present.get(*name) != stored.get(*name))
+}
+
+/// Runs a script, and returns one digest of it and of the files that it reads.
 pub fn digest(script: &Script) -> String {
+    digest_with(script, &Copies::of(script, &[]))
+}
+
+/// One digest of a script and of these files.
+pub fn digest_with(script: &Script, copies: &Copies) -> String {
     let mut whole = Sha256::new();
     whole.update(&script.text);
-    for (name, file) in Copies::of(script, &[]).files {
+    for (name, file) in &copies.files {
         whole.update(format!("\0{name}\0{}", digest_of(&file.content)));
     }
     format!("{:x}", whole.finalize())
@@ -19,37 +76,4 @@ pub fn digest(script: &Script) -> String {
 /// The digest of one file's content.
 pub fn digest_of(bytes: &[u8]) -> String {
     format!("{:x}", Sha256::digest(bytes))
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    use super::*;
-
-    #[test]
-    fn a_change_in_a_file_that_the_script_names_is_noticed() {
-        let folder = std::env::temp_dir().join(format!("wavetank-inputs-{}", std::process::id()));
-        fs::create_dir_all(folder.join("lib")).unwrap();
-        fs::create_dir_all(folder.join("all")).unwrap();
-        let write = |name: &str, text: &str| fs::write(folder.join(name), text).unwrap();
-        write("lib/steps.rhai", "kubectl(\"apply -f web.yaml\")");
-        write("web.yaml", "a");
-        write("all/b.yaml", "a");
-        write("other.yaml", "a");
-        let text = "import \"lib/steps\" as steps; kubectl(`apply -f ./all/`);".to_owned();
-        let script = Script { name: "a.rhai".into(), folder: folder.clone(), text };
-        let mut seen = vec![digest(&script)];
-        for (name, text, is_new) in [
-            ("other.yaml", "b", false),
-            ("web.yaml", "b", true),
-            ("all/b.yaml", "b", true),
-            ("lib/steps.rhai", "// web.yaml", true),
-        ] {
-            write(name, text);
-            assert_eq!(!seen.contains(&digest(&script)), is_new, "{name}");
-            seen.push(digest(&script));
-        }
-        fs::remove_dir_all(&folder).unwrap();
-    }
 }

@@ -10,8 +10,7 @@
 //! * [`table`], [`bands`], [`assumed`] – all results in memory; [`statistics`] – quantiles and their precision.
 //! * [`analysis`] – the spread of each figure, the settings that matter, whether more seeds would help.
 //! * [`replay`] – the command that repeats a run; [`report`] – the files for people and other programs.
-//! * [`jobs`] – hands a sweep to Slurm or Kubernetes; [`named_files`] – the files that a script needs there;
-//!   [`copy`] – their copies, without the values of a saved cluster's Secrets.
+//! * [`jobs`] – hands a sweep to Slurm or Kubernetes; [`copy`] – the files that a script needs there.
 //!
 //! The report is made from the results files alone, so it is the same whether the runs were made at once, with
 //! interruptions, or on several machines.
@@ -25,7 +24,6 @@ pub mod header;
 pub mod inputs;
 pub mod jobs;
 pub mod lines;
-pub mod named_files;
 pub mod plan;
 pub mod record;
 pub mod replay;

@@ -6,6 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use simulation::assumptions::Assumption;
 use simulation::session::Nanos;
 
+use super::inputs::Versions;
 use super::lines::Line;
 
 /// The result of one seed of one configuration.
@@ -17,6 +18,10 @@ pub struct Record {
     /// How often the run was repeated. Of several results, the last attempt counts.
     #[serde(default, skip_serializing_if = "is_first")]
     pub attempt: u32,
+    /// The files that it has read, unless an earlier line of its results file has the same ones.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Versions::is_empty")]
+    pub inputs: Versions,
     pub end: Ending,
     /// Virtual time at the end. [ns]
     pub at: Nanos,
@@ -149,6 +154,7 @@ mod tests {
                 standard: false,
             };
             let record = Record {
+                inputs: Versions::new(),
                 configuration: 1,
                 seed: u64::MAX,
                 attempt: 0,

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use super::grid::{Grid, Settings};
 use super::header::{FORMAT, Header};
+use super::inputs::Versions;
 #[cfg(doc)]
 use super::record::Ending;
 use super::record::Record;
@@ -44,6 +45,9 @@ pub struct Results {
     configurations: Vec<Settings>,
     /// The result of each run, by the place of its configuration and its seed.
     runs: BTreeMap<(usize, u64), Found>,
+    /// The files that the runs have read.
+    #[doc(hidden)]
+    pub inputs: Versions,
     /// Sentences about lines that were left out.
     pub warnings: Vec<String>,
 }
@@ -117,7 +121,16 @@ impl Results {
         }
         let mut runs = BTreeMap::new();
         let mut twice = Vec::new();
+        let mut inputs = Versions::new();
+        let mut changed = None;
         let warnings = results.each_line(|(source, line), text, record| {
+            for (name, version) in record.inputs {
+                if inputs.get(&name).is_some_and(|known| known.sha256 != version.sha256) {
+                    changed = Some((name.clone(), source));
+                }
+                inputs.insert(name, version);
+            }
+
             let found = Found {
                 attempt: record.attempt,
                 exit_code: record.end.exit_code(),
@@ -140,6 +153,14 @@ impl Results {
                 }
             }
         })?;
+        if let Some((name, source)) = changed {
+            let path = results.sources[source].path.display();
+            return Err(format!(
+                "the results in {path} cannot be merged with the others: {name} was changed between them"
+            ));
+        }
+
+        results.inputs = inputs;
         results.runs = runs;
         results.warnings = warnings;
         if let Some((seed, one, other)) = twice.first() {
@@ -227,7 +248,8 @@ fn places(grid: &Grid, known: &mut BTreeMap<Settings, usize>) -> Arc<[usize]> {
 pub fn delete(folder: &Path) -> Result<(), String> {
     for path in files(&folder.join(FOLDER))? {
         let line = first_line(&path)?;
-        if is_whole(&line) && format_of(&line).is_none() {
+        let is_cut_header = line.starts_with('\0') || line.bytes().zip(*b"{\"sweep\":").all(|(a, b)| a == b);
+        if format_of(&line).is_none() && (is_whole(&line) || !is_cut_header) {
             return Err(format!("{} is no results file of a sweep and is kept; {REMEDY}", path.display()));
         }
         fs::remove_file(&path).map_err(|error| cannot("delete", &path, &error))?;

@@ -1,10 +1,12 @@
 //! Runs one seed of one configuration, and keeps its figures.
 
 use script::{Figure, Interrupt, Options, Report, Run, Script, Unwatched};
+use simulation::files::UserFiles;
 use simulation::measures;
 use simulation::session::Session;
 use wavetank_engine::traffic::Flow;
 
+use super::inputs::Versions;
 use super::lines;
 use super::record::{Ending, Record, RunFigure};
 
@@ -30,8 +32,19 @@ pub fn run(
     interrupt: &Interrupt,
     task: Task,
 ) -> Option<(Record, Vec<Report>)> {
+    run_with(&UserFiles::real(), script, options, interrupt, task)
+}
+
+/// The same with these files.
+pub fn run_with(
+    files: &UserFiles,
+    script: &Script,
+    options: impl FnOnce() -> Options,
+    interrupt: &Interrupt,
+    task: Task,
+) -> Option<(Record, Vec<Report>)> {
     let caught = panics::contain(|| {
-        let run = script::run(script, &options(), Box::new(Unwatched));
+        let run = script::run_with(files, script, &options(), Box::new(Unwatched));
         let record = record(&run, task);
         let errors = if run.crash().is_some() { Vec::new() } else { run.reports };
         (record, errors)
@@ -43,7 +56,17 @@ pub fn run(
 }
 
 fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {
-    Record { configuration, seed, attempt, end, at: 0, figures: Vec::new(), lines: Vec::new(), assumptions: Vec::new() }
+    Record {
+        configuration,
+        seed,
+        attempt,
+        inputs: Versions::new(),
+        end,
+        at: 0,
+        figures: Vec::new(),
+        lines: Vec::new(),
+        assumptions: Vec::new(),
+    }
 }
 
 fn record(run: &Run, task: Task) -> Record {

@@ -1,16 +1,18 @@
 //! Works through the runs of a sweep on all cores, and stores each result as soon as it is there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use script::{Interrupt, Options, Report, Script};
+use simulation::files::{InputRecord, Inputs, UserFiles};
 
 use super::header::Header;
+use super::inputs::versions;
 use super::record::Record;
 use super::results::Log;
-use super::run::{Task, run};
+use super::run::{Task, run_with};
 
 /// Runs at the beginning of a sweep, one of which must be free of errors.
 const FIRST: usize = 5;
@@ -44,6 +46,8 @@ struct Store<'a> {
     /// The errors of the first runs, by their place.
     errors: BTreeMap<usize, Vec<Report>>,
     waiting: Vec<Record>,
+    /// The sets of files whose versions are stored already.
+    listed: BTreeSet<Inputs>,
     log: Option<Log>,
     stopped: Option<Stopped>,
 }
@@ -58,7 +62,12 @@ impl Store<'_> {
         }
     }
 
-    fn add(&mut self, record: Record) {
+    fn add(&mut self, mut record: Record, inputs: Inputs) {
+        if !self.listed.contains(&inputs) {
+            record.inputs = versions(self.work.script, &inputs);
+            self.listed.insert(inputs);
+        }
+
         self.waiting.push(record);
         if !self.waits
             && self.stopped.is_none()
@@ -94,13 +103,19 @@ impl Work<'_> {
             return Log::create(self.folder, self.header).map(drop).map_err(Stopped::Unwritable);
         }
         let (waits, errors) = (self.is_new && !is_shard, BTreeMap::new());
-        let store = Store { work: self, waits, errors, waiting: Vec::new(), log: None, stopped: None };
+        let store =
+            Store { work: self, waits, errors, waiting: Vec::new(), listed: BTreeSet::new(), log: None, stopped: None };
         let (store, next) = (Mutex::new(store), AtomicUsize::new(0));
         rayon::broadcast(|_| {
             loop {
                 let place = next.fetch_add(1, Ordering::Relaxed);
                 let Some(task) = self.tasks.get(place) else { break };
-                let Some((record, reports)) = run(self.script, || options(task), &self.interrupt, *task) else { break };
+                let read = InputRecord::default();
+                let files = UserFiles::real().recorded_in(&read);
+                let Some((record, reports)) = run_with(&files, self.script, || options(task), &self.interrupt, *task)
+                else {
+                    break;
+                };
                 let mut store = lock(&store);
                 if place < FIRST && store.waits {
                     store.judge(place, reports);
@@ -110,7 +125,7 @@ impl Work<'_> {
                     break;
                 }
                 finished(&record);
-                store.add(record);
+                store.add(record, read.inputs());
             }
         });
         let mut store = store.into_inner().unwrap_or_else(PoisonError::into_inner);

@@ -12,6 +12,7 @@ use wavetank_reports::lesson::{Lessons, Look};
 use wavetank_reports::pictures::Detail;
 use wavetank_reports::{Fonts, ReportError, Size, Theme, Timeline, from_trace, series, timeline};
 
+use crate::files;
 use crate::format::Format;
 
 /// Pixels of the bitmap per unit of the drawing.
@@ -67,7 +68,8 @@ impl Drawings {
         let mut fonts = Fonts::default();
         for path in paths {
             let place = path.display();
-            let bytes = std::fs::read(path).map_err(|error| format!("cannot read the font {place}: {error}"))?;
+            let bytes = files::bytes(path, files::MAX_FILE)
+                .map_err(|error| format!("cannot read the font {place}: {error}"))?;
             fonts = fonts.with_file(bytes).ok_or_else(|| format!("{place} is not a TrueType or OpenType font"))?;
         }
         Ok(Drawings { theme: Theme::default().with_fonts(fonts), ..Drawings::default() })

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-pub use simulation::files::{MISSING, decode, not_text};
+pub use simulation::files::{MAX_FILE, MISSING, decode, not_text};
 use simulation::files::{Refusal, UserFiles};
 
 /// Reads a text file named on the command line.

@@ -5,6 +5,7 @@ use std::iter::once;
 use std::path::{Path, PathBuf};
 
 use script::Script;
+use simulation::files::InputRecord;
 
 use super::manifest::{Manifest, Source};
 use super::unlisted;
@@ -58,7 +59,8 @@ impl Place {
     }
 
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
-        self.script.iter().chain(&self.inputs).cloned().collect()
+        let read = InputRecord::command_inputs().into_values().map(|input| input.real);
+        self.script.iter().chain(&self.inputs).cloned().chain(read).collect()
     }
 
     /// Whether files can be written there; the error is a sentence.

@@ -37,6 +37,13 @@ pub trait Files {
     /// The files and folders in a folder, in any order; `None` if `path` is a file or does not exist.
     fn list(&self, path: &Path) -> Option<Vec<PathBuf>>;
 
+    /// The size of a file, if that is known without reading it. [bytes]
+    #[doc(hidden)]
+    fn size(&self, path: &Path) -> Option<u64> {
+        let _ = path;
+        None
+    }
+
     /// What messages call a path.
     fn name(&self, path: &Path) -> String {
         path.display().to_string()
@@ -97,6 +104,9 @@ impl Reader<'_> {
         if let Some(built) = (depth == 0).then(|| files.build(path)).flatten() {
             let content = built.map_err(|why| format!("{name}: {why}"))?;
             return self.content(File { name, content, named: true });
+        }
+        if depth == 0 && text_size(files, path, 0) > self.left {
+            return Err(self.too_large(&name));
         }
         if depth > 0 && path.file_name().is_some_and(|name| is_hidden(&name.to_string_lossy())) {
             return Ok(());
@@ -171,6 +181,19 @@ impl Reader<'_> {
     fn too_large(&self, name: &str) -> String {
         let limit = self.limit;
         format!("{name}: the files have more than {limit} bytes of text; save fewer namespaces, or without events")
+    }
+}
+
+/// The size of the JSON and YAML files at a path, so that too many are refused before the first fills the memory.
+fn text_size(files: &dyn Files, path: &Path, depth: usize) -> u64 {
+    if depth > MAX_DEPTH || depth > 0 && path.file_name().is_some_and(|name| is_hidden(&name.to_string_lossy())) {
+        return 0;
+    }
+    let is_text = path.extension().is_some_and(|ending| ending == "json" || ending == "yaml" || ending == "yml");
+    match files.size(path) {
+        Some(size) if is_text => size,
+        Some(_) => 0,
+        None => files.list(path).iter().flatten().map(|entry| text_size(files, entry, depth + 1)).sum(),
     }
 }
 

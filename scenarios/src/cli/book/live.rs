@@ -6,6 +6,7 @@ use ::book::live::{BUILT, FOLDER};
 use browser::{Bundle, BundleError};
 use script::console::Source;
 use script::{Options, Run, Script, Unwatched};
+use simulation::files::{Inputs, MAX_FILE, MISSING};
 
 use super::super::{print, write_stderr};
 
@@ -22,7 +23,7 @@ pub(super) enum LiveError {
     )]
     Missing(PathBuf),
     #[error("cannot read {}: {}", .0.display(), .1)]
-    Unreadable(PathBuf, std::io::Error),
+    Unreadable(PathBuf, String),
     #[error(transparent)]
     Bundle(#[from] BundleError),
     #[error(transparent)]
@@ -34,24 +35,33 @@ pub(super) fn built_files(named: Option<&Path>) -> Result<Vec<(String, Vec<u8>)>
     let program = std::env::current_exe().and_then(|path| path.canonicalize()).unwrap_or_default();
     let usual = PLACES.map(|place| program.with_file_name(place));
     let folder = named.or(usual.iter().map(PathBuf::as_path).find(|folder| folder.is_dir())).unwrap_or(&usual[0]);
-    let read = |name: &&str| match std::fs::read(folder.join(name)) {
+    let read = |name: &&str| match artifacts::files::bytes(&folder.join(name), MAX_FILE) {
         Ok(content) => Ok((format!("{FOLDER}/{name}"), content)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(LiveError::Missing(folder.join(name))),
+        Err(error) if error == MISSING => Err(LiveError::Missing(folder.join(name))),
         Err(error) => Err(LiveError::Unreadable(folder.join(name), error)),
     };
     BUILT.iter().map(read).collect()
 }
 
 /// What the browser runs, as JSON; `None` without a cluster. Says which files that publishes, and whether they suffice.
-pub(super) fn bundle(script: &Script, options: &Options, run: &Run) -> Result<Option<String>, LiveError> {
+pub(super) fn bundle(
+    script: &Script,
+    options: &Options,
+    run: &Run,
+    inputs: &Inputs,
+) -> Result<Option<String>, LiveError> {
     let Some(session) = &run.session else { return Ok(None) };
-    let bundle = Bundle::of(session.files(), script, options)?;
-    bundle.paths().for_each(|path| print(&format!("published     {path}, which {} names\n", script.name)));
+    let bundle = Bundle::of(session.files(), inputs, script, options)?;
+    bundle.paths().for_each(|path| print(&format!("published     {path}, which {} reads\n", script.name)));
+    for path in bundle.paths_with_secrets() {
+        write_stderr(&format!("warning: the site has the manifest {path} with the values of its Secrets"));
+    }
+
     let Source { files, script, options } = bundle.source();
     let again = script::run_with(&files, &script, &options, Box::new(Unwatched));
     if again.session.is_none_or(|again| again.statistics() != session.statistics()) {
         write_stderr(&format!(
-            "warning: {} runs differently in the browser, which has only the files that it names, and no other option \
+            "warning: {} runs differently in the browser, which has only the published files, and no other option \
              than --seed and --profile",
             script.name
         ));

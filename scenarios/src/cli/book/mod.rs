@@ -15,7 +15,7 @@ use clap::Args;
 use script::page::is_scenario;
 use script::{Interrupt, Run, Script, Unwatched};
 use simulation::chart_request::Sections;
-use simulation::files::UserFiles;
+use simulation::files::{InputRecord, UserFiles};
 use wavetank_reports::Theme;
 
 use self::sources::Found;
@@ -133,13 +133,15 @@ fn folder_name(path: &Path) -> Option<String> {
 /// Runs a page or script; returns it with the exit code of the run, and lines for its failed expectations.
 fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), String> {
     let script = Script::read(&source.path)?;
+    let record = InputRecord::default();
+    let files = UserFiles::real().recorded_in(&record);
     let name = source.name.as_deref().unwrap_or(script.stem());
     let mut options = args.common.options(script.is_page())?;
     options.overrides.profile.clone_from(&args.profile);
     options.overrides.for_page = true;
     options.interrupt = interrupt.clone();
     let runs = !script.is_page() || !has_nothing_to_run(&script.text);
-    let run = runs.then(|| script::run(&script, &options, Box::new(Unwatched)));
+    let run = runs.then(|| script::run_with(&files, &script, &options, Box::new(Unwatched)));
     let lesson = match &run {
         Some(run) if run.page.is_some() || !script.is_page() => Lesson::of(run, name, &script.name),
         _ => Lesson::of_text(&script.text, name),
@@ -157,7 +159,7 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
         chapter.overviews = whole_run(&run, name)?;
     }
     if args.live && run.reports.is_empty() {
-        chapter.bundle = live::bundle(&script, &options, &run).map_err(|error| error.to_string())?;
+        chapter.bundle = live::bundle(&script, &options, &run, &record.inputs()).map_err(|error| error.to_string())?;
     }
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));

@@ -1,6 +1,6 @@
 //! The interactive terminal as a worker in a web browser. `build.sh` compiles it to WebAssembly.
 //!
-//! * [`Bundle`] – a page or script with the files that it names, as a site publishes it.
+//! * [`Bundle`] – a page or script with the files that it reads, as a site publishes it.
 //! * [`Worker`] – answers the requests of a site's script, all as JSON. It is the same on every platform.
 
 mod bundle;

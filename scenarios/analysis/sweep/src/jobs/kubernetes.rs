@@ -9,14 +9,15 @@ use std::process::Command;
 
 use script::Script;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
+use simulation::files::InputRecord;
 
 use super::packed::{self, Packed};
 use super::programs::{Waited, refused, run, start, wait};
 use super::words::{self, quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
 use crate::copy::{Copies, Secrets};
-use crate::record::Ending;
+use crate::inputs::digest_with;
+use crate::record::{Ending, Record};
 use simulation::number::counted;
 
 /// Folder for the manifest and the script, within that of the results.
@@ -33,6 +34,7 @@ const ALLOW: &str = "allow-read";
 const RETRIES: u32 = 3;
 /// Exit codes that would be the same again: a failed expectation, an error, a crash in the simulator.
 const FINAL: [u8; 3] = [1, 2, 3];
+const INTERRUPTED: &str = "interrupted before the sweep was submitted";
 
 /// What the user says about the cluster.
 #[derive(Clone, Debug)]
@@ -56,14 +58,21 @@ impl Cluster {
 /// Writes the manifest and submits it. The error is a sentence.
 pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result<Handed, String> {
     let cluster = Cluster::of(args)?;
-    // Results of another version of the script stay apart on the volume.
-    let results = format!("{RESULTS}/{}-{}", job.name, sweep.version);
+    let read = InputRecord::start_command();
+    let here = (sweep.trial)(sweep.script).ok_or(INTERRUPTED)?;
+    let copies = Copies::of_inputs(sweep.script, &read.inputs());
+
+    // Results of another version of the script or of its files stay apart on the volume.
+    let mut results = format!("{RESULTS}/{}-{}", job.name, sweep.version);
+    if !copies.files.is_empty() {
+        results += &digest_with(sweep.script, &copies)[..8];
+    }
+
     let folder = Path::new(&job.folder).join(FOLDER);
     let (manifest, fetch) = (folder.join(MANIFEST), folder.join(FETCH));
     let directory = Path::new(&job.directory);
-    let copies = Copies::of(sweep.script, &sweep.values);
-    let packed = Packed::read(directory, &sweep.files, &copies, sweep.script.is_page())?;
-    check_figures(sweep, &copies, &packed)?;
+    let packed = Packed::read(directory, &sweep.files, &copies)?;
+    check_figures(sweep, &here, &packed)?;
     // The ConfigMap has copies of what the user has allowed.
     let words = words::choose(&job.sweep, &sweep.options, |name| name != Some(ALLOW));
     let mut words: Vec<String> =
@@ -72,6 +81,10 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
         words.splice(0..0, [format!("--{ALLOW}"), packed.start.clone()]);
     }
     let objects = objects(&Job { sweep: words, ..job.clone() }, &cluster, &results, packed)?;
+    if !copies.files.is_empty() {
+        let files = counted(copies.files.len(), "file");
+        (sweep.print_progress)(&format!("note: the ConfigMap has the {files} that trial runs with one seed have read"));
+    }
     for name in copies.with(Secrets::Removed) {
         (sweep.print_progress)(&format!("note: the ConfigMap has {name} without the values of its Secrets"));
     }
@@ -126,23 +139,16 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     }
 }
 
-/// Makes one run with the files of the ConfigMap and one with the originals: a file whose name the script computes
-/// would otherwise be missing without notice. The error is a sentence.
-fn check_figures(sweep: &Sweep<'_>, copies: &Copies, packed: &Packed) -> Result<(), String> {
-    let all =
-        UserFiles::real().folder(&copies.folder).below(Path::new(""), &|name| name.starts_with('.') || name == "out");
-    let is_copied = |name: &str| {
-        name == sweep.script.name || copies.files.get(name).is_some_and(|it| it.secrets != Secrets::Removed)
-    };
-    if all.iter().all(|(name, _)| is_copied(name)) {
-        return Ok(());
-    }
-    let both = packed.unpacked(|path| {
-        let copy = Script { folder: path.parent().unwrap_or(path).to_path_buf(), ..sweep.script.clone() };
-        ((sweep.trial)(sweep.script), (sweep.trial)(&copy))
+/// Repeats the run `here` with the files of the ConfigMap: one that the script only lists would otherwise be missing
+/// without notice. The error is a sentence.
+fn check_figures(sweep: &Sweep<'_>, here: &Record, packed: &Packed) -> Result<(), String> {
+    let there = packed.unpacked(|path| {
+        (sweep.trial)(&Script { folder: path.parent().unwrap_or(path).to_path_buf(), ..sweep.script.clone() })
     });
-    let both = both.map_err(|error| format!("cannot try the files of the ConfigMap in a temporary folder: {error}"))?;
-    let (Some(here), Some(there)) = both else { return Err("interrupted before the sweep was submitted".to_owned()) };
+    let there =
+        there.map_err(|error| format!("cannot try the files of the ConfigMap in a temporary folder: {error}"))?;
+    let there = there.ok_or(INTERRUPTED)?;
+
     let other = here.figures.iter().find(|figure| !there.figures.contains(figure));
     let difference = match (&there.end, other) {
         (Ending::Stopped(why), _) if there.end != here.end => format!("stops: {why}"),
@@ -152,7 +158,7 @@ fn check_figures(sweep: &Sweep<'_>, copies: &Copies, packed: &Packed) -> Result<
     };
     Err(format!(
         "with the files of the ConfigMap, the run with seed {} {difference}\n\
-         help: the ConfigMap has the files that the script names; write names that it computes into a comment, or put the \
+         help: the ConfigMap has the files that the script reads; let it read those that it only lists, or put the \
          folder into the image and start `wavetank sweep --shard I/N` there",
         here.seed
     ))
@@ -303,7 +309,7 @@ mod tests {
         let job = Job { name: "a".into(), sweep: words.to_vec(), tasks: 4, cores: 2, ..Job::default() };
         let cluster = Cluster { image: "wavetank".into(), volume: "results".into(), namespace: None };
         let copies = Copies { folder: "..".into(), ..Copies::default() };
-        let packed = Packed::read(&folder.join("labs"), &["../a.rhai".into()], &copies, false).unwrap();
+        let packed = Packed::read(&folder.join("labs"), &["../a.rhai".into()], &copies).unwrap();
         let [map, whole] = objects(&job, &cluster, "/results/a", packed).unwrap();
         let files = &whole["spec"]["template"]["spec"]["volumes"][0]["configMap"]["items"];
         assert_eq!(files[0]["path"], "a.rhai");

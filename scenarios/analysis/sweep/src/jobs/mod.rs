@@ -71,7 +71,7 @@ pub struct Sweep<'a> {
     pub script: &'a Script,
     /// The files that the command line names, the script first.
     pub files: Vec<PathBuf>,
-    /// The values of all settings, which may name files.
+    /// The values of all settings.
     pub values: Vec<&'a str>,
     /// Makes the first run of the sweep with a script, and stores nothing. `None` if it is interrupted.
     pub trial: &'a dyn Fn(&Script) -> Option<Record>,
@@ -138,6 +138,12 @@ const FOR_REPORT: [&str; 2] = ["dark", "font"];
 impl ClusterArgs {
     pub fn are_used(&self) -> bool {
         self.on.is_some()
+    }
+
+    /// Whether the other machines get copies of the script's files.
+    #[doc(hidden)]
+    pub fn copies_inputs(&self) -> bool {
+        self.on == Some(Engine::Kubernetes)
     }
 
     /// Whether the command exits before the runs are made.

@@ -3,13 +3,14 @@
 //! In a container they lie to each other as on this machine, so that the relative paths of the command line stay valid.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use artifacts::{files, relative};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use host_files::RealDisk;
 use serde_json::{Map, Value, json};
+use simulation::files::without_dots;
 
 use super::utf8;
 use crate::copy::Copies;
@@ -28,7 +29,7 @@ const EXECUTABLE: u32 = 0o755;
 pub(super) struct Packed {
     /// What corresponds to the working directory. Has at least one file.
     pub directory: String,
-    /// What corresponds to the folder in which the terminal starts.
+    /// What corresponds to the folder of the copies.
     pub start: String,
     /// Path below [`FOLDER`], like the following.
     script: String,
@@ -46,22 +47,15 @@ pub(super) struct Content {
 }
 
 impl Packed {
-    /// Packs the files of the command line, whose paths begin in `directory`, and those of the script. With
-    /// `keeps_name`, the folder of the latter keeps its name, which the commands of a page may have in their paths. The
+    /// Packs the files of the command line, whose paths begin in `directory`, and those of the script. The
     /// error is a sentence.
-    pub(super) fn read(
-        directory: &Path,
-        paths: &[PathBuf],
-        copies: &Copies,
-        keeps_name: bool,
-    ) -> Result<Packed, String> {
+    pub(super) fn read(directory: &Path, paths: &[PathBuf], copies: &Copies) -> Result<Packed, String> {
         if let Some(problem) = copies.problems.first() {
             return Err(problem.to_string());
         }
-        let paths: Vec<PathBuf> = paths.iter().map(|path| plain(&directory.join(path))).collect();
-        let start = plain(&directory.join(&copies.folder));
-        let above = start.parent().filter(|_| keeps_name).unwrap_or(&start);
-        let top = paths.iter().filter_map(|path| path.parent()).chain([above]).fold(directory, |top, folder| {
+        let paths: Vec<PathBuf> = paths.iter().map(|path| without_dots(&directory.join(path))).collect();
+        let start = without_dots(&directory.join(&copies.folder));
+        let top = paths.iter().filter_map(|path| path.parent()).chain([&*start]).fold(directory, |top, folder| {
             let is_above = |top: &&Path| folder.starts_with(top);
             top.ancestors().find(is_above).unwrap_or(top)
         });
@@ -72,7 +66,7 @@ impl Packed {
             files.insert(below(path)?, content);
         }
         for (name, file) in &copies.files {
-            let path = below(&plain(&start.join(name)))?;
+            let path = below(&without_dots(&start.join(name)))?;
             executable.extend(file.executable.then(|| path.clone()));
             files.insert(path, file.content.clone());
         }
@@ -119,7 +113,7 @@ impl Packed {
             let largest = self.files.iter().max_by_key(|(_, content)| content.len());
             let largest = largest.map(|(path, content)| format!("{path} has {}", content.len())).unwrap_or_default();
             return Err(format!(
-                "the script and the files it names have {size} bytes ({largest}); a ConfigMap can hold 1 MiB\n\
+                "the script and the files it reads have {size} bytes ({largest}); a ConfigMap can hold 1 MiB\n\
                  help: put the files into the image or on the volume, and start `wavetank sweep --shard I/N` there"
             ));
         }
@@ -149,22 +143,9 @@ pub(super) fn relative_word(word: &str, directory: &Path, paths: &[PathBuf]) -> 
     let start = if word.starts_with("--") { word.find('=').map_or(0, |at| at + 1) } else { 0 };
     let path = Path::new(&word[start..]);
     match path.is_absolute() && paths.iter().any(|known| known == path) {
-        true => format!("{}{}", &word[..start], relative(directory, &plain(path))),
+        true => format!("{}{}", &word[..start], relative(directory, &without_dots(path))),
         false => word.to_owned(),
     }
-}
-
-/// A path without `.` and `..`.
-fn plain(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::ParentDir => drop(plain.pop()),
-            Component::CurDir => {}
-            other => plain.push(other),
-        }
-    }
-    plain
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use super::{Call, Function, Group, Receiver, page_steps};
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::Fallible;
 use crate::host::{Host, borrow};
-use crate::page::{LACKS_FILE, desk};
+use crate::page::{LACKS_FILE, desk, folder_name};
 use crate::words::{self, Program, undent};
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
@@ -110,7 +110,8 @@ pub(crate) fn open(call: &Call<'_>) -> Fallible<()> {
         host.refused = refused;
         desk.web.splice(0..0, host.options.offline.iter().cloned());
         if let Some(following) = &mut host.page {
-            following.folder.clone_from(&desk.project.name);
+            let entered = folder_name::entered(&following.run.page, &desk.project);
+            following.folder = entered.unwrap_or(&desk.project.name).to_owned();
             following.project = desk.project.files.iter().map(|(path, ..)| path.clone()).collect();
         }
         desk

@@ -7,10 +7,9 @@ use simulation::files::{Refusal, UserFiles, decode};
 use simulation::session::workstation::project::{self, Project};
 use simulation::session::workstation::{Desk, saved_pages};
 
+use super::folder_name;
 use crate::script::{Script, is_page};
 
-/// How a snapshot of `wavetank test` begins.
-const SNAPSHOT: &[u8] = b"wavetank snapshot ";
 /// Options with which kubectl reads a whole folder.
 const OF_FOLDERS: [&str; 5] = ["-f", "-k", "--filename", "--kustomize", "--from-file"];
 /// What programs say about a file that is not there.
@@ -26,8 +25,11 @@ pub(crate) fn desk(files: &UserFiles, folder: &Path, page: Option<&Page>) -> (De
     let start = page.map_or_else(|| own.clone(), |page| start_of(files, &own, page));
     let (mut project, mut refused) = Project::with_refused(&files.folder(&start));
     refused.extend(page.map(|page| out_of_reach(files, &start, page)).unwrap_or_default());
+    if let Some(name) = page.and_then(|page| folder_name::at_home(page, &project)) {
+        project.name = name.to_owned();
+    }
+
     // What `--update` writes is left out, or `ls -l` would print something else after each update.
-    project.files.retain(|(path, content, _)| !(path.ends_with(".snapshot") && content.starts_with(SNAPSHOT)));
     for (_, content, _) in project.files.iter_mut().filter(|(path, ..)| is_page(path)) {
         let is_run = |text: &String| is_marked(text) || page.is_some_and(|page| page.text == *text);
         if let Some(bare) = decode(content.clone()).ok().filter(is_run).and_then(|text| without_outputs(&text)) {

@@ -25,6 +25,7 @@ mod course_tests;
 mod desk;
 mod edits;
 mod files;
+pub(crate) mod folder_name;
 #[cfg(test)]
 mod lesson_tests;
 mod lookup;

@@ -13,7 +13,8 @@ use host_files::{Entry, Links};
 use import::text::{decode, decode_marked};
 use import::{Dump, SecretValues};
 
-use super::{MAX_FILE, Refusal, UserFiles};
+use super::secrets::without_stored_secrets;
+use super::{MAX_FILE, Refusal, Role, UserFiles};
 
 /// Maximum number of links to folders that a walk passes in a row. A few of them can make very many paths.
 const MAX_LINKS: usize = 3;
@@ -62,22 +63,48 @@ impl Folder {
         Ok(self.file(Path::new(path), MAX_FILE)?)
     }
 
-    /// Reads a file of at most `limit` bytes. One of the saved cluster comes without the values of its Secrets.
+    /// Reads a file of at most `limit` bytes. One of a saved cluster comes without the values of its Secrets.
     pub fn file(&self, path: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
         let (real, _) = self.locate(path)?;
-        let content = self.files.content(&real, limit)?;
-        match self.files.saved_cluster.as_ref().filter(|saved| saved.files().contains(&real)) {
-            None => Ok(content),
-            Some(saved) => {
-                let dump = Dump::read(&path.to_string_lossy(), &content).map_err(Refusal::Damaged)?;
-                Ok(dump.without(saved.values()).map_err(Refusal::Damaged)?.unwrap_or(content))
-            }
+        self.without_secrets(path, &real, limit)
+    }
+
+    fn without_secrets(&self, path: &Path, real: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
+        let name = path.to_string_lossy();
+        let content = self.files.content(real, limit)?;
+        self.record(path, real, Role::File);
+
+        if let Some(saved) = self.files.saved_cluster.as_ref().filter(|saved| saved.files().contains(real)) {
+            self.record(path, real, Role::SavedCluster);
+            let dump = Dump::read(&name, &content).map_err(Refusal::Damaged)?;
+            return Ok(dump.without(saved.values()).map_err(Refusal::Damaged)?.unwrap_or(content));
         }
+
+        let Some(cleaned) = without_stored_secrets(&name, &content)? else { return Ok(content) };
+        self.record(path, real, Role::StoredSecrets);
+        Ok(cleaned)
     }
 
     /// Reads a file for `import`, which removes the values of Secrets itself.
-    pub(crate) fn with_secrets(&self, path: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
-        self.files.content(&self.locate(path)?.0, limit)
+    pub(crate) fn with_secrets(&self, path: &Path, role: Role) -> Result<Vec<u8>, Refusal> {
+        let (real, _) = self.locate(path)?;
+        let content = self.files.content(&real, import::MAX_BYTES)?;
+        self.record(path, &real, role);
+        Ok(content)
+    }
+
+    /// Reads a saved web page, which is public, as it is. Copies have it in the folder `within`.
+    pub(crate) fn web_page(&self, path: &Path, within: &str, limit: u64) -> Result<Vec<u8>, Refusal> {
+        let (real, _) = self.locate(path)?;
+        let content = self.files.content(&real, limit)?;
+        self.files.record(&Path::new(within).join(path), &real, Role::WebPage);
+        Ok(content)
+    }
+
+    fn record(&self, path: &Path, real: &Path, role: Role) {
+        if !self.files.records.is_empty() {
+            self.files.record(&self.files.resolved(&self.path).join(path), real, role);
+        }
     }
 
     /// Reads a picture that a page shows. Its path may have `..`, as far as the page reaches.
@@ -87,7 +114,7 @@ impl Folder {
             Refusal::LinkOut if climbs => Refusal::OutOfReach,
             other => other,
         })?;
-        self.files.content(&real, MAX_FILE)
+        self.without_secrets(Path::new(path), &real, MAX_FILE)
     }
 
     /// The path of a name in the folder, whether or not there is something.

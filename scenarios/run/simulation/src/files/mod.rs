@@ -1,11 +1,15 @@
-//! Reads and decodes the user's files.
+//! The one reader: reads and decodes the user's files, and records which in an [`InputRecord`].
 //!
 //! What the user names on the command line is read wherever it is: [`UserFiles`]. All that a script or a page names is
 //! read through a [`Folder`], so that a downloaded scenario has no access to other files. Byte-order marks, UTF-16 and
 //! Windows line ends are converted to UTF-8 with `\n`.
 
+mod copies;
 mod folder;
+pub(crate) mod outputs;
+mod record;
 mod refusal;
+mod secrets;
 #[cfg(all(test, unix))]
 mod tests;
 
@@ -17,12 +21,14 @@ use host_files::{Disk, Entry, Links, RealDisk};
 pub use import::text::{decode, not_text};
 pub use kubectl::MISSING;
 
+pub use self::copies::{Copied, Secrets, common_folder, copies};
 use self::folder::SavedCluster;
 pub use self::folder::{Folder, Listed};
+pub use self::record::{Input, InputRecord, Inputs, Role, without_dots};
 pub use self::refusal::Refusal;
 
 /// Limit on the size of a file. [bytes]
-const MAX_FILE: u64 = 256 << 20;
+pub const MAX_FILE: u64 = 256 << 20;
 
 /// What the root of a repository contains.
 const REPOSITORIES: [&str; 3] = [".git", ".hg", ".jj"];
@@ -36,16 +42,42 @@ pub struct UserFiles {
     /// The folder that the running script or page may read, without links.
     top: Option<Arc<Path>>,
     saved_cluster: Option<Arc<SavedCluster>>,
+    /// Each of them gets all that is read.
+    records: Vec<InputRecord>,
 }
 
 impl UserFiles {
     pub fn on(disk: impl Disk + 'static) -> Self {
-        UserFiles { disk: Arc::new(disk), top: None, saved_cluster: None }
+        UserFiles { disk: Arc::new(disk), top: None, saved_cluster: None, records: Vec::new() }
     }
 
     /// The files of the machine.
     pub fn real() -> Self {
-        UserFiles::on(RealDisk)
+        UserFiles { records: Vec::from_iter(InputRecord::of_command().cloned()), ..UserFiles::on(RealDisk) }
+    }
+
+    /// The same files; what is read through them is also added to `record`.
+    #[doc(hidden)]
+    pub fn recorded_in(mut self, record: &InputRecord) -> Self {
+        self.records.push(record.clone());
+        self
+    }
+
+    /// The same files, for a look at one that is no input.
+    #[doc(hidden)]
+    pub fn unrecorded(&self) -> Self {
+        UserFiles { records: Vec::new(), ..self.clone() }
+    }
+
+    /// Records an input of the command, also one that it streams or reads later.
+    #[doc(hidden)]
+    pub fn record_argument(&self, path: &Path) {
+        let real = self.resolved(path);
+        self.record(&real, &real, Role::Argument);
+    }
+
+    pub(crate) fn record(&self, path: &Path, real: &Path, role: Role) {
+        self.records.iter().for_each(|record| record.add(path, real, role));
     }
 
     pub fn disk(&self) -> &dyn Disk {
@@ -88,7 +120,9 @@ impl UserFiles {
 
     /// Reads a file of at most `limit` bytes as it is. The error is a phrase.
     pub fn bytes(&self, path: &Path, limit: u64) -> Result<Vec<u8>, String> {
-        Ok(self.content(path, limit)?)
+        let content = self.content(path, limit)?;
+        self.record_argument(path);
+        Ok(content)
     }
 
     /// Reads all of standard input, at most `limit` bytes. The error is a phrase, also for a terminal and for no input.
@@ -103,9 +137,20 @@ impl UserFiles {
         }
     }
 
+    pub(crate) fn size(&self, path: &Path) -> Option<u64> {
+        match self.disk.entry(path, Links::Follow)? {
+            Entry::File { bytes, .. } => Some(bytes),
+            Entry::Folder | Entry::Other => None,
+        }
+    }
+
     fn content(&self, path: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
+        if self.size(path).is_some_and(|size| size > limit) {
+            return Err(Refusal::TooLarge(limit));
+        }
+
         let refusal = |error| if self.has_folder(path) { Refusal::Folder } else { Refusal::from(error) };
-        // Devices and pipes do not report a length, so the limit applies to what is read.
+        // Devices and pipes do not report a length, so the limit also applies to what is read.
         let bytes = self.disk.read(path, limit + 1).map_err(refusal)?;
         if bytes.len() as u64 > limit { Err(Refusal::TooLarge(limit)) } else { Ok(bytes) }
     }

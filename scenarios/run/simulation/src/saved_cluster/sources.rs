@@ -1,6 +1,6 @@
 //! Where a saved cluster is read from: files, folders, kustomizations and standard input.
 
-#![expect(clippy::disallowed_types, reason = "the layers of one build are no state of a run")]
+#![expect(clippy::disallowed_types, reason = "what one reading has seen is no state of a run")]
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use import::Saved;
 use import::text::decode_marked;
 use kubectl::KUSTOMIZATIONS;
 
-use crate::files::{Folder, Refusal, UserFiles};
+use crate::files::{Folder, Refusal, Role, UserFiles, outputs};
 
 /// What stands for standard input on the command line, and in messages.
 const DASH: &str = "-";
@@ -51,7 +51,7 @@ fn read_with(read: Reader, files: &UserFiles, paths: &[PathBuf]) -> Result<Saved
     let paths: Vec<PathBuf> = paths.into_iter().filter(|path| seen.insert(path.clone())).collect();
     let is_folder = |path: &&PathBuf| !is_standard_input(path) && files.has_folder(path);
     let folders = paths.iter().filter(is_folder).map(|path| files.folder(path)).collect();
-    read(&paths, &Sources { files, folders, named: &paths })
+    read(&paths, &Sources { files, folders, named: &paths, outputs: RefCell::default() })
 }
 
 /// Reads a saved cluster from files and folders that a script names.
@@ -87,7 +87,7 @@ fn folder_of(path: &Path) -> PathBuf {
 fn is_kustomization(folder: &Folder, path: &Path) -> bool {
     let has_objects = |text: String| text.lines().any(|line| line.starts_with("items:") || line.starts_with("spec:"));
     KUSTOMIZATIONS.iter().any(|name| path.ends_with(name))
-        && match folder.with_secrets(path, import::MAX_BYTES) {
+        && match folder.with_secrets(path, Role::SavedCluster) {
             Ok(bytes) => !decode_marked(bytes).is_ok_and(has_objects),
             Err(why) => !matches!(why, Refusal::Missing | Refusal::Folder),
         }
@@ -98,11 +98,13 @@ struct Sources<'a> {
     folders: Vec<Folder>,
     /// What the user has named on the command line.
     named: &'a [PathBuf],
+    /// Those of wavetank in the folders that were listed so far.
+    outputs: RefCell<BTreeSet<PathBuf>>,
 }
 
 impl<'a> Sources<'a> {
     fn of_script(folder: &'a Folder) -> Self {
-        Sources { files: &folder.files, folders: vec![folder.clone()], named: &[] }
+        Sources { files: &folder.files, folders: vec![folder.clone()], named: &[], outputs: RefCell::default() }
     }
 
     fn within<'p>(&self, path: &'p Path) -> Option<(&Folder, &'p Path)> {
@@ -123,13 +125,22 @@ impl import::Files for Sources<'_> {
             };
         }
         let (folder, below) = self.within(path).ok_or(Refusal::Above)?;
-        Ok(folder.with_secrets(below, import::MAX_BYTES)?)
+        Ok(folder.with_secrets(below, Role::SavedCluster)?)
     }
 
     fn list(&self, path: &Path) -> Option<Vec<PathBuf>> {
         let (folder, below) = self.within(path)?;
         let listed = folder.list(below).ok()?.into_iter().filter(|it| it.entry != Err(Refusal::Circle));
-        Some(listed.map(|it| path.join(it.name)).collect())
+        let all: Vec<PathBuf> = listed.map(|it| below.join(it.name)).collect();
+
+        let mut outputs = self.outputs.borrow_mut();
+        outputs.extend(outputs::listed(folder, all.iter().map(PathBuf::as_path)).iter().map(|it| folder.path.join(it)));
+        let paths = all.iter().filter_map(|it| Some(path.join(it.file_name()?)));
+        Some(paths.filter(|path| !outputs.contains(path)).collect())
+    }
+
+    fn size(&self, path: &Path) -> Option<u64> {
+        self.files.size(path).filter(|_| !is_standard_input(path))
     }
 
     fn name(&self, path: &Path) -> String {
@@ -210,7 +221,7 @@ impl kubectl::Files for Layers<'_> {
 
     fn bytes(&self, path: &str) -> Result<Vec<u8>, String> {
         let (folder, below) = self.place(path)?;
-        Ok(folder.with_secrets(&below, import::MAX_BYTES)?)
+        Ok(folder.with_secrets(&below, Role::Kustomization)?)
     }
 
     fn list(&self, path: &str) -> Option<Vec<String>> {

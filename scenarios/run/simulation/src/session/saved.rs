@@ -79,6 +79,10 @@ impl LocalFiles {
         }
         let on_disk = on_disk.into_iter().flatten().filter(wanted);
         let mut names: BTreeSet<String> = on_disk.filter_map(|it| it.name.into_string().ok()).collect();
+        let paths: Vec<_> = names.iter().map(|name| Path::new(path).join(name)).collect();
+        let outputs = files::outputs::listed(&self.folder, paths.iter().map(AsRef::as_ref));
+        names.retain(|name| !outputs.contains(&Path::new(path).join(name)));
+
         let saved = saved.into_iter().flatten().filter(|(_, is_folder)| *is_folder == folders);
         names.extend(saved.map(|(name, _)| name));
         Some(names.into_iter().collect())

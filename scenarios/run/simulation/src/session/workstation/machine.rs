@@ -10,7 +10,8 @@ use wavetank_engine::container::{Container, Environment, Flavor, Setup, Start, t
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::json;
 
-use super::project::Project;
+use super::project::{Project, watched};
+use crate::files::UserFiles;
 
 /// Programs that such a machine has besides Debian's own. Those that are not simulated say so.
 const PROGRAMS: &str = "\
@@ -78,7 +79,7 @@ pub fn is_program(name: &str) -> bool {
 }
 
 /// The machine, and the folder in which its terminals start.
-pub(super) fn set_up(project: Project, world: &World) -> (Container, String) {
+pub(super) fn set_up(project: Project, world: &World, user_files: &UserFiles) -> (Container, String) {
     let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
     // systemd's unit names the kubelet by its path.
     let folder = |name: &str| if name == "kubelet" { "/usr/bin" } else { "/usr/local/bin" };
@@ -93,7 +94,12 @@ pub(super) fn set_up(project: Project, world: &World) -> (Container, String) {
     FOLDERS.split_whitespace().for_each(|folder| tree.put(folder, Node::directory()));
     let folder = format!("{HOME}/{}", project.name);
     tree.put(&folder, Node::directory());
+    let source = project.source.map(|path| user_files.folder(path));
     for (path, content, executable) in project.files {
+        let content = match &source {
+            Some(source) => watched(source, path.clone(), content),
+            None => content.into(),
+        };
         tree.put(&format!("{folder}/{path}"), Node::file(content, if executable { 0o755 } else { 0o644 }));
     }
     let seed = world.setup().rng("workstation", "seed", "", 0).bits();

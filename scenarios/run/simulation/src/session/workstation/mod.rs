@@ -110,7 +110,7 @@ pub enum Awaited {
 
 impl Workstation {
     fn new(desk: Desk, world: &World, files: &UserFiles, kubeconfigs: &Arc<Kubeconfigs>) -> Self {
-        let (mut machine, folder) = machine::set_up(desk.project, world);
+        let (mut machine, folder) = machine::set_up(desk.project, world, files);
         let web = Web::new(files.clone(), desk.web);
         let kubeconfigs = KubeconfigFiles::install(kubeconfigs, &mut machine);
 

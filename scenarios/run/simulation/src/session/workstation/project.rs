@@ -1,11 +1,15 @@
 //! The files that the learner's machine has from the user's disk: those of a page's or script's folder.
 
+use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
 use host_files::Entry;
+use wavetank_engine::container::files::Content;
 
-use crate::files::{Folder, Refusal, UserFiles};
+use crate::files::{Folder, Refusal, UserFiles, outputs};
 
+/// The folder's name on the learner's machine. The real one differs from checkout to checkout.
+pub const NAME: &str = "lesson";
 /// Maximum number of files that are read, nearest to the folder first.
 const MAX_FILES: usize = 5_000;
 /// Maximum number of bytes of all of them.
@@ -23,6 +27,9 @@ pub struct Project {
     pub files: Vec<(String, Vec<u8>, bool)>,
     /// Whether some files were left out because there are too many, or too large ones.
     pub cut: bool,
+    /// The folder on the user's disk.
+    #[doc(hidden)]
+    pub source: Option<PathBuf>,
 }
 
 impl Project {
@@ -31,19 +38,23 @@ impl Project {
         Project::read_with(&UserFiles::real(), folder)
     }
 
-    /// Reads a folder. Hidden folders and those that programs fill are left out.
+    /// Reads a folder. Hidden folders, those that programs fill, and wavetank's own outputs are left out.
     pub fn read_with(files: &UserFiles, folder: &Path) -> Project {
         Project::with_refused(&files.folder(folder)).0
     }
 
     /// The same, with the paths that could not be read and the reasons.
     pub fn with_refused(folder: &Folder) -> (Project, Vec<(String, Refusal)>) {
-        let whole = folder.files.resolved(&folder.path);
-        let name = whole.file_name().map_or_else(|| "lab".to_owned(), |name| name.to_string_lossy().into_owned());
-        let (mut project, mut refused) = (Project { name, ..Project::default() }, Vec::new());
+        // A file becomes an input only when a command reads it: see `watched`.
+        let folder = &folder.files.unrecorded().folder(&folder.path);
+        let mut project = Project { name: NAME.to_owned(), source: Some(folder.path.clone()), ..Project::default() };
+        let mut refused = Vec::new();
         let mut bytes = 0;
         let is_skipped = |name: &str| name.starts_with('.') || SKIPPED.contains(&name);
-        for (path, entry) in folder.below(Path::new(""), &is_skipped) {
+        let all = folder.below(Path::new(""), &is_skipped);
+        let outputs = outputs::listed(folder, all.iter().map(|(path, _)| Path::new(path)));
+
+        for (path, entry) in all.into_iter().filter(|(path, _)| !outputs.contains(Path::new(path))) {
             let content = entry.and_then(|entry| match entry {
                 Entry::File { bytes: size, .. } if size > LARGEST => Err(Refusal::TooLarge(LARGEST)),
                 Entry::File { bytes: size, .. } if project.files.len() >= MAX_FILES || bytes + size > MAX_BYTES => {
@@ -55,6 +66,7 @@ impl Project {
                 }
             });
             match content {
+                Ok((content, _)) if outputs::is_unlisted(&path, &content) => {}
                 Ok((content, executable)) => {
                     bytes += content.len() as u64;
                     project.files.push((path, content, executable));
@@ -70,18 +82,31 @@ impl Project {
     }
 }
 
+/// The content of a file of `source`, which is recorded as an input when a program reads it.
+pub(super) fn watched(source: &Folder, path: String, content: Vec<u8>) -> Content {
+    let source = AssertUnwindSafe(source.clone());
+    Content::watched(content, move || drop(source.file(Path::new(&path), LARGEST)))
+}
+
+/// The rest of a path that begins in the learner's home folder.
+pub fn below_home(path: &str) -> Option<&str> {
+    ["~/", "/root/", "$HOME/", "${HOME}/"].iter().find_map(|home| path.strip_prefix(home))
+}
+
 /// The folder in which the commands of a page are typed: the one from the page's own up to `top` below which most of
 /// the `named` paths are; the page's own if others have no more.
 pub fn start_folder(files: &UserFiles, page: &Path, top: &Path, named: &[String]) -> PathBuf {
     // A path may begin with the folder itself, as in a clone of its repository: `~/course/labs/pod.yaml`. That counts
     // less, as the folder above may be meant.
     let score = |folder: &Path| -> usize {
-        let own = folder.file_name().map(|name| format!("{}/", name.to_string_lossy()));
         let there = |path: &str| {
-            let path = path.trim_start_matches(['~', '/']);
-            let below = own.as_deref().and_then(|own| path.strip_prefix(own)).unwrap_or_default();
             let exists = |path: &str| !path.is_empty() && files.has(&folder.join(path));
-            if exists(path) { 2 } else { usize::from(exists(below)) }
+            let in_clone = below_home(path).unwrap_or(path).split_once('/').is_some_and(|(clone, rest)| {
+                // `deployment/web` is no path, whatever folders there are.
+                let is_path = below_home(path).is_some() || rest.contains(['/', '.']);
+                clone.starts_with(char::is_alphanumeric) && is_path && !rest.starts_with('/') && exists(rest)
+            });
+            if exists(path.trim_start_matches(['~', '/'])) { 2 } else { usize::from(in_clone) }
         };
         named.iter().map(|path| there(path)).sum()
     };

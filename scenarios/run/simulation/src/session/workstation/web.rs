@@ -34,8 +34,8 @@ impl Web {
         let place = place(host, path).ok_or(Refusal::Missing)?;
         let read = |folder: &PathBuf| {
             let folder = self.files.folder(folder);
-            match folder.file(&place, LARGEST) {
-                Err(Refusal::Folder) => folder.file(&place.join("index.html"), LARGEST),
+            match folder.web_page(&place, URLS, LARGEST) {
+                Err(Refusal::Folder) => folder.web_page(&place.join("index.html"), URLS, LARGEST),
                 other => other,
             }
         };

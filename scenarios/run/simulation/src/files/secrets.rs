@@ -1,0 +1,50 @@
+//! Recognises a saved cluster by its content, in a file that `from` does not name.
+
+use import::{Dump, SecretValues, may_have_objects};
+
+use super::Refusal;
+
+/// Programs and pages may quote a Secret, but are no saved objects.
+const SOURCES: [&str; 7] = [".adoc", ".asciidoc", ".markdown", ".mdx", ".py", ".rhai", ".sh"];
+const GZIP: [u8; 2] = [0x1F, 0x8B];
+
+/// The content without the values of its Secrets, if a cluster has stored one of them.
+pub(super) fn without_stored_secrets(name: &str, content: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    let Some(dump) = parse_if(name, content, |text| text.contains("uid") || text.contains("creationTimestamp"))? else {
+        return Ok(None);
+    };
+    if !dump.has_stored_secrets() {
+        return Ok(None);
+    }
+
+    let mut values = SecretValues::default();
+    dump.collect(&mut values);
+    dump.without(&values).map_err(Refusal::Damaged)
+}
+
+/// The objects of a file that may have a Secret.
+pub(super) fn objects_with_secrets(name: &str, content: &[u8]) -> Result<Option<Dump>, Refusal> {
+    parse_if(name, content, |_| true)
+}
+
+/// Most files are ruled out by their words, which is far quicker than parsing them.
+fn parse_if(name: &str, content: &[u8], is_candidate: fn(&str) -> bool) -> Result<Option<Dump>, Refusal> {
+    if !may_have_objects(name) || SOURCES.iter().any(|ending| name.ends_with(ending)) {
+        return Ok(None);
+    }
+
+    // Without its zeros, UTF-16 has the same words.
+    let text = String::from_utf8_lossy(content).replace('\0', "");
+    let may_have_secret = content.starts_with(&GZIP) || text.contains("Secret") && is_candidate(&text);
+    if !may_have_secret {
+        return Ok(None);
+    }
+
+    let has = |words: [&str; 2]| words.iter().any(|word| text.contains(word));
+    match Dump::read(name, content) {
+        Ok(dump) => Ok(Some(dump)),
+        Err(why) if has(["kind: Secret", "\"Secret"]) && has([" uid:", "\"uid\""]) => Err(Refusal::Damaged(why)),
+        // A template, or a manifest with an error that the lesson is about.
+        Err(_) => Ok(None),
+    }
+}
