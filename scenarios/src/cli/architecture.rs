@@ -5,20 +5,19 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
+use artifacts::writer::{self, Batch};
 use simulation::chart_request::Request;
 use simulation::film_request::{self, ARCHITECTURE, Output};
+use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
-use wavetank_reports::{Theme, write_whole};
 
-use super::{outputs, write_stderr};
+use super::write_stderr;
 
 /// The files that the options ask for.
 pub(super) struct Files<'a> {
     /// Empty: one in the folder of the run.
     pub paths: &'a [PathBuf],
     pub has_frames: bool,
-    /// Fonts, which must not be overwritten.
-    pub inputs: &'a [PathBuf],
 }
 
 /// Writes the files; returns what to print.
@@ -34,28 +33,29 @@ pub(super) fn write(
         |path: &PathBuf| Output::new(&path.file_name().unwrap_or_default().to_string_lossy(), files.has_frames);
     let wanted = paths.iter().map(output).collect::<Result<Vec<Output>, _>>()?;
     let film = film_request::film(request, run, theme)?;
-    let mut planned: Vec<Vec<PathBuf>> = Vec::new();
+
+    let mut text = String::new();
+    let mut missing = MissingGlyphs::default();
     for (path, output) in paths.iter().zip(&wanted) {
-        let place = |name: String| match files.paths.is_empty() {
-            true => outputs::within(run.folder(), &name),
-            false => Ok(if files.has_frames { path.with_file_name(name) } else { path.clone() }),
-        };
-        planned.push(output.names(&film).into_iter().map(place).collect::<Result<_, _>>()?);
-    }
-    for path in planned.iter().flatten() {
-        outputs::keep_run(path, run)?;
-        artifacts::keep_inputs(path, files.inputs)?;
-    }
-    let (mut text, mut missing) = (String::new(), MissingGlyphs::default());
-    for (paths, output) in planned.iter().zip(&wanted) {
-        for (file, path) in paths.iter().enumerate() {
-            write_whole(path, output.draw(&film, file)?)?;
+        let mut written = Vec::new();
+        if files.has_frames || files.paths.is_empty() {
+            let mut batch = Batch::beside(path);
+            for (file, name) in output.names(&film).iter().enumerate() {
+                written.push(batch.add(name, output.draw(&film, file)?)?);
+            }
+            batch.finish()?;
+        } else {
+            writer::write(path, output.draw(&film, 0)?)?;
+            written.push(path.clone());
+        }
+
+        for (file, path) in written.iter().enumerate() {
             let sentence = if files.has_frames { format!("  {}", film.sentences()[file]) } else { String::new() };
             text += &format!("written       {}{sentence}\n", path.display());
         }
         output.find_missing_glyphs(&film, &mut missing);
         if files.has_frames {
-            warn_of_stale(output, paths);
+            warn_of_stale(output, &written);
         }
     }
     missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));

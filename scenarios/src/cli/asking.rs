@@ -1,13 +1,13 @@
 //! What `what-if` and `check` have in common: the options about the saved cluster, and the progress of its runs.
 
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use clap::Args;
 use indicatif::ProgressBar;
+use script::Interrupt;
 use simulation::duration::{self, Nanos};
-use simulation::files::UserFiles;
 use simulation::outcome::verdict::Level;
 use sweep::seeds::{SeedList, SeedsError};
 use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
@@ -15,6 +15,7 @@ use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
 use super::allow_read::AllowRead;
 use super::run::clock;
 use super::seeds::note_count;
+use super::signals;
 use super::terminal::{progress, write_stderr};
 use crate::saved_cluster;
 use crate::scheduler_file::from_file;
@@ -61,16 +62,6 @@ impl ClusterOptions {
         let settings = Settings { nodes: self.nodes, autoscaler, scheduler };
         Cluster::new(saved_cluster::read(paths)?, paths, settings, meter.clone()).map_err(|error| error.to_string())
     }
-}
-
-/// The files, and those with objects below the folders among them.
-pub(super) fn with_contents<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> Vec<PathBuf> {
-    let below = |folder: &PathBuf| {
-        let all = UserFiles::real().folder(folder).below(Path::new(""), &|_| false).into_iter();
-        let all = all.filter(|(name, _)| import::may_have_objects(name)).map(|(name, _)| folder.join(name));
-        all.chain([folder.clone()]).collect::<Vec<_>>()
-    };
-    paths.into_iter().flat_map(below).collect()
 }
 
 /// `None` for `off`.
@@ -122,6 +113,7 @@ pub(super) fn harmful(text: &str) -> Result<Level, String> {
 pub(super) struct Meter {
     bar: ProgressBar,
     state: Mutex<State>,
+    interrupt: OnceLock<Interrupt>,
     elapsed: Box<dyn Fn() -> Duration + Send + Sync>,
 }
 
@@ -137,7 +129,19 @@ struct State {
 impl Meter {
     pub fn new() -> Arc<Self> {
         let bar = progress(ProgressBar::new(0), "{bar:30} {pos}/{len} {msg}");
-        Arc::new(Meter { bar, state: Mutex::default(), elapsed: Box::new(clock()) })
+        Arc::new(Meter { bar, state: Mutex::default(), interrupt: OnceLock::new(), elapsed: Box::new(clock()) })
+    }
+
+    /// From now on, Ctrl-C stops the runs and not the program. While files are read, there is nothing to report.
+    pub fn catch_signals(&self) -> Result<(), String> {
+        let interrupt = signals::catch()?;
+        self.interrupt.get_or_init(|| interrupt);
+        Ok(())
+    }
+
+    /// That of the signal, if there was one.
+    pub fn exit_code(&self, otherwise: u8) -> u8 {
+        self.interrupt().signal().map_or(otherwise, signals::exit_code)
     }
 
     /// Takes the bar away while `print` runs.
@@ -175,6 +179,10 @@ impl Progress for Meter {
         if std::mem::replace(&mut state.lines, due) < due && state.runs > 0 {
             write_stderr(&format!("{} of {} {}", state.done, state.runs, text()));
         }
+    }
+
+    fn interrupt(&self) -> Interrupt {
+        self.interrupt.get().cloned().unwrap_or_default()
     }
 
     fn end(&self) {

@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 
 use artifacts::charts::Drawings;
+use artifacts::writer::{self, Batch};
 use clap::Args;
 use simulation::chart_request::{self, Grouping, Picture, Request};
 use simulation::film_request::{AnyKind, FilmError};
+use wavetank_reports::Size;
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::{Detail, Kind};
-use wavetank_reports::{Size, write_whole};
 
 use super::architecture::{self, Files};
 use super::object;
@@ -131,26 +132,24 @@ fn drawn(args: &ChartArgs) -> Result<String, String> {
         size: args.size,
     };
     if moves {
-        let files = Files { paths: &args.output, has_frames: args.frames, inputs: &args.font };
+        let files = Files { paths: &args.output, has_frames: args.frames };
         return architecture::write(&request, &run, &theme, &files).map_err(|error| error.to_string());
     }
     let scene = request.scene(&run, &run.name(), &theme)?;
     let mut files: Vec<(PathBuf, Picture)> = args.output.iter().cloned().zip(formats).collect();
+    for (path, picture) in &files {
+        writer::write(path, picture.draw(&scene)?)?;
+    }
     if files.is_empty() {
         let kind = request.chosen_kind();
         // timeline.svg is the run's own chart.
         let name = if kind == Kind::Timeline { "chart" } else { kind.as_str() };
-        files.push((super::outputs::within(run.folder(), &format!("{name}.svg"))?, Picture::Svg));
+        let mut batch = Batch::new(run.folder());
+        files.push((batch.add(&format!("{name}.svg"), Picture::Svg.draw(&scene)?)?, Picture::Svg));
+        batch.finish()?;
     }
-    for (path, _) in &files {
-        super::outputs::keep_run(path, &run)?;
-        artifacts::keep_inputs(path, &args.font)?;
-    }
-    let mut out = String::new();
-    for (path, picture) in &files {
-        write_whole(path, picture.draw(&scene)?).map_err(|error| error.to_string())?;
-        out += &format!("written       {}\n", path.display());
-    }
+
+    let out: String = files.iter().map(|(path, _)| format!("written       {}\n", path.display())).collect();
     if files.iter().any(|(_, picture)| *picture != Picture::Svg) {
         let mut missing = MissingGlyphs::default();
         scene.find_missing_glyphs(&mut missing);

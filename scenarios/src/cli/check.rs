@@ -158,22 +158,22 @@ impl CheckArgs {
 /// Runs the command; returns the exit code.
 pub(super) fn check(args: &CheckArgs) -> u8 {
     let meter = Meter::new();
-    checked(args, &meter).unwrap_or_else(|problem| {
+    let code = checked(args, &meter).unwrap_or_else(|problem| {
         meter.clear();
         write_stderr(&format!("error: {problem}"));
         error_code(&problem.to_string())
-    })
+    });
+    meter.exit_code(code)
 }
 
 fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
     let from = [args.from.clone(), args.named.clone()].concat();
     let others = [args.filename.clone(), args.base.clone(), args.deletions().0].concat();
-    let inputs = from.iter().chain(&others).chain(&args.patch).chain(&args.cluster.scheduler);
-    let place = Place::folder(args.out.clone()).keeping(asking::with_contents(inputs));
-    place.check()?;
+    artifacts::check_folder(&args.out)?;
     let cluster = args.cluster.read(&from, &others, meter)?;
     let (seeds, change) = (asking::chosen_seeds(args.seed, &args.seeds), args.change(&cluster)?);
     let options = Options { seeds, scope: args.scope(), remedies: !args.no_remedies, change };
+    meter.catch_signals()?;
     let check = threads::pool(None)?.install(|| Check::of(&cluster, &options))?;
     meter.clear();
 
@@ -183,10 +183,14 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
         (_, true) => report::markdown(&check),
         _ => report::text(&check, if args.details { Length::Whole } else { Length::Screen }),
     });
-    let written = write(&check, &json, &place)?;
+
+    // A part of a report does not replace a whole one.
+    let keeps_earlier = check.interrupted.is_some() && args.out.join(FILES.manifest).exists();
+    let out = if keeps_earlier { args.out.join("interrupted") } else { args.out.clone() };
+    let written = write(&check, &json, &Place::folder(out.clone()))?;
     if !args.json && !args.markdown {
         let files = written.files.iter().filter_map(|path| path.file_name()?.to_str());
-        print(&format!("\nwritten to {}: {}\n", args.out.display(), files.collect::<Vec<_>>().join(", ")));
+        print(&format!("\nwritten to {}: {}\n", out.display(), files.collect::<Vec<_>>().join(", ")));
     }
     let errors = check.survey.unanswered.iter().map(|one| {
         write_stderr(&format!("error: {}: {}", one.question, one.error));

@@ -2,12 +2,11 @@
 //!
 //! The server takes a command as a line of text. The subcommands are for help and completion, and pass their words on.
 
-use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::{self, Readers};
 use clap::{Args, Subcommand};
 use simulation::hints::did_you_mean;
-use tempfile::NamedTempFile;
 
 use super::{ERROR, FINE, print, write_stderr};
 
@@ -181,20 +180,8 @@ fn kubeconfig() -> PathBuf {
 
 /// Writes a new file as a whole; returns a line about it.
 fn write(path: &Path, text: &str) -> Result<String, String> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let written = NamedTempFile::new_in(folder).and_then(|mut file| {
-        file.write_all(text.as_bytes())?;
-        file.persist_noclobber(path).map_err(|error| error.error)
-    });
-    match written {
-        Ok(_) => {
-            Ok(format!("saved; a script begins there with cluster(#{{ from: {:?} }})", path.display().to_string()))
-        }
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            Err(format!("{} exists; choose another file", path.display()))
-        }
-        Err(error) => Err(format!("cannot write {}: {error}", path.display())),
-    }
+    writer::create(path, text, Readers::Owner)?;
+    Ok(format!("saved; a script begins there with cluster(#{{ from: {:?} }})", path.display().to_string()))
 }
 
 #[cfg(test)]

@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 
 use artifacts::stored::{self, Stored};
+use artifacts::writer;
 use clap::Args;
 use serde_json::json;
 use wavetank_engine::kernel::Instant;
 use wavetank_reports::story::Differences;
 use wavetank_reports::timeline::{self, Lane, LaneGroup, PodGroups};
-use wavetank_reports::{Theme, Timeline, from_trace, write_whole};
+use wavetank_reports::{Theme, Timeline, from_trace};
 
 use super::why::{is_bitmap, log_of};
 use super::{ERROR, FINE, print, print_json, write_stderr};
@@ -85,7 +86,6 @@ fn compared(args: &DiffArgs) -> Result<(), String> {
     let differences = Differences::of([&logs[0], &logs[1]], names);
     let mut text = differences.text(names);
     if let Some(path) = &args.file {
-        runs.iter().try_for_each(|run| super::outputs::keep_run(path, run))?;
         let chart = together([timeline_of(&runs[0])?, timeline_of(&runs[1])?], names);
         let theme = if args.dark { Theme::dark() } else { Theme::light() };
         let drawn = match is_bitmap(path) {
@@ -93,7 +93,7 @@ fn compared(args: &DiffArgs) -> Result<(), String> {
             false => timeline::svg(&chart, &theme).map(String::into_bytes),
         };
         let drawn = drawn.map_err(|error| error.to_string())?;
-        write_whole(path, drawn).map_err(|error| error.to_string())?;
+        writer::write(path, drawn)?;
         text += &format!("\nwritten       {}\n", path.display());
     }
     if args.json {

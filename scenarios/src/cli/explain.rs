@@ -4,10 +4,11 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::PathBuf;
 
+use artifacts::writer;
 use clap::Args;
 use simulation::explaining::{Decisions, pod_name};
+use wavetank_reports::Theme;
 use wavetank_reports::explanation::{Explanation, heatmap, text};
-use wavetank_reports::{Theme, write_whole};
 
 use super::object;
 use super::which_run::WhichRun;
@@ -82,7 +83,6 @@ fn explained(args: &ExplainArgs) -> Result<String, String> {
     let target = object::parse(&args.pod, args.namespace.as_deref())?;
     let name = pod_name(&target.object)?;
     let run = args.run.open(args.older_run.as_deref())?;
-    args.output.iter().chain(&args.svg).chain(&args.png).try_for_each(|path| super::outputs::keep_run(path, &run))?;
     let (trace, place) = (run.trace(), run.trace().display());
     let open = || File::open(trace).map(BufReader::new).map_err(|error| format!("cannot read {place}: {error}"));
     let failed = |problem| format!("{place}: {problem}");
@@ -126,7 +126,7 @@ fn draw(args: &ExplainArgs, why: &Explanation) -> Result<Vec<PathBuf>, String> {
     for (path, is_png) in named.chain(older) {
         let drawn =
             if is_png { heatmap::png(why, &theme, SCALE) } else { heatmap::svg(why, &theme).map(String::into_bytes) };
-        drawn.and_then(|bytes| write_whole(path, bytes)).map_err(|error| error.to_string())?;
+        writer::write(path, drawn.map_err(|error| error.to_string())?)?;
         written.push(path.clone());
     }
     Ok(written)

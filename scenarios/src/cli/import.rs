@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::{self, Readers};
 use clap::Args;
 use import::{SAVE_COMMAND, Saved};
 use serde_json::{Value, json};
 use simulation::files::UserFiles;
 use wavetank_engine::objects::calendar;
-use wavetank_reports::write_whole;
 use what_if as question;
 
 use super::allow_read::AllowRead;
@@ -76,10 +76,6 @@ fn imported(args: &ImportArgs) -> Result<(), String> {
 }
 
 fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), String> {
-    artifacts::keep_inputs(path, files)?;
-    if path.symlink_metadata().is_ok() {
-        return Err(format!("{} exists already", path.display()));
-    }
     let folder = path.parent().unwrap_or(Path::new(""));
     let names = question::names_from(folder, files)?;
     if let Some(name) = saved_cluster::unbuilt_in_script(&UserFiles::real(), folder, &names) {
@@ -93,7 +89,7 @@ fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), String> {
         "cluster(#{{ from: {} }});\n\nkubectl(\"get nodes\");\nkubectl(\"get pods -A\");\n",
         question::list(&names)
     );
-    write_whole(path, text.as_bytes()).map_err(|error| format!("{}: {error}", path.display()))
+    Ok(writer::create(path, text, Readers::Usual)?)
 }
 
 /// The number of objects of each kind.

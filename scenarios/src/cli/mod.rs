@@ -25,7 +25,6 @@ mod manual;
 mod merge;
 mod new;
 mod object;
-mod outputs;
 mod overview;
 mod page;
 mod page_sources;
@@ -160,6 +159,12 @@ const ASSUMED: u8 = 5;
 /// The exit code for the message of an error.
 fn error_code(problem: &str) -> u8 {
     if panics::is_reported_in(problem) { CRASHED } else { ERROR }
+}
+
+/// The names of all commands, for the test that tries each.
+#[doc(hidden)]
+pub fn command_names() -> Vec<String> {
+    Cli::command().get_subcommands().map(|command| command.get_name().to_owned()).collect()
 }
 
 /// Runs the program with the arguments of the process.

@@ -1,10 +1,9 @@
 //! `wavetank new`: a script to start from, a short one or one of those that come with the program.
 
 use std::ffi::OsStr;
-use std::fs::OpenOptions;
-use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::{self, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use go::shellescape;
@@ -151,20 +150,12 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
         return Err(format!("{name:?} is not a name for a script"));
     }
     let path = name.with_file_name(format!("{stem}.{ending}"));
-    let failed = |error: std::io::Error| match error.kind() {
-        ErrorKind::AlreadyExists => {
-            format!("{} exists already and is left as it is; choose another name", path.display())
-        }
-        ErrorKind::NotFound => format!("cannot write {}: its folder does not exist", path.display()),
-        _ => format!("cannot write {}: {error}", path.display()),
-    };
-    let mut file = OpenOptions::new().write(true).create_new(true).open(&path).map_err(failed)?;
+    if path.parent().is_some_and(|folder| !Path::new(".").join(folder).exists()) {
+        return Err(format!("cannot write {}: its folder does not exist", path.display()));
+    }
+
     let text = text(from, &shell_word(Path::new(&format!("{stem}.{ending}"))));
-    file.write_all(text.as_bytes()).map_err(|error| {
-        // Half a script is of no use, and the next try would find it in its way.
-        let _ = std::fs::remove_file(&path);
-        failed(error)
-    })?;
+    writer::create(&path, text, Readers::Usual)?;
     Ok(path)
 }
 

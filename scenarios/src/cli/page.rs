@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use artifacts::{Written, files};
+use artifacts::{Written, files, writer};
 use page::{Command, Directive, Page, Place, Step};
 use script::page::Form;
 use script::{PageRun, Script};
-use wavetank_reports::write_whole;
 
 use super::{page_sources, write_stderr};
 
@@ -23,12 +22,6 @@ pub(super) fn has_nothing_to_run(text: &str) -> bool {
     Page::parse(text).is_ok_and(|page| !page.steps.iter().any(runs))
 }
 
-/// Whether a text is the report of a page.
-pub(super) fn is_report(text: &str) -> bool {
-    let entries = serde_json::from_str::<Vec<serde_json::Value>>(text);
-    entries.is_ok_and(|entries| entries.iter().all(|it| it["command"].is_string() && it["stdout"].is_string()))
-}
-
 /// Writes the report and, with `update`, the page; adds what was written to the files of the run.
 pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: bool, written: &mut Written) {
     let mut add = |path: &Path, result: Result<bool, String>| match result {
@@ -37,7 +30,7 @@ pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: b
         Err(problem) => written.problems.push(problem),
     };
     if let Some(report) = report {
-        add(report, write_whole(report, run.report()).map(|()| true).map_err(|error| error.to_string()));
+        add(report, writer::write(report, run.report()).map(|()| true).map_err(|error| error.to_string()));
     }
     if update {
         add(path, write_outputs(run, path));
@@ -66,7 +59,7 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> 
     if new == text {
         return Ok(false);
     }
-    write_whole(path, new).map(|()| true).map_err(|error| cannot(&error))
+    writer::update(path, new).map(|()| true).map_err(|error| cannot(&error))
 }
 
 /// Checks that outputs can be written into a page; the error is a sentence.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use artifacts::writer;
 use page::{Edit, Origins};
 use script::page::Form;
-use wavetank_reports::write_whole;
 
 use super::write_stderr;
 
@@ -49,7 +49,7 @@ pub(super) fn write(folder: &Path, origins: &Origins, edits: &[Edit], renamed: &
         changed.extend((new != old).then_some((path, new)));
     }
     let has_changed = !changed.is_empty();
-    changed.into_iter().try_for_each(|(path, new)| write_whole(&path, new)).map_err(|error| error.to_string())?;
+    changed.into_iter().try_for_each(|(path, new)| writer::update(&path, new))?;
     Ok(has_changed)
 }
 

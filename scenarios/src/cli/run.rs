@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use artifacts::charts::Drawings;
-use artifacts::{self, Format, Place, Written};
+use artifacts::{self, Format, Place, Written, writer};
 use clap::{Args, Parser};
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
@@ -18,7 +18,7 @@ use super::allow_read::AllowRead;
 use super::strict::Strict;
 use super::summary::{summary, summary_json};
 use super::terminal::{self, Terminal, coloured, print, print_json, write_stderr};
-use super::{ERROR, FINE, assignment, outputs, page, signals};
+use super::{ERROR, FINE, assignment, page, signals};
 
 /// Run a script, or the commands of a Markdown page
 #[derive(Debug, Args)]
@@ -172,8 +172,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     place.check()?;
     let mut options = args.common.options(script.is_page())?;
     if let Some(report) = args.output.as_ref().or(args.report.as_ref()) {
-        outputs::keep_script(report, &args.script, page::is_report)?;
-        artifacts::keep_inputs(report, args.scheduler.iter().chain(&args.font))?;
+        writer::check(report)?;
     }
     options.offline.clone_from(&args.offline);
     options.settings.clone_from(&args.set);

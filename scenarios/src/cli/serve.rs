@@ -10,12 +10,14 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use artifacts::writer::{self, Growing};
 use clap::Args;
 use go::shellescape;
 use https::Server;
 use https::access::Access;
 use real_time::{Live, Recording, Setting, Speed};
 use script::{Options, PAGE_HORIZON, Run, Script};
+use simulation::files::UserFiles;
 use wavetank_engine::objects::calendar;
 
 use self::credentials::Credentials;
@@ -113,7 +115,6 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     let interrupt = signals::catch()?;
     signals::catch_hang_up(&interrupt)?;
     args.allowed.apply()?;
-    args.record.iter().chain(&args.kubeconfig).try_for_each(|path| artifacts::keep_inputs(path, &args.script))?;
     let script = match &args.script {
         Some(path) => Script::read(path)?,
         None => Script {
@@ -122,6 +123,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
             text: if args.bare { BARE } else { CLUSTER }.into(),
         },
     };
+    args.record.iter().try_for_each(|path| writer::check(path))?;
     if let Some(record) = &args.record
         && script::is_page(&record.to_string_lossy()) != script.is_page()
     {
@@ -150,9 +152,8 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     }
     let credentials = Credentials::write(args.kubeconfig.as_deref(), !args.command.is_empty(), &access, &server)?;
     let setting = Setting { seed: args.seed, profile: args.profile.clone(), date: Some(date), set: args.set.clone() };
-    let mut record = args.record.as_deref().map(Part::new).transpose()?;
-    let recording = record.as_mut().map(|part| Ok::<_, String>(Recording::new(part.out()?, &setting, &script)));
-    let live = Live::new(run, args.speed, recording.transpose()?);
+    let (record, file) = args.record.as_deref().map(begin_recording).transpose()?.unzip();
+    let live = Live::new(run, args.speed, file.map(|file| Recording::new(Box::new(file), &setting, &script)));
     let mut live = live.ok_or_else(|| format!("the script {} starts no cluster", script.name))?;
     live.interrupt = interrupt.clone();
     live.print_assumptions(write_stderr);
@@ -186,7 +187,11 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     let (_, recording) = live.finish();
     match (record, recording.and_then(|recording| recording.problem)) {
         (Some(part), Some(problem)) => Err(format!("cannot write {}: {problem}", part.path.display())),
-        (Some(part), None) => part.finish().map(|()| code),
+        (Some(part), None) => {
+            part.finish()?;
+            write_stderr(&format!("note: `wavetank run {}` repeats the session", shell_word(&part.path)));
+            Ok(code)
+        }
         (None, _) => Ok(code),
     }
 }
@@ -231,35 +236,13 @@ fn reachable(address: IpAddr) -> IpAddr {
     }
 }
 
-/// A recording that is not complete yet.
-struct Part {
-    path: PathBuf,
-    part: PathBuf,
-}
-
-impl Part {
-    fn new(path: &Path) -> Result<Self, String> {
-        let is_recording = || artifacts::files::read(path).is_ok_and(|old| script::recorded::options(&old).is_some());
-        if path.exists() && !(path.is_file() && is_recording()) {
-            return Err(format!("{} exists, and is no recording; choose another file", path.display()));
-        }
-        let mut part = path.as_os_str().to_owned();
-        part.push(".part");
-        Ok(Part { path: path.to_owned(), part: part.into() })
+/// A recording replaces only another one: its name looks like that of a script.
+fn begin_recording(path: &Path) -> Result<(Growing, File), String> {
+    let old = || UserFiles::real().unrecorded().read(path).unwrap_or_default();
+    if path.exists() && !(path.is_file() && script::recorded::options(&old()).is_some()) {
+        return Err(format!("{} exists, and is no recording; choose another file", path.display()));
     }
-
-    fn out(&self) -> Result<Box<File>, String> {
-        wavetank_reports::create_instead(&self.part, &self.path)
-            .map(Box::new)
-            .map_err(|error| format!("cannot write {}: {error}", self.part.display()))
-    }
-
-    fn finish(self) -> Result<(), String> {
-        let moved = std::fs::rename(&self.part, &self.path);
-        moved.map_err(|error| format!("cannot write {}: {error}", self.path.display()))?;
-        write_stderr(&format!("note: `wavetank run {}` repeats the session", shell_word(&self.path)));
-        Ok(())
-    }
+    Ok(Growing::create(path)?)
 }
 
 /// The command of a shell that sets variables.

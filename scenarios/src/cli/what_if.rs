@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use artifacts::writer;
 use clap::Args;
 use import::SAVE_COMMAND;
 use serde_json::json;
@@ -12,10 +13,11 @@ use simulation::outcome::verdict::seeds::Verdicts;
 use simulation::outcome::verdict::text::{headline, names};
 use simulation::target::TargetError;
 use sweep::seeds::SeedList;
+use wavetank_reports::Theme;
 use wavetank_reports::series::{self, Chart};
-use wavetank_reports::{Theme, write_whole};
 use what_if::answer::Answer;
 use what_if::cluster::{Cluster, Fork};
+use what_if::error::AnswerError;
 use what_if::remedy::Remedies;
 use what_if::{Asked, EXAMPLES, patch};
 
@@ -171,7 +173,7 @@ pub(super) fn what_if(args: &WhatIfArgs) -> u8 {
     let meter = Meter::new();
     let answered = answered(args, &meter);
     meter.clear();
-    match answered {
+    meter.exit_code(match answered {
         Ok((level, assumptions)) => {
             let fails = args.fail_on.is_some_and(|limit| level >= limit);
             args.strict.exit_code(if fails { FAILED } else { FINE }, !assumptions.is_empty())
@@ -180,7 +182,7 @@ pub(super) fn what_if(args: &WhatIfArgs) -> u8 {
             write_stderr(&format!("error: {problem}"));
             error_code(&problem.to_string())
         }
-    }
+    })
 }
 
 /// Prints the answer; returns the verdict, and what its runs have assumed.
@@ -190,14 +192,11 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<(Level, Assumptions
     let named: Vec<PathBuf> = words.windows(2).filter(is_file).map(|pair| PathBuf::from(&pair[1])).collect();
     let cluster = args.cluster.read(&args.from, &named, meter)?;
     let asked = cluster.read(&words)?;
-    for output in args.file.iter().chain(&args.save_patch) {
-        let inputs = args.from.iter().chain(&named).chain(&args.cluster.scheduler).chain(&args.patch);
-        artifacts::keep_inputs(output, asking::with_contents(inputs)).map_err(String::from)?;
-    }
     // What the user names may be a link to anywhere. If it is missing, kubectl says so.
     asked.question.files.iter().for_each(|path| drop(host_files::RealDisk::allow(path)));
     let before =
         args.patch.as_deref().map(|path| patch::read(path, &cluster.nodes, args.namespace.as_deref())).transpose()?;
+    args.file.iter().chain(&args.save_patch).try_for_each(|path| writer::check(path))?;
     if args.print {
         let (text, folder) = cluster.script(&asked, before.as_deref().unwrap_or_default(), args.fail_on)?;
         if let Some(why) = cluster.unreadable_in(&folder) {
@@ -208,6 +207,8 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<(Level, Assumptions
         print(&text);
         return Ok(Default::default());
     }
+
+    meter.catch_signals()?;
     super::threads::pool(None)?.install(|| ask(args, &cluster, &asked, before.as_deref(), meter))
 }
 
@@ -231,15 +232,27 @@ fn ask(
         assumed.insert(0, format!("the patch was made 10 minutes before the question{own}"));
     }
     let answer = Answer::of(asked, &forks, meter)?;
-    if let Some(path) = &args.file {
+    let has_all_seeds = answer.by_seed.len() == forks.len();
+    if let Some(path) = args.file.as_ref().filter(|_| has_all_seeds) {
         draw(answer.chart.as_ref(), path)?;
     }
     // Remedies take their time, and the verdict does not depend on them.
     if !args.json {
         meter.suspend(|| print(&answer.text(&asked.question.text, args.details)));
     }
-    let remedies = Remedies::search(asked, &forks, &answer.by_seed, |_| !args.no_remedies, meter)?;
+    let is_wanted = has_all_seeds && !args.no_remedies;
+    let (remedies, is_interrupted) = match Remedies::search(asked, &forks, &answer.by_seed, |_| is_wanted, meter) {
+        Err(AnswerError::Interrupted) => (Remedies::default(), true),
+        found => (found?, !has_all_seeds),
+    };
     meter.clear();
+    if is_interrupted {
+        let line =
+            format!("interrupted: the answer has {} of {} seeds, and no remedies", answer.by_seed.len(), forks.len());
+        write_stderr(&line);
+        assumed.insert(0, line);
+    }
+
     assumptions.extend(answer.assumptions.all().iter().chain(remedies.assumptions.all()).cloned());
     assumed.extend(answer.left_out.iter().cloned().chain(cluster.assumed()));
     let (best, cost) = (remedies.best(), answer.cost(&args.price));
@@ -259,7 +272,7 @@ fn ask(
     }
     match (&args.save_patch, best) {
         (Some(path), Some(best)) => {
-            write_whole(path, best.patch.yaml()).map_err(|error| format!("{}: {error}", path.display()))?;
+            writer::write(path, best.patch.yaml())?;
         }
         (Some(path), None) => {
             write_stderr(&format!("warning: there is no remedy, so {} is not written", path.display()))
@@ -291,8 +304,8 @@ fn draw(chart: Option<&Chart>, path: &Path) -> Result<(), String> {
         true => series::png(chart, &Theme::light(), SCALE),
         false => series::svg(chart, &Theme::light()).map(String::into_bytes),
     };
-    let written = drawn.and_then(|bytes| write_whole(path, bytes));
-    written.map_err(|error| format!("{}: {error}", path.display()))
+    let bytes = drawn.map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(writer::write(path, bytes)?)
 }
 
 #[cfg(test)]

@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
+use artifacts::writer;
 use clap::{Args, ValueEnum};
+use wavetank_reports::Theme;
 use wavetank_reports::story::{self, Log, Question, Story};
-use wavetank_reports::{Theme, write_whole};
 
 use super::object;
 use super::which_run::WhichRun;
@@ -99,7 +100,6 @@ pub(super) fn why(args: &WhyArgs) -> u8 {
 fn answer(args: &WhyArgs) -> Result<String, String> {
     let target = object::parse(&args.object, args.namespace.as_deref())?;
     let run = args.run.open(args.older_run.as_deref())?;
-    args.file.iter().try_for_each(|path| super::outputs::keep_run(path, &run))?;
     let log = log_of(&run)?;
     let question = Question {
         object: &target.object,
@@ -113,7 +113,7 @@ fn answer(args: &WhyArgs) -> Result<String, String> {
     match &args.file {
         None => String::from_utf8(bytes).map_err(|_| "a bitmap needs a file: give one with -o".to_owned()),
         Some(path) => {
-            write_whole(path, bytes).map_err(|error| error.to_string())?;
+            writer::write(path, bytes)?;
             match (args.json, is_picture(path)) {
                 (false, _) => Ok(format!("written       {}\n", path.display())),
                 (true, true) => json(&story),

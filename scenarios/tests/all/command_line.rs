@@ -244,6 +244,7 @@ fn ctrl_c_ends_tests_and_books_with_what_is_done() {
     folder.write("a.rhai", "print(1);\n");
     folder.write("b.rhai", "loop {}\n");
     folder.write("c.rhai", "print(3);\n");
+    folder.run("book a.rhai c.rhai --out site").ends(0);
     for line in ["test . --update --report junit -o report.xml", "book . --out site"] {
         let mut program = Command::new(env!("CARGO_BIN_EXE_wavetank"));
         program.args(line.split(' ')).current_dir(&folder.0);
@@ -255,6 +256,7 @@ fn ctrl_c_ends_tests_and_books_with_what_is_done() {
         assert_eq!(child.wait().unwrap().code(), Some(130), "{line}");
     }
     assert!(folder.read("report.xml").contains("a.rhai") && folder.read("site/index.html").contains("a.html"));
+    assert!(folder.read("site/index.html").contains("c.html") && folder.0.join("site/c.html").exists());
     assert!(folder.0.join("a.snapshot").exists() && !folder.0.join("b.snapshot").exists());
 }
 

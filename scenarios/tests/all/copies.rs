@@ -101,11 +101,29 @@ fn a_page_has_the_files_of_its_repository_in_a_pod() {
 fn a_sweep_that_would_lack_a_file_is_not_submitted() {
     let folder = Folder::new("copy-lacks");
     folder.write("number.txt", "12345");
-    let script = "cluster(#{ nodes: 1 }); measure(\"size\", shell(\"cat num\" + \"ber.txt\").stdout.len());";
-    folder.write("a.rhai", script);
+    folder.write("a.rhai", "cluster(#{ nodes: 1 }); measure(\"size\", shell(\"ls *.txt\").stdout.len());");
     folder.run(&format!("sweep a.rhai {ON_KUBERNETES}")).ends(2).prints_error("another value of `size`");
-    folder.write("a.rhai", &format!("{script} // number.txt"));
-    folder.run(&format!("sweep a.rhai {ON_KUBERNETES}")).ends(0);
+}
+
+#[test]
+fn a_sweep_takes_what_each_configuration_reads_and_notices_changes() {
+    let folder = Folder::new("copy-computed");
+    ["1/a.txt", "2/a.txt", "private.txt"].iter().for_each(|name| folder.write(name, &format!("content of {name}")));
+    folder.write("a.rhai", "cluster(#{ nodes: 1 }); shell(\"cat \" + setting(\"n\", 1) + \"/*\"); // private.txt");
+    folder.run(&format!("sweep a.rhai --set n=1,2 {ON_KUBERNETES}")).ends(0);
+    let manifest = folder.read("far/kubernetes/sweep.yaml");
+    assert!(manifest.contains("content of 2/a.txt") && !manifest.contains("content of private"), "{manifest}");
+
+    let sweep = |out: &str| folder.run(&format!("sweep a.rhai --set n=1,2 --seed 1 --shard 1/1 --out {out}"));
+    sweep("a").ends(0);
+    folder.write("private.txt", "changed");
+    sweep("a").ends(0);
+    folder.write("1/new.txt", "");
+    sweep("a").ends(2).prints_error("1/new.txt was changed");
+    folder.write("2/a.txt", "changed");
+    sweep("a").ends(2).prints_error("2/a.txt was changed");
+    sweep("b").ends(0);
+    folder.run("merge a b --out c").ends(2).prints_error("2/a.txt was changed");
 }
 
 #[cfg(target_os = "linux")]

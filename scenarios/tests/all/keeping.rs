@@ -84,7 +84,7 @@ fn no_option_overwrites_an_input_under_any_name() {
         "run a.md --report new/../a.md",
         "run a.md -o soft.json",
         "run a.md -o hard.json",
-        "run a.md -o web.yaml",
+        "run a.md --format transcript,trace -o web.yaml",
         "test a.md --report junit -o a.md",
         "export --as markdown -o a.md",
         "export --as csv -o out/a/trace.jsonl",
@@ -116,4 +116,30 @@ fn explore_keeps_its_inputs_in_the_output_folder() {
     let found = folder.read("found.rhai");
     folder.run("explore found.rhai --runs 1 --out .").ends(1);
     assert_eq!(folder.read("found.rhai"), found);
+}
+
+#[test]
+fn a_lesson_depends_neither_on_the_name_of_its_folder_nor_on_outputs() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("one/note.txt", "hello\n");
+    folder.write("one/a.md", "## A\n\n```sh\npwd\nls -AR\nkubectl run web --image=nginx\n```\n");
+    folder.write("one/b.md", "```console\n$ cd ~/course\n$ cat note.txt\nhello\n```\n");
+    folder.write("one/c.md", "```console\n$ pwd\n/root/course\n```\n");
+    folder.run("test one/a.md --update --report junit -o one/report.xml").ends(0);
+
+    folder.run("run one/a.md --format transcript,trace --out one -o one/report.json").ends(0);
+    folder.run("book one/a.md --out one/site").ends(0);
+    folder.run("export --run one --as slides -o one/talk.md").ends(0);
+    fs::rename(folder.0.join("one"), folder.0.join("two")).unwrap();
+    folder.run("test two/a.md two/b.md two/c.md").ends(0);
+}
+
+#[test]
+fn a_dump_is_refused_by_its_size() {
+    let folder = Folder::new("large-dump");
+    folder.write("dump/0.json", "{\"apiVersion\": an error that is never read");
+    for name in ["dump/a.json", "dump/b.json"] {
+        fs::File::create(folder.0.join(name)).unwrap().set_len(300 << 20).unwrap();
+    }
+    folder.run("import dump").ends(2).prints_error("dump: the files have more than");
 }

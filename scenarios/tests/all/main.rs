@@ -10,7 +10,10 @@ mod command_line;
 mod copies;
 mod documents;
 mod etcd;
+#[cfg(unix)]
+mod every_command;
 mod folder;
+mod interrupted;
 #[cfg(unix)]
 mod keeping;
 mod load;

@@ -2,6 +2,7 @@
 
 mod circles;
 mod dependencies;
+mod files;
 mod machine;
 mod modules;
 mod sources;

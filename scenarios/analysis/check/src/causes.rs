@@ -159,7 +159,9 @@ pub fn try_remedies(
         Ok(TriedRemedies { question: tried.failure.question.clone(), found })
     });
     for ((_, place, ..), found) in searches.iter().zip(found.collect::<Vec<Result<_, AnswerError>>>()) {
-        causes[*place].remedies.push(found?);
+        if !matches!(found, Err(AnswerError::Interrupted)) {
+            causes[*place].remedies.push(found?);
+        }
     }
     Ok(())
 }

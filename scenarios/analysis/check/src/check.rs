@@ -51,6 +51,9 @@ pub enum CheckError {
 pub struct Check {
     /// The worst verdict of any failure; with a change, the worst that is due to it.
     pub level: Level,
+    /// What the report lacks, if the check was interrupted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interrupted: Option<String>,
     pub seeds: Vec<u64>,
     /// With a change, these are the failures after it.
     #[serde(flatten)]
@@ -106,6 +109,19 @@ impl Check {
                 (after, Some(comparison))
             }
         };
+
+        // A failure that only one side has would pass for a difference.
+        let (survey, change, side) = match change {
+            Some(change) if survey.not_reached > 0 && survey.failures.is_empty() => {
+                (change.before, None, " without the change")
+            }
+            Some(_) if survey.not_reached > 0 => (survey, None, " with the change"),
+            change => (survey, change, ""),
+        };
+        if survey.not_reached > 0 && survey.failures.is_empty() {
+            return Err(AnswerError::Interrupted.into());
+        }
+
         let mut causes = causes::of(&survey);
         if options.remedies {
             let worse: Option<BTreeSet<&Subject>> =
@@ -118,7 +134,11 @@ impl Check {
         assumptions.extend(searches.flat_map(|tried| tried.found.assumptions.all().iter().cloned()));
         assumed.extend(survey.plan.assumed.iter().cloned().chain(of_questions(&survey)).chain(cluster.assumed()));
         let level = change.as_ref().map_or(survey.level(), Comparison::level);
-        Ok(Check { level, seeds: options.seeds.clone(), survey, causes, change, assumed, assumptions })
+        let interrupted = cluster.progress.interrupt().signal().map(|_| {
+            let all = survey.plan.failures.len();
+            format!("Interrupted after {} of {all} failures{side}; remedies may be missing.", all - survey.not_reached)
+        });
+        Ok(Check { level, interrupted, seeds: options.seeds.clone(), survey, causes, change, assumed, assumptions })
     }
 
     /// The best remedies of all causes together.

@@ -11,7 +11,7 @@ use simulation::outcome::verdict::{Level, Reason, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 use what_if::Asked;
 use what_if::cluster::{Cluster, Fork};
-use what_if::error::QuestionError;
+use what_if::error::{AnswerError, QuestionError};
 use what_if::nodes::Nodes;
 
 use crate::plan::{Failure, Plan};
@@ -23,6 +23,9 @@ pub struct Survey {
     pub failures: Vec<Tried>,
     /// Failures whose runs gave no answer, each with the error.
     pub unanswered: Vec<Unanswered>,
+    /// Number of failures that an interruption has left without an answer.
+    #[serde(skip)]
+    pub(crate) not_reached: usize,
     #[serde(flatten)]
     pub plan: Plan,
     #[serde(skip)]
@@ -86,9 +89,11 @@ impl Survey {
         });
         let mut runs = runs.collect::<Vec<_>>().into_iter();
         let (mut failures, mut unanswered, mut assumptions) = (Vec::new(), Vec::new(), Assumptions::default());
+        let mut not_reached = 0;
         for (failure, asked) in plan.failures.iter().cloned().zip(questions) {
             let own: Vec<_> = runs.by_ref().take(forks.len()).collect();
             match own.into_iter().collect::<Result<Vec<_>, _>>() {
+                Err(AnswerError::Interrupted) => not_reached += 1,
                 Err(error) => unanswered.push(Unanswered { question: failure.question, error: error.to_string() }),
                 Ok(runs) => {
                     assumptions.extend(runs.iter().flat_map(|(_, ran)| ran.assumptions.all().iter().cloned()));
@@ -99,7 +104,13 @@ impl Survey {
         }
         let mut ranked: Vec<_> = failures.into_iter().map(|tried| (Reverse(tried.harm()), tried)).collect();
         ranked.shared_sort_by(|a, b| a.0.cmp(&b.0));
-        Ok(Survey { failures: ranked.into_iter().map(|(_, tried)| tried).collect(), unanswered, plan, assumptions })
+        Ok(Survey {
+            failures: ranked.into_iter().map(|(_, tried)| tried).collect(),
+            unanswered,
+            not_reached,
+            plan,
+            assumptions,
+        })
     }
 
     /// The worst verdict.

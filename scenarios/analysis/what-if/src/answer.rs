@@ -34,7 +34,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Asks in all forks, on the threads of the current pool.
+    /// Asks in all forks, on the threads of the current pool. After an interruption, it has the seeds that were done.
     pub fn of(asked: &Asked, forks: &[Fork], progress: &dyn Progress) -> Result<Self, AnswerError> {
         progress.begin("seeds", forks.len());
         let title = format!("What if: {}", asked.question.text);
@@ -49,7 +49,11 @@ impl Answer {
         let runs: Vec<Result<_, AnswerError>> = forks.par_iter().enumerate().map(one).collect();
         let (mut by_seed, mut outcomes, mut assumptions) = (Vec::new(), Vec::new(), Assumptions::default());
         let (mut chart, mut left_out) = (None, None);
+        let has_any = runs.iter().any(Result::is_ok);
         for (fork, run) in forks.iter().zip(runs) {
+            if has_any && matches!(run, Err(AnswerError::Interrupted)) {
+                continue;
+            }
             let (ran, outcome, drawn) = run?;
             assumptions.extend(ran.assumptions.all().iter().cloned());
             by_seed.push((fork.seed, ran.verdict));

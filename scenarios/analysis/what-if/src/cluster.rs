@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use import::Saved;
 use rayon::prelude::*;
-use script::{Options, Script, Typed, Watcher};
+use script::{Interrupt, Options, Script, Typed, Watcher};
 use serde_json::{Value, json};
 use simulation::assumptions::Assumptions;
 use simulation::duration::Nanos;
@@ -71,6 +71,11 @@ pub trait Progress: Send + Sync {
     fn time(&self, _now: Nanos) {}
     /// One of the runs of `begin` is over.
     fn end(&self) {}
+    /// What stops the runs early.
+    #[doc(hidden)]
+    fn interrupt(&self) -> Interrupt {
+        Interrupt::default()
+    }
 }
 
 /// Shows no progress.
@@ -212,6 +217,7 @@ impl Cluster {
         let (scheduler, saved_cluster) = (self.scheduler.clone(), Some(self.saved.clone()));
         let overrides = Overrides { scheduler, folder, saved_cluster, ..Overrides::default() };
         let started = |seed: &u64| {
+            check_interrupt(&*self.progress)?;
             let overrides = Overrides { seed: Some(*seed), ..overrides.clone() };
             let session = contained(*seed, || Session::create(&spec, &overrides).map_err(AnswerError::Start))?;
             let (start, progress) = (start(&spec, session), self.progress.clone());
@@ -264,6 +270,11 @@ fn autoscaler(wanted: &Autoscaler, nodes: &Nodes) -> (Option<Value>, Option<Stri
 fn start(spec: &Value, mut session: Session) -> Arc<Start> {
     session.follow_anew();
     Arc::new(Start { spec: spec.clone(), session: Mutex::new(session) })
+}
+
+/// A run that was cut short would have a verdict, but a wrong one.
+fn check_interrupt(progress: &dyn Progress) -> Result<(), AnswerError> {
+    progress.interrupt().signal().map_or(Ok(()), |_| Err(AnswerError::Interrupted))
 }
 
 fn contained<T>(seed: u64, work: impl FnOnce() -> Result<T, AnswerError>) -> Result<T, AnswerError> {
@@ -339,9 +350,12 @@ impl Fork {
         let text = format!("cluster({});\n{steps}", text::in_rhai(&self.start.spec));
         let script = Script { name: "what-if.rhai".to_owned(), folder: self.overrides.folder.clone(), text };
         let overrides = Overrides { seed: Some(self.seed), start: Some(self.start.clone()), ..self.overrides.clone() };
-        let options = Options { overrides, until: HORIZON, ..Options::default() };
+        let options = Options { overrides, until: HORIZON, interrupt: self.progress.interrupt(), ..Options::default() };
         contained(self.seed, || {
+            check_interrupt(&*self.progress)?;
             let run = script::run(&script, &options, Box::new(Watching(self.progress.clone())));
+            check_interrupt(&*self.progress)?;
+
             if let Some(report) = run.reports.first() {
                 return Err(AnswerError::Script(report.render(false)));
             }

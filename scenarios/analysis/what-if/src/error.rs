@@ -51,4 +51,6 @@ pub enum AnswerError {
     Command { line: String, output: String },
     #[error("{crash}, with seed {seed}\nhelp: {}", panics::HELP)]
     Crash { crash: String, seed: u64 },
+    #[error("interrupted before there was an answer")]
+    Interrupted,
 }

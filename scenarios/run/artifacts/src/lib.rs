@@ -5,36 +5,27 @@
 //!
 //! * `format` – the files; [`charts`] draws them, [`run_page`] builds `run.html`.
 //! * [`lesson`] – the text of a page or script with the results of its commands, for sites and slides.
-//! * `place` – selects the folder.
-//! * `folder` – replaces the previous files; `manifest` – the list that distinguishes them from the user's.
-//! * `inputs` – no output replaces a file that the command reads.
+//! * [`writer`] – writes all files of all commands; `manifest` – the list that distinguishes them from the user's.
 //! * `unlisted` – recognises files of versions without a manifest.
 //! * [`stored`] – opens the folder of a finished run; [`files`] – reads other files of the user.
 //! * [`snapshot`] – compares a run with stored results.
 
 pub mod charts;
 pub mod files;
-mod folder;
 mod format;
-mod inputs;
 pub mod lesson;
 mod manifest;
-mod place;
 pub mod run_page;
 pub mod snapshot;
 pub mod stored;
 mod unlisted;
+pub mod writer;
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io::{self, ErrorKind};
-use std::path::Path;
 
-pub use folder::{Output, Written};
-pub use inputs::{Overwrites, keep_inputs};
 pub use manifest::Source;
-pub use place::{Place, relative};
 use script::{Run, SAVED};
+pub use writer::{Output, Overwrites, Place, Written, check_folder, keep_inputs, relative};
 
 pub use self::charts::{Charts, NoCharts};
 use self::format::{
@@ -63,29 +54,6 @@ const RUN: Source = Source {
     ],
 };
 
-/// Whether files can be written into a folder that may not exist yet: a file may be in its place or above it, or the
-/// folder above may be read-only. The error is a sentence.
-pub fn check_folder(folder: &Path) -> Result<(), String> {
-    let above = folder.ancestors().map(|place| if place.as_os_str().is_empty() { Path::new(".") } else { place });
-    let Some(place) = above.into_iter().find(|place| place.symlink_metadata().is_ok()) else { return Ok(()) };
-    let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.display()));
-    if !place.exists() {
-        return cannot(&format!("{} is a link to nothing", place.display()));
-    }
-    if !place.is_dir() {
-        return cannot(&format!("{} is a file, not a folder", place.display()));
-    }
-    let trial = place.join(format!(".wavetank.{}", std::process::id()));
-    // In containers that share a folder, processes often have the same number and try at the same time.
-    let unless = |expected: ErrorKind, tried: io::Result<()>| match tried {
-        Err(error) if error.kind() == expected => Ok(()),
-        other => other,
-    };
-    unless(ErrorKind::AlreadyExists, fs::create_dir(&trial))
-        .and_then(|()| unless(ErrorKind::NotFound, fs::remove_dir(&trial)))
-        .or_else(|error| cannot(&error))
-}
-
 /// Writes a run's files into their folder, which is created if necessary. If one file fails, the others are still
 /// written. The error, a sentence, means that none were.
 pub fn write(
@@ -96,6 +64,7 @@ pub fn write(
     charts: &dyn Charts,
 ) -> Result<Written, String> {
     let mut output = Output::open(place, RUN)?;
+    output.list_inputs();
     for format in Format::ALL.into_iter().filter(|format| formats.contains(format)) {
         for name in format.file_names() {
             if format == Format::Trace {
@@ -153,6 +122,8 @@ fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Char
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use script::{Options, Script, Unwatched};
 
     use super::*;

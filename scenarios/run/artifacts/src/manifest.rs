@@ -23,6 +23,9 @@ pub(super) struct Manifest {
     /// The script, relative to the folder, with `/` between the parts; `None` for files that come from no script.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script: Option<String>,
+    /// The other files that a run has read, in the same form.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inputs: Vec<String>,
     pub files: Vec<Entry>,
 }
 
@@ -35,6 +38,10 @@ pub(super) struct Entry {
 }
 
 impl Manifest {
+    pub fn of(files: Vec<Entry>) -> Manifest {
+        Manifest { version: env!("CARGO_PKG_VERSION").to_owned(), files, ..Manifest::default() }
+    }
+
     /// Reads a manifest; `None` if it is missing or unreadable.
     pub fn read(folder: &Path, name: &str) -> Option<Manifest> {
         let mut manifest: Manifest = serde_json::from_slice(&fs::read(folder.join(name)).ok()?).ok()?;

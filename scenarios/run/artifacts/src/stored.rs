@@ -7,6 +7,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use simulation::chart_request::Source;
+use simulation::files::UserFiles;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
@@ -87,7 +88,19 @@ impl Stored {
             header.complete(found);
         }
         let setup = header.setup();
-        Ok(Stored { trace, header, setup })
+        let run = Stored { trace, header, setup };
+        run.record_inputs();
+        Ok(run)
+    }
+
+    /// What a run was made from is an input of every command about it.
+    fn record_inputs(&self) {
+        let manifest = Manifest::read(self.folder(), crate::RUN.manifest).unwrap_or_default();
+        let read = manifest.script.iter().chain(&manifest.inputs).map(|name| self.folder().join(name));
+        let snapshot = self.script().map(|script| crate::snapshot::file(&script));
+
+        let files = UserFiles::real();
+        read.chain(snapshot).chain(self.sources()).for_each(|path| files.record_argument(&path));
     }
 
     pub fn header(&self) -> &Header {

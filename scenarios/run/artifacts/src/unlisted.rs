@@ -42,6 +42,27 @@ pub(super) fn is_ours(folder: &Path, name: &str) -> bool {
     }
 }
 
+/// Whether a file in the folder of a run or sweep looks like one that `chart`, `export` or `sweep --on` adds there.
+pub(super) fn is_addition(folder: &Path, name: &str) -> bool {
+    const MARKS: [(&str, &str); 9] = [
+        (".svg", "\" role=\"img\""),
+        (".md", "```console\n$ "),
+        (".cast", "\"idle_time_limit\":2.0,"),
+        (".log", "\"audit.k8s.io/v1\",\"level\":\"Metadata\""),
+        (".json", "\"cat\":\"wavetank\""),
+        (".csv", "seconds,quantity,subject,"),
+        (".yaml", "apiVersion: v1\nbinaryData:"),
+        (".sh", "#!/bin/sh\n# Waits until job "),
+        ("", "#!/bin/sh\n#SBATCH --job-name="),
+    ];
+    let is_output_folder = ["wavetank-run.json", "wavetank-sweep.json"].iter().any(|it| folder.join(it).exists());
+
+    let mut bytes = Vec::new();
+    let read = File::open(folder.join(name)).and_then(|file| file.take(16 * BEGINNING).read_to_end(&mut bytes));
+    let text = String::from_utf8_lossy(&bytes);
+    is_output_folder && read.is_ok() && MARKS.iter().any(|(ending, mark)| name.ends_with(ending) && text.contains(mark))
+}
+
 /// Each line has a time stamp, or blanks in its place, or is prose. Lines that a user has added are mostly neither.
 fn is_transcript(text: &str) -> bool {
     let stamped = |line: &str| {

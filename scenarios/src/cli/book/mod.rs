@@ -88,7 +88,9 @@ fn written(args: &BookArgs) -> Result<u8, String> {
     for source in &sources {
         let made = panics::contain(|| chapter(args, source, &interrupt));
         if let Some(signal) = interrupt.signal() {
-            write_stderr("interrupted: writing the site with the chapters that are done");
+            write_stderr(
+                "interrupted: writing the site with the chapters that are done; earlier pages of the others stay",
+            );
             code = signals::exit_code(signal);
             break;
         }
@@ -111,7 +113,17 @@ fn written(args: &BookArgs) -> Result<u8, String> {
         site.chapters.push(chapter);
     }
     let mut output = Output::open(&place, BOOK)?;
-    for (name, content) in site.files().into_iter().chain(built) {
+    let mut files = site.files();
+    if site.chapters.len() < sources.len() {
+        output.keep_earlier();
+    }
+    if interrupt.signal().is_some() && args.out.join("index.html").exists() {
+        // The earlier index also leads to the chapters that were not reached.
+        files.retain(|(name, _)| name != "index.html");
+        output.keep_earlier();
+    }
+
+    for (name, content) in files.into_iter().chain(built) {
         output.add(&name, |out| out.write_all(&content));
     }
     let written = output.finish();

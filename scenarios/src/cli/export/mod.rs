@@ -8,17 +8,18 @@ use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Lesson, LessonError};
 use artifacts::stored::Stored;
+use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
 use script::page::is_scenario;
 use simulation::files::UserFiles;
 use wavetank_engine::objects::json;
 use wavetank_engine::trace::Record;
+use wavetank_reports::canvas;
 use wavetank_reports::export::audit::AuditLog;
 use wavetank_reports::export::markdown::{Picture, markdown};
 use wavetank_reports::export::perfetto::Perfetto;
 use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 use wavetank_reports::export::{asciinema, counts};
-use wavetank_reports::{canvas, fill_whole, write_whole};
 
 use super::book::sources::is_source;
 use super::which_run::WhichRun;
@@ -67,6 +68,9 @@ enum Format {
     Csv,
 }
 
+/// Files with their contents, by their paths from a page.
+type Files = Vec<(String, Vec<u8>)>;
+
 /// The charts of a run that a page shows, with their alternative texts.
 const CHARTS: [(&str, &str); 3] = [
     ("timeline.svg", "Timeline: what the run shows"),
@@ -108,64 +112,62 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {
         Format::Perfetto => "perfetto.json".to_owned(),
         Format::Csv => "all-series.csv".to_owned(),
     };
-    let path = args.file.clone().map_or_else(|| super::outputs::within(run.folder(), &name), Ok)?;
-    super::outputs::keep_run(&path, run)?;
-    let to_terminal = is_terminal(&path);
-    let mut files = Vec::new();
-    if args.format == Format::Markdown && !to_terminal {
-        files = copy_charts(run, &path)?;
-    }
-    let mut problem = None;
-    let mut fill = |out: &mut dyn Write| {
-        fill(run, args.format, &path, out, &mut files).map_err(|why| {
-            problem = Some(why);
-            io::Error::other("it could not be written")
-        })
+    let (path, is_named) = match args.file.as_deref() {
+        None => (run.folder().join(&name), false),
+        Some(folder) if folder.is_dir() && !is_terminal(folder) => (folder.join(&name), false),
+        Some(path) => (path.to_owned(), true),
     };
-    let filled = if to_terminal { fill(&mut io::stdout().lock()) } else { fill_whole(&path, fill) };
-    match (filled, problem) {
-        (_, Some(problem)) => Err(problem),
-        (Err(error), None) => Err(format!("cannot write {}: {error}", path.display())),
-        _ if to_terminal => Ok(Vec::new()),
-        _ => {
-            files.insert(0, path);
-            Ok(files)
+
+    let mut batch = Batch::beside(&path);
+    let mut files = vec![path.clone()];
+    let mut page = String::new();
+    if args.format == Format::Markdown {
+        let pictures;
+        (page, pictures) = markdown_page(run, &path)?;
+        for (name, content) in chart_copies(run, &path)?.into_iter().chain(pictures) {
+            files.push(batch.add(&name, content)?);
         }
     }
+    if is_terminal(&path) {
+        return fill(run, args.format, &path, &page, &mut io::stdout().lock()).map(|()| Vec::new());
+    }
+
+    let mut problem = None;
+    let fill = |out: &mut dyn Write| {
+        fill(run, args.format, &path, &page, out).map_err(|why| io::Error::other(problem.insert(why).clone()))
+    };
+    let finished =
+        if is_named { batch.finish_with(&path, fill) } else { batch.fill(&name, fill).and_then(|_| batch.finish()) };
+    finished.map(|()| files).map_err(|error| problem.unwrap_or_else(|| error.into()))
 }
 
-/// Writes the content, and adds further files that it needs to `files`; the error is a sentence.
-fn fill(
-    run: &Stored,
-    format: Format,
-    path: &Path,
-    out: &mut dyn Write,
-    files: &mut Vec<PathBuf>,
-) -> Result<(), String> {
+/// The run as Markdown, and the author's pictures.
+fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), String> {
+    let pictures = CHARTS.iter().filter(|(file, _)| run.folder().join(file).is_file());
+    let pictures = pictures.map(|(file, text)| Picture { path: link(run, path, file), text: (*text).into() });
+    let pictures: Vec<Picture> = pictures.collect();
+    if let Some(lesson) = Lesson::stored_page(run).map_err(|error| error.to_string())? {
+        return Ok(lesson::markdown(run, &lesson, path, &pictures));
+    }
+    let (mut pieces, mut texts) = (transcript(run)?, BTreeMap::new());
+    for piece in pieces.iter_mut().filter(|piece| piece.kind == Kind::Chart) {
+        let text = run.file(&piece.text).and_then(|svg| canvas::description(&svg));
+        piece.text = link(run, path, &piece.text);
+        texts.extend(text.map(|text| (piece.text.clone(), text)));
+    }
+    let page = markdown(&pieces, &run.name(), &pictures, &|path| texts.get(path).cloned());
+    Ok((page, Files::new()))
+}
+
+/// Writes the content, which for Markdown is `page`; the error is a sentence.
+fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Write) -> Result<(), String> {
     let plain = |result: io::Result<()>| match result {
         // As with `| head`.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         other => other.map_err(|error| format!("cannot write {}: {error}", path.display())),
     };
     match format {
-        Format::Markdown => {
-            let pictures = CHARTS.iter().filter(|(file, _)| run.folder().join(file).is_file());
-            let pictures = pictures.map(|(file, text)| Picture { path: link(run, path, file), text: (*text).into() });
-            let pictures: Vec<Picture> = pictures.collect();
-            if let Some(lesson) = Lesson::stored_page(run).map_err(|error| error.to_string())? {
-                let (page, copies) = lesson::markdown(run, &lesson, path, &pictures)?;
-                files.extend(copies);
-                return plain(out.write_all(page.as_bytes()));
-            }
-            let (mut pieces, mut texts) = (transcript(run)?, BTreeMap::new());
-            for piece in pieces.iter_mut().filter(|piece| piece.kind == Kind::Chart) {
-                let text = run.file(&piece.text).and_then(|svg| canvas::description(&svg));
-                piece.text = link(run, path, &piece.text);
-                texts.extend(text.map(|text| (piece.text.clone(), text)));
-            }
-            let page = markdown(&pieces, &run.name(), &pictures, &|path| texts.get(path).cloned());
-            plain(out.write_all(page.as_bytes()))
-        }
+        Format::Markdown => plain(out.write_all(page.as_bytes())),
         // They are several files.
         Format::Slides => Ok(()),
         Format::Asciinema => {
@@ -232,8 +234,8 @@ fn beside(run: &Stored, page: &Path) -> bool {
     folder.canonicalize().is_ok_and(|folder| run.folder().canonicalize().is_ok_and(|run| run == folder))
 }
 
-fn copy_charts(run: &Stored, page: &Path) -> Result<Vec<PathBuf>, String> {
-    if beside(run, page) {
+fn chart_copies(run: &Stored, page: &Path) -> Result<Files, String> {
+    if is_terminal(page) || beside(run, page) {
         return Ok(Vec::new());
     }
     let mut copied = Vec::new();
@@ -241,9 +243,7 @@ fn copy_charts(run: &Stored, page: &Path) -> Result<Vec<PathBuf>, String> {
     let own: BTreeSet<String> = own.collect();
     for file in CHARTS.iter().map(|(file, _)| *file).chain(own.iter().map(String::as_str)) {
         let Ok(chart) = artifacts::files::bytes_in(run.folder(), file) else { continue };
-        let path = super::outputs::within(page.parent().unwrap_or(Path::new("")), &format!("{}/{file}", stem(page)))?;
-        write_whole(&path, chart).map_err(|error| error.to_string())?;
-        copied.push(path);
+        copied.push((link(run, page, file), chart));
     }
     Ok(copied)
 }

@@ -72,6 +72,7 @@ impl CredentialFile {
             file.write_all(text.as_bytes()).map_err(wrong)?;
             return Ok(CredentialFile { path: file.path().to_owned(), temporary: Some(file), _lock: None });
         };
+        artifacts::writer::check(path)?;
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if File::open(&path).is_ok_and(|old| matches!(old.try_lock(), Err(TryLockError::WouldBlock))) {
             let help = "end it, or choose another file with --kubeconfig";

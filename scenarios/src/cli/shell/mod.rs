@@ -8,13 +8,13 @@ mod keyboard;
 use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::{self, Readers};
 use clap::Args;
 use script::Script;
 use script::console::{Action, Console, Input, LinkError, OpenError, Pace, Record, Reply, Source, Start};
 use simulation::files::UserFiles;
 use simulation::transcript::{Kind, Line};
 use wavetank_engine::kernel::hash_bytes;
-use wavetank_reports::output::write_whole;
 
 use super::run::CommonArgs;
 use super::terminal::coloured;
@@ -140,10 +140,7 @@ fn text(reply: &Reply) -> String {
 
 /// Writes a page, but not over another file.
 fn save(file: &str, text: &str) {
-    if Path::new(file).symlink_metadata().is_ok() {
-        return write_stderr(&format!("error: {file} exists; choose another name"));
-    }
-    match write_whole(file, text) {
+    match writer::create(Path::new(file), text, Readers::Usual) {
         Ok(()) => print(&format!("wrote {file}; `wavetank run {file} --update` adds the outputs\n")),
         Err(error) => write_stderr(&format!("error: {error}")),
     }

@@ -10,7 +10,7 @@ use sweep::plan::tasks;
 use sweep::results::Results;
 use sweep::run::{Task, run_with};
 
-use super::Prepared;
+use super::{ERROR, Prepared};
 
 /// Maximum number of configurations that are all tried. Of more, each value of each setting is.
 const MAX_CONFIGURATIONS: usize = 64;
@@ -36,15 +36,17 @@ pub(super) fn read_inputs(prepared: &Prepared, open: &[Task]) {
 pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[Task]) -> Result<(), String> {
     let Some(first) = results.sources.first() else { return Ok(()) };
     let found = results.finder(&prepared.header.grid);
-    let finished = all.iter().find(|task| found(task.configuration, task.seed).is_some());
+    let finished =
+        all.iter().find(|task| found(task.configuration, task.seed).is_some_and(|run| run.exit_code < ERROR));
     let mut changed = inputs::changed(&prepared.script, &results.inputs).cloned();
 
     if first.header.sha256 != prepared.header.sha256 {
         // Older results have one digest for the script and its files. The sweep goes on with it if it still holds.
         let read = finished.or(all.first()).map(|task| inputs_of(prepared, task)).unwrap_or_default();
         prepared.header.sha256 = inputs::digest_with(&prepared.script, &Copies::of_inputs(&prepared.script, &read));
-    } else if let Some(task) = finished.filter(|_| changed.is_none()) {
-        // Only a run shows whether a new file counts, such as one in a folder that is applied.
+    } else if let Some(task) = finished.filter(|_| changed.is_none() && results.warnings.is_empty()) {
+        // Only a run shows whether a new file counts, such as one in a folder that is applied. A damaged line
+        // may have listed it.
         let read = inputs::versions(&prepared.script, &inputs_of(prepared, task));
         changed = read.into_keys().find(|name| !results.inputs.contains_key(name));
     }

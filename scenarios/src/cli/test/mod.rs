@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use artifacts::snapshot::{Difference, Snapshot, difference, file};
+use artifacts::writer;
 use clap::{Args, ValueEnum};
 use find::find;
 use script::page::is_page;
 use script::{Options, Run, Script, Unwatched};
 use serde_json::{Value, json};
 use simulation::assumptions::Assumptions;
-use wavetank_reports::write_whole;
+use simulation::files::UserFiles;
 
 use super::run::{CommonArgs, clock};
 use super::terminal::coloured;
@@ -132,8 +133,7 @@ pub(super) fn test(args: &TestArgs) -> u8 {
         return ERROR;
     }
     let prepared = writable(args.out.as_deref())
-        .and_then(|()| Ok((options(args, false)?, options(args, true)?, find(&args.paths)?, signals::catch()?)))
-        .and_then(|prepared| keep_inputs(args.out.as_deref(), &prepared.2).map(|()| prepared));
+        .and_then(|()| Ok((options(args, false)?, options(args, true)?, find(&args.paths)?, signals::catch()?)));
     let (mut of_scripts, mut of_pages, found, interrupt) = match prepared {
         Ok(prepared) => prepared,
         Err(problem) => {
@@ -141,6 +141,7 @@ pub(super) fn test(args: &TestArgs) -> u8 {
             return ERROR;
         }
     };
+    record_inputs(&found);
     (of_scripts.interrupt, of_pages.interrupt) = (interrupt.clone(), interrupt.clone());
     // A report on standard output must not be mixed with other text.
     let alone = report_is_printed || args.json;
@@ -200,17 +201,19 @@ fn writable(out: Option<&Path>) -> Result<(), String> {
     }
 }
 
-/// Checks that the report replaces nothing that the tests read.
-fn keep_inputs(out: Option<&Path>, found: &find::Found) -> Result<(), String> {
-    let Some(out) = out else { return Ok(()) };
-    let is_report = |text: &str| text.starts_with("<?xml") && text.contains("<testsuites");
-    Ok(found.scripts.iter().try_for_each(|script| super::outputs::keep_script(out, script, is_report))?)
+/// Ctrl-C may end the tests before they have read all scripts and snapshots, and the report is still written.
+fn record_inputs(found: &find::Found) {
+    let files = UserFiles::real();
+    for script in &found.scripts {
+        files.record_argument(script);
+        files.record_argument(&artifacts::snapshot::file(script));
+    }
 }
 
 fn report(outcomes: &[Outcome], took: Duration, out: Option<&Path>) -> Result<(), String> {
     let text = junit::report(outcomes, took)?;
     match out {
-        Some(path) => write_whole(path, text).map_err(|error| error.to_string()),
+        Some(path) => Ok(writer::write(path, text)?),
         None => {
             print(&text);
             Ok(())

@@ -46,6 +46,9 @@ pub(super) fn of(check: &Check, length: Length) -> Vec<Block> {
         None => vec![Block::Headline(verdict(survey)), Block::Text(tried), Block::Chart],
         Some(change) => compared(change, survey, tried, length),
     };
+    if let (Some(interrupted), Some(Block::Headline(headline))) = (&check.interrupted, blocks.first_mut()) {
+        *headline = format!("{interrupted} {headline}");
+    }
     if !survey.unanswered.is_empty() {
         let errors = survey.unanswered.iter().map(|one| format!("{}: {}", one.question, one.error));
         blocks.extend([Block::Heading("Without an answer"), Block::List(errors.take(length.maximum(3)).collect())]);

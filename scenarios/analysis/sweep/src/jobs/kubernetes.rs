@@ -93,8 +93,8 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
             "warning: the ConfigMap has the manifest {name} with the values of its Secrets"
         ));
     }
-    write(sweep, &manifest, &objects.each_ref().map(api::yaml_text).join("---\n"))?;
-    write(sweep, &fetch, &fetch_script(job, &cluster, &results))?;
+    let yaml = objects.each_ref().map(api::yaml_text).join("---\n");
+    write(sweep, FOLDER, [(MANIFEST, yaml), (FETCH, fetch_script(job, &cluster, &results))])?;
     let file = quoted(&manifest.to_string_lossy());
     let create = format!("kubectl create -f {file}");
     let merge = [vec!["wavetank".to_owned(), "merge".to_owned(), job.folder.clone()], job.merge.clone()].concat();

@@ -12,10 +12,10 @@ mod words;
 
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
 use script::{Interrupt, Script};
 use simulation::duration;
-use wavetank_reports::write_whole;
 
 use crate::record::Record;
 
@@ -204,12 +204,16 @@ impl ClusterArgs {
     }
 }
 
-/// Writes a file and reports it; the error is a sentence.
-fn write(sweep: &Sweep<'_>, path: &Path, text: &str) -> Result<(), String> {
-    let name = path.strip_prefix(sweep.folder).unwrap_or(path).to_string_lossy();
-    artifacts::files::path_in(sweep.folder, &name).map_err(|why| format!("cannot write {}: {why}", path.display()))?;
-    write_whole(path, text).map_err(|error| error.to_string())?;
-    (sweep.print)(&format!("written    {}\n", path.display()));
+/// Writes files into a subfolder of the sweep, and reports them; the error is a sentence.
+fn write(sweep: &Sweep<'_>, folder: &str, files: [(&str, String); 2]) -> Result<(), String> {
+    let mut batch = Batch::new(sweep.folder);
+    let mut lines = String::new();
+    for (name, text) in files {
+        lines += &format!("written    {}\n", batch.add(&format!("{folder}/{name}"), text)?.display());
+    }
+
+    batch.finish()?;
+    (sweep.print)(&lines);
     Ok(())
 }
 

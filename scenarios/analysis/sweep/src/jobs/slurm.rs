@@ -89,8 +89,8 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
             whole.display()
         ));
     }
-    write(sweep, &folder.join(SWEEP), &sweep_script(job, &program, &args.sbatch))?;
-    write(sweep, &folder.join(MERGE), &merge_script(job, &program, &args.sbatch))?;
+    let parts = sweep_script(job, &program, &args.sbatch);
+    write(sweep, FOLDER, [(SWEEP, parts), (MERGE, merge_script(job, &program, &args.sbatch))])?;
     let is_remote = args.sbatch.iter().any(|option| option.starts_with("--cluster") || option.starts_with("-M"));
     let only_id = if is_remote { " | cut -d';' -f1" } else { "" };
     let by_hand = format!(

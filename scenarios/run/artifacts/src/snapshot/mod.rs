@@ -23,7 +23,6 @@ use script::{Options, Run};
 use simulation::history::mask;
 pub use simulation::history::{History, ObjectHistories, Recorder, SETTLING, Subject};
 use simulation::session::Session;
-use wavetank_reports::write_whole;
 
 use crate::files;
 
@@ -125,7 +124,7 @@ impl Snapshot {
         let old = files::bytes(&path, u64::from(u32::MAX)).unwrap_or_default();
         let is_windows = old.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r"));
         let text = if is_windows { self.text().replace('\n', "\r\n") } else { self.text() };
-        write_whole(&path, text).map_err(|error| error.to_string())?;
+        crate::writer::update(&path, text)?;
         version_1::remove(script)
     }
 

@@ -2,35 +2,32 @@
 //!
 //! The files are written into a temporary subfolder and moved into place when they are complete. Files that the
 //! manifest does not list, or that were changed since, belong to the user: they stay, and a new file of that name gets
-//! a number. A lock serialises runs that write into the same folder. The operating system releases it with the process,
-//! so nothing has to be cleaned up after a crash.
+//! a number.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
+use std::fs;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use super::inputs::keep_inputs;
-use super::manifest::{Digesting, Entry, Manifest, Source, folders};
+use super::inputs::Protected;
 use super::place::Place;
-use super::unlisted;
-
-/// Prefix of the temporary subfolders.
-const STAGING: &str = ".wavetank-";
+use super::staging::{Staging, beside};
+use crate::manifest::{Entry, Manifest, Source, folders};
+use crate::unlisted;
 
 /// A folder into which files are being written.
 pub struct Output {
     source: Source,
     folder: PathBuf,
-    script: Option<String>,
-    /// Files that the command reads.
-    inputs: Vec<PathBuf>,
+    place: Place,
+    /// What the manifest says that the script has read.
+    listed_inputs: Vec<String>,
     staging: Staging,
     /// File name in the folder, and description of the file in the temporary subfolder.
     staged: Vec<(String, Entry)>,
     written: Written,
-    /// Held until the files are in place.
-    _lock: Option<File>,
+    /// Whether earlier files stay if no new one replaces them.
+    is_partial: bool,
 }
 
 /// The result of writing.
@@ -44,16 +41,6 @@ pub struct Written {
     pub problems: Vec<String>,
 }
 
-/// A folder that is removed on drop.
-struct Staging(PathBuf);
-
-impl Drop for Staging {
-    fn drop(&mut self) {
-        // If this fails, the next run removes it.
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 fn cannot_write(path: &Path, error: &dyn std::fmt::Display) -> String {
     format!("cannot write {}: {error}", path.display())
 }
@@ -61,42 +48,46 @@ fn cannot_write(path: &Path, error: &dyn std::fmt::Display) -> String {
 impl Output {
     /// Starts writing files of this source. Waits while another process writes into the same folder.
     pub fn open(place: &Place, source: Source) -> Result<Output, String> {
-        let (folder, lock) = loop {
+        let (folder, staging) = loop {
             let folder = place.choose(&source);
-            fs::create_dir_all(&folder).map_err(|error| cannot_write(&folder, &error))?;
-            let lock = lock(&folder);
+            let staging = Staging::open(&folder).map_err(|error| cannot_write(&folder, &error))?;
             // Another script may have taken the folder while this one waited for the lock.
             if place.choose(&source) == folder {
-                break (folder, lock);
+                break (folder, staging);
             }
         };
-        if lock.is_some() {
-            remove_abandoned(&folder);
-        }
-        let staging = Staging(folder.join(format!("{STAGING}{}", std::process::id())));
-        fs::create_dir_all(&staging.0).map_err(|error| cannot_write(&folder, &error))?;
+
         let written = Written { notes: place.note(&folder, &source).into_iter().collect(), ..Written::default() };
-        let script = place.script_from(&folder);
-        Ok(Output { source, folder, script, inputs: place.inputs(), staging, staged: Vec::new(), written, _lock: lock })
+        Ok(Output {
+            source,
+            folder,
+            place: place.clone(),
+            listed_inputs: Vec::new(),
+            staging,
+            staged: Vec::new(),
+            written,
+            is_partial: false,
+        })
     }
 
-    /// Writes a file; `name` may begin with folders. If that fails, the others are still written.
+    /// Writes a file; `name` may begin with folders. If that fails, its earlier version stays, and the others are still
+    /// written.
     pub fn add(&mut self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
-        let path = self.staging.0.join(name);
-        let write = || -> io::Result<Entry> {
-            make_folders(&self.staging.0, name)?;
-            let mut out = BufWriter::new(Digesting::new(File::create(&path)?));
-            panics::contain(|| fill(&mut out)).map_err(io::Error::other)??;
-            Ok(out.into_inner().map_err(io::IntoInnerError::into_error)?.entry(name))
-        };
-        match write() {
+        match self.staging.add(name, fill) {
             Ok(entry) => self.staged.push((name.to_owned(), entry)),
-            Err(error) => {
-                // Frees the space for the others if the disk is full.
-                let _ = fs::remove_file(&path);
-                self.lacks(name, &error);
-            }
+            Err(error) => self.lacks(name, &error),
         }
+    }
+
+    /// Says that the command has not made all its files, so that no earlier one is removed.
+    #[doc(hidden)]
+    pub fn keep_earlier(&mut self) {
+        self.is_partial = true;
+    }
+
+    /// Lists the inputs in the manifest, so that later commands about this run do not replace them either.
+    pub(crate) fn list_inputs(&mut self) {
+        self.listed_inputs = self.place.inputs_from(&self.folder);
     }
 
     /// Makes a file that was added executable.
@@ -104,7 +95,7 @@ impl Output {
         #[cfg(unix)]
         {
             use std::os::unix::fs::PermissionsExt;
-            let path = self.staging.0.join(name);
+            let path = self.staging.path.join(name);
             let with_execute =
                 |file: fs::Metadata| file.permissions().mode() | ((file.permissions().mode() & 0o444) >> 2);
             let set = fs::metadata(&path)
@@ -115,6 +106,10 @@ impl Output {
 
     /// Records that a file could not be created.
     pub fn lacks(&mut self, name: &str, why: &dyn std::fmt::Display) {
+        self.keep_earlier();
+        if self.folder.join(name).is_file() {
+            self.written.notes.push(format!("{} is still the earlier version", self.folder.join(name).display()));
+        }
         self.written.problems.push(cannot_write(&self.folder.join(name), why));
     }
 
@@ -130,19 +125,22 @@ impl Output {
 
     fn replace(&mut self) -> io::Result<()> {
         let listed = Manifest::read(&self.folder, self.source.manifest);
-        let is_input = |name: &str| keep_inputs(&self.folder.join(name), &self.inputs).is_err();
+        let inputs = Protected::of(self.place.inputs());
+        let is_input = |name: &str| inputs.check(&self.folder.join(name)).is_err();
         let mut earlier = self.earlier(listed.as_ref());
         earlier.retain(|entry| !is_input(&entry.name));
         let earlier_names: BTreeSet<&str> = earlier.iter().map(|entry| entry.name.as_str()).collect();
         let is_earlier = |name: &str| earlier_names.contains(name);
         let names = listed.iter().flat_map(|list| &list.files).map(|entry| entry.name.as_str());
         let mut changed: BTreeSet<&str> = names.filter(|name| !is_earlier(name) && !is_input(name)).collect();
+        let mut taken: BTreeSet<String> = self.staged.iter().map(|(name, _)| name.clone()).collect();
         for (name, entry) in &mut self.staged {
             let free = |name: &str| is_earlier(name) || fs::symlink_metadata(self.folder.join(name)).is_err();
             if free(name) || entry.is_unchanged(&self.folder) {
                 continue;
             }
-            entry.name = beside(name, free);
+            entry.name = beside(name, |name| free(name) && !taken.contains(name));
+            taken.insert(entry.name.clone());
             changed.remove(&**name);
             let (path, new) = (self.folder.join(&*name), self.folder.join(&entry.name));
             let why = if is_input(name) { format!("{} is an input and is kept", path.display()) } else { kept(&path) };
@@ -165,11 +163,16 @@ impl Output {
                 continue;
             }
             if new_names.contains(entry.name.as_str()) {
-                fs::rename(self.staging.0.join(name), &path)?;
+                fs::rename(self.staging.path.join(name), &path)?;
             }
             self.written.files.push(path);
         }
-        for entry in earlier.iter().filter(|old| !new_names.contains(old.name.as_str())) {
+
+        let outdated = earlier.iter().filter(|old| !new_names.contains(old.name.as_str()));
+        if self.is_partial {
+            return self.list(outdated.chain(&new).cloned().collect());
+        }
+        for entry in outdated {
             fs::remove_file(self.folder.join(&entry.name))?;
             // A folder with other files stays: it cannot be removed.
             let above = folders(&entry.name).map(|name| fs::remove_dir(self.folder.join(name)));
@@ -191,10 +194,9 @@ impl Output {
     }
 
     fn list(&self, files: Vec<Entry>) -> io::Result<()> {
-        let manifest = Manifest { version: env!("CARGO_PKG_VERSION").to_owned(), script: self.script.clone(), files };
-        let new = self.staging.0.join(self.source.manifest);
-        fs::write(&new, serde_json::to_string_pretty(&manifest)? + "\n")?;
-        fs::rename(new, self.folder.join(self.source.manifest))
+        let script = self.place.script_from(&self.folder);
+        self.staging
+            .list(self.source.manifest, &Manifest { script, inputs: self.listed_inputs.clone(), ..Manifest::of(files) })
     }
 
     /// A file that has the manifest's name but is not a manifest also belongs to the user.
@@ -218,14 +220,6 @@ fn kept(path: &Path) -> String {
     format!("{} was written or changed by something other than a run and is kept", path.display())
 }
 
-/// The first numbered name that is free: `transcript-2.txt`.
-fn beside(name: &str, free: impl Fn(&str) -> bool) -> String {
-    let own = name.rfind('/').map_or(0, |slash| slash + 1);
-    let dot = name[own..].rfind('.').map_or(name.len(), |dot| own + dot);
-    let (stem, ending) = name.split_at(dot);
-    (2_u64..).map(|number| format!("{stem}-{number}{ending}")).find(|name| free(name)).unwrap_or_default()
-}
-
 /// Creates the folders of a file. Links are not followed: they may lead out of `root`.
 fn make_folders(root: &Path, name: &str) -> io::Result<()> {
     let mut missing: Vec<&str> = folders(name).collect();
@@ -235,25 +229,6 @@ fn make_folders(root: &Path, name: &str) -> io::Result<()> {
         Ok(_) => Err(io::ErrorKind::NotADirectory.into()),
         Err(_) => fs::create_dir(root.join(name)),
     })
-}
-
-/// Locks a folder until the file is dropped. Some file systems have no locks; there the run continues without one,
-/// because concurrent runs are rare.
-fn lock(folder: &Path) -> Option<File> {
-    // Windows cannot open a folder as a file.
-    let file = if cfg!(windows) { File::create(folder.join(".wavetank.lock")) } else { File::open(folder) };
-    file.and_then(|file| file.lock().map(|()| file)).ok()
-}
-
-/// Removes the temporary subfolders of killed processes. The folder is locked, so no other process is writing.
-fn remove_abandoned(folder: &Path) {
-    for entry in fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok) {
-        if entry.file_name().to_string_lossy().starts_with(STAGING) && entry.file_type().is_ok_and(|kind| kind.is_dir())
-        {
-            // If this fails, the folder does no harm.
-            let _ = fs::remove_dir_all(entry.path());
-        }
-    }
 }
 
 #[cfg(test)]
@@ -366,14 +341,14 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_fails_keeps_no_other_from_being_written() {
+    fn a_file_that_fails_keeps_its_earlier_version_and_the_others_are_written() {
         let folder = Folder::new("fails");
         folder.run(&[("trace.jsonl", "one")]);
         let mut output = Output::open(&Place::folder(folder.0.clone()), SOURCE).unwrap();
         output.add("trace.jsonl", |out| out.write_all(b"half").and(Err(io::ErrorKind::StorageFull.into())));
         output.add("transcript.txt", |out| out.write_all(b"two"));
         let written = output.finish();
-        assert_eq!(folder.files(), ["transcript.txt: two"]);
+        assert_eq!(folder.files(), ["trace.jsonl: one", "transcript.txt: two"]);
         assert!(written.problems[0].contains("trace.jsonl"), "{written:?}");
     }
 

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use script::Script;
 use simulation::files::InputRecord;
 
-use super::manifest::{Manifest, Source};
-use super::unlisted;
+use crate::manifest::{Manifest, Source};
+use crate::unlisted;
 
 /// Parent of the folders that are chosen automatically.
 const OUT: &str = "out";
@@ -54,7 +54,7 @@ impl Place {
         Place { inputs, ..self }
     }
 
-    pub(super) fn script_name(&self) -> Option<String> {
+    pub(crate) fn script_name(&self) -> Option<String> {
         Some(self.script.as_ref()?.file_name()?.to_string_lossy().into_owned())
     }
 
@@ -110,6 +110,14 @@ impl Place {
     pub(super) fn script_from(&self, folder: &Path) -> Option<String> {
         let script = self.script.as_ref()?;
         Some(relative(&folder.canonicalize().ok()?, script))
+    }
+
+    /// The same for the files that the script has read.
+    pub(super) fn inputs_from(&self, folder: &Path) -> Vec<String> {
+        let Ok(folder) = folder.canonicalize() else { return Vec::new() };
+        let read =
+            InputRecord::command_inputs().into_values().filter(|input| Some(&input.real) != self.script.as_ref());
+        read.filter(|input| input.real.is_file()).map(|input| relative(&folder, &input.real)).collect()
     }
 
     fn owns(&self, folder: &Path, list: &Manifest) -> bool {

@@ -1,8 +1,11 @@
 //! The files that a command reads, so that no output replaces one of them.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
+
+use simulation::files::InputRecord;
 
 /// An output option names a file that the command reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,10 +34,29 @@ impl From<Overwrites> for String {
 /// # Errors
 /// It is one.
 pub fn keep_inputs<P: AsRef<Path>>(output: &Path, inputs: impl IntoIterator<Item = P>) -> Result<(), Overwrites> {
-    let Some(written) = identity(&through_missing_folders(output)) else { return Ok(()) };
-    match inputs.into_iter().find(|input| identity(input.as_ref()).as_ref() == Some(&written)) {
-        Some(input) => Err(Overwrites { output: output.to_path_buf(), input: input.as_ref().to_path_buf() }),
-        None => Ok(()),
+    Protected::of(inputs).check(output)
+}
+
+/// Files that must not be replaced.
+pub(super) struct Protected(BTreeMap<Identity, PathBuf>);
+
+impl Protected {
+    pub fn of<P: AsRef<Path>>(paths: impl IntoIterator<Item = P>) -> Self {
+        Protected(
+            paths.into_iter().filter_map(|path| Some((identity(path.as_ref())?, path.as_ref().to_owned()))).collect(),
+        )
+    }
+
+    /// All that the command has read so far.
+    pub fn of_command() -> Self {
+        let here = fs::canonicalize(".").unwrap_or_default();
+        let inputs = InputRecord::command_inputs();
+        Protected::of(inputs.values().map(|input| input.real.strip_prefix(&here).unwrap_or(&input.real)))
+    }
+
+    pub fn check(&self, output: &Path) -> Result<(), Overwrites> {
+        let input = identity(&through_missing_folders(output)).and_then(|file| self.0.get(&file));
+        input.map_or(Ok(()), |input| Err(Overwrites { output: output.to_owned(), input: input.clone() }))
     }
 }
 
@@ -53,12 +75,17 @@ fn through_missing_folders(path: &Path) -> PathBuf {
 
 /// What is the same for all links to a regular file, also hard ones.
 #[cfg(unix)]
-fn identity(path: &Path) -> Option<(u64, u64)> {
+type Identity = (u64, u64);
+#[cfg(not(unix))]
+type Identity = PathBuf;
+
+#[cfg(unix)]
+fn identity(path: &Path) -> Option<Identity> {
     use std::os::unix::fs::MetadataExt;
     fs::metadata(path).ok().filter(fs::Metadata::is_file).map(|file| (file.dev(), file.ino()))
 }
 
 #[cfg(not(unix))]
-fn identity(path: &Path) -> Option<PathBuf> {
+fn identity(path: &Path) -> Option<Identity> {
     fs::canonicalize(path).ok().filter(|path| path.is_file())
 }

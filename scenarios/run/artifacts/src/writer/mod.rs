@@ -1,0 +1,128 @@
+//! The one writer: all files of all commands are written here, whole or not at all.
+//!
+//! None replaces a file that the command has read. What else may be replaced depends on who has chosen the name:
+//!
+//! | name chosen by | use | replaces |
+//! |---|---|---|
+//! | the user | [`write()`], [`Growing`] | any other file |
+//! | the user, for a new file | [`create`] | nothing |
+//! | wavetank, in an output folder | [`Output`] | its own unedited files; beside others the new one gets a number |
+//! | wavetank, anywhere else | [`Batch`] | its own unedited files; others are an error |
+//!
+//! Only [`update`] changes an input, because the user has asked for that.
+
+mod batch;
+mod folder;
+mod growing;
+mod inputs;
+mod place;
+mod staging;
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+use wavetank_reports::fill_whole;
+
+pub use self::batch::Batch;
+pub use self::folder::{Output, Written};
+pub use self::growing::Growing;
+use self::inputs::Protected;
+pub use self::inputs::{Overwrites, keep_inputs};
+pub use self::place::{Place, relative};
+
+/// Why a file is not written.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum WriteError {
+    #[error(transparent)]
+    Input(#[from] Overwrites),
+    #[error(
+        "{} was written or changed by something other than wavetank\nhelp: move it, or choose another place for the output",
+        .0.display()
+    )]
+    Foreign(PathBuf),
+    #[error("{} exists already and is left as it is; choose another name", .0.display())]
+    Exists(PathBuf),
+    #[error("cannot write {}: {}", .0.display(), .1)]
+    System(PathBuf, io::Error),
+}
+
+impl WriteError {
+    fn at(path: &Path) -> impl Fn(io::Error) -> WriteError {
+        move |error| WriteError::System(path.to_owned(), error)
+    }
+}
+
+impl From<WriteError> for String {
+    fn from(error: WriteError) -> Self {
+        error.to_string()
+    }
+}
+
+/// Who may read a new file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Readers {
+    /// Those of the user's other files.
+    Usual,
+    Owner,
+}
+
+/// Refuses a path that the command has read so far. Writing does so too; this tells the user before a long run.
+pub fn check(path: &Path) -> Result<(), WriteError> {
+    Ok(Protected::of_command().check(path)?)
+}
+
+/// Writes a file that the user has named.
+pub fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
+    check(path)?;
+    update(path, content)
+}
+
+/// Replaces an input, for `--update`.
+pub fn update(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
+    fill_whole(path, |out| out.write_all(content.as_ref())).map_err(WriteError::at(path))
+}
+
+/// Writes a file where there is none, and creates its folder.
+pub fn create(path: &Path, content: impl AsRef<[u8]>, readers: Readers) -> Result<(), WriteError> {
+    check(path)?;
+    path.parent().map_or(Ok(()), fs::create_dir_all).map_err(WriteError::at(path))?;
+
+    let mut options = File::options();
+    if readers == Readers::Owner {
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    }
+
+    // The empty file takes the name, and gives its permissions to the whole one.
+    match options.write(true).create_new(true).open(path).map(drop) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Err(WriteError::Exists(path.to_owned())),
+        Err(error) => Err(WriteError::System(path.to_owned(), error)),
+        Ok(()) => update(path, content).inspect_err(|_| drop(fs::remove_file(path))),
+    }
+}
+
+/// Whether files can be written into a folder that may not exist yet: a file may be in its place or above it, or the
+/// folder above may be read-only. The error is a sentence.
+pub fn check_folder(folder: &Path) -> Result<(), String> {
+    let above = folder.ancestors().map(|place| if place.as_os_str().is_empty() { Path::new(".") } else { place });
+    let Some(place) = above.into_iter().find(|place| place.symlink_metadata().is_ok()) else { return Ok(()) };
+    let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.display()));
+    if !place.exists() {
+        return cannot(&format!("{} is a link to nothing", place.display()));
+    }
+    if !place.is_dir() {
+        return cannot(&format!("{} is a file, not a folder", place.display()));
+    }
+    let trial = place.join(format!(".wavetank.{}", std::process::id()));
+    // In containers that share a folder, processes often have the same number and try at the same time.
+    let unless = |expected: ErrorKind, tried: io::Result<()>| match tried {
+        Err(error) if error.kind() == expected => Ok(()),
+        other => other,
+    };
+    unless(ErrorKind::AlreadyExists, fs::create_dir(&trial))
+        .and_then(|()| unless(ErrorKind::NotFound, fs::remove_dir(&trial)))
+        .or_else(|error| cannot(&error))
+}

@@ -1,0 +1,97 @@
+//! The temporary subfolder in which files wait until they are complete.
+//!
+//! A lock serialises commands that write into the same folder. The operating system releases it with the process, so
+//! nothing has to be cleaned up after a crash.
+
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+use crate::manifest::{Digesting, Entry, Manifest};
+
+/// Prefix of the temporary subfolders.
+const STAGING: &str = ".wavetank-";
+
+/// A subfolder that is removed on drop.
+pub(super) struct Staging {
+    pub path: PathBuf,
+    _lock: Option<File>,
+}
+
+impl Staging {
+    /// Creates `folder` if necessary. Waits while another process writes into it.
+    pub fn open(folder: &Path) -> io::Result<Staging> {
+        fs::create_dir_all(folder)?;
+        let lock = lock(folder);
+        if lock.is_some() {
+            remove_abandoned(folder);
+        }
+
+        let path = folder.join(format!("{STAGING}{}", std::process::id()));
+        fs::create_dir_all(&path)?;
+        Ok(Staging { path, _lock: lock })
+    }
+
+    /// Writes a file; `name` may begin with folders.
+    pub fn add(&self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Entry> {
+        let path = self.path.join(name);
+        let write = || -> io::Result<Entry> {
+            fs::create_dir_all(path.parent().unwrap_or(&self.path))?;
+            let mut out = BufWriter::new(Digesting::new(File::create(&path)?));
+            panics::contain(|| fill(&mut out)).map_err(io::Error::other)??;
+            Ok(out.into_inner().map_err(io::IntoInnerError::into_error)?.entry(name))
+        };
+
+        // Frees the space for the others if the disk is full.
+        write().inspect_err(|_| drop(fs::remove_file(&path)))
+    }
+
+    /// Replaces a manifest of the folder.
+    pub fn list(&self, name: &str, manifest: &Manifest) -> io::Result<()> {
+        let new = self.path.join(name);
+        fs::write(&new, serde_json::to_string_pretty(manifest)? + "\n")?;
+        fs::rename(new, self.path.with_file_name(name))
+    }
+}
+
+impl Drop for Staging {
+    fn drop(&mut self) {
+        // If this fails, the next run removes it.
+        let _ = fs::remove_dir_all(&self.path);
+    }
+}
+
+/// A path with a further ending, and with a number if that is taken: `a.rhai.part`, `a.rhai-2.part`.
+pub(super) fn unused(path: &Path, ending: &str) -> PathBuf {
+    let name = format!("{}.{ending}", path.file_name().unwrap_or_default().display());
+    let free = |name: &str| path.with_file_name(name).symlink_metadata().is_err();
+    path.with_file_name(if free(&name) { name } else { beside(&name, free) })
+}
+
+/// The first numbered name that is free: `transcript-2.txt`.
+pub(super) fn beside(name: &str, free: impl Fn(&str) -> bool) -> String {
+    let own = name.rfind('/').map_or(0, |slash| slash + 1);
+    let dot = name[own..].rfind('.').map_or(name.len(), |dot| own + dot);
+    let (stem, ending) = name.split_at(dot);
+    (2_u64..).map(|number| format!("{stem}-{number}{ending}")).find(|name| free(name)).unwrap_or_default()
+}
+
+/// Locks a folder until the file is dropped. Some file systems have no locks; there the run continues without one,
+/// because concurrent runs are rare.
+fn lock(folder: &Path) -> Option<File> {
+    // Windows cannot open a folder as a file.
+    let file = if cfg!(windows) { File::create(folder.join(".wavetank.lock")) } else { File::open(folder) };
+    file.and_then(|file| file.lock().map(|()| file)).ok()
+}
+
+/// Removes the temporary subfolders of killed processes. The folder is locked, so no other process is writing.
+fn remove_abandoned(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok) {
+        let name = entry.file_name();
+        let is_staging = name.to_string_lossy().strip_prefix(STAGING).is_some_and(|id| id.parse::<u32>().is_ok());
+        if is_staging && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            // If this fails, the folder does no harm.
+            let _ = fs::remove_dir_all(entry.path());
+        }
+    }
+}

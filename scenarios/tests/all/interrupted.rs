@@ -1,0 +1,55 @@
+//! `what-if` and `check` report what they have when they are interrupted.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use check::check::{Change, Check, Options};
+use check::report::{self, Length};
+use script::Interrupt;
+use what_if::answer::Answer;
+use what_if::cluster::{Cluster, Progress, Settings};
+
+use crate::folder::Folder;
+
+/// Presses Ctrl-C after the first run.
+#[derive(Default)]
+struct Impatient(Interrupt);
+
+impl Progress for Impatient {
+    fn end(&self) {
+        self.0.cell().store(2, Ordering::Relaxed);
+    }
+
+    fn interrupt(&self) -> Interrupt {
+        self.0.clone()
+    }
+}
+
+fn with_cluster<T: Send>(ask: impl FnOnce(&Cluster) -> T + Send) -> T {
+    let folder = Folder::outside_of_repositories();
+    folder.run("new cluster --template sample-cluster").ends(0);
+    let paths = [folder.0.join("cluster.yaml")];
+    let saved = wavetank::saved_cluster::read(&paths).unwrap();
+    let cluster = Cluster::new(saved, &paths, Settings::default(), Arc::new(Impatient::default())).unwrap();
+    rayon::ThreadPoolBuilder::new().num_threads(1).stack_size(64 << 20).build().unwrap().install(|| ask(&cluster))
+}
+
+#[test]
+fn an_answer_has_the_seeds_that_were_done() {
+    let answer = with_cluster(|cluster| {
+        let asked = cluster.read(&["drain", "1", "of", "workers"]).unwrap();
+        Answer::of(&asked, &cluster.start(&[1, 2, 3], &[]).unwrap(), &*cluster.progress).unwrap()
+    });
+    assert_eq!(answer.by_seed.len(), 1);
+}
+
+#[test]
+fn a_check_has_the_failures_that_were_done_and_compares_nothing() {
+    let change = Some(Change { steps: what_if::SETTLE.to_owned(), assumed: Vec::new() });
+    let options = Options { seeds: vec![1], remedies: true, change, ..Options::default() };
+    let check = with_cluster(|cluster| Check::of(cluster, &options).unwrap());
+
+    let text = report::text(&check, Length::Screen);
+    assert!(text.starts_with("Interrupted after 1 of") && text.contains("without the change"), "{text}");
+    assert!(check.change.is_none() && check.survey.unanswered.is_empty());
+}

@@ -1,0 +1,66 @@
+//! Only the reader reads files, and only the writer writes them. Clippy's list would also hit every test's set-up.
+
+use regex::Regex;
+
+use super::{assert_none, sources};
+
+const WRITER: &str = "scenarios/run/artifacts/src/writer/";
+
+/// Who may write, and why.
+const WRITERS: [(&str, &str); 9] = [
+    (WRITER, "the writer"),
+    ("reports/src/output.rs", "its atomic replacement of one file"),
+    ("reports/src/lib.rs", "exports that"),
+    ("scenarios/analysis/sweep/src/results.rs", "appends to files that it has created, from many machines"),
+    ("scenarios/src/cli/serve/credentials.rs", "locks its files while it serves, and removes them"),
+    ("scenarios/run/artifacts/src/snapshot/version_1/mod.rs", "removes the snapshots that `--update` converts"),
+    ("scenarios/run/host-files/src/real.rs", "temporary"),
+    ("scenarios/analysis/sweep/src/jobs/packed.rs", "temporary"),
+    ("scenarios/src/cli/shell/editor.rs", "temporary"),
+];
+
+/// Who may read, and why.
+const READERS: [(&str, &str); 9] = [
+    ("scenarios/run/host-files/src/real.rs", "the disk of the reader"),
+    (WRITER, "looks at what it would replace"),
+    ("scenarios/run/artifacts/src/manifest.rs", "the same"),
+    ("scenarios/run/artifacts/src/unlisted.rs", "the same"),
+    ("scenarios/src/cli/serve/credentials.rs", "the same"),
+    ("scenarios/run/artifacts/src/stored.rs", "streams a trace, which it records"),
+    ("scenarios/src/cli/explain.rs", "streams that trace"),
+    ("scenarios/analysis/sweep/src/results.rs", "streams its own files"),
+    ("scenarios/src/cli/bench.rs", "/proc"),
+];
+
+#[test]
+fn files_are_written_by_the_writer() {
+    let functions =
+        r"\bfs::(\{[^}]*\b)?(\*|write|copy|rename|remove_\w+|create_dir\w*|hard_link|symlink\b|OpenOptions)";
+    let others = r"\bFile::(create|options)|\b(tempfile|write_whole|fill_whole|create_instead)\b";
+    assert_only(&WRITERS, &format!("{functions}|{others}"), "artifacts::writer");
+}
+
+#[test]
+fn files_are_read_by_the_reader() {
+    assert_only(&READERS, r"\bfs::(\{[^}]*\b)?(read|read_to_string)\b|\bFile::open\b", "UserFiles");
+}
+
+#[track_caller]
+fn assert_only(allowed: &[(&str, &str)], pattern: &str, instead: &str) {
+    let pattern = Regex::new(pattern).unwrap();
+    let mut unused: Vec<&str> = allowed.iter().map(|(name, _)| *name).collect();
+
+    let mut found = Vec::new();
+    for source in sources().iter().filter(|it| !it.name.starts_with("tests/") && it.module_file().is_some()) {
+        // Tests of `cli/run.rs` are visible to other modules.
+        let code = source.code();
+        let Some(used) = pattern.find(code.split(" mod tests {").next().unwrap_or_default()) else { continue };
+        unused.retain(|name| !source.name.starts_with(name));
+        if !allowed.iter().any(|(name, _)| source.name.starts_with(name)) {
+            found.push(format!("{}: {}; use {instead}", source.name, used.as_str()));
+        }
+    }
+
+    found.extend(unused.iter().map(|name| format!("{name} needs no exception")));
+    assert_none(&found);
+}
