@@ -23,7 +23,7 @@ pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
 
 /// Reads a text file within `folder`.
 pub fn read_in(folder: &Path, path: &str) -> Result<String, String> {
-    UserFiles::real().folder(folder).read(path)
+    decode(bytes_in(folder, path)?)
 }
 
 /// Reads a manifest within `folder`.
@@ -33,7 +33,9 @@ pub fn read_manifest_in(folder: &Path, path: &str) -> Result<String, String> {
 
 /// Reads a file within `folder` as it is.
 pub fn bytes_in(folder: &Path, path: &str) -> Result<Vec<u8>, String> {
-    UserFiles::real().folder(folder).bytes(path)
+    // Not as a script would: a transcript or a snapshot that quotes a Secret is no saved cluster.
+    let (real, _) = UserFiles::real().folder(folder).locate(Path::new(path))?;
+    bytes(&real, MAX_FILE)
 }
 
 /// The path of a file or folder within `folder`, which need not exist. A link may not lead out of `folder`.

@@ -19,7 +19,7 @@ mod place;
 mod staging;
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use wavetank_reports::fill_whole;
