@@ -152,7 +152,7 @@ fn a_missing_or_refusing_program_is_named_with_a_way_out() {
     folder.program("kubectl", "#!/bin/sh\necho 'Error (AlreadyExists): jobs \"c\" already exists' >&2; exit 1\n");
     folder.sweep(options).ends(2).says("kubectl delete -f c/kubernetes/sweep.yaml");
     fs::write(folder.0.join("large.yaml"), vec![b'#'; 1 << 20]).unwrap();
-    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}// large.yaml")).unwrap();
+    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}kubectl(\"apply -f large.yaml\");")).unwrap();
     folder
         .sweep("--on kubernetes --image a --volume b --out d")
         .ends(2)

@@ -19,7 +19,7 @@ const LINES: &[&str] = &[
     "why pod/web -o named.txt",
     "diff out/lab out/lab -o named.svg",
     "export --as slides -o named.md",
-    "export --as markdown -o .",
+    "export --as markdown -o part",
     "export --as audit",
     "book lab.md --live --browser-files browser",
     "import dump.json -o imported.rhai",

@@ -114,11 +114,11 @@ mod tests {
             fs::write(folder.path().join(name), text).unwrap();
         }
         for (text, expected) in [
-            ("cluster(#{ from: \"dump\" }); apply(\"own.yaml\");", "dump/a.yaml Removed, own.yaml Kept"),
+            ("cluster(#{ from: \"dump\" }); kubectl(\"apply -f own.yaml\");", "dump/a.yaml Removed, own.yaml Kept"),
             ("cluster(#{\n from: [\"./own.yaml\", \"dump/\"] });", "dump/a.yaml Removed, own.yaml Removed"),
             ("let f = \"own.yaml\"; cluster(#{ from: f });", "own.yaml Removed"),
             (
-                "cluster(#{ from: setting(\"d\", \"dump\") }); apply(\"own.yaml\");",
+                "cluster(#{ from: setting(\"d\", \"dump\") }); kubectl(\"apply -f own.yaml\");",
                 "dump/a.yaml Removed, own.yaml Kept",
             ),
             ("let d = \"dump\"; cluster(#{ from: d });", "dump/a.yaml Removed"),
