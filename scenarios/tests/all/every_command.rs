@@ -1,5 +1,5 @@
-//! The promises about files, for every command that clap knows: no value of a saved Secret gets out, and no input, foreign
-//! file or edited output is replaced.
+//! The promises about files, for every command that clap knows: no value of a saved Secret gets out, and no input,
+//! foreign file or edited output is replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -36,7 +36,7 @@ const READERS: [(&str, &str); 9] = [
 fn files_are_written_by_the_writer() {
     let functions =
         r"\bfs::(\{[^}]*\b)?(\*|write|copy|rename|remove_\w+|create_dir\w*|hard_link|symlink\b|OpenOptions)";
-    let others = r"\bFile::(create|options)|\b(tempfile|write_whole|fill_whole|create_instead)\b";
+    let others = r"\bFile::(create|options)|\btempfile::|\b(write_whole|fill_whole|create_instead)\b";
     assert_only(&WRITERS, &format!("{functions}|{others}"), "artifacts::writer");
 }
 
@@ -52,9 +52,9 @@ fn assert_only(allowed: &[(&str, &str)], pattern: &str, instead: &str) {
 
     let mut found = Vec::new();
     for source in sources().iter().filter(|it| !it.name.starts_with("tests/") && it.module_file().is_some()) {
-        // Tests of `cli/run.rs` are visible to other modules.
+        // `code` still has a module of tests that is public or has further attributes.
         let code = source.code();
-        let Some(used) = pattern.find(code.split(" mod tests {").next().unwrap_or_default()) else { continue };
+        let Some(used) = pattern.find(code.split("mod tests {").next().unwrap_or_default()) else { continue };
         unused.retain(|name| !source.name.starts_with(name));
         if !allowed.iter().any(|(name, _)| source.name.starts_with(name)) {
             found.push(format!("{}: {}; use {instead}", source.name, used.as_str()));

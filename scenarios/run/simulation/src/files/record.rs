@@ -1,7 +1,7 @@
 //! The record of the files that were really read, and as what.
 //!
-//! Copies of a script's files are made from it, and the writer asks it what must not be replaced. No run reads it, so it
-//! changes none.
+//! Copies of a script's files are made from it, and the writer asks it what must not be replaced. No run reads it, so
+//! it changes none.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
-/// Files by the path under which a copy must have them: absolute, with the symlinks that the script has named. That of a
-/// saved web page is relative, `_urls/HOST/PATH`, wherever it was found.
+/// Files by the path under which a copy must have them: absolute, with the symlinks that the script has named. That of
+/// a saved web page is relative, `_urls/HOST/PATH`, wherever it was found.
 pub type Inputs = BTreeMap<PathBuf, Input>;
 
 /// A file that was read.
