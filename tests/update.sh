@@ -22,6 +22,8 @@ cargo build --bin wavetank
 reference script.md
 reference commands.md commands
 reference limits.md limits
+reference project.md project
+reference wavetank.schema.json project-schema
 docs/pictures.sh "$program"
 "$program" test scripts/{controllers,lab,what-if} --update
 INSTA_UPDATE=always cargo test --quiet --package wavetank-tests --test all -- --include-ignored \

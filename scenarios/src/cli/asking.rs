@@ -1,6 +1,6 @@
 //! What `what-if` and `check` have in common: the options about the saved cluster, and the progress of its runs.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -8,7 +8,9 @@ use clap::Args;
 use indicatif::ProgressBar;
 use script::Interrupt;
 use simulation::duration::{self, Nanos};
+use simulation::files::UserFiles;
 use simulation::outcome::verdict::Level;
+use simulation::project::ProjectFile;
 use sweep::seeds::{SeedList, SeedsError};
 use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
 
@@ -24,6 +26,8 @@ use crate::scheduler_file::from_file;
 const MAX_SEEDS: u64 = 1_000;
 /// Time between two lines of progress where no bar can be shown. [s]
 const REPORTED: u64 = 30;
+const NO_CLUSTER: &str = "a saved cluster is required\n\
+    help: name it with --cluster <FILE>, or with `from` below [cluster] in wavetank.toml";
 
 /// Any error; it is printed, and ends the command.
 pub(super) type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -45,13 +49,41 @@ pub(super) struct ClusterOptions {
     allowed: AllowRead,
 }
 
+/// Where the cluster of a question comes from.
+pub(super) struct Origin {
+    pub project: ProjectFile,
+    pub paths: Vec<PathBuf>,
+    /// Whether the command line names the paths. Those of the project's file must stay within the project.
+    is_named: bool,
+}
+
 impl ClusterOptions {
+    /// Finds the project of the first of the `named` files; for none, or for a pipe, that of the working directory.
+    pub fn origin(&self, named: &[PathBuf]) -> Result<Origin, String> {
+        self.allowed.apply()?;
+        let files = UserFiles::real();
+        let folder = match named.first() {
+            Some(path) if files.has_folder(path) => path,
+            Some(path) if files.has_file(path) => path.parent().unwrap_or(path),
+            _ => Path::new("."),
+        };
+        files.ignored_project(folder).iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
+        let project = ProjectFile::find(&files, folder)?;
+
+        let is_named = !named.is_empty();
+        let paths = if is_named { named.to_vec() } else { project.saved_paths() };
+        if paths.is_empty() {
+            return Err(NO_CLUSTER.to_owned());
+        }
+        Ok(Origin { project, paths, is_named })
+    }
+
     /// Reads the cluster. `others` are the further inputs of the command.
-    pub fn read(&self, paths: &[PathBuf], others: &[PathBuf], meter: &Arc<Meter>) -> Result<Cluster, String> {
+    pub fn read(&self, origin: &Origin, others: &[PathBuf], meter: &Arc<Meter>) -> Result<Cluster, String> {
+        let Origin { project, paths, is_named } = origin;
         if paths.iter().chain(others).filter(|path| saved_cluster::is_standard_input(path)).count() > 1 {
             return Err("standard input can be read only once; give a file for one of the two `-`".to_owned());
         }
-        self.allowed.apply()?;
         let autoscaler = match self.autoscaler.iter().cloned().collect::<Option<Vec<Group>>>() {
             None if self.autoscaler.len() > 1 => return Err("`--autoscaler off` excludes other limits".to_owned()),
             None => Autoscaler::Off,
@@ -59,8 +91,9 @@ impl ClusterOptions {
             Some(groups) => Autoscaler::Groups(groups),
         };
         let scheduler = self.scheduler.as_deref().map(from_file).transpose()?;
-        let settings = Settings { nodes: self.nodes, autoscaler, scheduler };
-        Cluster::new(saved_cluster::read(paths)?, paths, settings, meter.clone()).map_err(|error| error.to_string())
+        let saved = if *is_named { saved_cluster::read(paths)? } else { project.saved_cluster()? };
+        let settings = Settings { nodes: self.nodes, autoscaler, scheduler, project: project.cluster_around(&saved) };
+        Cluster::new(saved, paths, settings, meter.clone()).map_err(|error| error.to_string())
     }
 }
 

@@ -6,9 +6,11 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use clap::Args;
-use script::{Options, Script, Unwatched, run};
+use host_files::MemoryDisk;
+use script::{Options, Script, Unwatched, run_with};
 use serde_json::{Value, json};
 use simulation::duration;
+use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};
@@ -187,9 +189,11 @@ fn in_process(workload: &Workload) -> Result<Value, String> {
 fn measure(workload: &Workload) -> Result<Value, String> {
     let script = Script { name: workload.name.into(), folder: PathBuf::new(), text: workload.script.into() };
     let options = Options { until: HORIZON, ..Options::default() };
+    // A project around the working directory must not change what is measured.
+    let no_files = UserFiles::on(MemoryDisk::default());
     let time = clock();
     // The process ends next, which frees the cluster faster.
-    let run = std::mem::ManuallyDrop::new(run(&script, &options, Box::new(Unwatched)));
+    let run = std::mem::ManuallyDrop::new(run_with(&no_files, &script, &options, Box::new(Unwatched)));
     let seconds = time().as_secs_f64();
     if let Some(report) = run.reports.first() {
         return Err(report.render(false));

@@ -43,15 +43,16 @@ Examples:
   wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/mended
   wavetank check cluster.yaml -f manifests/ --base main/manifests/ --fail-on blocked")]
 pub(super) struct CheckArgs {
-    /// Files or folders with the saved cluster, or - for standard input
-    #[arg(value_name = "CLUSTER", required_unless_present = "named")]
+    /// Files or folders with the saved cluster, or - for standard input [default: that of wavetank.toml]
+    #[arg(value_name = "CLUSTER")]
     from: Vec<PathBuf>,
     /// The same, as `what-if` takes it
     #[arg(long = "cluster", alias = "from", value_name = "FILE", hide = true)]
     named: Vec<PathBuf>,
-    /// Seeds to run: 1..5 or 1,3-5,7; each failure has the worst verdict of any. A number alone is a count
-    #[arg(long, value_name = "SEEDS", default_value = "1..1", value_parser = asking::seeds)]
-    seeds: SeedList,
+    /// Seeds to run: 1..5 or 1,3-5,7; each failure has the worst verdict of any. A number alone is a count [default:
+    /// the seed of wavetank.toml, or 1]
+    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds)]
+    seeds: Option<SeedList>,
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
     seed: Option<u64>,
@@ -76,9 +77,9 @@ pub(super) struct CheckArgs {
     /// worse counts
     #[arg(long, value_name = "VERDICT", value_parser = asking::harmful)]
     fail_on: Option<Level>,
-    /// Output folder
-    #[arg(long, value_name = "DIR", default_value = "out/check")]
-    out: PathBuf,
+    /// Output folder [default: out/check]
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
     /// Print the whole report, not only the worst of each list
     #[arg(long)]
     details: bool,
@@ -167,11 +168,19 @@ pub(super) fn check(args: &CheckArgs) -> u8 {
 }
 
 fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
-    let from = [args.from.clone(), args.named.clone()].concat();
+    let origin = args.cluster.origin(&[args.from.clone(), args.named.clone()].concat())?;
+    let out = match &args.out {
+        Some(named) => named.clone(),
+        None => origin.project.output_folder()?.join("check"),
+    };
     let others = [args.filename.clone(), args.base.clone(), args.deletions().0].concat();
-    artifacts::check_folder(&args.out)?;
-    let cluster = args.cluster.read(&from, &others, meter)?;
-    let (seeds, change) = (asking::chosen_seeds(args.seed, &args.seeds), args.change(&cluster)?);
+    artifacts::check_folder(&out)?;
+    let cluster = args.cluster.read(&origin, &others, meter)?;
+    let seeds = match &args.seeds {
+        Some(seeds) => asking::chosen_seeds(args.seed, seeds),
+        None => vec![args.seed.or(origin.project.seed()).unwrap_or(1)],
+    };
+    let change = args.change(&cluster)?;
     let options = Options { seeds, scope: args.scope(), remedies: !args.no_remedies, change };
     meter.catch_signals()?;
     let check = threads::pool(None)?.install(|| Check::of(&cluster, &options))?;
@@ -185,8 +194,8 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
     });
 
     // A part of a report does not replace a whole one.
-    let keeps_earlier = check.interrupted.is_some() && args.out.join(FILES.manifest).exists();
-    let out = if keeps_earlier { args.out.join("interrupted") } else { args.out.clone() };
+    let keeps_earlier = check.interrupted.is_some() && out.join(FILES.manifest).exists();
+    let out = if keeps_earlier { out.join("interrupted") } else { out };
     let written = write(&check, &json, &Place::folder(out.clone()))?;
     if !args.json && !args.markdown {
         let files = written.files.iter().filter_map(|path| path.file_name()?.to_str());

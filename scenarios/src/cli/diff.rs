@@ -66,12 +66,17 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], String> {
     }
     let named = args.one.as_ref().map(open).transpose()?;
     let folder = named.as_ref().and_then(|run| run.folder().canonicalize().ok());
+    let out = stored::out()?.display().to_string();
     let mut others = stored::runs();
     others.retain(|run| run.canonicalize().ok() != folder);
     let runs = match (named, others.as_slice()) {
         (Some(one), [.., two]) => [one, open(two)?],
         (None, [.., one, two]) => [open(one)?, open(two)?],
-        _ => return Err("there are no two runs in out/ to compare\nhelp: name both: `wavetank diff RUN1 RUN2`".into()),
+        _ => {
+            return Err(format!(
+                "there are no two runs in {out}/ to compare\nhelp: name both: `wavetank diff RUN1 RUN2`"
+            ));
+        }
     };
     let [one, two] = runs.each_ref().map(|run| run.folder().display());
     write_stderr(&format!("note: comparing {one} with {two}; `wavetank diff RUN1 RUN2` names others"));

@@ -7,6 +7,7 @@ use artifacts::writer::{self, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use go::shellescape;
+use simulation::files::PROJECT_FILE;
 use simulation::hints::closest;
 use wavetank_scripts::{ALL, EXERCISES, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
 
@@ -20,10 +21,11 @@ Examples:
   wavetank new --list                               the scripts that come with wavetank
   wavetank new my-lab --template lab/01-controller-loop
   wavetank new my-page --template lab/2-controllers.md
-  wavetank new shop --template sample-cluster")]
+  wavetank new shop --template sample-cluster
+  wavetank new --project                            settings for all scripts below this folder")]
 pub(super) struct NewArgs {
     /// Name of the new file; `.rhai` is added, `.md` for a page, `.yaml` for a cluster. Nothing is overwritten
-    #[arg(value_name = "NAME", required_unless_present = "list")]
+    #[arg(value_name = "NAME", required_unless_present_any = ["list", "project"])]
     name: Option<PathBuf>,
     /// Copy a script, page or saved cluster that comes with wavetank; --list names them
     #[arg(long = "template", alias = "from", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
@@ -31,6 +33,9 @@ pub(super) struct NewArgs {
     /// List the pages, scripts and saved clusters that come with wavetank
     #[arg(long, exclusive = true)]
     list: bool,
+    /// Write a wavetank.toml instead, into the folder NAME or the current one
+    #[arg(long, conflicts_with = "from")]
+    project: bool,
 }
 
 /// Parses the name of a script that comes with the program, and offers all of them to shells for completion.
@@ -93,13 +98,16 @@ c.kubectl("get pods -o wide");
 
 /// Runs the command; returns the exit code.
 pub(super) fn new(args: &NewArgs) -> u8 {
-    let Some(name) = &args.name else {
-        print(&list());
-        return FINE;
+    let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.display());
+    let done = match args.name.as_deref() {
+        folder if args.project => create_project(folder.unwrap_or(Path::new("")))
+            .map(|path| wrote(&path, "see its keys with: wavetank reference project\n")),
+        Some(name) => create(name, args.from).map(|path| wrote(&path, &next_steps(args.from, &shell_word(&path)))),
+        None => Ok(list()),
     };
-    match create(name, args.from) {
-        Ok(path) => {
-            print(&format!("wrote {}\n{}", path.display(), next_steps(args.from, &shell_word(&path))));
+    match done {
+        Ok(text) => {
+            print(&text);
             FINE
         }
         Err(problem) => {
@@ -156,6 +164,16 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
 
     let text = text(from, &shell_word(Path::new(&format!("{stem}.{ending}"))));
     writer::create(&path, text, Readers::Usual)?;
+    Ok(path)
+}
+
+/// Writes the file of a project; the error is a sentence.
+fn create_project(folder: &Path) -> Result<PathBuf, String> {
+    let path = folder.join(PROJECT_FILE);
+    if path.symlink_metadata().is_ok() {
+        return Err(format!("{} exists already and is left as it is", path.display()));
+    }
+    writer::create(&path, simulation::project::STARTER, Readers::Usual)?;
     Ok(path)
 }
 

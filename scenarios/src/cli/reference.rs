@@ -1,4 +1,4 @@
-//! `wavetank reference`: every function a script can call, every command and option, or the limits.
+//! `wavetank reference`: every function a script can call, every command and option, the limits, or the project file.
 
 mod commands;
 
@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 
 use super::{FINE, print};
 
-/// Print the reference of script functions, of the command line, or of the limits
+/// Print the reference of script functions, of the command line, of the limits, or of wavetank.toml
 #[derive(Debug, Args)]
 pub(super) struct ReferenceArgs {
     /// Which reference
@@ -22,6 +22,10 @@ enum Topic {
     Commands,
     /// What is not simulated, and what a run assumes instead
     Limits,
+    /// The keys of wavetank.toml
+    Project,
+    /// The same as a JSON schema, for editors
+    ProjectSchema,
 }
 
 /// Runs the command; returns the exit code.
@@ -30,6 +34,8 @@ pub(super) fn reference(args: &ReferenceArgs) -> u8 {
         Topic::Script => script::reference::markdown(),
         Topic::Commands => commands::markdown(),
         Topic::Limits => simulation::assumptions::markdown(),
+        Topic::Project => simulation::project::markdown(),
+        Topic::ProjectSchema => simulation::project::schema(),
     });
     FINE
 }

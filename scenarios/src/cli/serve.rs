@@ -18,6 +18,7 @@ use https::access::Access;
 use real_time::{Live, Recording, Setting, Speed};
 use script::{Options, PAGE_HORIZON, Run, Script};
 use simulation::files::UserFiles;
+use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::objects::calendar;
 
 use self::credentials::Credentials;
@@ -85,17 +86,14 @@ pub(super) struct ServeArgs {
     command: Vec<OsString>,
 }
 
-/// The cluster if no script is given.
-const CLUSTER: &str = "\
-cluster(#{
-    like: \"kind\", load_balancers: true, metrics_server: true,
-    nodes: [
-        #{ name: \"worker-1\", labels: #{ \"topology.kubernetes.io/zone\": \"a\" } },
-        #{ name: \"worker-2\", labels: #{ \"topology.kubernetes.io/zone\": \"b\" } },
-        #{ name: \"worker-3\", labels: #{ \"topology.kubernetes.io/zone\": \"c\" } },
-    ],
-});
-";
+/// The cluster if no script is given, as far as the project leaves it open.
+const CLUSTER: [(&str, &str); 4] =
+    [("like", "\"kind\""), ("load_balancers", "true"), ("metrics_server", "true"), ("nodes", NODES)];
+const NODES: &str = r#"[
+    #{ name: "worker-1", labels: #{ "topology.kubernetes.io/zone": "a" } },
+    #{ name: "worker-2", labels: #{ "topology.kubernetes.io/zone": "b" } },
+    #{ name: "worker-3", labels: #{ "topology.kubernetes.io/zone": "c" } },
+]"#;
 /// The cluster for `--bare`.
 const BARE: &str = "cluster(#{ only: \"api-server\" });\n";
 /// Said after a crash.
@@ -120,10 +118,11 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         None => Script {
             name: "serve.rhai".into(),
             folder: ".".into(),
-            text: if args.bare { BARE } else { CLUSTER }.into(),
+            text: if args.bare { BARE.to_owned() } else { usual_cluster()? },
         },
     };
     args.record.iter().try_for_each(|path| writer::check(path))?;
+    let project = script::project::of(&UserFiles::real(), &script)?.cluster().clone();
     if let Some(record) = &args.record
         && script::is_page(&record.to_string_lossy()) != script.is_page()
     {
@@ -151,7 +150,8 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         write_stderr(&format!("note: other machines can connect at {}; they need the credentials", args.address));
     }
     let credentials = Credentials::write(args.kubeconfig.as_deref(), !args.command.is_empty(), &access, &server)?;
-    let setting = Setting { seed: args.seed, profile: args.profile.clone(), date: Some(date), set: args.set.clone() };
+    let setting =
+        Setting { seed: args.seed, profile: args.profile.clone(), date: Some(date), set: args.set.clone(), project };
     let (record, file) = args.record.as_deref().map(begin_recording).transpose()?.unzip();
     let live = Live::new(run, args.speed, file.map(|file| Recording::new(Box::new(file), &setting, &script)));
     let mut live = live.ok_or_else(|| format!("the script {} starts no cluster", script.name))?;
@@ -194,6 +194,11 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         }
         (None, _) => Ok(code),
     }
+}
+
+fn usual_cluster() -> Result<String, ProjectError> {
+    let keys = ProjectFile::find(&UserFiles::real(), Path::new("."))?.left_open(CLUSTER.into());
+    Ok(format!("cluster(#{{ {} }});\n", script::project::map_entries(&keys)))
 }
 
 /// The run of the script, whose calendar shows the present time, and the date with which it began. Errors of the

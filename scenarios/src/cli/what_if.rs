@@ -38,8 +38,8 @@ const OF_QUESTIONS: &str = "Options of questions";
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct WhatIfArgs {
-    /// File or folder with the saved cluster, or - for standard input; may be repeated
-    #[arg(long = "cluster", alias = "from", value_name = "FILE", required = true)]
+    /// File or folder with the saved cluster, or - for standard input; may be repeated [default: that of wavetank.toml]
+    #[arg(long = "cluster", alias = "from", value_name = "FILE")]
     from: Vec<PathBuf>,
     /// Seeds to run: 1..20 or 1,3-5,7; the answer is a range over them. A number alone is a count: 5 is 1..5
     #[arg(long, value_name = "SEEDS", default_value = "1..20", value_parser = asking::seeds)]
@@ -190,7 +190,8 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<(Level, Assumptions
     let words = args.words().map_err(String::from)?;
     let is_file = |pair: &&[String]| ["-f", "-k", "fit"].contains(&&*pair[0]);
     let named: Vec<PathBuf> = words.windows(2).filter(is_file).map(|pair| PathBuf::from(&pair[1])).collect();
-    let cluster = args.cluster.read(&args.from, &named, meter)?;
+    let origin = args.cluster.origin(&args.from)?;
+    let cluster = args.cluster.read(&origin, &named, meter)?;
     let asked = cluster.read(&words)?;
     // What the user names may be a link to anywhere. If it is missing, kubectl says so.
     asked.question.files.iter().for_each(|path| drop(host_files::RealDisk::allow(path)));

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use artifacts::stored::{Stored, runs};
+use artifacts::stored::{Stored, out, runs};
 use clap::Args;
 
 use super::write_stderr;
@@ -24,7 +24,8 @@ impl WhichRun {
         let runs = runs();
         if let [_, .., latest] = runs.as_slice() {
             let (latest, count) = (latest.display(), runs.len());
-            write_stderr(&format!("note: reading {latest}, the latest of {count} runs in out/; --run names another"));
+            let out = out()?.display().to_string();
+            write_stderr(&format!("note: reading {latest}, the latest of {count} runs in {out}/; --run names another"));
         }
         Stored::open(runs.last().map(PathBuf::as_path))
     }

@@ -17,6 +17,7 @@ mod interrupted;
 #[cfg(unix)]
 mod keeping;
 mod load;
+mod project;
 mod protobuf;
 mod protocol;
 mod publishing;

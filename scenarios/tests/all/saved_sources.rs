@@ -66,7 +66,7 @@ fn a_kustomization_reads_no_other_files() {
     folder.run("import curious").ends(2).prints_error("outside of the overlay and its bases");
     folder.run("import curious --allow-read private").ends(0).says("1 Deployment");
     folder.write("overlays/lab.rhai", "cluster(#{ from: \"live\" });");
-    folder.run("run overlays/lab.rhai").ends(2).prints_error("outside of the script's folder");
+    folder.run("run overlays/lab.rhai").ends(2).prints_error("the script's own folder");
     #[cfg(unix)]
     {
         folder.write("curious/kustomization.yaml", "resources: [link.yaml]\n");

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use import::Saved;
 use rayon::prelude::*;
 use script::{Interrupt, Options, Script, Typed, Watcher};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use simulation::assumptions::Assumptions;
 use simulation::duration::Nanos;
 use simulation::files::UserFiles;
@@ -20,6 +20,7 @@ use simulation::{clouds, saved_cluster};
 use wavetank_engine::objects::Kind;
 use wavetank_engine::objects::labels::ZONE;
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::setup::NodeSpec;
 
 use crate::error::{AnswerError, QuestionError};
 use crate::nodes::Nodes;
@@ -43,6 +44,8 @@ pub struct Settings {
     pub nodes: Option<u64>,
     pub autoscaler: Autoscaler,
     pub scheduler: Option<SchedulerConfiguration>,
+    /// Keys for `cluster` from `wavetank.toml`, which name no files. The other settings win over them.
+    pub project: Map<String, Value>,
 }
 
 /// What adds nodes for waiting pods.
@@ -98,6 +101,8 @@ pub struct Cluster {
     saved: Arc<Saved>,
     /// For manifests: the same as objects of a cluster with nodes, in which a question finds its workloads.
     applied: Option<Saved>,
+    /// Whether neither the files nor the project describe the nodes.
+    has_usual_nodes: bool,
     pub nodes: Nodes,
     /// The map for `cluster`, without `from`.
     spec: Value,
@@ -119,22 +124,27 @@ impl Cluster {
         if settings.nodes.is_some() && !saved.objects.is_empty() {
             return Err(AnswerError::OwnNodes);
         }
+        let mut keys = settings.project;
         // The order in which a scheduler has its nodes is not saved.
-        let mut spec = json!({"node_ties": "random"});
-        let applied = saved.objects.is_empty().then(|| {
-            let zones = ZONES.into_iter().cycle().zip(1..=settings.nodes.unwrap_or(DEFAULT_NODES));
-            let nodes = zones.map(|(zone, number)| json!({"name": format!("worker-{number}"), "labels": {ZONE: zone}}));
-            spec["nodes"] = nodes.clone().collect();
-            let nodes = nodes.map(|metadata| json!({"apiVersion": "v1", "kind": "Node", "metadata": metadata}));
-            Saved { objects: saved.manifests.iter().cloned().chain(nodes).collect(), ..Saved::default() }
-        });
+        keys.entry("node_ties").or_insert("random".into());
+        keys.extend(settings.nodes.map(|count| ("nodes".to_owned(), count.into())));
+        let mut spec = Value::Object(keys);
+
+        let has_usual_nodes = saved.objects.is_empty() && spec["like"].is_null() && !spec["nodes"].is_array();
+        let applied = if saved.objects.is_empty() {
+            let nodes = if has_usual_nodes { add_usual_nodes(&mut spec) } else { described_nodes(&spec)? };
+            Some(Saved { objects: [saved.manifests.clone(), nodes].concat(), ..Saved::default() })
+        } else {
+            None
+        };
         let nodes = Nodes::of(applied.as_ref().unwrap_or(&saved));
-        let (autoscaler, karpenter) = autoscaler(&settings.autoscaler, &nodes);
+
+        let (autoscaler, karpenter) = autoscaler(&settings.autoscaler, spec.get("autoscaler"), &nodes);
         if let Some(autoscaler) = autoscaler {
             spec["autoscaler"] = autoscaler;
         }
         let (saved, paths, scheduler) = (Arc::new(saved), paths.to_vec(), settings.scheduler);
-        Ok(Cluster { saved, applied, nodes, spec, scheduler, paths, karpenter, progress })
+        Ok(Cluster { saved, applied, has_usual_nodes, nodes, spec, scheduler, paths, karpenter, progress })
     }
 
     /// The objects that a question can name.
@@ -151,10 +161,13 @@ impl Cluster {
         let mut lines: Vec<String> =
             self.karpenter.iter().cloned().chain(saved_cluster::unknowns(&self.saved)).collect();
         let answer = if self.applied.is_some() { "as soon as they run" } else { "as soon as those of saved pods did" };
-        lines.push(format!("containers start as on a laptop cluster, and their programs answer {answer}"));
-        if self.applied.is_some() {
+        let profile = self.spec["profile"].as_str().unwrap_or("laptop");
+        lines.push(format!("containers start as on a {profile} cluster, and their programs answer {answer}"));
+        if self.has_usual_nodes {
             let zones = names(self.nodes.zones());
             lines.push(format!("the manifests were applied to new nodes with 4 CPUs and 8 GiB, in the zones {zones}"));
+        } else if self.applied.is_some() {
+            lines.push("the manifests were applied to new nodes, as wavetank.toml describes them".to_owned());
         }
         if let count @ 1.. = self.saved.supposed.len() {
             let them = if count == 1 { "it" } else { "them" };
@@ -234,8 +247,31 @@ impl Cluster {
     }
 }
 
+/// Replaces the number of nodes in the map for `cluster` by nodes in zones; returns them as objects.
+fn add_usual_nodes(spec: &mut Value) -> Vec<Value> {
+    let zones = ZONES.into_iter().cycle().zip(1..=spec["nodes"].as_u64().unwrap_or(DEFAULT_NODES));
+    let nodes = zones.map(|(zone, number)| json!({"name": format!("worker-{number}"), "labels": {ZONE: zone}}));
+    spec["nodes"] = nodes.clone().collect();
+    nodes.map(|metadata| json!({"apiVersion": "v1", "kind": "Node", "metadata": metadata})).collect()
+}
+
+/// The nodes that a map for `cluster` describes, as objects.
+fn described_nodes(spec: &Value) -> Result<Vec<Value>, AnswerError> {
+    let of_nodes = spec.as_object().into_iter().flatten().filter(|(key, _)| *key != "placement");
+    let spec = of_nodes.map(|(key, value)| (key.clone(), value.clone())).collect();
+    let setup = simulation::spec::setup(&spec, &Overrides::default().context(&UserFiles::real()));
+
+    let object = |node: &NodeSpec| {
+        let labels: Value = node.labels.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect();
+        let metadata = json!({"name": &*node.name, "labels": labels});
+        let capacity = json!({"cpu": &*node.cpu, "memory": &*node.memory});
+        json!({"apiVersion": "v1", "kind": "Node", "metadata": metadata, "status": {"capacity": capacity}})
+    };
+    Ok(setup.map_err(AnswerError::Start)?.nodes.iter().map(object).collect())
+}
+
 /// The value of `autoscaler` in the map for `cluster`, and what is assumed about Karpenter.
-fn autoscaler(wanted: &Autoscaler, nodes: &Nodes) -> (Option<Value>, Option<String>) {
+fn autoscaler(wanted: &Autoscaler, of_project: Option<&Value>, nodes: &Nodes) -> (Option<Value>, Option<String>) {
     let started: Vec<_> = nodes.0.iter().filter_map(|node| clouds::karpenter_pool(&node.labels)).collect();
     let pools = names(BTreeSet::from_iter(started.iter().map(|(_, pool)| pool)));
     let approximated = format!(
@@ -257,12 +293,13 @@ fn autoscaler(wanted: &Autoscaler, nodes: &Nodes) -> (Option<Value>, Option<Stri
         (Autoscaler::Groups(groups), _) => {
             (Some(json!({"groups": groups.iter().zip(1..).map(group).collect::<Vec<_>>()})), approximated)
         }
-        (Autoscaler::AsSaved, Some((label, _))) => {
+        (Autoscaler::AsSaved, _) if of_project.is_some_and(|it| *it != false) => (of_project.cloned(), approximated),
+        (Autoscaler::AsSaved, Some((label, _))) if of_project.is_none() => {
             let group = json!({"name": "karpenter", "pool": label, "min": 0, "max": started.len() + KARPENTER_ADDS});
             let spec = json!({"groups": [group], "scale_down_enabled": false});
             (Some(spec), format!("{approximated}; it removes none. `--autoscaler off` leaves it out"))
         }
-        _ => (None, format!("Karpenter (pools {pools}) adds no nodes")),
+        _ => (of_project.map(|_| false.into()), format!("Karpenter (pools {pools}) adds no nodes")),
     };
     (spec, Some(assumed).filter(|_| !started.is_empty()))
 }

@@ -40,7 +40,11 @@ pub(crate) fn script(question: &str, cluster: &Value, before: &str, steps: &str,
 /// Waits for the cluster autoscaler, which removes unneeded nodes after ten minutes.
 pub(crate) fn scale_down(cluster: &Value) -> &'static str {
     let autoscaler = &cluster["autoscaler"];
-    if autoscaler.is_null() || autoscaler["scale_down_enabled"] == false { "" } else { "run_for(\"20m\");\n" }
+    if autoscaler.is_null() || *autoscaler == false || autoscaler["scale_down_enabled"] == false {
+        ""
+    } else {
+        "run_for(\"20m\");\n"
+    }
 }
 
 /// Gives the statements of a question the name of its file.
@@ -50,10 +54,7 @@ pub(crate) fn files(names: &[String]) -> String {
 
 /// A JSON value as a script has it.
 pub(crate) fn in_rhai(value: &Value) -> String {
-    let key = |name: &str| match name.chars().all(|letter| letter.is_ascii_alphabetic() || letter == '_') {
-        true => name.to_owned(),
-        false => literal(name),
-    };
+    let key = |name: &str| if script::project::is_plain_key(name) { name.to_owned() } else { literal(name) };
     match value {
         Value::Object(map) => {
             let fields: Vec<String> =

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use simulation::chart_request::Source;
 use simulation::files::UserFiles;
+use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
@@ -16,9 +17,6 @@ use wavetank_reports::series::{Panel, read_csv, read_expectations};
 
 use crate::format::{LESSON, TRACE};
 use crate::manifest::Manifest;
-
-/// Folder with the runs of `wavetank run`.
-const OUT: &str = "out";
 
 /// A stored run.
 #[derive(Clone, Debug)]
@@ -228,11 +226,19 @@ impl Lines {
     }
 }
 
+/// The folder with the runs: that of the working directory's project, or else `out`.
+///
+/// # Errors
+/// Those of the project's file.
+pub fn out() -> Result<PathBuf, ProjectError> {
+    ProjectFile::find(&UserFiles::real(), Path::new("."))?.output_folder()
+}
+
 /// Path of a run's trace.
 fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, String> {
-    let Some(given) = run else { return only_run(Path::new(OUT), how) };
-    let named = Path::new(OUT).join(given);
-    let run = if !given.exists() && named.is_dir() { &named } else { given };
+    let Some(given) = run else { return only_run(&out()?, how) };
+    let named = if given.exists() { given.to_owned() } else { out()?.join(given) };
+    let run = if named.is_dir() { &named } else { given };
     let trace = if run.is_file() { run.to_path_buf() } else { run.join(TRACE) };
     match trace.is_file() {
         true => Ok(trace),
@@ -253,7 +259,7 @@ fn runs_in(out: &Path) -> Vec<PathBuf> {
 /// The folders of the runs in `out/`, the latest last: by the time at which their traces were written, then by name.
 /// The time of a folder would also change with each chart that is drawn into it.
 pub fn runs() -> Vec<PathBuf> {
-    let mut runs = runs_in(Path::new(OUT));
+    let mut runs = out().map(|out| runs_in(&out)).unwrap_or_default();
     runs.sort_by_cached_key(|run| (run.join(TRACE).metadata().and_then(|trace| trace.modified()).ok(), run.clone()));
     runs
 }
@@ -264,7 +270,10 @@ fn only_run(out: &Path, how: &str) -> Result<PathBuf, String> {
     runs.sort();
     match &runs[..] {
         [only] => Ok(only.join(TRACE)),
-        [] => Err("there is no run in out/\nhelp: `wavetank run SCRIPT` writes one; name another folder".into()),
+        [] => Err(format!(
+            "there is no run in {}/\nhelp: `wavetank run SCRIPT` writes one; name another folder",
+            out.display()
+        )),
         several => {
             let names: Vec<String> = several.iter().map(|path| path.display().to_string()).collect();
             Err(format!("there are several runs, {}; choose one{how}", names.join(", ")))

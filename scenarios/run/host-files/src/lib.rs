@@ -44,6 +44,13 @@ pub trait Disk: Send + Sync {
         None
     }
 
+    /// Whether any user of the machine can put files into a folder, as into `/tmp`. Its path has no symlinks.
+    #[doc(hidden)]
+    fn is_shared(&self, folder: &Path) -> bool {
+        let _ = folder;
+        false
+    }
+
     /// Folders and files that the user has opened to all scripts, without links.
     fn allowed(&self) -> Vec<PathBuf> {
         Vec::new()

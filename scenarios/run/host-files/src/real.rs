@@ -81,6 +81,19 @@ impl Disk for RealDisk {
         std::env::home_dir()?.canonicalize().ok()
     }
 
+    #[cfg(unix)]
+    fn is_shared(&self, folder: &Path) -> bool {
+        use std::os::unix::fs::PermissionsExt;
+        // Mounted drives and volumes are often writable for all, but lack the sticky bit.
+        const STICKY_AND_WRITABLE: u32 = 0o1002;
+        folder.metadata().is_ok_and(|about| about.permissions().mode() & STICKY_AND_WRITABLE == STICKY_AND_WRITABLE)
+    }
+
+    #[cfg(not(unix))]
+    fn is_shared(&self, folder: &Path) -> bool {
+        self.temporary_folder().canonicalize().is_ok_and(|temporary| temporary == folder)
+    }
+
     fn allowed(&self) -> Vec<PathBuf> {
         ALLOWED.read().unwrap_or_else(PoisonError::into_inner).clone()
     }

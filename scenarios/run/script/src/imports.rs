@@ -1,4 +1,4 @@
-//! `import "lib/steps" as steps;`: modules from the script's own folder and below, nothing else.
+//! `import "lib/steps" as steps;`: modules from the script's own folder and from its project.
 //!
 //! They are read like all files of a script, through its [`Folder`]. A module is read once per run.
 
@@ -69,7 +69,7 @@ pub(super) fn file_name(path: &str) -> String {
 
 fn outside(path: &str) -> Problem {
     Problem::new(format!("the import \"{path}\" leaves the script's folder"))
-        .hint("a script imports only from its own folder and the folders below it")
+        .hint("a script imports only from its own folder and below, from the folder of a wavetank.toml above it, and from those of --allow-read")
 }
 
 impl ModuleResolver for Imports {

@@ -18,6 +18,7 @@
 //!   * [`page`] – a Markdown page; `chaos` – random faults.
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
+//! * [`project`] – the settings that it has from `wavetank.toml`.
 //! * `script`, `imports`, [`recorded`] – its text; `parsed`, `names`, `diagnosis` – its names, and hints from them.
 //! * `values`, [`object`], `json_text`, [`convert`], [`words`] – values and their conversion.
 //! * [`errors`] – error reports; `work` – counters for tests.
@@ -46,6 +47,7 @@ pub mod object;
 mod options;
 pub mod page;
 mod parsed;
+pub mod project;
 mod reading;
 pub mod recorded;
 pub mod reference;

@@ -2,6 +2,7 @@
 //! because they are not in the script's text.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 /// Options of the recorded run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +17,10 @@ pub struct Setting {
     pub date: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub set: Vec<(String, String)>,
+    /// The keys that the cluster had from `wavetank.toml`.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Map::is_empty")]
+    pub project: Map<String, Value>,
 }
 
 /// Begins the first line of a recording.

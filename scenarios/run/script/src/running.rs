@@ -9,6 +9,7 @@ use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
 use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
+use simulation::project::ProjectFile;
 use simulation::session::Session;
 use simulation::transcript::{Kind, Transcript};
 use wavetank_reports::series;
@@ -31,7 +32,7 @@ use crate::parsed::Parsed;
 use crate::script::Script;
 use crate::typed::Typed;
 use crate::values::{Cluster, Handle};
-use crate::{standing, words};
+use crate::{project, standing, words};
 
 /// What a run has produced.
 pub struct Run {
@@ -142,10 +143,21 @@ pub(crate) fn prepare(
     options: &Options,
     texts: &imports::Texts,
 ) -> Result<Parsed, (Arc<Names>, Vec<Report>)> {
-    let compiled = script.is_page().then(|| page::compile(script, options.overrides.seed, &imports::lock(texts)));
+    // A cluster that was started already has got its settings then.
+    let project = if options.overrides.start.is_some() {
+        ProjectFile::with_cluster(files, &script.folder, serde_json::Map::new())
+    } else {
+        project::of(files, script).map_err(|error| (Names::new(&VOCABULARY).into(), vec![project::report(&error)]))?
+    };
+    borrow(host).warnings.extend(files.ignored_project(&script.folder));
+
+    let compiled =
+        script.is_page().then(|| page::compile(script, options.overrides.seed, &project, &imports::lock(texts)));
     let compiled = compiled.transpose().map_err(|reports| (Names::new(&VOCABULARY).into(), reports))?;
     let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
-    borrow(host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled.page.clone(), &script.name));
+    borrow(host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled, &script.name));
+    borrow(host).project = Some(project);
+
     let parse = || Parsed::with(engine, script, source, &imports::lock(texts), &VOCABULARY);
     let parsed = options.parsed.clone().map_or_else(parse, Ok).map_err(|error| {
         // For the hint: the names can be read if the only error is an unknown variable.

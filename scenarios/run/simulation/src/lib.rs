@@ -8,6 +8,7 @@
 //! * [`session`] – the cluster, and kubectl, etcdctl and the learner's terminal; [`coroutine`] – suspends such a
 //!   program while it waits; [`transcript`] – the commands and their output.
 //! * [`spec`] – reads the description of a cluster; [`scheduler_file`], [`saved_cluster`] – the files that it names.
+//! * [`project`] – `wavetank.toml`, the settings that the runs of a project share.
 //! * [`samples`] – load over time, from CSV files and results of Prometheus queries.
 //! * [`clouds`] – pools, zones and spot machines, from the labels of nodes.
 //! * [`assumptions`] – what a run relied on that is not simulated; [`ignored`] – fields of manifests without effect.
@@ -33,6 +34,7 @@ pub mod kinds;
 pub mod measures;
 pub mod number;
 pub mod outcome;
+pub mod project;
 pub mod resilience;
 pub mod samples;
 pub mod saved_cluster;

@@ -6,6 +6,7 @@ use page::Comparison;
 use script::page::{HOLDS_BEFORE, Outcome};
 use script::{Options, PageRun, Script, Unwatched};
 use simulation::assumptions::Assumptions;
+use simulation::files::UserFiles;
 
 use super::super::page::write_outputs;
 use super::super::write_stderr;
@@ -27,8 +28,10 @@ pub(super) fn check(
     healthy(&run, &options, coloured)?;
     let solved = run.warnings.iter().filter(|warning| warning.ends_with(HOLDS_BEFORE));
     solved.for_each(|warning| write_stderr(&format!("warning: {warning}")));
+    let seed = script::project::of(&UserFiles::real(), script).ok().and_then(|project| project.seed());
     let Some(run) = run.page else { return Ok(Verdict::Passed) };
-    check_other_values(script, &run, &options, coloured)?;
+    let seed = options.overrides.seed.or(run.page.seed()).or(seed).unwrap_or(1);
+    check_other_values(script, &run, seed, &options, coloured)?;
     if update {
         let updated = write_outputs(&run, path).map_err(|problem| Failure::Error(problem + "\n"))?;
         return Ok(if updated { Verdict::Updated } else { Verdict::Passed });
@@ -42,8 +45,14 @@ pub(super) fn check(
 }
 
 /// Runs the page until each variable of its exercises has had each of its values. Outputs are not compared.
-fn check_other_values(script: &Script, run: &PageRun, options: &Options, coloured: bool) -> Result<(), Failure> {
-    for seed in run.page.seeds_for_all_values(options.overrides.seed.or(run.page.seed()).unwrap_or(1)) {
+fn check_other_values(
+    script: &Script,
+    run: &PageRun,
+    first_seed: u64,
+    options: &Options,
+    coloured: bool,
+) -> Result<(), Failure> {
+    for seed in run.page.seeds_for_all_values(first_seed) {
         let mut options = options.clone();
         options.overrides.seed = Some(seed);
         healthy(&script::run(script, &options, Box::new(Unwatched)), &options, coloured).map_err(|failure| {

@@ -96,7 +96,7 @@ fn pairs(files: &dyn Files, folder: &str, spec: &Value) -> Result<Vec<(String, S
     }
     for source in strings(spec, "/files") {
         let (key, path) = source.split_once('=').unwrap_or((source.rsplit('/').next().unwrap_or(source), source));
-        let path = join(folder, path)?;
+        let path = join(folder, path);
         let content = files.read_unchanged(&path);
         let content =
             content.map_err(|why| Failure::message(format!("loading KV pairs: file sources: open {path}: {why}")))?;

@@ -19,6 +19,7 @@ use api::size::{self, Allowance};
 use api::{yaml, yaml_out};
 use serde_json::Value;
 
+use super::cp::paths::clean as clean_path;
 use super::errors::Failure;
 use super::files::{Files, SavedFile};
 use super::flags::{Args, Flag, Takes};
@@ -207,7 +208,7 @@ pub fn kustomized(files: &dyn Files, folder: &str) -> Result<Vec<Value>, String>
 fn objects(files: &dyn Files, folder: &str, warnings: &mut Vec<String>) -> Result<Vec<Value>, Failure> {
     let (allowance, counted) = (Allowance::for_text(""), BTreeSet::new());
     let mut build = Build { files, warnings: Vec::new(), open: Vec::new(), layers: 0, allowance, counted };
-    let built = build.layer(&normal(folder)?, Vec::new());
+    let built = build.layer(&clean_path(folder), Vec::new());
     *warnings = build.warnings;
     let mut items = built?;
     for item in items.iter_mut().filter(|item| item.hashed) {
@@ -234,7 +235,10 @@ fn order(object: &Value) -> (i64, String, String, String) {
 impl Build<'_> {
     /// Builds a folder. A component changes the objects collected so far, `items`.
     fn layer(&mut self, folder: &str, items: Vec<Item>) -> Result<Vec<Item>, Failure> {
-        let within = |inner: &&String| folder == "." || *inner == folder || inner.starts_with(&format!("{folder}/"));
+        let within = |inner: &&String| {
+            let below = if folder == "." { Some(inner.as_str()) } else { inner.strip_prefix(&format!("{folder}/")) };
+            *inner == folder || below.is_some_and(|below| below.split('/').next() != Some(".."))
+        };
         if let Some(visited) = self.open.iter().find(within) {
             let text = format!("cycle detected: candidate root '{folder}' contains visited root '{visited}'");
             return Err(Failure::message(text));
@@ -263,7 +267,7 @@ impl Build<'_> {
         let before = size_of_all(&items);
         generate::generate(self.files, folder, &kustomization, &mut items)?;
         for component in strings(&kustomization, "/components") {
-            items = self.layer(&join(folder, component)?, items)?;
+            items = self.layer(&join(folder, component), items)?;
         }
         patches::strategic(self.files, folder, &kustomization, &mut items)?;
         patches::patches(self.files, folder, &kustomization, &mut items)?;
@@ -342,7 +346,7 @@ impl Build<'_> {
         if entry.contains("://") || entry.starts_with("github.com/") {
             return Err(Failure::message(format!("\"{entry}\": reading resources from URLs is not simulated")));
         }
-        let path = join(folder, entry)?;
+        let path = join(folder, entry);
         if self.files.list(&path).is_some() {
             return self.layer(&path, Vec::new());
         }
@@ -366,29 +370,13 @@ fn size_of_all(items: &[Item]) -> usize {
 
 /// Reads a file that a kustomization names.
 fn read(files: &dyn Files, folder: &str, entry: &str) -> Result<String, Failure> {
-    let path = join(folder, entry)?;
+    let path = join(folder, entry);
     files.read(&path).map_err(|why| Failure::message(format!("'{entry}': open {path}: {why}")))
 }
 
-fn join(folder: &str, entry: &str) -> Result<String, Failure> {
-    if entry.starts_with('/') { normal(entry) } else { normal(&format!("{folder}/{entry}")) }
-}
-
-/// The path without `.` and `..`.
-fn normal(path: &str) -> Result<String, Failure> {
-    let mut parts: Vec<&str> = Vec::new();
-    for part in path.split('/') {
-        match part {
-            "" | "." => {}
-            ".." if parts.pop().is_none() => {
-                return Err(Failure::message(format!("{path} is outside of the script's folder")));
-            }
-            ".." => {}
-            part => parts.push(part),
-        }
-    }
-    let root = if path.starts_with('/') { "/" } else { "" };
-    Ok(if parts.is_empty() && root.is_empty() { ".".into() } else { format!("{root}{}", parts.join("/")) })
+/// A path that begins with `..` is left to [`Files`], which knows how far a script may read.
+fn join(folder: &str, entry: &str) -> String {
+    if entry.starts_with('/') { clean_path(entry) } else { clean_path(&format!("{folder}/{entry}")) }
 }
 
 #[cfg(test)]

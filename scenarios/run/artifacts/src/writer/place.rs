@@ -1,23 +1,23 @@
 //! Selects the folder for the files of a script: the one that the user names, or one in `out/` that no other script
-//! uses.
+//! uses. A project may have another folder in place of `out/`.
 
 use std::iter::once;
 use std::path::{Path, PathBuf};
 
 use script::Script;
-use simulation::files::InputRecord;
+use simulation::files::{InputRecord, UserFiles};
+use simulation::project::{OUT, ProjectError, ProjectFile};
 
 use crate::manifest::{Manifest, Source};
 use crate::unlisted;
-
-/// Parent of the folders that are chosen automatically.
-const OUT: &str = "out";
 
 #[derive(Clone, Debug)]
 pub struct Place {
     /// The script that the files come from, if any.
     script: Option<PathBuf>,
     folders: Folders,
+    /// Parent of the folders that are chosen automatically.
+    out: Result<PathBuf, ProjectError>,
     /// Other files that the command reads.
     inputs: Vec<PathBuf>,
 }
@@ -33,7 +33,7 @@ enum Folders {
 impl Place {
     /// A folder for files that come from no script.
     pub fn folder(folder: PathBuf) -> Place {
-        Place { script: None, folders: Folders::Named(folder), inputs: Vec::new() }
+        Place { script: None, folders: Folders::Named(folder), out: Ok(OUT.into()), inputs: Vec::new() }
     }
 
     /// The folder named by the user. Without one it is `out/NAME`; if another script of that name uses it,
@@ -46,7 +46,8 @@ impl Place {
             Some(folder) => Folders::Named(folder.to_path_buf()),
             None => Folders::Free(names(&path, &format!("{}{ending}", script.stem()))),
         };
-        Place { script: Some(path), folders, inputs: Vec::new() }
+        let out = ProjectFile::find(&UserFiles::real(), &script.folder).and_then(|project| project.output_folder());
+        Place { script: Some(path), folders, out, inputs: Vec::new() }
     }
 
     /// The same place for a command that reads these files. Like the script, they stay even if it has written them.
@@ -67,7 +68,7 @@ impl Place {
     pub fn check(&self) -> Result<(), String> {
         match &self.folders {
             Folders::Named(folder) => super::check_folder(folder),
-            Folders::Free(names) => super::check_folder(&Path::new(OUT).join(&names[0])),
+            Folders::Free(names) => super::check_folder(&self.out.clone()?.join(&names[0])),
         }
     }
 
@@ -77,7 +78,7 @@ impl Place {
             Folders::Named(folder) => return folder.clone(),
             Folders::Free(names) => names,
         };
-        let folder = |name: &str| Path::new(OUT).join(name);
+        let folder = |name: &str| self.out().join(name);
         let mut numbered = (2_u64..).map(|number| folder(&format!("{}-{number}", names[0])));
         let used = numbered.clone().take_while(|folder| folder.exists());
         let mine =
@@ -98,7 +99,7 @@ impl Place {
     pub(super) fn note(&self, folder: &Path, source: &Source) -> Option<String> {
         let (usual, what) = match &self.folders {
             Folders::Named(folder) => (folder.clone(), "which are replaced".to_owned()),
-            Folders::Free(names) => (Path::new(OUT).join(&names[0]), format!("so these are in {}", folder.display())),
+            Folders::Free(names) => (self.out().join(&names[0]), format!("so these are in {}", folder.display())),
         };
         let list = Manifest::read(&usual, source.manifest).filter(|list| !self.owns(&usual, list))?;
         let owner = usual.join(list.script?);
@@ -118,6 +119,11 @@ impl Place {
         let read =
             InputRecord::command_inputs().into_values().filter(|input| Some(&input.real) != self.script.as_ref());
         read.filter(|input| input.real.is_file()).map(|input| relative(&folder, &input.real)).collect()
+    }
+
+    /// A folder that the project may not name is never used: [`Place::check`] reports it.
+    fn out(&self) -> &Path {
+        self.out.as_deref().unwrap_or(Path::new(OUT))
     }
 
     fn owns(&self, folder: &Path, list: &Manifest) -> bool {

@@ -23,6 +23,7 @@ mod typing;
 mod written;
 
 use simulation::files::UserFiles;
+use simulation::project::ProjectFile;
 use simulation::session::Session;
 use simulation::transcript::Kind;
 
@@ -32,10 +33,11 @@ use self::stage::Stage;
 use crate::errors::Report;
 use crate::host::borrow;
 use crate::options::Options;
+use crate::project::map_entries;
 use crate::script::Script;
 
 /// The cluster of a console without a page or script.
-const EMPTY_PAGE: &str = "<!-- wavetank: cluster: like: \"kind\", nodes: 2, metrics_server: true -->\n";
+const CLUSTER: [(&str, &str); 3] = [("like", "\"kind\""), ("nodes", "2"), ("metrics_server", "true")];
 
 pub struct Console {
     source: Source,
@@ -100,11 +102,15 @@ pub enum OpenError {
 impl Source {
     /// A cluster like kind's, and the files of the working directory.
     pub fn empty(files: UserFiles, options: Options) -> Source {
-        Source {
-            files,
-            script: Script { name: "shell.md".into(), folder: ".".into(), text: EMPTY_PAGE.into() },
-            options,
-        }
+        // An error in the project's file is reported when the console opens.
+        let project = ProjectFile::find(&files, ".".as_ref());
+        let keys = project.map_or(CLUSTER.into(), |project| project.left_open(CLUSTER.into()));
+        let text = if keys.is_empty() {
+            "\n".to_owned()
+        } else {
+            format!("<!-- wavetank: cluster: {} -->\n", map_entries(&keys))
+        };
+        Source { files, script: Script { name: "shell.md".into(), folder: ".".into(), text }, options }
     }
 
     /// Where a console starts unless its user says it: at the first exercise, or else at the end.

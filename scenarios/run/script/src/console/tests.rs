@@ -8,6 +8,8 @@ const EXERCISE: &str = "## Scale it\n<!-- wavetank:\nexercise\nvary APP: shop | 
     <!-- wavetank: check -->\n```sh\necho one pod\n[ $(kubectl get deploy $APP -o jsonpath='{.status.readyReplicas}') = 2 ]\n```\n\
     <!-- wavetank: solution -->\n```sh\nkubectl scale deployment $APP --replicas=2\n```\n";
 
+const EMPTY_PAGE: &str = "<!-- wavetank: cluster: like: \"kind\", nodes: 2, metrics_server: true -->\n";
+
 fn source(name: &str, text: &str) -> Source {
     let script = Script { name: name.into(), folder: "no-such-folder".into(), text: text.into() };
     Source { files: UserFiles::real(), script, options: Options { until: PAGE_HORIZON, ..Options::default() } }

@@ -17,7 +17,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Starts a cluster, waits until it is idle, and returns it; that moment is the script's time \
             zero. The map describes the cluster: the number of `nodes` and of `etcd` members, the latency \
             `profile`, the `seed` and more, see below. A script has one cluster. `--seed` and `--profile` on the \
-            command line override the map.",
+            command line override the map, and the map overrides [`wavetank.toml`](../guides/project.md).",
         example: "let c = cluster(#{ nodes: 3, etcd: 3, profile: \"laptop\" });",
         receiver: Receiver::None,
         arity: 0..=1,
@@ -50,8 +50,19 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
             .hint("a script has one cluster; to compare two, use two scripts or --set")
             .into());
     }
-    let session =
-        Session::create_with(&host.files, &spec, &host.options.overrides).map_err(|text| Problem::with_lines(&text))?;
+
+    let (spec, origin) = match (&host.project, spec) {
+        (Some(project), serde_json::Value::Object(own)) => {
+            let origin = project.origin_of_keys(&own);
+            (project.cluster_for(&host.files.folder(&host.options.overrides.folder), own).into(), origin)
+        }
+        (_, spec) => (spec, None),
+    };
+    let session = Session::create_with(&host.files, &spec, &host.options.overrides).map_err(|text| {
+        let problem = Problem::with_lines(&text);
+        Problem { hint: problem.hint.or(origin), ..problem }
+    })?;
+
     host.session = Some(session);
     host.made_at = Some(call.place());
     Ok(Dynamic::from(Cluster))

@@ -20,6 +20,7 @@ use simulation::duration;
 use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
+use simulation::project::ProjectFile;
 use simulation::session::{Exit, Nanos, ProcessId, Session, Started};
 use simulation::transcript::{Kind, Transcript};
 use wavetank_engine::FaultId;
@@ -48,6 +49,8 @@ pub(super) struct Host {
     pub watcher: Box<dyn Watcher>,
     pub options: Options,
     pub files: UserFiles,
+    /// The settings of `wavetank.toml`, once the script is prepared.
+    pub project: Option<ProjectFile>,
     /// Those that the terminal does not have.
     pub refused: crate::page::Refused,
     pub checks: Checks,
@@ -211,6 +214,7 @@ impl Host {
             watcher,
             options,
             files,
+            project: None,
             refused: Default::default(),
             checks: Checks::default(),
             standing: Expectations::default(),

@@ -2,14 +2,29 @@
 //! with the nodes that its commands name, and what they need besides.
 
 use page::{Page, Step};
+use simulation::project::ProjectFile;
 
 use super::nodes::Nodes;
 
 /// Number of workers, unless the page names more.
 const WORKERS: usize = 2;
 
-/// The keys of `cluster(#{ … })`.
-pub(super) fn like_the_learners(page: &Page) -> String {
+/// A key of `cluster(#{ … })`, with its value as in a script.
+pub(super) type Key = (&'static str, String);
+
+/// The keys that the project's file leaves open, and the nodes if the page declares them: those are no guess.
+pub(super) fn in_project(page: &Page, project: &ProjectFile) -> Vec<Key> {
+    let declares_nodes = Nodes::of(page).are_known;
+    let is_declared = |(key, _): &Key| match *key {
+        "nodes" | "control_plane" => declares_nodes,
+        "like" => declares_nodes && !project.cluster().contains_key("like"),
+        _ => false,
+    };
+    let (declared, guessed): (Vec<Key>, Vec<Key>) = like_the_learners(page).into_iter().partition(is_declared);
+    [declared, project.left_open(guessed)].concat()
+}
+
+fn like_the_learners(page: &Page) -> Vec<Key> {
     let named = Nodes::of(page);
     let like = installer(page, &named);
     let usual = if like == "minikube" || named.are_all { 0 } else { WORKERS };
@@ -20,20 +35,22 @@ pub(super) fn like_the_learners(page: &Page) -> String {
     let nodes = nodes.collect::<Vec<_>>().join(", ");
     // A single node has to run the pods as well.
     let untainted = if named.are_known && named.workers.is_empty() { ", tainted: false" } else { "" };
-    let plane = named.control_plane.map(|name| format!(", control_plane: #{{ name: {name:?}{untainted} }}"));
-    let plane = plane.unwrap_or_default();
+    let plane = named.control_plane.map(|name| ("control_plane", format!("#{{ name: {name:?}{untainted} }}")));
     let has = |words: &[&str]| page.commands().any(|command| words.iter().any(|word| command.text.contains(word)));
     let installs = page.commands().any(|it| {
         ["apply", "create", "addons enable"].iter().any(|verb| it.text.contains(verb))
             && it.text.contains("metrics-server")
     });
-    let metrics = match has(&["kubectl top ", "autoscale", "metrics-server"]) {
-        true if installs => ", metrics_server: #{ installed: false }",
-        true => ", metrics_server: true",
-        false => "",
-    };
-    let balancers = if shows_balancer(page) { ", load_balancers: true" } else { "" };
-    format!("like: {like:?}, nodes: [{nodes}]{plane}{metrics}{balancers}")
+
+    let mut keys = vec![("like", format!("{like:?}")), ("nodes", format!("[{nodes}]"))];
+    keys.extend(plane);
+    if has(&["kubectl top ", "autoscale", "metrics-server"]) {
+        keys.push(("metrics_server", if installs { "#{ installed: false }" } else { "true" }.to_owned()));
+    }
+    if shows_balancer(page) {
+        keys.push(("load_balancers", "true".to_owned()));
+    }
+    keys
 }
 
 /// The installer that the page calls, or whose nodes it names.
@@ -109,7 +126,9 @@ mod tests {
 
     #[test]
     fn the_cluster_has_the_nodes_that_the_page_names() {
-        let of = |command: &str| like_the_learners(&Page::parse(&format!("```sh\n{command}\n```\n")).unwrap());
+        let of = |command: &str| {
+            crate::project::map_entries(&like_the_learners(&Page::parse(&format!("```sh\n{command}\n```\n")).unwrap()))
+        };
         assert_eq!(of("kubectl debug node/typo --image=busybox"), "like: \"kind\", nodes: [#{}, #{}]");
         assert_eq!(of("kubectl cordon node01"), "like: \"kind\", nodes: [#{ name: \"node01\" }, #{}]");
         let playground =

@@ -52,6 +52,7 @@ use std::sync::Arc;
 use page::Page;
 use serde::Serialize;
 use simulation::assumptions::LessonAssumption;
+use simulation::project::ProjectFile;
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
@@ -167,12 +168,19 @@ pub(super) struct Open {
 pub(super) struct Compiled {
     pub page: Arc<Page>,
     pub source: String,
+    /// The nodes whose names were taken from its commands, with their roles.
+    nodes: Vec<(String, &'static str)>,
 }
 
 /// Reads a page; its errors are reported like those of scripts.
-pub(super) fn compile(script: &Script, seed: Option<u64>, sources: &Sources) -> Result<Compiled, Vec<Report>> {
+pub(super) fn compile(
+    script: &Script,
+    seed: Option<u64>,
+    project: &ProjectFile,
+    sources: &Sources,
+) -> Result<Compiled, Vec<Report>> {
     let for_seed = |page: Page| {
-        let seed = seed.or(page.seed()).unwrap_or(1);
+        let seed = seed.or(page.seed()).or(project.seed()).unwrap_or(1);
         page.for_seed(seed)
     };
     let page = Page::parse(&script.text).and_then(for_seed).map_err(|errors| {
@@ -183,16 +191,21 @@ pub(super) fn compile(script: &Script, seed: Option<u64>, sources: &Sources) -> 
         };
         errors.into_iter().map(report).collect::<Vec<_>>()
     })?;
-    let source = source::of(&page);
-    Ok(Compiled { page: Arc::new(page), source })
+
+    let guessed = if source::describes_cluster(&page) { Vec::new() } else { cluster::in_project(&page, project) };
+    let source = source::of(&page, &guessed);
+    let has_guessed_nodes = guessed.iter().any(|(key, _)| *key == "nodes");
+    let nodes = if has_guessed_nodes { nodes::Nodes::of(&page).assumed() } else { Vec::new() };
+    Ok(Compiled { page: Arc::new(page), source, nodes })
 }
 
 impl Following {
-    pub fn new(page: Arc<Page>, name: &str) -> Self {
+    pub(super) fn new(compiled: &Compiled, name: &str) -> Self {
+        let page = compiled.page.clone();
         Following {
             name: name.to_owned(),
             assumptions: Vec::new(),
-            nodes: if source::describes_cluster(&page) { Vec::new() } else { nodes::Nodes::of(&page).assumed() },
+            nodes: compiled.nodes.clone(),
             used: BTreeSet::new(),
             applied: BTreeSet::new(),
             variables: page::open_variables(&page),

@@ -2,7 +2,8 @@
 
 use page::{Directive, Page, Step};
 
-use super::cluster;
+use super::cluster::Key;
+use crate::project::map_entries;
 
 /// The function that carries out a step of the page, called with its number.
 pub(super) const STEP: &str = "__step";
@@ -13,11 +14,11 @@ struct Lines<'a> {
     lines: Vec<String>,
 }
 
-/// The script of a page, line by line as the page.
-pub(super) fn of(page: &Page) -> String {
+/// The script of a page, line by line as the page. `guessed` is its cluster if it describes none.
+pub(super) fn of(page: &Page, guessed: &[Key]) -> String {
     let text: Vec<&str> = page.text.lines().collect();
     let mut lines = Lines { lines: vec![String::new(); text.len() + 1], page: text };
-    start(page, &mut lines);
+    start(page, guessed, &mut lines);
     for (number, step) in page.steps.iter().enumerate() {
         let call = format!("{STEP}({number});");
         match step {
@@ -56,7 +57,7 @@ pub(super) fn describes_cluster(page: &Page) -> bool {
 }
 
 /// Starts the cluster: the one that the page describes, or one like the learner's.
-fn start(page: &Page, lines: &mut Lines<'_>) {
+fn start(page: &Page, guessed: &[Key], lines: &mut Lines<'_>) {
     let directives = || page.directives();
     let own = directives().any(|(_, it)| matches!(it, Directive::Script(text) if text.contains("cluster(")));
     if own {
@@ -70,7 +71,10 @@ fn start(page: &Page, lines: &mut Lines<'_>) {
     match described {
         Some((line, "")) => lines.add(line, &format!("cluster(#{{ {} }});", seed.trim_start_matches(", "))),
         Some((line, keys)) => lines.add_as_written(line, "cluster(#{ ", keys, &format!("{seed} }});")),
-        None => lines.add(1, &format!("cluster(#{{ {}{seed} }});", cluster::like_the_learners(page))),
+        None => {
+            let keys = map_entries(guessed) + seed.as_str();
+            lines.add(1, &format!("cluster(#{{ {} }});", keys.trim_start_matches(", ")));
+        }
     }
 }
 
@@ -103,7 +107,7 @@ mod tests {
     fn each_statement_stands_on_the_line_of_the_page() {
         let page = "# Pods\n\n```console\n$ kubectl get pods\n$ kubectl get nodes\n```\n\n\
             <!-- wavetank: expect: pods().len() == 0 -->\n";
-        let source = of(&Page::parse(page).unwrap());
+        let source = of(&Page::parse(page).unwrap(), &[("like", "\"kind\"".to_owned())]);
         let lines: Vec<&str> = source.lines().collect();
         assert!(lines[0].starts_with("cluster(#{ like: \"kind\"") && lines[0].ends_with(" __step(0);"), "{source}");
         assert_eq!(lines[3..5], ["__step(1);", "__step(2);"]);
@@ -113,7 +117,7 @@ mod tests {
 
     #[test]
     fn a_page_may_describe_its_cluster() {
-        let of = |text: &str| of(&Page::parse(text).unwrap());
+        let of = |text: &str| of(&Page::parse(text).unwrap(), &[("like", "\"kind\"".to_owned())]);
         let source = of("<!-- wavetank:\ncluster: nodes: 5, etcd: 3\nseed: 7\n-->\n```sh\nkubectl get nodes\n```\n");
         assert!(source.contains("cluster(#{ nodes: 5, etcd: 3, seed: 7 });"), "{source}");
         assert!(!of("<!-- wavetank:\nscript: let c = cluster(#{ nodes: 1 });\n-->\n").contains("like"));

@@ -1,7 +1,7 @@
 //! The one way in which scripts and pages read files.
 //!
 //! [`Folder::locate`] has the rule: a path is followed through any links, and read if it ends inside the script's
-//! folder, the page's repository, or what the user has allowed.
+//! folder, its project, the page's repository, or what the user has allowed.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsString;
@@ -123,9 +123,36 @@ impl Folder {
         if is_below { Ok(self.path.join(name)) } else { Err(Refusal::Above) }
     }
 
+    /// The same for a name that is read: with `..` it may lead into the project, or to what the user has allowed.
+    pub(crate) fn path_to_read(&self, name: &Path) -> Result<PathBuf, Refusal> {
+        if let Ok(below) = self.path_of(name) {
+            return Ok(below);
+        }
+
+        // `..` is resolved in the text, so that `../other/../project` does not tell whether `other` exists.
+        let mut plain = PathBuf::new();
+        for part in name.components() {
+            match part {
+                Component::Prefix(_) | Component::RootDir => return Err(Refusal::Above),
+                Component::CurDir => {}
+                Component::ParentDir if plain.file_name().is_some() => drop(plain.pop()),
+                Component::ParentDir | Component::Normal(_) => plain.push(part),
+            }
+        }
+
+        let path = self.path.join(&plain);
+        let steps_down = plain.components().filter(|part| *part != Component::ParentDir).count();
+        let mut on_the_way = plain.ancestors().take(steps_down + 1);
+        let is_open = |part: &Path| {
+            let real = self.files.disk().resolve(&self.path.join(".").join(part));
+            real.is_ok_and(|real| self.is_opened(&real))
+        };
+        if on_the_way.any(is_open) { Ok(path) } else { Err(Refusal::Above) }
+    }
+
     /// The file or folder at a path, and where it is without links.
     pub fn locate(&self, path: &Path) -> Result<(PathBuf, Entry), Refusal> {
-        self.follow(&self.path_of(path)?)
+        self.follow(&self.path_to_read(path)?)
     }
 
     fn follow(&self, path: &Path) -> Result<(PathBuf, Entry), Refusal> {
@@ -156,6 +183,12 @@ impl Folder {
     pub fn reaches(&self, real: &Path) -> bool {
         self.files.top.as_ref().is_some_and(|top| real.starts_with(top))
             || real.starts_with(self.files.resolved(&self.path))
+            || self.is_opened(real)
+    }
+
+    /// Whether a path without symlinks is in the project, or in what the user has allowed.
+    fn is_opened(&self, real: &Path) -> bool {
+        self.files.project.as_ref().is_some_and(|project| real.starts_with(project))
             || self.files.disk().allowed().iter().any(|allowed| real.starts_with(allowed))
     }
 

@@ -7,6 +7,7 @@
 mod copies;
 mod folder;
 pub(crate) mod outputs;
+mod project_root;
 mod record;
 mod refusal;
 mod secrets;
@@ -24,6 +25,7 @@ pub use kubectl::MISSING;
 pub use self::copies::{Copied, Secrets, common_folder, copies};
 use self::folder::SavedCluster;
 pub use self::folder::{Folder, Listed};
+pub use self::project_root::PROJECT_FILE;
 pub use self::record::{Input, InputRecord, Inputs, Role, without_dots};
 pub use self::refusal::Refusal;
 
@@ -31,7 +33,7 @@ pub use self::refusal::Refusal;
 pub const MAX_FILE: u64 = 256 << 20;
 
 /// What the root of a repository contains.
-const REPOSITORIES: [&str; 3] = [".git", ".hg", ".jj"];
+pub(crate) const REPOSITORIES: [&str; 3] = [".git", ".hg", ".jj"];
 /// What shows the root of one that was downloaded as an archive.
 const LICENSES: [&str; 4] = ["LICENSE", "LICENSE.md", "LICENSE.txt", "COPYING"];
 
@@ -41,6 +43,8 @@ pub struct UserFiles {
     disk: Arc<dyn Disk>,
     /// The folder that the running script or page may read, without links.
     top: Option<Arc<Path>>,
+    /// The folder of its project, without symlinks.
+    project: Option<Arc<Path>>,
     saved_cluster: Option<Arc<SavedCluster>>,
     /// Each of them gets all that is read.
     records: Vec<InputRecord>,
@@ -48,7 +52,7 @@ pub struct UserFiles {
 
 impl UserFiles {
     pub fn on(disk: impl Disk + 'static) -> Self {
-        UserFiles { disk: Arc::new(disk), top: None, saved_cluster: None, records: Vec::new() }
+        UserFiles { disk: Arc::new(disk), top: None, project: None, saved_cluster: None, records: Vec::new() }
     }
 
     /// The files of the machine.
@@ -88,11 +92,11 @@ impl UserFiles {
         Folder { files: self.clone(), path: path.into() }
     }
 
-    /// The files as a script in `folder` sees them: that folder. A page has its whole repository.
+    /// The files as a script in `folder` sees them: that folder and its project. A page has its whole repository.
     pub fn of_script(&self, folder: &Path, is_page: bool) -> UserFiles {
         let own = self.resolved(folder);
         let top = is_page.then(|| self.repository(&own)).flatten().unwrap_or(&own);
-        UserFiles { top: Some(top.into()), ..self.clone() }
+        UserFiles { top: Some(top.into()), project: self.project_root(&own).map(Arc::from), ..self.clone() }
     }
 
     /// The root of the repository with a folder, whose path has no links. A repository that contains the home folder,

@@ -10,7 +10,7 @@ use kubectl::MISSING;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
     Missing,
-    /// The path is absolute, or has `..`.
+    /// The path is absolute, or its `..` leads neither into the project nor to what the user has allowed.
     Above,
     /// A link on the path leads out of what may be read.
     LinkOut,
@@ -43,8 +43,8 @@ impl fmt::Display for Refusal {
         match self {
             Refusal::Missing => f.write_str(MISSING),
             Refusal::Above => f.write_str(
-                "only files in the script's own folder can be read; copy it there, or link to it and allow its place \
-                 with --allow-read DIR",
+                "only files in the script's own folder can be read; a relative path may also lead into the folder of a \
+                 wavetank.toml above it, or into one that you allow with --allow-read DIR",
             ),
             Refusal::LinkOut => write!(f, "a link leads out of the folder that may be read; {ALLOW}"),
             Refusal::OutOfReach => write!(f, "it is outside of the page's folder and of its repository; {ALLOW}"),

@@ -65,7 +65,7 @@ pub(crate) fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> 
 }
 
 /// The first of these names that is a kustomization which a script in `folder` cannot build. Unlike the command line, a
-/// script reaches no bases outside of its folder.
+/// script reaches no bases outside of its folder and its project.
 pub fn unbuilt_in_script<'a>(files: &UserFiles, folder: &Path, names: &'a [String]) -> Option<&'a String> {
     let folder = files.of_script(folder, false).folder(folder);
     let fails = |path: PathBuf| matches!(import::Files::build(&Sources::of_script(&folder), &path), Some(Err(_)));
@@ -74,7 +74,7 @@ pub fn unbuilt_in_script<'a>(files: &UserFiles, folder: &Path, names: &'a [Strin
 
 /// The path of what a script names. The file of a kustomization has no objects itself, and stands for its folder.
 fn source_in(folder: &Folder, name: &str) -> Result<PathBuf, Refusal> {
-    let path = folder.path_of(name)?;
+    let path = folder.path_to_read(name.as_ref())?;
     Ok(if is_kustomization(folder, name.as_ref()) { folder_of(&path) } else { path })
 }
 
@@ -168,7 +168,7 @@ impl import::Files for Sources<'_> {
 
 /// The names of a path as a kustomization writes them, on any system.
 fn with_slashes(path: &Path) -> String {
-    let names = path.components().filter(|part| matches!(part, Component::Normal(_)));
+    let names = path.components().filter(|part| matches!(part, Component::Normal(_) | Component::ParentDir));
     names.map(|name| name.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 

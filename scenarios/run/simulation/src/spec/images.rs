@@ -43,6 +43,13 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, String> {
     all(map).map_err(|error| format!("{place}: line {}: {}", error.line(&text), error.text))
 }
 
+/// The map of images in a file or a YAML text; `None` for other values, and if it cannot be read.
+pub(crate) fn in_text(value: &Value, folder: &Folder) -> Option<Value> {
+    let named = value.as_str()?;
+    let text = if named.contains('\n') { named.to_owned() } else { folder.read(named).ok()? };
+    images::read_yaml(&text).ok().filter(Value::is_object)
+}
+
 impl ImageError {
     /// The first line below the image's name that has the key; that of the name if there is none.
     fn line(&self, text: &str) -> usize {

@@ -23,7 +23,7 @@ pub struct Key {
     pub meaning: &'static str,
 }
 
-pub(super) const fn key(name: &'static str, example: &'static str, meaning: &'static str) -> Key {
+pub(crate) const fn key(name: &'static str, example: &'static str, meaning: &'static str) -> Key {
     Key { name, example, meaning }
 }
 

@@ -1,0 +1,80 @@
+//! What can be wrong with a project file.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use super::keys::VERSION;
+
+/// An error in a project file, with its place.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProjectError {
+    pub file: PathBuf,
+    /// From 1; `None` if it is about the whole file.
+    pub line: Option<usize>,
+    pub cause: Cause,
+}
+
+/// It prints as a message, and perhaps a hint in a second line.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Cause {
+    #[error("cannot read the project file: {0}")]
+    Unreadable(String),
+    #[error("invalid TOML: {0}")]
+    Syntax(String),
+    #[error("invalid TOML: {0}\nwrite a text with backslashes in single quotes, or a path with `/`")]
+    Backslash(String),
+    #[error("this wavetank reads `version = {VERSION}`, not {0}\na higher number needs a newer wavetank")]
+    Version(String),
+    #[error("unknown key `{key}`\n{hint}")]
+    UnknownKey { key: String, hint: String },
+    #[error("`{0}` is set twice: at the top and in [cluster]")]
+    Twice(String),
+    #[error("`{key}` must be {expected}")]
+    Type { key: String, expected: &'static str },
+    #[error("values are nested more than {0} deep")]
+    TooDeep(usize),
+    #[error("{0:?} is not a path")]
+    NoPath(String),
+    #[error(
+        "the path {0:?} is absolute, or leads outside of the project's folder\n\
+         write a path below the folder of this file; only the command line can name other places"
+    )]
+    Outside(String),
+    #[error("the path {0:?} is in the folder of a version control system")]
+    VersionControl(String),
+    #[error("`out` cannot be the project's folder itself\nname a folder below it, such as \"out\"")]
+    OutIsRoot,
+    #[error(
+        "{0:?} is a symlink that leads outside of the folders that the project may write\n\
+         remove it, or name the output folder with --out"
+    )]
+    Symlink(PathBuf),
+    /// As the reader of `cluster(…)` words it.
+    #[error("{0}")]
+    Value(String),
+}
+
+impl Cause {
+    /// Its text, without characters by which a file could steer the terminal.
+    pub fn printable(&self) -> String {
+        self.to_string().trim_end().replace(|c: char| c.is_control() && c != '\n', "\u{fffd}")
+    }
+}
+
+impl fmt::Display for ProjectError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let line = self.line.map(|line| format!(":{line}")).unwrap_or_default();
+        let text = self.cause.printable().replace("\nhelp: ", "\n").replacen('\n', "\nhelp: ", 1);
+        write!(f, "{}{line}: {text}", self.file.display())
+    }
+}
+
+impl std::error::Error for ProjectError {}
+
+impl From<ProjectError> for String {
+    fn from(error: ProjectError) -> Self {
+        error.to_string()
+    }
+}
