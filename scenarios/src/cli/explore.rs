@@ -1,6 +1,6 @@
 //! `wavetank explore`: searches for the conditions under which an expectation of a script breaks.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use artifacts::{Output, Place, Source};
@@ -11,7 +11,7 @@ use indicatif::ProgressBar;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, Script};
 use simulation::duration;
-use simulation::files::InputRecord;
+use simulation::files::{InputRecord, PROJECT_FILE, UserFiles};
 use simulation::session::Nanos;
 use sweep::copy::{Copies, Secrets};
 
@@ -203,6 +203,14 @@ fn flags(args: &ExploreArgs) -> String {
     until.into_iter().chain(limits).collect()
 }
 
+/// Whether the copies of a script without a project would get the settings of a foreign one in `folder`, or could not
+/// reach their files above the script.
+fn needs_own_project(script: &Script, copies: &Copies, folder: &Path) -> bool {
+    let files = UserFiles::real();
+    files.project_root(&script.folder).is_none()
+        && (files.project_root(folder).is_some() || copies.folder != script.folder)
+}
+
 /// Writes the scripts, and the files that they read; returns the exit code.
 fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place: &Place) -> Result<u8, String> {
     if findings.is_empty() && crashed.is_none() {
@@ -229,6 +237,11 @@ fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place
         if file.executable {
             output.make_executable(name);
         }
+    }
+    if needs_own_project(script, &copies, &place.choose(&EXPLORE)) {
+        output.add(PROJECT_FILE, |out| {
+            out.write_all(b"# The scripts below may read this folder, and have no other settings.\n")
+        });
     }
     copies.problems.iter().for_each(|problem| output.lacks(&problem.name, &problem.why));
     for name in copies.with(Secrets::Removed) {

@@ -83,6 +83,7 @@ fn dots_lead_only_into_the_project_or_an_allowed_folder() {
     for text in [
         r#"cluster(); if kubectl("apply -k ../deploy").code != 0 { throw "refused" }"#,
         r#"cluster(#{ from: "../deploy" });"#,
+        r#"cluster(); if shell("cat ../deploy/app.yaml").code != 0 { throw "refused" }"#,
         r#"import "../deploy/steps" as steps; cluster();"#,
     ] {
         let run = |flags: &str| folder.run(&format!("run tests/a.rhai --format transcript {flags}"));
@@ -95,6 +96,33 @@ fn dots_lead_only_into_the_project_or_an_allowed_folder() {
         run("--allow-read deploy").ends(0);
         std::fs::remove_file(folder.0.join("tests/wavetank.toml")).unwrap();
     }
+}
+
+#[test]
+fn a_lesson_has_the_project_also_in_a_live_site() {
+    let folder = project();
+    folder.write("tests/a.md", "```console\n$ kubectl apply -f ../deploy\ndeployment.apps/api created\n$ kubectl get nodes -o name | grep -c own\n2\n```\n");
+    folder.run("test tests/a.md").ends(0);
+
+    book::live::BUILT.iter().for_each(|name| folder.write(&format!("browser/{name}"), ""));
+    let site = folder.run("book tests/a.md --live --browser-files browser").ends(0).says("published     wavetank.toml");
+    assert_eq!(site.stderr, "");
+}
+
+#[test]
+fn sweeps_and_findings_take_the_project_along() {
+    let folder = project();
+    folder.run("sweep tests/a.rhai --seeds 1..2 --on kubernetes --image a --volume b --dry-run").ends(0);
+    assert!(folder.read("build/runs/a-sweep/kubernetes/sweep.yaml").contains("wavetank.toml"));
+    folder.run("sweep tests/a.rhai --seed 1").ends(0);
+
+    folder.write("tests/b.rhai", &format!("{SCRIPT}expect(nodes().len() != 2, \"another cluster\");"));
+    folder.run("explore tests/b.rhai --runs 1 --no-shrink").ends(1);
+
+    folder.write("wavetank.toml", "out = 'build/runs'");
+    folder.run("sweep tests/a.rhai --seed 1").ends(2).prints_error("wavetank.toml");
+    let found = folder.run("run build/runs/b-explored/tests/found.rhai --format transcript");
+    found.ends(1).says("deployment.apps/api created").says("✗ another cluster");
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! `shell`: the learner's terminal beside the cluster, on which kubectl and etcdctl are programs like others.
 
+use std::path::{Path, PathBuf};
+
 use rhai::Dynamic;
+use simulation::files::UserFiles;
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Nanos, ProcessId, Session};
 use simulation::transcript::Kind;
@@ -10,6 +13,7 @@ use super::{Call, Function, Group, Receiver, page_steps};
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::Fallible;
 use crate::host::{Host, borrow};
+use crate::imports::{Texts, lock};
 use crate::page::{LACKS_FILE, desk, folder_name};
 use crate::words::{self, Program, undent};
 
@@ -106,17 +110,28 @@ pub(crate) fn open(call: &Call<'_>) -> Fallible<()> {
     let Some(session) = &mut host.session else { return Ok(()) };
     session.open_workstation(|| {
         let page = host.page.as_ref().map(|following| &*following.run.page);
-        let (mut desk, refused) = desk(&files, &host.options.overrides.folder, page);
+        let opened =
+            opened(&files, &host.options.overrides.folder, host.program.as_ref().map(|program| &program.texts));
+        let (mut desk, refused) = desk(&files, &host.options.overrides.folder, page, &opened);
         host.refused = refused;
         desk.web.splice(0..0, host.options.offline.iter().cloned());
         if let Some(following) = &mut host.page {
             let entered = folder_name::entered(&following.run.page, &desk.project);
             following.folder = entered.unwrap_or(&desk.project.name).to_owned();
             following.project = desk.project.files.iter().map(|(path, ..)| path.clone()).collect();
+            following.project.retain(|path| !path.starts_with("../"));
         }
         desk
     });
     Ok(())
+}
+
+/// The folders that the terminal gets besides the script's. An allowed one may be a whole disk that was opened for one
+/// symlink, so it is copied only for a script that has a use for it.
+fn opened(files: &UserFiles, folder: &Path, texts: Option<&Texts>) -> Vec<PathBuf> {
+    let climbs = texts.is_some_and(|texts| lock(texts).values().any(|text| text.contains("../")));
+    let allowed = files.disk().allowed().into_iter().filter(|path| climbs && files.has_folder(path));
+    allowed.chain(files.project_root(folder)).collect()
 }
 
 /// Says why the terminal lacks files that a command has used; returns that for one which the command has missed.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use page::Page;
-use simulation::files::{Refusal, UserFiles, decode};
+use simulation::files::{Refusal, UserFiles, common_folder, decode};
 use simulation::session::workstation::project::{self, Project};
 use simulation::session::workstation::{Desk, saved_pages};
 
@@ -19,14 +19,21 @@ const NOT_THERE: [&str; 3] = ["o such file", "does not exist", "doesn't exist"];
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Refused(Vec<(String, Refusal)>);
 
-/// The files of a script in `folder`, or of a page.
-pub(crate) fn desk(files: &UserFiles, folder: &Path, page: Option<&Page>) -> (Desk, Refused) {
+/// The files of a script in `folder`, or of a page. `opened` are further folders that `..` leads to.
+pub(crate) fn desk(files: &UserFiles, folder: &Path, page: Option<&Page>, opened: &[PathBuf]) -> (Desk, Refused) {
     let own = files.resolved(folder);
     let start = page.map_or_else(|| own.clone(), |page| start_of(files, &own, page));
     let (mut project, mut refused) = Project::with_refused(&files.folder(&start));
     refused.extend(page.map(|page| out_of_reach(files, &start, page)).unwrap_or_default());
     if let Some(name) = page.and_then(|page| folder_name::at_home(page, &project)) {
         project.name = name.to_owned();
+    } else {
+        // The folder keeps its place among the others.
+        let below = start.strip_prefix(common_folder(&start, opened)).unwrap_or(Path::new(""));
+        project.name.extend(below.iter().map(|name| format!("/{}", name.to_string_lossy())));
+    }
+    for outer in opened.iter().filter(|outer| !outer.starts_with(&start)) {
+        refused.extend(project.add_outer(&start, &files.folder(outer)));
     }
 
     // What `--update` writes is left out, or `ls -l` would print something else after each update.

@@ -85,7 +85,7 @@ impl ProjectFile {
         saved_cluster::read_in(&self.root, &from(&self.cluster)).map_err(|text| self.wrong_value("from", &text))
     }
 
-    /// For an error of a whole cluster: where it has keys from that may be the cause, and that the script does not show.
+    /// A hint for an error of a whole cluster: the keys that it has from the file, which the script does not show.
     pub fn origin_of_keys(&self, own: &Keys) -> Option<String> {
         let with_line =
             |key: &String| Some(format!("{key} in line {}", self.document.line(&full_name("cluster", key))?));

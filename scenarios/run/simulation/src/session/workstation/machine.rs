@@ -100,7 +100,10 @@ pub(super) fn set_up(project: Project, world: &World, user_files: &UserFiles) ->
             Some(source) => watched(source, path.clone(), content),
             None => content.into(),
         };
-        tree.put(&format!("{folder}/{path}"), Node::file(content, if executable { 0o755 } else { 0o644 }));
+        tree.put(
+            &kubectl::clean_path(&format!("{folder}/{path}")),
+            Node::file(content, if executable { 0o755 } else { 0o644 }),
+        );
     }
     let seed = world.setup().rng("workstation", "seed", "", 0).bits();
     let setup = Setup {

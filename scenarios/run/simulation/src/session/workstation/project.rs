@@ -80,6 +80,26 @@ impl Project {
         project.files.sort();
         (project, refused)
     }
+
+    /// Adds the files of a folder above or beside `own`, by paths with `..`. Neither path has symlinks. Returns those
+    /// that could not be read.
+    #[doc(hidden)]
+    pub fn add_outer(&mut self, own: &Path, outer: &Folder) -> Vec<(String, Refusal)> {
+        let from_own = |path: &str| {
+            let path = outer.path.join(path);
+            let (steps, below) =
+                own.ancestors().enumerate().find_map(|(steps, above)| Some((steps, path.strip_prefix(above).ok()?)))?;
+            (steps > 0).then(|| format!("{}{}", "../".repeat(steps), below.to_string_lossy().replace('\\', "/")))
+        };
+
+        let (other, refused) = Project::with_refused(outer);
+        let files = other.files.into_iter();
+        self.files
+            .extend(files.filter_map(|(path, content, executable)| Some((from_own(&path)?, content, executable))));
+        self.files.sort();
+        self.files.dedup();
+        refused.into_iter().filter_map(|(path, why)| Some((from_own(&path)?, why))).collect()
+    }
 }
 
 /// The content of a file of `source`, which is recorded as an input when a program reads it.
