@@ -171,10 +171,11 @@ fn names_nodes(keys: &Keys) -> bool {
     OF_NODES.iter().any(|key| keys.contains_key(*key))
 }
 
-/// Whether `from` is a saved cluster. Manifests, which it may name as well, go with any nodes.
+/// Whether `from` is a saved cluster. Manifests, which it may name as well, go with any nodes. What cannot be
+/// read is not left out, so that it gives its error.
 fn has_saved_nodes(folder: &Folder, keys: &Keys) -> bool {
     keys.contains_key("from")
-        && !saved_cluster::read_in(folder, &from(keys)).is_ok_and(|saved| saved.objects.is_empty())
+        && saved_cluster::read_in(folder, &from(keys)).is_ok_and(|saved| !saved.objects.is_empty())
 }
 
 fn from(keys: &Keys) -> Vec<&str> {

@@ -6,6 +6,7 @@ use std::ops::Range;
 use serde_json::{Map, Number, Value};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+use toml_parser::lexer::TokenKind;
 
 use super::error::Cause;
 use super::keys::{ALSO_IN_CLUSTER, TABLES, Table, Type, VERSION, full_name};
@@ -14,6 +15,8 @@ use crate::hints;
 
 /// Maximum depth of tables and lists. A scheduler's configuration has about 12.
 const MAX_DEPTH: usize = 24;
+/// Maximum number of parts of a dotted key.
+const MAX_KEY_PARTS: usize = 10;
 
 /// A line, from 1, and what is wrong in it.
 type LineError = (usize, Cause);
@@ -38,6 +41,8 @@ struct Reader<'a> {
 
 impl Document {
     pub fn parse(text: &str) -> Result<Document, LineError> {
+        check_dotted_keys(text)?;
+
         let (top, errors) = DeTable::parse_recoverable(text);
         let placed = |error: &toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
         let mut reader = Reader {
@@ -167,6 +172,24 @@ impl Reader<'_> {
     fn line_at(&self, offset: usize) -> usize {
         1 + self.line_ends.partition_point(|end| *end < offset)
     }
+}
+
+/// The parser allows 80 inline tables within each other, each with a key of 80 parts. Such a tree overflows the stack
+/// when it is dropped, so it must not be built.
+fn check_dotted_keys(text: &str) -> Result<(), LineError> {
+    let mut parts = 1;
+    for token in toml_parser::Source::new(text).lex() {
+        match token.kind() {
+            TokenKind::Dot => parts += 1,
+            TokenKind::Equals | TokenKind::Comma | TokenKind::Newline => parts = 1,
+            _ => {}
+        }
+        if parts > MAX_KEY_PARTS {
+            let line = text[..token.span().start()].split('\n').count();
+            return Err((line, Cause::LongKey(MAX_KEY_PARTS)));
+        }
+    }
+    Ok(())
 }
 
 fn has_type(value: &DeValue<'_>, wanted: Type) -> bool {

@@ -35,6 +35,8 @@ pub enum Cause {
     Type { key: String, expected: &'static str },
     #[error("values are nested more than {0} deep")]
     TooDeep(usize),
+    #[error("a dotted key has more than {0} parts")]
+    LongKey(usize),
     #[error("{0:?} is not a path")]
     NoPath(String),
     #[error(

@@ -12,7 +12,11 @@ fn read(content: impl Into<Vec<u8>>) -> Result<ProjectFile, ProjectError> {
     disk.add(Path::new("shop/tests/a.rhai"), Vec::new(), false);
     disk.add(Path::new("shop/data/images.yaml"), "shop/api: {ports: [80]}\n".into(), false);
     disk.add(Path::new("shop/map.yaml"), "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n".into(), false);
-    disk.add(Path::new("shop/dump.yaml"), "{apiVersion: v1, kind: Node, metadata: {name: a}}\n".into(), false);
+    disk.add(
+        Path::new("shop/dump.yaml"),
+        "{apiVersion: v1, kind: Node, metadata: {name: a, uid: u}, status: {capacity: {cpu: '1'}}}\n".into(),
+        false,
+    );
     ProjectFile::find(&UserFiles::on(disk), Path::new("shop/tests"))
 }
 
@@ -84,12 +88,8 @@ fn no_path_leaves_the_project() {
 
 #[test]
 fn huge_and_deep_files_are_refused() {
-    let dotted = format!("{{{}a = ", "a.".repeat(70));
-    for value in [
-        "[".repeat(50_000),
-        format!("{}1{}", dotted.repeat(70), "}".repeat(70)),
-        format!("{{}}{}", "#".repeat(1 << 20)),
-    ] {
+    let nested = |dots| format!("{}1{}", format!("{{{}a = ", "a.".repeat(dots)).repeat(79), "}".repeat(79));
+    for value in ["[".repeat(50_000), nested(9), nested(70), format!("{{}}{}", "#".repeat(1 << 20))] {
         assert!(read(format!("cluster.scheduler = {value}")).is_err());
     }
 }
