@@ -41,6 +41,9 @@ impl Disk for MemoryDisk {
     }
 
     fn list(&self, folder: &Path) -> io::Result<Vec<OsString>> {
+        if self.0.contains_key(&absolute(folder)) {
+            return Err(ErrorKind::NotADirectory.into());
+        }
         let names: BTreeSet<_> = self.below(folder).filter_map(|rest| rest.iter().next()).collect();
         Ok(names.into_iter().map(OsString::from).collect())
     }
