@@ -117,7 +117,7 @@ fn sweeps_and_findings_take_the_project_along() {
     folder.run("sweep tests/a.rhai --seed 1").ends(0);
 
     folder.write("tests/b.rhai", &format!("{SCRIPT}expect(nodes().len() != 2, \"another cluster\");"));
-    folder.run("explore tests/b.rhai --runs 1 --no-shrink").ends(1);
+    folder.run("explore tests/b.rhai --runs 4 --no-shrink").ends(1).says("all of 4 attempts");
 
     folder.write("wavetank.toml", "out = 'build/runs'");
     folder.run("sweep tests/a.rhai --seed 1").ends(2).prints_error("wavetank.toml");

@@ -68,10 +68,11 @@ impl Source {
             return Variant { text: self.text.clone(), edits: Vec::new() };
         }
         let mut rng = Seed(seed).rng(hash_bytes(b"explore"), 0, 0, number);
-        let mut edits = self.with_key("seed", &seed.wrapping_add(number).to_string());
+        let mut keys = vec![("seed", seed.wrapping_add(number).to_string())];
         if rng.below(2) == 0 {
-            edits.extend(self.with_key("shuffle_ties", &number.to_string()));
+            keys.push(("shuffle_ties", number.to_string()));
         }
+        let mut edits = self.with_keys(&keys);
         // A fifth of the variants has the faults as they are written.
         if rng.below(5) > 0 {
             for fault in &self.faults {
@@ -143,27 +144,35 @@ impl Source {
         Some((*start, (write.at + length(rng, 2)) / MILLISECOND * MILLISECOND))
     }
 
-    /// Sets a key in the map given to `cluster`.
-    fn with_key(&self, key: &str, value: &str) -> Vec<Edit> {
+    /// Sets keys in the map given to `cluster`.
+    fn with_keys(&self, keys: &[(&str, String)]) -> Vec<Edit> {
         let tokens = &self.tokens;
         let calls = (0..tokens.len()).filter(|at| tokens[*at].is("cluster") && is_call(tokens, *at));
-        calls.map(|call| self.with_key_in(call, key, value)).collect()
+        calls.flat_map(|call| self.with_keys_in(call, keys)).collect()
+    }
+
+    /// An empty description gets all keys in one edit: two would have no comma between them.
+    fn with_keys_in(&self, call: usize, keys: &[(&str, String)]) -> Vec<Edit> {
+        let close = partner(&self.tokens, call + 1);
+        let entries = script::project::map_entries(keys);
+        let insert = |at: usize, text: String| vec![Edit { part: at..at, text }];
+        match &self.tokens[call + 2..close] {
+            [] => insert(self.tokens[close].at, format!("#{{ {entries} }}")),
+            [map, _] if map.is("#{") => insert(map.end(), format!(" {entries} ")),
+            _ => keys.iter().map(|(key, value)| self.with_key_in(call, key, value)).collect(),
+        }
     }
 
     fn with_key_in(&self, call: usize, key: &str, value: &str) -> Edit {
         let (tokens, open) = (&self.tokens, call + 1);
         let (close, map) = (partner(tokens, open), open + 1);
         let insert = |at: usize, text: String| Edit { part: at..at, text };
-        if close == map {
-            return insert(tokens[close].at, format!("#{{ {key}: {value} }}"));
-        }
         if !tokens[map].is("#{") || partner(tokens, map) + 1 != close {
             return insert(tokens[close].at, format!(" + #{{ {key}: {value} }}"));
         }
         let known = items(tokens, map).into_iter().find(|item| tokens[item.start].text.trim_matches('"') == key);
         match known.filter(|item| item.len() > 2) {
             Some(item) => Edit { part: tokens[item.start + 2].at..tokens[item.end - 1].end(), text: value.to_owned() },
-            None if partner(tokens, map) == map + 1 => insert(tokens[map].end(), format!(" {key}: {value} ")),
             None => insert(tokens[map].end(), format!(" {key}: {value},")),
         }
     }
@@ -190,7 +199,7 @@ impl Source {
 pub fn written_out(text: &str, settings: &[(String, String)], profile: Option<&str>) -> String {
     let source = Source::new(text);
     let tokens = &source.tokens;
-    let mut edits = profile.map(|name| source.with_key("profile", &format!("\"{name}\""))).unwrap_or_default();
+    let mut edits = profile.map(|name| source.with_keys(&[("profile", format!("\"{name}\""))])).unwrap_or_default();
     for at in (0..tokens.len()).filter(|at| tokens[*at].is("setting") && is_call(tokens, *at)) {
         let [name, default] = &items(tokens, at + 1)[..] else { continue };
         let name = tokens[name.start].plain_text();
@@ -332,7 +341,7 @@ mod tests {
         ];
         for (text, expected) in cases {
             let source = Source::new(text);
-            assert_eq!(source.edited(source.with_key("seed", "2")).text, expected);
+            assert_eq!(source.edited(source.with_keys(&[("seed", "2".into())])).text, expected);
         }
     }
 }
