@@ -55,6 +55,17 @@ fn a_demand_follows_a_column_of_a_file() {
 }
 
 #[test]
+fn settings_say_what_a_file_means() {
+    let text = with_file(
+        "cpu.csv",
+        "Time,tenant,used\n46023,7,0\n46023,8,0\n46024,7,8640000\n46024,8,17280000\n",
+        r#"demand("deployment/web", #{ cpu: #{ file: "cpu.csv", time_unit: "spreadsheet", labels: ["tenant"],
+            counter: true, unit: "ms", sum: true, max_gap: "48h" } });"#,
+    );
+    assert!(text.contains("the sum of 2 series (300m to 300m; 2 samples in 24h"), "{text}");
+}
+
+#[test]
 fn traffic_sends_the_integral_of_its_rate() {
     with_file(
         "rps.json",

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{MAX_BYTES, MAX_SERIES, MAX_VALUES};
+use super::{MAX_BYTES, MAX_NAME, MAX_SERIES, MAX_VALUES, Measure};
 use crate::number::with_commas;
 
 /// Maximum number of series that a message names.
@@ -28,6 +28,8 @@ pub enum Cause {
     TooManyValues,
     #[error("it has more than the maximum of {} series\n{SMALLER}", with_commas(MAX_SERIES as u64))]
     TooManySeries,
+    #[error("the name of a series is longer than the maximum of {} bytes\nlook for a quote that is not closed", with_commas(MAX_NAME as u64))]
+    LongName,
     #[error("it has no samples\n{FORMS}")]
     Empty,
     #[error("{} has no values", listed(.0))]
@@ -38,8 +40,18 @@ pub enum Cause {
     Query(String),
     #[error("the series is a histogram\nquery one number, such as histogram_count(…) or histogram_quantile(…)")]
     Histogram,
-    #[error("`{0}` is a counter, which only grows\nquery its rate: sum(rate({0}[5m]))")]
+    #[error("{} looks like a counter, which only grows\nread its rate with #{{ file: …, counter: true }}, or query sum(rate({}[5m])); if it is a rate, add `counter: false`", quoted(.0), shortened(.0))]
     Counter(String),
+    #[error(
+        "the counter falls from {0} to {1}, which is too high for a restart at 0\nif it is a sum of counters, export each of them and add `sum: true`, or query sum(rate(…[5m]))"
+    )]
+    CounterFalls(f64, f64),
+    #[error("the rate of a counter needs two samples\nexport a range of time")]
+    OneSample,
+    #[error("the column {} may be a label or another amount, which `sum` would add to the load\nname labels with #{{ file: …, labels: [{:?}] }}, or choose a `column`; `labels: []` adds up all columns", quoted(.0), shortened(.0))]
+    MayBeLabel(String),
+    #[error("a time comes twice, in rows that differ in {}\nif that column is a label, add it to #{{ file: …, labels: [{:?}] }}; {SUMMER}", quoted(.0), shortened(.0))]
+    RowsDiffer(String),
     /// The name of the series, and the time of the sample.
     #[error("{} at {}: {}", quoted(.0), .1, .2)]
     InSeries(String, String, Box<Cause>),
@@ -49,13 +61,19 @@ pub enum Cause {
     Time(String),
     #[error("dates like {} may have the day or the month first\nwrite dates like 2026-01-31 10:00:00", quoted(.0))]
     DayOrMonth(String),
-    #[error("{} looks like a spreadsheet's number of days\nformat the column like 2026-01-31 10:00:00", quoted(.0))]
+    #[error("{} looks like a spreadsheet's number of days\nsay what it is: #{{ file: …, time_unit: \"spreadsheet\" }}, or \"s\" for seconds", quoted(.0))]
     SpreadsheetDate(String),
+    #[error("{} may be a date or a number\nwrite dates like 2026-01-31 10:00:00, or name the unit: #{{ file: …, time_unit: \"s\" }}", quoted(.0))]
+    CompactDate(String),
+    #[error("the unit of the times below {} is unknown\nname it: #{{ file: …, time_unit: \"s\" }}, or \"ms\", \"min\", \"h\", \"d\"", quoted(.0))]
+    TimeUnit(String),
     #[error("{} is another kind of time than that of the first row\n{TIMES}", quoted(.0))]
     MixedTimes(String),
     #[error("a time comes twice, with different values\ngive each series a column; {SUMMER}")]
     SameTime,
-    #[error("the time is out of order\nsort the rows by time; {SUMMER}")]
+    #[error(
+        "the time is out of order\nsort the rows by time, or name the columns that tell series apart with `labels: […]`; {SUMMER}"
+    )]
     Order,
     #[error("{} is not a number\nleave the cell empty where there is no value", quoted(.0))]
     Number(String),
@@ -63,8 +81,12 @@ pub enum Cause {
     Negative(String),
     #[error("the unit of {} is not one of {}\nexport plain numbers: in Grafana, turn off \"Formatted data\"", quoted(.0), .1)]
     Unit(String, &'static str),
-    #[error("the unit in the heading {} is not one of {}\nconvert the values, or correct the unit; upper and lower case differ", quoted(.0), .1)]
-    HeadingUnit(String, &'static str),
+    #[error("the unit in the heading {} is not one of {}\nname the unit of the numbers, such as #{{ file: …, unit: {:?} }}; `times` converts from any other", quoted(.0), .1.units(), .1.base_unit())]
+    HeadingUnit(String, Measure),
+    #[error("`unit` is one of {}, not {}\nupper and lower case differ; `times` converts from any other unit", .1.units(), quoted(.0))]
+    NoSuchUnit(String, Measure),
+    #[error("the unit in the heading {} is converted already, and `times` would do it again\nremove `times`; to apply both, name the unit with `unit`", quoted(.0))]
+    ConvertedTwice(String),
     #[error("{} may have decimals or thousands\nname the decimal mark: #{{ file: …, decimal: \",\" }} or \".\"", quoted(.0))]
     DecimalMark(String),
     #[error("it has {} series: {}\nchoose one with #{{ file: …, column: \"NAME\" }}, or add them up with `sum: true`", .0.len(), listed(.0))]
@@ -83,8 +105,12 @@ const TIMES: &str = "write times like 2026-01-31 10:00:00, as Unix seconds or mi
 const SUMMER: &str = "if the clocks changed for summer time, export in UTC";
 
 fn quoted(text: &str) -> String {
+    format!("`{}`", shortened(text))
+}
+
+fn shortened(text: &str) -> String {
     let shown: String = text.chars().take(MAX_QUOTED).map(|c| if c.is_control() { ' ' } else { c }).collect();
-    format!("`{shown}{}`", if text.chars().nth(MAX_QUOTED).is_some() { "…" } else { "" })
+    format!("{shown}{}", if text.chars().nth(MAX_QUOTED).is_some() { "…" } else { "" })
 }
 
 fn listed(names: &[String]) -> String {

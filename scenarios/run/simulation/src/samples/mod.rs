@@ -1,23 +1,29 @@
 //! Reads a time series that a monitoring system has saved: a CSV file, or the JSON result of a Prometheus query.
 //!
 //! `table` and `prometheus` read all series of a file, with `time` and `value` for the cells. This file chooses among
-//! them. An error in a series counts only if that is chosen.
+//! them. An error in a series counts only if that is chosen. What may mean two things is an error that names the
+//! setting which decides it.
 
+mod counter;
 mod error;
+mod heading;
+mod layout;
 mod prometheus;
+mod rows;
+mod sum;
 mod table;
 #[cfg(test)]
 mod tests;
 mod time;
+mod unit;
 mod value;
 
 use std::path::Path;
 
-use wavetank_engine::kernel::sort::SharedSort;
-
 pub use self::error::{Cause, SamplesError};
+pub use self::time::TimeUnit;
 use self::time::{Clock, Moment};
-pub use self::value::Measure;
+pub use self::unit::Measure;
 use crate::duration::Nanos;
 use crate::files::{Folder, Refusal, decode};
 
@@ -27,6 +33,10 @@ pub const MAX_BYTES: u64 = 64 << 20;
 pub const MAX_VALUES: usize = 5_000_000;
 /// Maximum number of series in a file.
 pub const MAX_SERIES: usize = 20_000;
+/// Maximum number of cells in a row: the series, and some for times and labels.
+const MAX_COLUMNS: usize = MAX_SERIES + 100;
+/// Maximum length of a heading, and of the labels of a row. Each series keeps a copy. [bytes]
+const MAX_NAME: usize = 10_000;
 
 /// What to read from a file.
 #[derive(Clone, Copy, Debug, Default)]
@@ -39,6 +49,18 @@ pub struct Choice<'a> {
     pub start: Option<&'a str>,
     /// The decimal mark, for numbers that do not show it.
     pub decimal: Option<char>,
+    /// The unit of plain numbers, whatever their heading says.
+    pub unit: Option<&'a str>,
+    /// The unit of times that are plain numbers.
+    pub time_unit: Option<TimeUnit>,
+    /// Headings of columns that name a series. With it, all other columns of numbers are values.
+    pub labels: Option<&'a [String]>,
+    /// Whether the values are those of a counter, whose rate is wanted.
+    pub counter: Option<bool>,
+    /// The longest time between two samples in which a series still counts in a sum.
+    pub max_gap: Option<Nanos>,
+    /// The factor that the caller will apply, which must not repeat the conversion of a unit.
+    pub times: Option<f64>,
 }
 
 /// A time series.
@@ -50,12 +72,18 @@ pub struct Samples {
     pub points: Vec<(Nanos, f64)>,
     /// Number of empty cells and NaN that were left out.
     pub missing: usize,
+    /// Number of gaps in which a series of a sum counted as 0.
+    pub gaps: usize,
 }
 
 /// A series as the file has it.
 #[derive(Clone, Debug, Default)]
 struct Series {
     name: String,
+    /// That of its column, in a table.
+    heading: String,
+    /// Whether the heading names a unit of the measure.
+    has_unit: bool,
     /// In the order of the file. [ns on the file's clock, base unit]
     points: Vec<(i64, f64)>,
     missing: usize,
@@ -68,6 +96,8 @@ struct Content {
     series: Vec<Series>,
     /// Its earliest time, with or without a value.
     first: Option<Moment>,
+    /// The line of the headings.
+    line: Option<usize>,
 }
 
 /// A cause, with its line if there is one.
@@ -91,25 +121,60 @@ pub fn read(folder: &Folder, file: &str, measure: Measure, choice: &Choice<'_>) 
 }
 
 fn parse(text: &str, measure: Measure, choice: &Choice<'_>) -> Result<Samples, Failure> {
-    let Content { series, first } = match text.trim_start().starts_with(['{', '[']) {
-        true => prometheus::read(text)?,
-        false => table::read(text, measure, choice.decimal)?,
-    };
+    let Content { series, first, line } = content(text, measure, choice)?;
     let first = first.ok_or((None, Cause::Empty))?;
     let has_several = series.len() > 1;
+
     let mut chosen = choose(series, choice).map_err(|cause| (None, cause))?;
     for series in &mut chosen {
-        series.check(measure)?;
+        series.check()?;
+        series.resolve_counter(measure, choice.counter).map_err(|cause| (line, cause))?;
     }
-    let (name, points, missing) = match &mut chosen[..] {
-        [one] => (has_several.then(|| one.name.clone()), std::mem::take(&mut one.points), one.missing),
-        all => (Some(format!("the sum of {} series", all.len())), sum(all), 0),
+    if choice.labels.is_none() {
+        check_columns(&chosen).map_err(|cause| (line, cause))?;
+    }
+
+    let (name, points, missing, gaps) = match &mut chosen[..] {
+        [one] => (has_several.then(|| one.name.clone()), std::mem::take(&mut one.points), one.missing, 0),
+        all => {
+            let sum = sum::of(all, choice.max_gap);
+            (Some(format!("the sum of {} series", all.len())), sum.points, 0, sum.gaps)
+        }
     };
     if points.is_empty() {
-        return Err((None, Cause::Empty));
+        return Err((None, if choice.counter == Some(true) { Cause::OneSample } else { Cause::Empty }));
     }
+
     let points = since(points, origin(first, choice.start).map_err(|cause| (None, cause))?);
-    Ok(Samples { name, points: points.ok_or((None, Cause::LateStart))?, missing })
+    Ok(Samples { name, points: points.ok_or((None, Cause::LateStart))?, missing, gaps })
+}
+
+fn content(text: &str, measure: Measure, choice: &Choice<'_>) -> Result<Content, Failure> {
+    // A counter holds seconds or requests, not cores or a rate: as for a metric, only the prefix of its unit counts.
+    let measure = if choice.counter == Some(true) { Measure::Metric } else { measure };
+    let factor = |unit: &str| measure.factor(unit).ok_or_else(|| (None, Cause::NoSuchUnit(unit.to_owned(), measure)));
+    let unit = choice.unit.map(factor).transpose()?;
+
+    if text.trim_start().starts_with(['{', '[']) {
+        prometheus::read(text, unit.unwrap_or(1.0))
+    } else {
+        table::read(text, measure, unit, choice)
+    }
+}
+
+/// Refuses to add up columns that may be of different kinds.
+fn check_columns(chosen: &[Series]) -> Result<(), Cause> {
+    let mut headings: Vec<&str> = chosen.iter().map(|series| series.heading.as_str()).collect();
+    headings.dedup();
+    match layout::odd_column(&headings) {
+        Some(odd) if headings.len() > 1 => Err(Cause::MayBeLabel(odd.to_owned())),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a word, in any case, is in a list of words with spaces between them.
+fn is_among(word: &str, list: &str) -> bool {
+    list.split(' ').any(|known| word.eq_ignore_ascii_case(known))
 }
 
 impl Series {
@@ -129,19 +194,25 @@ impl Series {
     }
 
     /// Puts the earliest sample first.
-    fn check(&mut self, measure: Measure) -> Result<(), Failure> {
+    fn check(&mut self) -> Result<(), Failure> {
         if let Some(failure) = self.error.take() {
             return Err(failure);
         }
-        // `rate` drops the name of a metric, so a series that has it still is the counter itself.
-        let counter = self.name.split_once('{').map(|(metric, _)| metric).filter(|metric| metric.ends_with("_total"));
-        if let Some(metric) =
-            counter.filter(|metric| matches!(measure, Measure::Cpu | Measure::Rate) && !metric.contains('('))
-        {
-            return Err((None, Cause::Counter(metric.to_owned())));
-        }
         if matches!(self.points[..], [(first, _), (second, _), ..] if second < first) {
             self.points.reverse();
+        }
+        Ok(())
+    }
+
+    /// Turns a counter into its rate, or refuses what seems to be one if the script does not say.
+    fn resolve_counter(&mut self, measure: Measure, is_counter: Option<bool>) -> Result<(), Cause> {
+        if is_counter == Some(true) {
+            self.points = counter::rate(&self.points)?;
+        } else if is_counter.is_none()
+            && matches!(measure, Measure::Cpu | Measure::Rate)
+            && let Some(metric) = counter::suspect(self)
+        {
+            return Err(Cause::Counter(metric.to_owned()));
         }
         Ok(())
     }
@@ -182,34 +253,6 @@ fn fit(name: &str, wanted: &str) -> Option<u8> {
         |wanted: &str| parts(&name).any(|part| part == wanted || part.split_once('=').is_some_and(|it| it.1 == wanted));
     let fits = [name == wanted, parts(&wanted).all(has), name.contains(&wanted)];
     (0..).zip(fits).find(|(_, fits)| *fits).map(|(rank, _)| rank)
-}
-
-/// The sum at each time that one of the series has. A series counts from its first sample until the one after its last
-/// is due, as pods come and go; in between it keeps its latest value.
-fn sum(all: &[Series]) -> Vec<(i64, f64)> {
-    // Whole numbers, so that what is added is taken away exactly.
-    const PARTS: f64 = 1e9;
-    let pairs = all.iter().flat_map(|series| series.points.windows(2));
-    let step = pairs.map(|pair| pair[1].0.saturating_sub(pair[0].0)).min().unwrap_or(1);
-    let mut changes: Vec<(i64, bool, i128)> = Vec::new();
-    for Series { points, .. } in all {
-        let mut held = 0;
-        for (at, value) in points {
-            let value = (value.min(u64::MAX as f64) * PARTS).round() as i128;
-            changes.push((*at, true, value - held));
-            held = value;
-        }
-        changes.extend(points.last().map(|(last, _)| (last.saturating_add(step), false, -held)));
-    }
-    changes.shared_sort_by_key(|(at, ..)| *at);
-    let (mut total, mut points) = (0, Vec::new());
-    for together in changes.chunk_by(|a, b| a.0 == b.0) {
-        total += together.iter().map(|(.., change)| change).sum::<i128>();
-        if together.iter().any(|(_, is_sample, _)| *is_sample) {
-            points.push((together[0].0, total as f64 / PARTS));
-        }
-    }
-    points
 }
 
 /// The time of the file that becomes time zero.

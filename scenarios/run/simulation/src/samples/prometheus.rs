@@ -33,7 +33,8 @@ struct Stream<'a> {
     histograms: Option<IgnoredAny>,
 }
 
-pub(super) fn read(text: &str) -> Result<Content, Failure> {
+/// `factor` is that from the unit of the values to the base unit.
+pub(super) fn read(text: &str, factor: f64) -> Result<Content, Failure> {
     let streams: Vec<Stream<'_>> = result(text).or_else(|failure| {
         // The result of `scalar(…)` is one sample.
         let value = Some(result::<Sample<'_>>(text).map_err(|_| failure)?);
@@ -50,7 +51,7 @@ pub(super) fn read(text: &str) -> Result<Content, Failure> {
     if first.is_none() && streams.iter().any(|stream| stream.histograms.is_some()) {
         return Err((None, Cause::Histogram));
     }
-    Ok(Content { series: streams.iter().map(Stream::series).collect(), first })
+    Ok(Content { series: streams.iter().map(|stream| stream.series(factor)).collect(), first, line: None })
 }
 
 fn result<'a, R: Deserialize<'a>>(text: &'a str) -> Result<R, Failure> {
@@ -80,7 +81,7 @@ impl<'a> Stream<'a> {
         self.values.iter().chain(&self.value)
     }
 
-    fn series(&self) -> Series {
+    fn series(&self, factor: f64) -> Series {
         let labels = self.metric.iter().filter(|(key, _)| *key != "__name__");
         let labels: Vec<String> = labels.map(|(key, value)| format!("{key}=\"{value}\"")).collect();
         let name = format!("{}{{{}}}", self.metric.get("__name__").map_or("", String::as_str), labels.join(", "));
@@ -89,7 +90,7 @@ impl<'a> Stream<'a> {
             let added = match number.parse::<f64>() {
                 Err(_) => Err(Cause::Number((*number).to_owned())),
                 Ok(value) if value.is_finite() && value < 0.0 => Err(Cause::Negative((*number).to_owned())),
-                Ok(value) => series.add(nanos(*at), value.is_finite().then_some(value)),
+                Ok(value) => series.add(nanos(*at), value.is_finite().then_some(value * factor)),
             };
             if let Err(cause) = added {
                 series.error = Some((None, Cause::InSeries(series.name.clone(), at.to_string(), Box::new(cause))));

@@ -1,37 +1,43 @@
-//! Reads the series of a CSV file: one in each column, or, in a table with a column `Value`, one for each combination
-//! of the texts in its other columns.
+//! Reads the series of a CSV file: one for each column of values and each combination of labels.
 
 use std::collections::BTreeMap;
 
 use csv::StringRecord;
 
-use super::time::{self, Clock, Moment};
-use super::value::{self, Measure, Number};
-use super::{Cause, Content, Failure, MAX_SERIES, MAX_VALUES, Series};
+use super::heading::{self, Unit};
+use super::layout::Layout;
+use super::rows::{self, HEAD, Row};
+use super::time::{Doubts, Moment};
+use super::value::{self, Number};
+use super::{Cause, Choice, Content, Failure, MAX_NAME, MAX_SERIES, MAX_VALUES, Measure, Series};
 
-/// Number of lines among which the delimiter and the headings are looked for.
-const HEAD: usize = 20;
-/// First words of the heading of the times.
-const TIME_WORDS: [&str; 6] = ["time", "timestamp", "datetime", "date", "ts", "t"];
+/// A table while its rows are read.
+struct Table<'a> {
+    layout: &'a Layout,
+    measure: Measure,
+    choice: &'a Choice<'a>,
+    /// The factor of the unit that the script has named.
+    unit: Option<f64>,
+    /// The unit in the heading of each column of values.
+    units: Vec<Unit>,
+    columns: Vec<Column>,
+    /// By the text of their labels.
+    groups: BTreeMap<String, Group>,
+}
 
-/// What the columns of a table are.
-struct Layout {
-    headings: Vec<String>,
-    time: usize,
-    /// The column of dates, if that of the times has only the time of day.
-    date: Option<usize>,
-    /// The unit of times that are plain numbers. [ns]
-    time_unit: Option<i64>,
-    /// Columns whose texts name a series.
-    labels: Vec<usize>,
-    /// Columns of values, each with the factor of the unit in its heading; `None` if that unit does not fit.
-    values: Vec<(usize, Option<f64>)>,
+/// The rows that have the same labels.
+struct Group {
+    /// The place of their first series in `columns`.
+    start: usize,
+    /// The latest row, with its time.
+    latest: Option<(i64, StringRecord)>,
 }
 
 /// A series whose decimal mark may not be known yet.
-#[derive(Default)]
 struct Column {
     series: Series,
+    /// The factor of numbers without a unit, or why they cannot be read.
+    plain: Result<f64, Cause>,
     /// The decimal mark that a cell has shown.
     decimal: Option<char>,
     /// The points whose mark may separate thousands, with that mark.
@@ -40,157 +46,120 @@ struct Column {
     first_unsure: Option<(usize, String)>,
 }
 
-pub(super) fn read(text: &str, measure: Measure, decimal: Option<char>) -> Result<Content, Failure> {
-    let delimiter = delimiter(text);
-    let mut rows = rows(text, delimiter);
-    let mut head: Vec<(usize, StringRecord)> = rows.by_ref().take(HEAD).collect();
-    let layout = Layout::take(&mut head, measure).ok_or((None, Cause::Empty))?;
-    if layout.values.len() > MAX_SERIES {
-        return Err((None, Cause::TooManySeries));
-    }
-    check_days(&head, &layout)?;
-    let (mut columns, mut by_labels) = (Vec::<Column>::new(), BTreeMap::new());
-    let (mut first, mut count) = (None::<Moment>, 0);
-    for (line, row) in head.into_iter().chain(rows) {
+pub(super) fn read(text: &str, measure: Measure, unit: Option<f64>, choice: &Choice<'_>) -> Result<Content, Failure> {
+    let delimiter = rows::delimiter(text);
+    rows::check_width(text, delimiter)?;
+    let mut rows = rows::read(text, delimiter);
+    let mut head: Vec<Row> = rows.by_ref().take(HEAD).collect();
+    let layout = Layout::take(&mut head, choice)?;
+
+    let units = layout.units(measure, choice.name);
+    let mut table =
+        Table { layout: &layout, measure, choice, unit, units, columns: Vec::new(), groups: BTreeMap::new() };
+    let mut first = None::<Moment>;
+    let mut doubts = Doubts::default();
+    for (count, (line, row)) in (1..).zip(head.into_iter().chain(rows)) {
+        if count * layout.values.len() > MAX_VALUES {
+            return Err((None, Cause::TooManyValues));
+        }
         let moment = layout.moment(&row, first).map_err(|cause| (Some(line), cause))?;
         first = first.filter(|first| first.nanos <= moment.nanos).or(Some(moment));
-        let start = *by_labels.entry(layout.labels_of(&row)).or_insert_with_key(|labels| {
-            columns.extend(layout.values.iter().map(|(place, _)| Column::named(layout.name(*place, labels))));
-            columns.len() - layout.values.len()
-        });
-        count += layout.values.len();
-        if count > MAX_VALUES || columns.len() > MAX_SERIES {
-            return Err((None, if count > MAX_VALUES { Cause::TooManyValues } else { Cause::TooManySeries }));
+        doubts.add(line, row.get(layout.time).unwrap_or_default());
+        table.add(line, moment.nanos, row).map_err(|cause| (Some(line), cause))?;
+    }
+    if choice.time_unit.is_none() {
+        doubts.check(&layout.headings[layout.time])?;
+    }
+
+    let series = table.finish(if delimiter == b';' { ',' } else { '.' });
+    Ok(Content { series, first, line: layout.line })
+}
+
+impl Table<'_> {
+    fn add(&mut self, line: usize, at: i64, row: StringRecord) -> Result<(), Cause> {
+        let layout = self.layout;
+        let labels = layout.labels_of(&row);
+        let start = self.columns.len();
+        if !self.groups.contains_key(&labels) {
+            self.add_columns(&labels, &row)?;
         }
-        for ((place, factor), column) in layout.values.iter().zip(&mut columns[start..]) {
+        let group = self.groups.entry(labels).or_insert(Group { start, latest: None });
+
+        // Two rows of one time that differ in a column are two series, even if their values are equal.
+        let twin = group.latest.as_ref().filter(|(latest, _)| *latest == at).map(|(_, twin)| twin);
+        let in_both =
+            |place: usize| twin?.get(place).zip(row.get(place)).filter(|(a, b)| !a.is_empty() && !b.is_empty());
+        let label = layout.values.iter().find(|place| in_both(**place).is_some_and(|(a, b)| a != b));
+        let label = label.filter(|_| layout.values.len() > 1 && self.choice.labels != Some(&[]));
+
+        for (place, column) in layout.values.iter().zip(&mut self.columns[group.start..]) {
             let cell = row.get(*place).unwrap_or_default();
-            let added = value::read(cell, measure, factor.unwrap_or(1.0)).and_then(|number| {
-                match factor.is_none() && number.is_some() && !cell.ends_with(char::is_alphabetic) {
-                    true => Err(Cause::HeadingUnit(layout.headings[*place].clone(), measure.units())),
-                    false => column.add(moment.nanos, number, line, cell),
-                }
+            let added = column.read(cell, self.measure).and_then(|number| match label {
+                Some(label) if in_both(*place).is_some() => Err(Cause::RowsDiffer(layout.headings[*label].clone())),
+                _ => column.add(at, number, line, cell),
             });
             if let Err(cause) = added {
-                column.series.error.get_or_insert((Some(line), cause));
+                let is_in_heading = matches!(cause, Cause::HeadingUnit(..) | Cause::ConvertedTwice(..));
+                column.series.error.get_or_insert((if is_in_heading { layout.line } else { Some(line) }, cause));
             }
         }
+        group.latest = Some((at, row));
+        Ok(())
     }
-    let shown = columns.iter().find_map(|column| column.decimal);
-    let usual = if delimiter == b';' { ',' } else { '.' };
-    let finish = |column: Column| {
-        let decimal = decimal.or(column.decimal).or(shown);
-        column.finish(decimal, usual)
-    };
-    Ok(Content { series: columns.into_iter().map(finish).collect(), first })
-}
 
-/// That of Excel's line `sep=;`, or else the one outside of quotes in the last of the first lines, which has values.
-fn delimiter(text: &str) -> u8 {
-    let lines = || text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with('#')).take(HEAD);
-    if let Some(&[named]) =
-        lines().next().and_then(|line| line.trim_matches('"').strip_prefix("sep=")).map(str::as_bytes)
-    {
-        return named;
-    }
-    let in_line = |line: &str| {
-        let unquoted: String = line.trim().split('"').step_by(2).collect();
-        [b';', b'\t', b'|', b','].into_iter().find(|delimiter| unquoted.as_bytes().contains(delimiter))
-    };
-    lines().filter_map(in_line).last().unwrap_or(b',')
-}
-
-/// The rows that are neither empty nor comments, each with its line.
-fn rows(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, StringRecord)> {
-    let mut builder = csv::ReaderBuilder::new();
-    builder.delimiter(delimiter).has_headers(false).flexible(true).trim(csv::Trim::All);
-    // A text in memory with rows of any length has no errors.
-    let rows = builder.from_reader(text.as_bytes()).into_records().map_while(Result::ok);
-    let rows = rows.filter(|row| row.iter().any(|cell| !cell.is_empty()) && !row[0].starts_with('#'));
-    rows.map(move |row| {
-        // The position is that before the empty lines above the row.
-        let (line, byte) = row.position().map_or((0, 0), |place| (place.line() as usize, place.byte() as usize));
-        (line + text.bytes().skip(byte).take_while(|byte| *byte == b'\n').count(), row)
-    })
-}
-
-/// Spreadsheets count days since 1900, which would pass for seconds.
-fn check_days(head: &[(usize, StringRecord)], layout: &Layout) -> Result<(), Failure> {
-    const SECOND: i64 = 1_000_000_000;
-    let is_day = |moment: Moment| moment.clock == Clock::Elapsed && (40_000..60_000).contains(&(moment.nanos / SECOND));
-    let [(line, first), (_, second), ..] = head else { return Ok(()) };
-    match (layout.moment(first, None), layout.moment(second, None)) {
-        (Ok(a), Ok(b)) if is_day(a) && is_day(b) && (a.nanos - b.nanos).abs() <= SECOND => {
-            Err((Some(*line), Cause::SpreadsheetDate(first[layout.time].to_owned())))
+    /// Begins the series of a new combination of labels.
+    fn add_columns(&mut self, labels: &str, row: &StringRecord) -> Result<(), Cause> {
+        if labels.len() > MAX_NAME {
+            return Err(Cause::LongName);
         }
-        _ => Ok(()),
-    }
-}
-
-impl Layout {
-    /// Removes the headings, and titles above them, from the first rows.
-    fn take(head: &mut Vec<(usize, StringRecord)>, measure: Measure) -> Option<Layout> {
-        let is_time = |cell: &str| {
-            let word = cell.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
-            TIME_WORDS.iter().any(|time| word.eq_ignore_ascii_case(time))
-        };
-        let is_wide = |row: &StringRecord| row.iter().skip(1).any(|cell| !cell.is_empty());
-        let begins_with_time = |row: &StringRecord| !matches!(time::read(&row[0], None), Err(Cause::Time(_)));
-        let first_values = head.iter().position(|(_, row)| is_wide(row) && begins_with_time(row));
-        let above = &head[..first_values.unwrap_or(head.len())];
-        let named = above.iter().rposition(|(_, row)| is_wide(row) && row.iter().any(is_time));
-        let headings: Vec<String> = match named.or_else(|| above.iter().position(|(_, row)| is_wide(row))) {
-            Some(place) => head.drain(..=place).next_back()?.1.iter().map(str::to_owned).collect(),
-            None => {
-                head.drain(..first_values?);
-                (1..=head.first()?.1.len()).map(|number| number.to_string()).collect()
-            }
-        };
-        let called = |word: &str| headings.iter().position(|heading| heading.eq_ignore_ascii_case(word));
-        let time = called("time").or_else(|| headings.iter().position(|heading| is_time(heading))).unwrap_or(0);
-        let date = called("date").filter(|date| *date != time);
-        let has_text = |place: &usize| {
-            let mut cells = head.iter().filter_map(|(_, row)| row.get(*place)).filter(|cell| !cell.is_empty());
-            cells.next().is_some_and(|cell| value::read(cell, Measure::Metric, 1.0).is_err())
-        };
-        let others = (0..headings.len()).filter(|place| *place != time && Some(*place) != date);
-        let value = called("value");
-        let (labels, values): (Vec<usize>, Vec<usize>) =
-            others.partition(|place| value.is_some_and(|value| value != *place) && has_text(place));
-        let values = values.into_iter().map(|place| (place, measure.factor_in(&headings[place]))).collect();
-        Some(Layout { time_unit: time::unit_of(&headings[time]), headings, time, date, labels, values })
-    }
-
-    /// The time of a row, which has to be of the same kind as that of an earlier one.
-    fn moment(&self, row: &StringRecord, earlier: Option<Moment>) -> Result<Moment, Cause> {
-        if row.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err(Cause::Cells(row.len(), self.headings.len()));
+        if self.columns.len() + self.units.len() > MAX_SERIES || self.groups.len() >= MAX_SERIES {
+            return Err(Cause::TooManySeries);
         }
-        let cell = row.get(self.time).unwrap_or_default();
-        let moment = match (time::read(cell, self.time_unit)?, self.date.and_then(|date| row.get(date))) {
-            (Moment { clock: Clock::Day, .. }, Some(date)) => time::read(&format!("{date} {cell}"), None)?,
-            (moment, _) => moment,
-        };
-        match earlier.is_none_or(|earlier| earlier.clock == moment.clock) {
-            true => Ok(moment),
-            false => Err(Cause::MixedTimes(cell.to_owned())),
+
+        let in_label =
+            self.layout.unit_label(row).map_or(Unit::Absent, |text| heading::in_brackets(text, self.measure));
+        for (place, unit) in self.layout.values.iter().zip(&self.units) {
+            let heading = self.layout.headings[*place].clone();
+            let name = if labels.is_empty() { heading.clone() } else { format!("{heading}{{{labels}}}") };
+            let plain = self.factor(unit.and(in_label), &name);
+            let has_unit = matches!(unit, Unit::Known(_));
+            let series = Series { name, heading, has_unit, ..Series::default() };
+            self.columns.push(Column { series, plain, decimal: None, unsure: Vec::new(), first_unsure: None });
+        }
+        Ok(())
+    }
+
+    /// The factor of a series' numbers that have no unit of their own.
+    fn factor(&self, unit: Unit, name: &str) -> Result<f64, Cause> {
+        // Roughly, as people take 1,048,576 for a million.
+        let is_times = |factor: f64| self.choice.times.is_some_and(|times| (0.9..1.1).contains(&(times / factor)));
+        match (self.unit, unit) {
+            (Some(factor), _) => Ok(factor),
+            (None, Unit::Absent | Unit::Known(1.0)) => Ok(1.0),
+            (None, Unit::Known(factor)) if is_times(factor) => Err(Cause::ConvertedTwice(name.to_owned())),
+            (None, Unit::Known(factor)) => Ok(factor),
+            (None, Unit::Unknown | Unit::Wrong) => Err(Cause::HeadingUnit(name.to_owned(), self.measure)),
         }
     }
 
-    /// `pod="web-1", namespace="shop"`
-    fn labels_of(&self, row: &StringRecord) -> String {
-        let label = |place: &usize| format!("{}=\"{}\"", self.headings[*place], row.get(*place).unwrap_or_default());
-        self.labels.iter().map(label).collect::<Vec<_>>().join(", ")
-    }
-
-    fn name(&self, column: usize, labels: &str) -> String {
-        let heading = &self.headings[column];
-        if labels.is_empty() { heading.clone() } else { format!("{heading}{{{labels}}}") }
+    /// `usual` is the decimal mark that goes with the file's delimiter.
+    fn finish(self, usual: char) -> Vec<Series> {
+        let shown = self.columns.iter().find_map(|column| column.decimal);
+        let finish = |column: Column| {
+            let decimal = self.choice.decimal.or(column.decimal).or(shown);
+            column.finish(decimal, usual)
+        };
+        self.columns.into_iter().map(finish).collect()
     }
 }
 
 impl Column {
-    fn named(name: String) -> Self {
-        Column { series: Series { name, ..Series::default() }, ..Column::default() }
+    fn read(&self, cell: &str, measure: Measure) -> Result<Option<Number>, Cause> {
+        let number = value::read(cell, measure, *self.plain.as_ref().unwrap_or(&1.0))?;
+        match &self.plain {
+            Err(cause) if number.is_some() && !cell.ends_with(char::is_alphabetic) => Err(cause.clone()),
+            _ => Ok(number),
+        }
     }
 
     fn add(&mut self, at: i64, number: Option<Number>, line: usize, cell: &str) -> Result<(), Cause> {

@@ -126,7 +126,7 @@ fn errors_name_the_line_and_the_cause() {
         ("Time,a\n0,1\n\n\n15,many\n", "line 5: `many` is not a number"),
         ("Time,a\n0,1.2.3\n", "line 2: `1.2.3` is not a number"),
         ("Time,a\n0,1,5\n", "line 2: the row has 3 cells, but the table has 2 columns"),
-        ("Time,a\n0,45%\n", "Formatted data"),
+        ("Time,a\n0,45 °C\n", "Formatted data"),
         ("Time,a\nsoon,1\n15,1\n", "line 2: `soon` is not a time"),
         ("Time,a\n2026-02-30 10:00,1\n", "is not a time"),
         ("Time,a\n1/2/2026 10:00,1\n", "the day or the month first"),
@@ -171,7 +171,7 @@ fn a_unit_in_a_heading_that_does_not_fit_is_no_remark() {
     };
     let (cpu, memory) = (Measure::Cpu, Measure::Memory);
     for (measure, unit) in
-        [(cpu, "%"), (cpu, "% of limit"), (cpu, "MiB"), (cpu, "Cores"), (memory, "mb"), (memory, "gib")]
+        [(cpu, "%"), (cpu, "% of limit"), (cpu, "MiB"), (memory, "pages"), (memory, "mb"), (memory, "gib")]
     {
         let error = read(measure, &format!("web ({unit})"), "45").unwrap_err();
         assert!(error.contains(&format!("the unit in the heading `web ({unit})` is not one of")), "{error}");
@@ -184,4 +184,154 @@ fn a_unit_in_a_heading_that_does_not_fit_is_no_remark() {
 fn far_too_many_columns_are_refused_without_comparing_each_pair() {
     let error = points(&format!("Time{}\n0,1\n", ",a".repeat(10 * MAX_SERIES))).unwrap_err();
     assert!(error.contains("20,000 series"), "{error}");
+}
+
+fn values(text: &str, measure: Measure, choice: Choice<'_>) -> Result<Vec<f64>, String> {
+    Ok(chosen(text, measure, choice)?.into_iter().map(|(_, value)| value).collect())
+}
+
+#[track_caller]
+fn assert_refused(text: &str, measure: Measure, choice: Choice<'_>, line: usize, hint: &str) {
+    let error = chosen(text, measure, choice).expect_err(text);
+    assert!(error.contains(&format!("line {line}:")) && error.contains(hint), "{text}: {error}");
+}
+
+fn below(heading: &str, cells: &[u32]) -> String {
+    let rows = cells.iter().enumerate().map(|(minute, cell)| format!("{minute}m,{cell}\n"));
+    format!("Time,\"{}\"\n{}", heading.replace('"', "\"\""), rows.collect::<String>())
+}
+
+fn summed() -> Choice<'static> {
+    Choice { sum: true, ..Choice::default() }
+}
+
+#[test]
+fn a_heading_has_its_unit_in_brackets_or_among_its_words() {
+    for (measure, headings, value) in [
+        (Measure::Rate, "load (req/h)|Requests per hour|hits/hr|a (1/h)|a (avg, per 60 min)", 1.0),
+        (Measure::Rate, "rpm|requests_per_minute|a [req/min] (cart)", 60.0),
+        (
+            Measure::Rate,
+            "rps (cart)|a (req/s per pod)|a (5xx)|a (5m avg)|shop/web|sum by (job) (rate(a_total{b=\"(%)\"}[5m]))",
+            3_600.0,
+        ),
+        (Measure::Cpu, "cpu_m|cpu_millicores|CPU (mCPU)|CPU in millicores", 3.6),
+        (
+            Measure::Cpu,
+            "CPU (Cores)|CPU (web)|CPU (us-east-1)|CPU (p95)|team m|sum(up)|rate(a[$__rate_interval])",
+            3_600.0,
+        ),
+        (Measure::Memory, "memory (megabytes)|memory in MB|MB used|memory (MB) of web|bytes (millions)", 3.6e9),
+        (Measure::Memory, "web-gb|sum(container_memory_working_set_bytes)|memory (working set)", 3_600.0),
+        (Measure::Metric, "queue (tickets)|latency_ms|busy (%)|load (req/h)", 3_600.0),
+    ] {
+        for heading in headings.split('|') {
+            assert_eq!(values(&below(heading, &[3_600]), measure, Choice::default()), Ok(vec![value]), "{heading}");
+        }
+    }
+    assert_eq!(values("t,CPU (cart),CPU (search)\n0,1,2\n", Measure::Cpu, summed()), Ok(vec![3.0]));
+    assert_eq!(values("t,Value,Unit\n0,2,Kilobytes\n", Measure::Memory, Choice::default()), Ok(vec![2e3]));
+}
+
+#[test]
+fn an_unknown_unit_is_refused_until_the_script_names_one() {
+    for (measure, headings) in [
+        (Measure::Rate, "hits/month|a (Anfragen pro Stunde)|a (kB/s)|rps (x1000)|sum(increase(a_total[5m]))"),
+        (Measure::Cpu, "cpu (jiffies)|cpu %|cpu_percent|cpu (core-seconds)|cpu [MHz]"),
+        (Measure::Memory, "memory (Mo)|memory_mb|memory (m)|memory (mB)|memory MB (GiB)"),
+        (Measure::Metric, "queue (thousands of jobs)|size (mb)"),
+    ] {
+        for text in headings.split('|').map(|heading| below(heading, &[2])) {
+            assert_refused(&text, measure, Choice::default(), 1, "unit: ");
+            assert_eq!(values(&text, measure, Choice { unit: Some("k"), ..Choice::default() }), Ok(vec![2e3]));
+        }
+    }
+    let converted = Choice { times: Some(1e6), ..Choice::default() };
+    assert_refused(&below("memory MiB", &[2]), Measure::Memory, converted, 1, "remove `times`");
+}
+
+#[test]
+fn a_metric_has_any_rate_of_grafana_or_percent() {
+    for cell in ["45 io/s", "45 evt/s", "45 rec/s", "45 rows/s", "0.045 kB/s", "0.045K evt/m", "45 b/s", "45%"] {
+        assert_eq!(points(&format!("t,a\n0,{cell}\n")), Ok(vec![(0.0, 45.0)]), "{cell}");
+    }
+}
+
+#[test]
+fn a_label_is_never_added_to_the_load() {
+    assert_eq!(values("Time,code,Value\n0,200,10\n0,500,2\n", Measure::Rate, summed()), Ok(vec![12.0]));
+    assert_eq!(values("Time,code,Value\n0,200,10\n0,500,2\n", Measure::Rate, named("code=500")), Ok(vec![2.0]));
+    assert_eq!(values("Time,pod,rps\n0,a,6\n0,b,6\n", Measure::Rate, summed()), Ok(vec![12.0]));
+
+    for (text, label, line) in [
+        ("Time,tenant,Value\n0,7,12\n", "tenant", 1),
+        ("Time,code,web\n0,200,12\n", "code", 1),
+        ("Time,tenant,web\n0,7,10\n0,8,2\n", "tenant", 3),
+        ("Time,tenant,web\n0,a,6\n0,b,6\n", "tenant", 3),
+    ] {
+        assert_refused(text, Measure::Rate, summed(), line, &format!("labels: [\"{label}\"]"));
+        assert_eq!(
+            values(text, Measure::Rate, Choice { labels: Some(&[label.to_owned()]), ..summed() }),
+            Ok(vec![12.0])
+        );
+    }
+
+    let two_amounts = "Time,Value,Limit\n0,1,2\n";
+    assert_eq!(values(two_amounts, Measure::Cpu, named("Limit")), Ok(vec![2.0]));
+    assert_eq!(values(two_amounts, Measure::Cpu, Choice { labels: Some(&[]), ..summed() }), Ok(vec![3.0]));
+}
+
+#[test]
+fn a_counter_is_refused_until_the_script_says_what_it_is() {
+    let counter = |is_counter| Choice { counter: Some(is_counter), ..Choice::default() };
+    for heading in ["x_total", "{__name__=\"x_total\"}", "sum(x_total)", "x_count{a=\"b\"}", "sum by (a) (x_sum)"] {
+        let text = below(heading, &[6_000, 6_600, 300, 1_500]);
+        assert_refused(&text, Measure::Rate, Choice::default(), 1, "counter: true");
+        assert_eq!(values(&text, Measure::Rate, counter(true)), Ok(vec![10.0, 5.0, 20.0, 20.0]));
+        assert_eq!(values(&text, Measure::Rate, counter(false)), Ok(vec![6_000.0, 6_600.0, 300.0, 1_500.0]));
+    }
+    for (heading, cells) in [("rps_total", [1, 2, 3]), ("request_count", [5, 9, 7]), ("a:x_total:rate5m", [1, 2, 3])] {
+        assert!(values(&below(heading, &cells), Measure::Rate, Choice::default()).is_ok(), "{heading}");
+    }
+    assert_refused(&below("a", &[6_000, 6_600, 4_000]), Measure::Rate, counter(true), 1, "a sum of counters");
+}
+
+#[test]
+fn dates_of_a_spreadsheet_are_refused_until_the_script_names_them() {
+    let with = |unit| Choice { time_unit: TimeUnit::named(unit), ..Choice::default() };
+    for (text, seconds) in [
+        ("Time,a\n46023,1\n46030,2\n", 604_800.0),
+        ("day;a\n46023,41667;1\n46023,41736;2\n", 60.0),
+        ("Time,a\n0.416667,1\n0.417361,2\n", 60.0),
+        ("Date,Time,a\n46023,0.75,1\n46024,0:00,2\n", 21_600.0),
+    ] {
+        assert_refused(text, Measure::Cpu, Choice::default(), 2, "time_unit: \"spreadsheet\"");
+        assert_eq!(chosen(text, Measure::Cpu, with("spreadsheet")), Ok(vec![(0.0, 1.0), (seconds, 2.0)]));
+    }
+    for (text, seconds) in
+        [("Time,a\n46023,1\n", 46_023.0), ("Date,a\n20260131,1\n", 20_260_131.0), ("t (ticks),a\n5,1\n", 5.0)]
+    {
+        assert_refused(text, Measure::Cpu, Choice::default(), 2, "time_unit");
+        assert_eq!(chosen(text, Measure::Cpu, with("s")), Ok(vec![(seconds, 1.0)]));
+    }
+    assert_eq!(points("time (s),a\n46023,1\n"), Ok(vec![(46_023.0, 1.0)]));
+    assert_eq!(points("minute of the day,a\n2,1\n"), Ok(vec![(120.0, 1.0)]));
+}
+
+#[test]
+fn a_series_does_not_count_in_a_sum_while_it_is_absent() {
+    let absent = "minute,a,b\n0,1,10\n1,1,10\n2,1,\n50,1,\n101,1,10\n";
+    assert_eq!(values(absent, Measure::Cpu, summed()), Ok(vec![11.0, 11.0, 1.0, 1.0, 11.0]));
+    assert_eq!(values(absent, Measure::Cpu, Choice { max_gap: Some(u64::MAX), ..summed() }), Ok(vec![11.0; 5]));
+
+    let coarser = "minute,a,b\n0,1,10\n30,1,\n60,1,10\n90,1,\n120,1,10\n";
+    assert_eq!(values(coarser, Measure::Cpu, summed()), Ok(vec![11.0; 5]));
+}
+
+#[test]
+fn a_row_with_too_many_cells_is_refused_on_any_line() {
+    let commas = ",".repeat(MAX_COLUMNS);
+    assert_refused(&commas, Measure::Cpu, Choice::default(), 1, "the maximum");
+    assert_refused(&format!("t,a\n0,1\n5\"{commas}"), Measure::Cpu, Choice::default(), 3, "the maximum");
+    assert_eq!(points(&format!("t,a,note\n0,1,\"x\"\"{commas}\"\n")), Ok(vec![(0.0, 1.0)]));
 }

@@ -1,13 +1,49 @@
 //! Reads the time of a sample.
 
+use std::ops::Range;
+
 use wavetank_engine::objects::calendar::parse_rfc3339_nanos;
 
-use super::Cause;
+use super::{Cause, Failure, heading, is_among};
 use crate::duration;
 
 const SECOND: i64 = 1_000_000_000;
 /// From this number on, seconds are Unix time: the year 1973. No table of durations is that long.
 const FIRST_UNIX: i64 = 100_000_000;
+const DAY: i64 = 86_400 * SECOND;
+/// A spreadsheet's number for 1970-01-01. [days]
+const SPREADSHEET_1970: f64 = 25_569.0;
+/// A spreadsheet's numbers for the years 2000 to 2063. [days]
+const SPREADSHEET_DATES: Range<f64> = 36_526.0..60_000.0;
+
+/// The names of each unit of time, and its length. [ns]
+const LENGTHS: [(&str, i64); 8] = [
+    ("ns nanos nanoseconds", 1),
+    ("us µs micros microseconds", 1_000),
+    ("ms msec millis milliseconds", 1_000_000),
+    ("s sec secs second seconds", SECOND),
+    ("m min mins minute minutes", 60 * SECOND),
+    ("h hr hrs hour hours", 3_600 * SECOND),
+    ("d day days", DAY),
+    ("w week weeks", 7 * DAY),
+];
+
+/// What a time is that is a plain number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TimeUnit {
+    /// A multiple of this length. [ns]
+    Length(i64),
+    /// Days since 1899-12-30, as Excel, LibreOffice and Google Sheets count them.
+    Spreadsheet,
+}
+
+impl TimeUnit {
+    /// The unit of this name, such as `min` or `spreadsheet`.
+    pub fn named(name: &str) -> Option<Self> {
+        if name == "spreadsheet" { Some(TimeUnit::Spreadsheet) } else { length_of(name).map(TimeUnit::Length) }
+    }
+}
 
 /// What a time counts from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,11 +62,15 @@ pub(super) struct Moment {
     pub nanos: i64,
 }
 
-/// Reads a date, a time of day, a Unix time or a duration. `unit` is that of a plain number, if the column's heading
-/// names it. [ns]
-pub(super) fn read(text: &str, unit: Option<i64>) -> Result<Moment, Cause> {
+/// Reads a date, a time of day, a Unix time or a duration. `unit` is that of a plain number, if it is known.
+pub(super) fn read(text: &str, unit: Option<TimeUnit>) -> Result<Moment, Cause> {
     let text = text.trim();
-    if let Some(moment) = number(text, unit) {
+    let plain = match unit {
+        Some(TimeUnit::Spreadsheet) => plain_number(text).and_then(spreadsheet_date),
+        Some(TimeUnit::Length(length)) => number(text, Some(length)),
+        None => number(text, None),
+    };
+    if let Some(moment) = plain {
         return Ok(moment);
     }
     let wrong = || Cause::Time(text.to_owned());
@@ -52,15 +92,108 @@ pub(super) fn read(text: &str, unit: Option<i64>) -> Result<Moment, Cause> {
     Ok(Moment { clock, nanos: parse_rfc3339_nanos(&format!("{date}T{time}")).map_err(|_| wrong())? })
 }
 
-/// The unit that a heading such as `time (ms)` or `minute` gives to plain numbers. [ns]
-pub(super) fn unit_of(heading: &str) -> Option<i64> {
-    match heading.to_lowercase().rsplit(|c: char| !c.is_alphabetic()).find(|word| !word.is_empty())? {
-        "ms" | "millis" | "milliseconds" => Some(SECOND / 1_000),
-        "min" | "minute" | "minutes" => Some(60 * SECOND),
-        "h" | "hour" | "hours" => Some(3_600 * SECOND),
-        "day" | "days" => Some(86_400 * SECOND),
-        _ => None,
+/// Reads a time that may be only the time of day, with the date from another column.
+pub(super) fn read_with_date(date: &str, text: &str, unit: Option<TimeUnit>) -> Result<Moment, Cause> {
+    let moment = read(text, unit)?;
+    let day = plain_number(date).filter(|day| SPREADSHEET_DATES.contains(day));
+    let part_of_day = if moment.clock == Clock::Day {
+        Some(moment.nanos as f64 / DAY as f64)
+    } else {
+        plain_number(text).filter(|part| *part < 1.0)
+    };
+
+    match (day.zip(part_of_day), unit) {
+        (Some((day, part)), Some(TimeUnit::Spreadsheet)) => {
+            spreadsheet_date(day.floor() + part).ok_or_else(|| Cause::Time(text.to_owned()))
+        }
+        (Some(_), None) => Err(Cause::SpreadsheetDate(date.to_owned())),
+        _ if moment.clock == Clock::Day => read(&format!("{date} {text}"), None),
+        _ => Ok(moment),
     }
+}
+
+/// The unit that a heading such as `time (ms)` or `minute` gives to plain numbers. Seconds are the default, with which
+/// the size of a Unix time shows its unit.
+pub(super) fn unit_of(heading: &str) -> Option<TimeUnit> {
+    length_in(heading).filter(|length| *length != SECOND).map(TimeUnit::Length)
+}
+
+/// The length of a unit of time. [ns]
+pub(super) fn length_of(name: &str) -> Option<i64> {
+    LENGTHS.iter().find(|(names, _)| is_among(name, names)).map(|(_, length)| *length)
+}
+
+/// The unit is in brackets, or else the first that is named, as in `minute of the day`. [ns]
+fn length_in(heading: &str) -> Option<i64> {
+    // `US` is a part of a time zone.
+    let first = |text: &str| text.split(|c: char| !c.is_alphabetic()).filter(|word| *word != "US").find_map(length_of);
+    heading::brackets(heading).find_map(|(_, inside)| first(inside)).or_else(|| first(heading))
+}
+
+/// What a column of plain numbers may be instead of seconds. Only the whole column shows that.
+#[derive(Default)]
+pub(super) struct Doubts {
+    /// The line and the text of the first time.
+    first: Option<(usize, String)>,
+    rows: usize,
+    /// Rows with a plain number that is no Unix time.
+    plain: usize,
+    /// Rows like `46023.5`.
+    days: usize,
+    /// Rows like `0.416667`, which is 10:00 in a spreadsheet.
+    fractions: usize,
+    /// Whether a number has more digits than one would give to a part of a second.
+    is_precise: bool,
+    /// Rows like `20260131` or `202601311000`.
+    compact_dates: usize,
+}
+
+impl Doubts {
+    pub(super) fn add(&mut self, line: usize, text: &str) {
+        self.first.get_or_insert_with(|| (line, text.to_owned()));
+        self.rows += 1;
+
+        let Some(number) = plain_number(text) else { return };
+        self.plain += usize::from(number < FIRST_UNIX as f64);
+        self.days += usize::from(SPREADSHEET_DATES.contains(&number));
+        self.fractions += usize::from(number < 1.0);
+        self.is_precise |= text.trim_end_matches('0').len() > "0.001".len();
+        self.compact_dates += usize::from(is_compact_date(text));
+    }
+
+    /// Refuses the times if they may be something else, and their heading does not settle it.
+    pub(super) fn check(self, heading: &str) -> Result<(), Failure> {
+        let Some((line, text)) = self.first else { return Ok(()) };
+        let length = length_in(heading);
+        let is_remark = |inside: &str| is_among(inside, "elapsed relative offset utc");
+        let has_other_unit = is_among(heading, "month months year years")
+            || heading::brackets(heading).any(|(_, inside)| !is_remark(inside));
+        let are_fractions = self.fractions == self.rows && self.is_precise;
+
+        let cause = match length {
+            None | Some(DAY) if self.days == self.rows => Cause::SpreadsheetDate(text),
+            None if are_fractions => Cause::SpreadsheetDate(text),
+            None if self.compact_dates == self.rows => Cause::CompactDate(text),
+            None if self.plain == self.rows && has_other_unit => Cause::TimeUnit(heading.to_owned()),
+            _ => return Ok(()),
+        };
+        Err((Some(line), cause))
+    }
+}
+
+fn is_compact_date(text: &str) -> bool {
+    let has_form = matches!(text.len(), 8 | 10 | 12 | 14) && text.starts_with("20") && is_digits(text);
+    has_form && ("01"..="12").contains(&&text[4..6]) && ("01"..="31").contains(&&text[6..8])
+}
+
+fn plain_number(text: &str) -> Option<f64> {
+    text.replace(',', ".").parse().ok().filter(|number| (0.0..1e19).contains(number))
+}
+
+/// To the second, because spreadsheets round the numbers that they save.
+fn spreadsheet_date(days: f64) -> Option<Moment> {
+    let seconds = ((days - SPREADSHEET_1970) * 86_400.0).round() as i64;
+    Some(Moment { clock: Clock::Calendar, nanos: seconds.checked_mul(SECOND)? })
 }
 
 fn is_digits(text: &str) -> bool {

@@ -11,7 +11,7 @@ use super::{flag, known, quantity, text, time};
 use crate::duration;
 use crate::files::Folder;
 use crate::number::with_commas;
-use crate::samples::{self, Choice, Measure};
+use crate::samples::{self, Choice, Measure, Samples, TimeUnit};
 
 /// Keys of the map that names a file of samples.
 pub const FILE: &[Key] = &[
@@ -22,6 +22,15 @@ pub const FILE: &[Key] = &[
     key("times", "1.5", "a factor for all values (default 1)"),
     key("start", "\"9h\"", "the time of the file at which to begin, or a duration since its first time"),
     key("decimal", "\",\"", "the decimal mark, if no number of the file shows it"),
+    key("unit", "\"millicores\"", "the unit of plain numbers, whatever their heading says"),
+    key(
+        "time_unit",
+        "\"min\"",
+        "the unit of times that are plain numbers; `\"spreadsheet\"` for a spreadsheet's dates",
+    ),
+    key("labels", "[\"code\"]", "the columns that name a series; all other columns of numbers are values"),
+    key("counter", "true", "`true` reads the growth of a counter per second, `false` the values as they are"),
+    key("max_gap", "\"1h\"", "with `sum`: in a longer gap a series counts as 0 (default 5m, or 1.5 of its steps)"),
 ];
 
 /// An amount over time.
@@ -95,18 +104,7 @@ impl<'a> Amounts<'a> {
                 .filter(|times| *times >= 0.0)
                 .ok_or_else(|| format!("`times` is a number like 1.5, not {times}"))
         })?;
-        let decimal = match text(map, "decimal")? {
-            Some(other) if other != "." && other != "," => {
-                return Err(format!("`decimal` is \".\" or \",\", not \"{other}\""));
-            }
-            mark => mark.and_then(|mark| mark.chars().next()),
-        };
-        let name = match (map.get("column"), map.get("series")) {
-            (Some(_), Some(_)) => return Err("`column` and `series` mean the same: give one".to_owned()),
-            (column, series) => column.or(series).map(plain),
-        };
-        let choice = Choice { name: name.as_deref(), sum: flag(map, "sum")?, start: text(map, "start")?, decimal };
-        let read = samples::read(self.folder, file, measure, &choice).map_err(|error| error.to_string())?;
+        let read = self.samples(file, map, measure)?;
         let values = || read.points.iter().map(|(_, value)| value * times);
         let (minimum, maximum) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
         if maximum * units(measure) >= i64::MAX as f64 {
@@ -123,7 +121,12 @@ impl<'a> Amounts<'a> {
                 } else {
                     String::new()
                 };
-                format!(" ({minimum} to {maximum}; {count} samples in {}{missing})", duration::text(last))
+                let gaps = match read.gaps {
+                    0 => String::new(),
+                    1 => ", 1 gap of a series counted as 0".to_owned(),
+                    gaps => format!(", {} gaps of series counted as 0", with_commas(gaps as u64)),
+                };
+                format!(" ({minimum} to {maximum}; {count} samples in {}{missing}{gaps})", duration::text(last))
             }
             _ => format!(" ({maximum})"),
         };
@@ -131,9 +134,53 @@ impl<'a> Amounts<'a> {
             |(at, value): &(u64, f64)| (Duration::from_nanos(*at), (value * times * units(measure)).round() as u64);
         Ok((read.points.iter().map(point).collect(), words))
     }
+
+    /// Reads a file as the settings in its map say.
+    fn samples(&self, file: &str, map: &Map<String, Value>, measure: Measure) -> Result<Samples, String> {
+        let decimal = match text(map, "decimal")? {
+            Some(other) if other != "." && other != "," => {
+                return Err(format!("`decimal` is \".\" or \",\", not \"{other}\""));
+            }
+            mark => mark.and_then(|mark| mark.chars().next()),
+        };
+        let name = match (map.get("column"), map.get("series")) {
+            (Some(_), Some(_)) => return Err("`column` and `series` mean the same: give one".to_owned()),
+            (column, series) => column.or(series).map(plain),
+        };
+        let labels = map.get("labels").map(|labels| match labels {
+            Value::Array(labels) => labels.iter().map(plain).collect(),
+            one => vec![plain(one)],
+        });
+
+        let choice = Choice {
+            name: name.as_deref(),
+            sum: flag(map, "sum")?,
+            start: text(map, "start")?,
+            decimal,
+            unit: text(map, "unit")?,
+            time_unit: text(map, "time_unit")?.map(time_unit).transpose()?,
+            labels: labels.as_deref(),
+            counter: map.contains_key("counter").then_some(flag(map, "counter")?),
+            max_gap: map.get("max_gap").map(|gap| time("max_gap", gap)).transpose()?,
+            times: map.get("times").and_then(Value::as_f64),
+        };
+        if choice.max_gap.is_some() && !choice.sum {
+            return Err("`max_gap` needs `sum: true`: the gaps of a single series are always bridged".to_owned());
+        }
+        if choice.counter == Some(true) && measure == Measure::Memory {
+            return Err("`counter: true` gives a rate, which memory is not".to_owned());
+        }
+
+        samples::read(self.folder, file, measure, &choice).map_err(|error| error.to_string())
+    }
 }
 
 type Points = Vec<(Duration, u64)>;
+
+fn time_unit(name: &str) -> Result<TimeUnit, String> {
+    let units = r#""ns", "us", "ms", "s", "min", "h", "d", "w" or "spreadsheet""#;
+    TimeUnit::named(name).ok_or_else(|| format!("`time_unit` is {units}, not \"{name}\""))
+}
 
 /// Whether a text is the name of a file rather than a quantity: it has a folder or an ending.
 fn is_file(text: &str) -> bool {
