@@ -19,6 +19,7 @@ mod explain;
 mod explore;
 mod export;
 mod folder;
+mod help;
 mod import;
 mod json_flag;
 mod manual;
@@ -170,12 +171,12 @@ pub fn command_names() -> Vec<String> {
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
     let read = InputRecord::start_command();
-    let matches = overview::with_headings(Cli::command()).try_get_matches();
+    let matches = help::with_whole_commands(overview::with_headings(Cli::command())).try_get_matches();
     let code = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => contained(|| run_command(cli.command)),
         Err(answer) => {
             // Help and version come this way as well; their code is 0.
-            terminal::note_failure(answer.print());
+            terminal::note_failure(help::print(&answer));
             u8::try_from(answer.exit_code()).unwrap_or(ERROR)
         }
     };

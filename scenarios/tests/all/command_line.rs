@@ -16,6 +16,7 @@ fn help_names_every_command_and_the_exit_codes() {
         folder.run(&format!("{command} --help")).ends(0).says(&format!("Usage: wavetank {command}"));
     }
     help.says("an expectation failed").says("has an error");
+    folder.run("what-if --help").ends(0).says(" -A -o yaml > cluster.yaml\n");
     folder.run("").ends(2).prints_error("Usage: wavetank <COMMAND>");
     folder.run("rnu x.rhai").ends(2).prints_error("unrecognized subcommand 'rnu'");
     folder.run("--version").ends(0).says("wavetank ");

@@ -33,7 +33,7 @@ Commands that fail, and what the text expects in vain, are printed with their li
 
 Examples:
   wavetank book lab.md                         then open site/index.html
-  wavetank book lab.md --live                  then serve the folder: python3 -m http.server -d site
+  wavetank book lab.md --live                  then serve it: `python3 -m http.server -d site`
   wavetank book my-course --out public --title \"Kubernetes under the hood\"")]
 pub(super) struct BookArgs {
     /// Pages (*.md) and scripts (*.rhai), or folders with them
