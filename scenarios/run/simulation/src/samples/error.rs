@@ -48,7 +48,7 @@ pub enum Cause {
     CounterFalls(f64, f64),
     #[error("the rate of a counter needs two samples\nexport a range of time")]
     OneSample,
-    #[error("the column {} may be a label or another amount, which `sum` would add to the load\nname labels with #{{ file: …, labels: [{:?}] }}, or choose a `column`; `labels: []` adds up all columns", quoted(.0), shortened(.0))]
+    #[error("the column {} may be a label, a total or another amount, which `sum` would add to the load\nname labels with #{{ file: …, labels: [{:?}] }}, or choose a `column`; `labels: []` adds up all columns", quoted(.0), shortened(.0))]
     MayBeLabel(String),
     #[error("a time comes twice, in rows that differ in {}\nif that column is a label, add it to #{{ file: …, labels: [{:?}] }}; {SUMMER}", quoted(.0), shortened(.0))]
     RowsDiffer(String),

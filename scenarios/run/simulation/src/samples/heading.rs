@@ -3,6 +3,10 @@
 //! Brackets also hold remarks and parts of queries. Their text is a remark only if something shows that it is one,
 //! because an unknown unit that passed for a remark would make every value wrong.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::unit::{self, Measure, PERCENT};
 use super::{is_among, time};
 use crate::duration;
@@ -17,6 +21,8 @@ const REMARKS: &str = "in of all total sum avg average mean median min minimum m
 const AMOUNTS: &str = "cpu memory mem requests in";
 /// What may follow `per` without being a part of the unit.
 const OWNERS: &str = "pod container replica instance node";
+/// Units without a fixed factor, which must not pass for a part of a name: `huge-pages`.
+const OTHER_UNITS: &str = "pages blocks ticks jiffies shares units mhz ghz month year";
 /// Maximum number of words of a unit: `thousand requests per 5 minutes`.
 const MAX_WORDS: usize = 5;
 
@@ -103,7 +109,8 @@ pub(super) fn in_brackets(text: &str, measure: Measure) -> Unit {
     if let Some(factor) = measure.factor(&text.replace(['_', '-'], " ")).or_else(|| measure.factor(&rest.join(" "))) {
         return known(factor, measure);
     }
-    let is_query = text.contains(['=', '$', ':']) || text.contains('_') && !text.contains(' ');
+    let ending = text.rsplit_once('_').filter(|_| !text.contains(' ')).map(|(_, ending)| ending);
+    let is_query = text.contains(['=', '$', ':']) || ending.is_some_and(|ending| !is_among(ending, OTHER_UNITS));
     if is_query {
         return Unit::Absent;
     }
@@ -118,7 +125,9 @@ pub(super) fn in_brackets(text: &str, measure: Measure) -> Unit {
     if measure == Measure::Metric {
         return Unit::Absent;
     }
-    if text.contains('%') || words().any(|word| is_unit(word) || time::length_of(word).is_some()) {
+    if text.contains('%')
+        || words().any(|word| is_unit(word) || is_among(word, OTHER_UNITS) || time::length_of(word).is_some())
+    {
         return Unit::Wrong;
     }
 
@@ -143,7 +152,7 @@ fn is_name(word: &str) -> bool {
 
 /// Looks for a unit of this measure among the words of a name. Any other word is a part of the name.
 fn in_name(name: &str, measure: Measure) -> Unit {
-    let name = name.replace('/', " per ").replace('%', " % ");
+    let name = spaced(name);
     let words: Vec<&str> = name.split([' ', '_', ',']).filter(|word| !word.is_empty()).collect();
     let mut found = Unit::Absent;
     let mut place = 0;
@@ -165,6 +174,17 @@ fn in_name(name: &str, measure: Measure) -> Unit {
         place = end;
     }
     found
+}
+
+/// Separates the words of `memoryMB`, `req/h` and `requests-per-hour`. Other dashes belong to a name, as in `web-gb`.
+fn spaced(name: &str) -> String {
+    static BORDER: LazyLock<Regex> = LazyLock::new(|| Regex::new("([a-z]{2})([A-Z])").expect("the pattern is valid"));
+
+    // The path in `GET /day` is no rate.
+    let is_path = |word: &&str| word.len() > 1 && word.starts_with('/');
+    let words: Vec<&str> = name.split(' ').filter(|word| !is_path(word)).collect();
+    let name = ["/", "-per-", ".per."].iter().fold(words.join(" "), |name, per| name.replace(per, " per "));
+    BORDER.replace_all(&name, "$1 $2").replace('%', " % ")
 }
 
 fn known(factor: f64, measure: Measure) -> Unit {

@@ -51,7 +51,9 @@ impl Layout {
         let is_long = !named.is_empty() || headings.iter().any(|heading| is_value(heading));
         let is_label = |place: &usize| {
             let heading = &headings[*place];
-            let is_chosen = choice.name.is_some_and(|name| name.eq_ignore_ascii_case(heading));
+            // A script that asks for one whole column does not want it divided.
+            let is_chosen =
+                choice.name.is_some_and(|name| name.eq_ignore_ascii_case(heading) || is_value(name) && !choice.sum);
             let is_usual = choice.labels.is_none() && !is_chosen && is_usual_label(heading);
             if is_long {
                 named.contains(place) || is_usual || !is_value(heading) && has_text(head, *place)
@@ -116,7 +118,8 @@ pub(super) fn odd_column<'a>(headings: &[&'a str]) -> Option<&'a str> {
         let is_query = headings.iter().any(|name| name.starts_with("sum(") || name.starts_with("rate("));
         headings.iter().copied().find(|name| !is_query && heading::before_brackets(name) != load)
     };
-    headings.iter().copied().find(is_label).or_else(beside_the_load)
+    let total = || headings.iter().copied().find(|heading| is_among(heading, "total sum"));
+    headings.iter().copied().find(is_label).or_else(total).or_else(beside_the_load)
 }
 
 /// The headings with their line; without such a line, the numbers of the columns.
@@ -129,7 +132,7 @@ fn take_headings(head: &mut Vec<Row>) -> Option<(Option<usize>, Vec<String>)> {
 
     if let Some(place) = named.or_else(|| above.iter().position(|(_, row)| is_wide(row))) {
         let (line, row) = head.drain(..=place).next_back()?;
-        return Some((Some(line), row.iter().map(str::to_owned).collect()));
+        return Some((Some(line), row.iter().map(|cell| cell.replace('（', "(").replace('）', ")")).collect()));
     }
     head.drain(..first_values?);
     Some((None, (1..=head.first()?.1.len()).map(|number| number.to_string()).collect()))

@@ -209,10 +209,10 @@ fn summed() -> Choice<'static> {
 fn a_heading_has_its_unit_in_brackets_or_among_its_words() {
     for (measure, headings, value) in [
         (Measure::Rate, "load (req/h)|Requests per hour|hits/hr|a (1/h)|a (avg, per 60 min)", 1.0),
-        (Measure::Rate, "rpm|requests_per_minute|a [req/min] (cart)", 60.0),
+        (Measure::Rate, "rpm|RequestsPerMinute|req-per-min|requests_per_minute|a [req/min] (cart)", 60.0),
         (
             Measure::Rate,
-            "rps (cart)|a (req/s per pod)|a (5xx)|a (5m avg)|shop/web|sum by (job) (rate(a_total{b=\"(%)\"}[5m]))",
+            "rps (cart)|a (req/s per pod)|a (5xx)|a (5m avg)|GET /day|sum by (job) (rate(a_total{b=\"(%)\"}[5m]))",
             3_600.0,
         ),
         (Measure::Cpu, "cpu_m|cpu_millicores|CPU (mCPU)|CPU in millicores", 3.6),
@@ -221,7 +221,11 @@ fn a_heading_has_its_unit_in_brackets_or_among_its_words() {
             "CPU (Cores)|CPU (web)|CPU (us-east-1)|CPU (p95)|team m|sum(up)|rate(a[$__rate_interval])",
             3_600.0,
         ),
-        (Measure::Memory, "memory (megabytes)|memory in MB|MB used|memory (MB) of web|bytes (millions)", 3.6e9),
+        (
+            Measure::Memory,
+            "memory (megabytes)|memory in MB|MB used|memoryMB|memory (MB) of web|bytes (millions)",
+            3.6e9,
+        ),
         (Measure::Memory, "web-gb|sum(container_memory_working_set_bytes)|memory (working set)", 3_600.0),
         (Measure::Metric, "queue (tickets)|latency_ms|busy (%)|load (req/h)", 3_600.0),
     ] {
@@ -238,7 +242,7 @@ fn an_unknown_unit_is_refused_until_the_script_names_one() {
     for (measure, headings) in [
         (Measure::Rate, "hits/month|a (Anfragen pro Stunde)|a (kB/s)|rps (x1000)|sum(increase(a_total[5m]))"),
         (Measure::Cpu, "cpu (jiffies)|cpu %|cpu_percent|cpu (core-seconds)|cpu [MHz]"),
-        (Measure::Memory, "memory (Mo)|memory_mb|memory (m)|memory (mB)|memory MB (GiB)"),
+        (Measure::Memory, "memory (Mo)|memory (huge-pages)|memory_mb|memory (m)|memory (mB)|memory MB (GiB)"),
         (Measure::Metric, "queue (thousands of jobs)|size (mb)"),
     ] {
         for text in headings.split('|').map(|heading| below(heading, &[2])) {
@@ -275,6 +279,9 @@ fn a_label_is_never_added_to_the_load() {
             Ok(vec![12.0])
         );
     }
+
+    assert_eq!(values("t,Value,status\n0,1,200\n6,2,500\n", Measure::Rate, named("Value")), Ok(vec![1.0, 2.0]));
+    assert_refused("t,a,b,Total\n0,1,2,3\n", Measure::Rate, summed(), 1, "the column `Total`");
 
     let two_amounts = "Time,Value,Limit\n0,1,2\n";
     assert_eq!(values(two_amounts, Measure::Cpu, named("Limit")), Ok(vec![2.0]));

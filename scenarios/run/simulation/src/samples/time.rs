@@ -123,11 +123,14 @@ pub(super) fn length_of(name: &str) -> Option<i64> {
     LENGTHS.iter().find(|(names, _)| is_among(name, names)).map(|(_, length)| *length)
 }
 
-/// The unit is in brackets, or else the first that is named, as in `minute of the day`. [ns]
+/// The unit is in brackets, or else the last that is named before an "of", as in `minute of the day`. [ns]
 fn length_in(heading: &str) -> Option<i64> {
-    // `US` is a part of a time zone.
-    let first = |text: &str| text.split(|c: char| !c.is_alphabetic()).filter(|word| *word != "US").find_map(length_of);
-    heading::brackets(heading).find_map(|(_, inside)| first(inside)).or_else(|| first(heading))
+    let last = |text: &str| {
+        let words = text.split(|c: char| !c.is_alphabetic()).take_while(|word| !is_among(word, "of since"));
+        // `US` is a part of a time zone.
+        words.filter(|word| *word != "US").filter_map(length_of).last()
+    };
+    heading::brackets(heading).find_map(|(_, inside)| last(inside)).or_else(|| last(heading))
 }
 
 /// What a column of plain numbers may be instead of seconds. Only the whole column shows that.
@@ -167,6 +170,7 @@ impl Doubts {
         let length = length_in(heading);
         let is_remark = |inside: &str| is_among(inside, "elapsed relative offset utc");
         let has_other_unit = is_among(heading, "month months year years")
+            || heading.eq_ignore_ascii_case("time of day")
             || heading::brackets(heading).any(|(_, inside)| !is_remark(inside));
         let are_fractions = self.fractions == self.rows && self.is_precise;
 
