@@ -209,10 +209,15 @@ impl PodWorker {
                 if outcome != Outcome::Refused {
                     return Some(outcome);
                 }
-                let Some(next) = self.next_turn(n) else {
+                let Some((next, server)) = self.next_turn(n, ctx) else {
                     self.probes(n)?.get(which)?.waits = connects_again;
                     return Some(outcome).filter(|_| !connects_again);
                 };
+                // The timer of that turn may have another source, whose events come after all of the kubelet's in this
+                // instant. The probe would then wait for ever. Of two timers only the first has an effect.
+                if next <= now {
+                    ctx.after(Duration::ZERO, self.uid, PodEvent::Wake(server.container, server.run));
+                }
                 ctx.after(next.since(now), self.uid, PodEvent::Probe(n as u16, which));
                 return None;
             }
@@ -290,11 +295,13 @@ impl PodWorker {
         }
     }
 
-    /// When the programs of the pod continue, if the start of the n-th container is not noticed before.
-    fn next_turn(&self, n: usize) -> Option<Instant> {
+    /// When and where the programs of the pod continue, if the start of the n-th container is not noticed before.
+    fn next_turn(&self, n: usize, ctx: &Context<'_, '_>) -> Option<(Instant, Place)> {
         let noticed = self.locate(n).1.program.begun + NOTICED;
-        let turns = self.containers().filter_map(|container| container.program.inside.as_deref()?.planned);
-        turns.min().filter(|at| *at < noticed)
+        let turns = (0..).zip(self.containers()).filter_map(|(number, container)| {
+            Some((container.program.inside.as_deref()?.planned?, self.place(number, ctx.index)?))
+        });
+        turns.min_by_key(|(at, _)| *at).filter(|(at, _)| *at < noticed)
     }
 
     /// Running containers whose programs can be simulated, and are not.
