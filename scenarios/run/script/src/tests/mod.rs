@@ -14,6 +14,7 @@ mod etcd;
 mod extension;
 mod extremes;
 mod fault;
+mod hangs;
 mod key;
 mod load;
 mod machine;

@@ -83,7 +83,9 @@ pub(super) fn set_up(project: Project, world: &World, user_files: &UserFiles) ->
     let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
     // systemd's unit names the kubelet by its path.
     let folder = |name: &str| if name == "kubelet" { "/usr/bin" } else { "/usr/local/bin" };
-    let programs = programs.map(|name| (format!("{}/{name}", folder(name)), name.to_owned()));
+    // Among the tools of containers, `service` is the server of an image. Here it is a front end of systemctl.
+    let program = |name| if name == "service" { "systemctl" } else { name };
+    let programs = programs.map(|name| (format!("{}/{name}", folder(name)), program(name).to_owned()));
     let image = Image { base: Base::Debian, programs: programs.collect(), ..Image::default() };
     let mut files = Files::new(image.tree());
     let tree = files.root_mut();

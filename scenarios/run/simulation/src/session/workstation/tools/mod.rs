@@ -1,5 +1,5 @@
 //! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `journalctl`, `k3d`,
-//! `kind`, `kubeadm`, `kustomize`, `minikube`, `scp`, `ssh`, `systemctl`.
+//! `kind`, `kubeadm`, `kustomize`, `minikube`, `scp`, `service`, `ssh`, `systemctl`.
 //!
 //! They answer from the state of the simulated cluster. It is there from the start, so a program that creates a cluster
 //! reports this one.
@@ -164,7 +164,7 @@ pub(super) fn call(hosts: &mut Hosts<'_>, name: &str, args: &[String], cwd: &str
         "kubeadm" => kubeadm::run(hosts, args),
         "minikube" => minikube::run(hosts, args),
         "scp" => remote::scp(hosts, args, cwd),
-        "service" => systemctl::run(hosts, &args.iter().rev().cloned().collect::<Vec<_>>()),
+        "service" => systemctl::service(hosts, args),
         "ssh" => remote::ssh(hosts, args),
         "systemctl" => systemctl::run(hosts, args),
         _ => return None,

@@ -1,4 +1,4 @@
-//! `systemctl` for the kubelet and the container runtime. Other services are not simulated.
+//! `systemctl` and `service` for the kubelet and the container runtime. Other services are not simulated.
 //!
 //! Models: the output and exit codes of systemd 252.
 
@@ -72,6 +72,21 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         _ => code,
     };
     Done::Ended { stdout: if line.has(&["q", "quiet"]) { String::new() } else { stdout }, stderr, code }
+}
+
+/// `service UNIT ACTION`, which calls systemctl on a machine with systemd.
+pub(super) fn service(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
+    const USAGE: &str = "Usage: service < option > | --status-all | [ service_name [ command | --full-restart ] ]\n";
+
+    let words: Vec<&str> = args.iter().map(String::as_str).collect();
+    match words[..] {
+        [] => Done::failed(USAGE, 1),
+        ["-h" | "--help", ..] => Done::reported(USAGE),
+        [unit, action @ ("start" | "stop" | "restart" | "status"), ..] if Unit::named(unit).is_some() => {
+            run(hosts, &[action, unit].map(str::to_owned))
+        }
+        _ => Done::Missing(format!("service {}", words.join(" "))),
+    }
 }
 
 /// The state and the sub-state.
