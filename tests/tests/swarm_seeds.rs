@@ -1,7 +1,7 @@
 //! Random clusters with random operations and faults: all invariants hold, every cluster recovers, and every kind of
 //! failure and recovery occurs.
 
-use wavetank::swarm::{Options, Outcome, Summary, renewals, report, run, run_kept};
+use wavetank::swarm::{Options, Outcome, Summary, cluster, renewals, report, run, run_kept};
 use wavetank_engine::objects::Kind;
 
 /// The first and the last seed; each takes about a third of a second in an optimised build. The rarest events occur in
@@ -29,6 +29,13 @@ fn a_seed_is_the_same_each_time() {
     let options = Options { length: 60_000_000_000, ..Options::default() };
     for seed in [3, 7] {
         assert_eq!(run(seed, &options), run(seed, &options));
+    }
+}
+
+#[test]
+fn the_seeds_of_the_tests_below_have_the_clusters_in_which_they_failed() {
+    for seed in [1_003_006, 988, 1143, 900_238, 1113, 700_423, 820_048] {
+        assert_eq!(cluster::draw(seed).1.installer, None, "{seed}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Draws a random cluster: number and size of nodes, replicas of the control plane, latencies.
+//! Draws a random cluster: number and size of nodes, replicas of the control plane, latencies, an installer.
 
 use serde_json::{Value, json};
 
@@ -15,6 +15,8 @@ pub struct Shape {
     /// Zones of the initial nodes.
     pub zones: Vec<String>,
     pub metrics: bool,
+    /// The value of `like`. Such a cluster has pods for its control plane, DNS, kube-proxy and the network plugin.
+    pub installer: Option<&'static str>,
 }
 
 impl Shape {
@@ -30,17 +32,28 @@ impl Shape {
 }
 
 const ZONES: [&str; 3] = ["a", "b", "c"];
+/// Share of the clusters that are like an installer's. [percent]
+const INSTALLED: u64 = 12;
+/// Maximum number of their workers. Each has system pods, which make a seed slower.
+const MAX_INSTALLED_WORKERS: u64 = 3;
+/// The name of their first control plane node.
+const CONTROL_PLANE: &str = "control-plane";
 
 /// The cluster of a seed, as an argument of `cluster(#{ … })`, and its shape.
 pub fn draw(seed: u64) -> (Value, Shape) {
     let at = |purpose: &str| Draw::at(seed, purpose, 0);
-    let number = at("cluster.nodes").number(1, 12);
+    let installer = at("cluster.is_installed")
+        .chance(INSTALLED)
+        .then(|| at("cluster.installer").one(&["kind", "kubeadm", "minikube"]));
+    let number = at("cluster.nodes").number(1, if installer.is_some() { MAX_INSTALLED_WORKERS } else { 12 });
     let zones = at("cluster.zones").number(1, 3) as usize;
     let nodes: Vec<Value> = (0..number).map(|n| node(seed, n, zones)).collect();
-    let etcd = *at("cluster.etcd").one(&[&1u64, &3, &3, &5]);
-    let api_servers = *at("cluster.api_servers").one(&[&1u64, &1, &2, &3]);
-    let managers = at("cluster.managers").number(1, 2);
-    let schedulers = at("cluster.schedulers").number(1, 2);
+    // An installer runs every component on each control plane node.
+    let replicas = installer.map(|_| *at("cluster.control_planes").one(&[&1u64, &1, &3]));
+    let etcd = replicas.unwrap_or(*at("cluster.etcd").one(&[&1, &3, &3, &5]));
+    let api_servers = replicas.unwrap_or(*at("cluster.api_servers").one(&[&1, &1, &2, &3]));
+    let managers = replicas.unwrap_or(at("cluster.managers").number(1, 2));
+    let schedulers = replicas.unwrap_or(at("cluster.schedulers").number(1, 2));
     let profile = at("cluster.profile").one(&["laptop", "laptop", "production", "slow-disk"]);
     let metrics = at("cluster.metrics").chance(50);
     let mut spec = json!({
@@ -66,18 +79,29 @@ pub fn draw(seed: u64) -> (Value, Shape) {
     if at("cluster.proxies").chance(25) {
         spec["kube_proxy"] = json!(true);
     }
+    if let Some(installer) = installer {
+        spec["like"] = json!(installer);
+        spec["control_plane"] = json!({"name": CONTROL_PLANE});
+        if at("cluster.ties").chance(50) {
+            spec["shuffle_ties"] = json!(seed);
+        }
+    }
     let several = |name: &str, of: u64| -> Vec<String> {
         if of == 1 { vec![name.to_owned()] } else { (0..of).map(|n| format!("{name}-{n}")).collect() }
     };
     let mut deciders = several("kube-controller-manager", managers);
     deciders.extend(several("kube-scheduler", schedulers));
     let shape = Shape {
-        nodes: (0..number).map(|n| format!("worker-{}", n + 1)).collect(),
+        nodes: (0..number)
+            .map(|n| format!("worker-{}", n + 1))
+            .chain(installer.map(|_| CONTROL_PLANE.to_owned()))
+            .collect(),
         etcd: (0..etcd).map(|n| format!("etcd-{n}")).collect(),
         api_servers: several("kube-apiserver", api_servers),
         deciders,
         zones: ZONES.iter().take(zones.min(number as usize)).map(|zone| (*zone).to_owned()).collect(),
         metrics,
+        installer,
     };
     (spec, shape)
 }

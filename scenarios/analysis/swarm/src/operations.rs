@@ -72,6 +72,19 @@ pub(super) const KINDS: &[Kind] = &[
         let drain = format!("drain {node} --ignore-daemonsets --delete-emptydir-data --force --timeout=60s");
         vec![(0, typed(drain)), (later, typed(format!("uncordon {node}")))]
     }),
+    operation("restart-dns", 60, 2, |draw, shape, _| {
+        if shape.installer.is_none() {
+            return Vec::new();
+        }
+        let command = draw.one(&["rollout restart deployment/coredns", "delete pods -l k8s-app=kube-dns"]);
+        one(format!("{command} -n kube-system"))
+    }),
+    operation("restart-network", 60, 2, |draw, shape, _| {
+        let Some(installer) = shape.installer else { return Vec::new() };
+        let plugin = if installer == "kubeadm" { "flannel" } else { "kindnet" };
+        let agent = draw.one(&[plugin, plugin, "kube-proxy"]);
+        one(format!("delete pods -A -l k8s-app={agent}"))
+    }),
     operation("config", 30, 3, |draw, _, number| {
         let map = json!({
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"},
