@@ -16,7 +16,7 @@ use go::shellescape;
 use https::Server;
 use https::access::Access;
 use real_time::{Live, Recording, Setting, Speed};
-use script::{Options, PAGE_HORIZON, Run, Script};
+use script::{Options, PAGE_HORIZON, Plans, Run, Script};
 use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::objects::calendar;
@@ -134,7 +134,10 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     (options.overrides.seed, options.overrides.profile) = (args.seed, args.profile.clone());
     options.settings.clone_from(&args.set);
     options.overrides.for_page = true;
-    let (run, date) = started(&script, &options)?;
+    let (run, plans, date) = started(&script, &options)?;
+    if let Some(signal) = interrupt.signal() {
+        return Ok(signals::exit_code(signal));
+    }
     if !run.reports.is_empty() {
         return Ok(run.exit_code());
     }
@@ -156,6 +159,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     let live = Live::new(run, args.speed, file.map(|file| Recording::new(Box::new(file), &setting, &script)));
     let mut live = live.ok_or_else(|| format!("the script {} starts no cluster", script.name))?;
     live.interrupt = interrupt.clone();
+    live.set_plans(plans);
     live.print_assumptions(write_stderr);
     live.on_crash(|crash| write_stderr(&format!("{}\nnote: {AFTER_CRASH}", crash.report())));
     let code = match args.command.split_first() {
@@ -183,6 +187,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         write_stderr("error: the cluster has stopped, because each of its steps crashes");
     }
     let code = if live.is_stuck() || live.has_crashed() && code == FINE { CRASHED } else { code };
+    let code = if live.has_failed_plan() && code == FINE { ERROR } else { code };
     let code = args.strict.exit_code(code, !live.assumptions().is_empty());
     let (_, recording) = live.finish();
     match (record, recording.and_then(|recording| recording.problem)) {
@@ -201,9 +206,9 @@ fn usual_cluster() -> Result<String, ProjectError> {
     Ok(format!("cluster(#{{ {} }});\n", script::project::map_entries(&keys)))
 }
 
-/// The run of the script, whose calendar shows the present time, and the date with which it began. Errors of the
-/// script are printed.
-fn started(script: &Script, options: &Options) -> Result<(Run, String), String> {
+/// The run of the script, whose calendar shows the present time, its remaining plans, and the date with which it
+/// began. Errors of the script are printed.
+fn started(script: &Script, options: &Options) -> Result<(Run, Option<Plans>, String), String> {
     let now = unix_seconds();
     let mut date = calendar::rfc3339(now);
     let mut last = false;
@@ -212,15 +217,17 @@ fn started(script: &Script, options: &Options) -> Result<(Run, String), String> 
         options.overrides.date = Some(date.clone());
         let watch = clock();
         let terminal = Terminal::new(true);
-        let run = script::run(script, &options, Box::new(terminal));
+        let (run, plans) = script::run_keeping_plans(&UserFiles::real(), script, &options, Box::new(terminal));
         run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
-        let Some(session) = run.session.as_ref().filter(|_| run.reports.is_empty()) else { return Ok((run, date)) };
+        let Some(session) = run.session.as_ref().filter(|_| run.reports.is_empty()) else {
+            return Ok((run, plans, date));
+        };
         if session.world().setup().only_etcd {
             return Err(format!("the cluster of {} has no API server", script.name));
         }
         let passed = i64::try_from(session.world().now().as_nanos() / 1_000_000_000).unwrap_or(0);
         if last || watch() > QUICK {
-            return Ok((run, date));
+            return Ok((run, plans, date));
         }
         (date, last) = (calendar::rfc3339(now - passed), true);
     }

@@ -322,6 +322,24 @@ async fn a_recorded_session_repeats_itself() {
 }
 
 #[tokio::test]
+async fn a_session_and_its_replay_have_the_same_planned_faults() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = folder.path().join("planned.rhai");
+    let text = r#"cluster(#{ nodes: 2 }); during("0s", "9s", || crash("node/worker-1")); at("5s", || run_for("1m"));"#;
+    std::fs::write(&script, text).unwrap();
+
+    let cluster = Cluster::start(&[script.to_str().unwrap(), "--record", "session.rhai"]);
+    let deployments: Api<Deployment> = Api::default_namespaced(cluster.client().await);
+    assert!(cluster.ctl("step 20s").0);
+    deployments.create(&PostParams::default(), &deployment(2)).await.unwrap();
+    let live = cluster.ctl("fingerprint").1;
+
+    let again = folder.path().join("again.rhai");
+    std::fs::copy(cluster.folder.path().join("session.rhai.part"), &again).unwrap();
+    assert_eq!(fingerprint(&again), live.trim());
+}
+
+#[tokio::test]
 async fn a_page_goes_on_as_a_session() {
     let folder = tempfile::tempdir().unwrap();
     let page = folder.path().join("lesson.md");

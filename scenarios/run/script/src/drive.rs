@@ -31,9 +31,11 @@ pub(super) fn pass_to(call: &Call<'_>, target: Nanos) -> Fallible<()> {
             let next = next.min(host.standing.next());
             let now = host.session()?.now();
             let stop = target.min(until).min(next).min(now.saturating_add(SECOND)).max(now);
-            let Host { session, standing, options, .. } = &mut *host;
-            let interrupted = || options.interrupt.signal().is_some();
-            session.as_mut().ok_or_else(no_cluster)?.run_unless(stop, !standing.is_empty(), &interrupted);
+            if host.standing.is_empty() {
+                host.session()?.run_until(stop);
+            } else {
+                host.session()?.run_until_change(stop);
+            }
             host.collect()?;
             host.now()
         };
@@ -116,13 +118,11 @@ fn one_instant(call: &Call<'_>, limit: Nanos, test: Test) -> Fallible<(bool, Nan
     let next = host.schedule.first_key_value().map_or(Nanos::MAX, |((at, _), _)| *at);
     let limit = limit.min(next).min(host.options.until).min(host.standing.next());
     let skips = test == Test::OnOutput && host.standing.is_empty();
-    let Host { session, options, .. } = &mut *host;
-    let session = session.as_mut().ok_or_else(no_cluster)?;
+    let session = host.session()?;
     match session.next_at() {
         Some(at) if at <= limit => {
-            let interrupted = || options.interrupt.signal().is_some();
-            let at = if skips && session.run_cluster(limit, &interrupted) { session.now() } else { at };
-            while session.next_at() == Some(at) && !interrupted() && session.step() {}
+            let at = if skips && session.run_cluster(limit, &|| false) { session.now() } else { at };
+            while session.next_at() == Some(at) && session.step() {}
         }
         _ => session.run_until(limit.max(session.now())),
     }
@@ -141,7 +141,7 @@ fn act_and_check(call: &Call<'_>) -> Fallible<bool> {
 }
 
 /// Carries out the plans that are due; returns whether there were any.
-fn run_due(call: &Call<'_>) -> Fallible<bool> {
+pub(super) fn run_due(call: &Call<'_>) -> Fallible<bool> {
     let mut ran = false;
     loop {
         let due = {

@@ -8,6 +8,7 @@
 //!
 //! * [`console`] – a run that goes on at an interactive terminal.
 //! * `running` – a run from the text to its results; [`reference`] – the script reference as Markdown.
+//! * `plans` – what a script has planned for the time after its end, in a cluster that is served.
 //! * [`functions`] – what a script may call, a file per subject; the reference is written from the same tables.
 //! * `drive` – advances virtual time while a script waits; `standing` – tests expectations meanwhile.
 //! * `call` – a call in progress, with its arguments.
@@ -47,6 +48,7 @@ pub mod object;
 mod options;
 pub mod page;
 mod parsed;
+mod plans;
 pub mod project;
 mod reading;
 pub mod recorded;
@@ -72,6 +74,7 @@ pub use notices::{Notices, SAVED};
 pub use options::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Unwatched, Watcher};
 pub use page::PageRun;
 pub use parsed::Parsed;
-pub use running::{Run, run, run_with};
+pub use plans::{Acted, Plans};
+pub use running::{Run, run, run_keeping_plans, run_with};
 pub use script::{Script, is_page};
 pub use typed::Typed;

@@ -20,7 +20,7 @@ use crate::errors::{Place, Problem, Report, Sources};
 use crate::functions::{self, VOCABULARY};
 use crate::host::{Chart, Checks, Host, Shared, borrow};
 use crate::imports::{self, Imports};
-use crate::interrupt::Interrupt;
+use crate::interrupt::{self, Interrupt};
 use crate::limits::Variables;
 use crate::measured::Measured;
 use crate::names::Names;
@@ -29,6 +29,7 @@ use crate::object::Object;
 use crate::options::{Options, Unwatched, Watcher};
 use crate::page::{self, PageRun};
 use crate::parsed::Parsed;
+use crate::plans::{Globals, Plans};
 use crate::script::Script;
 use crate::typed::Typed;
 use crate::values::{Cluster, Handle};
@@ -88,6 +89,25 @@ pub fn run(script: &Script, options: &Options, watcher: Box<dyn Watcher>) -> Run
 /// Runs a script to its end. All that it reads comes from `files`. A panic ends the run like an error, with what it has
 /// produced so far: see [`Run::crash`].
 pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: Box<dyn Watcher>) -> Run {
+    run_to_end(files, script, options, watcher, None)
+}
+
+/// [`run_with`] for a cluster that goes on after its script: what is still planned is not skipped, but returned.
+pub fn run_keeping_plans(
+    files: &UserFiles,
+    script: &Script,
+    options: &Options,
+    watcher: Box<dyn Watcher>,
+) -> (Run, Option<Plans>) {
+    let mut plans = None;
+    let run = run_to_end(files, script, options, watcher, Some(&mut plans));
+    (run, plans)
+}
+
+/// Where a run leaves its remaining plans; `None` if they are skipped.
+type Kept<'a> = Option<&'a mut Option<Plans>>;
+
+fn run_to_end(files: &UserFiles, script: &Script, options: &Options, watcher: Box<dyn Watcher>, kept: Kept<'_>) -> Run {
     let files = &files.of_script(&script.folder, script.is_page());
     let mut options = options.clone();
     options.overrides.folder.clone_from(&script.folder);
@@ -95,7 +115,7 @@ pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: 
     let texts = imports::Texts::default();
     imports::lock(&texts).insert(script.name.clone(), script.text.clone());
     let mut run =
-        panics::contain(|| run_on(host.clone(), files, script, options, texts.clone())).unwrap_or_else(|crash| {
+        panics::contain(|| run_on(host.clone(), files, script, options, texts.clone(), kept)).unwrap_or_else(|crash| {
             let report = crashed(&host, script, &imports::lock(&texts), crash);
             finish(&host, &Names::new(&VOCABULARY), vec![report])
         });
@@ -121,16 +141,28 @@ fn crashed(host: &Shared, script: &Script, sources: &Sources, crash: Crash) -> R
     report
 }
 
-fn run_on(host: Shared, files: &UserFiles, script: &Script, options: Options, texts: imports::Texts) -> Run {
+fn run_on(
+    host: Shared,
+    files: &UserFiles,
+    script: &Script,
+    options: Options,
+    texts: imports::Texts,
+    kept: Kept<'_>,
+) -> Run {
     let mut engine = engine(&host, script, &options, texts.clone());
+    let globals = Globals::default();
     let (names, reports) = match prepare(&mut engine, &host, files, script, &options, &texts) {
         Ok(Parsed { ast, names, .. }) => {
+            let ast = if kept.is_some() { globals.saved_by(&ast, &mut engine).into() } else { ast };
             let report = execute(&engine, &ast, script, &names, &texts, &host);
             (names, Vec::from_iter(report))
         }
         Err(failed) => failed,
     };
-    drop(engine);
+    match kept {
+        Some(kept) => *kept = Plans::take(engine, &host, &globals),
+        None => drop(engine),
+    }
     finish(&host, &names, reports)
 }
 
@@ -289,7 +321,7 @@ pub(crate) fn engine(host: &Shared, script: &Script, options: &Options, texts: i
 fn count_operations(engine: &mut Engine, limit: u64, interrupt: Interrupt) {
     let count = AtomicU64::new(0);
     engine.on_progress(move |_| {
-        if let Err(problem) = interrupt.check() {
+        if let Err(problem) = interrupt::check(&interrupt) {
             return Some(Dynamic::from(problem));
         }
         if count.fetch_add(1, Ordering::Relaxed) < limit {
@@ -352,6 +384,8 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
     if !reports.is_empty() {
         warnings.clear();
     }
+    // The signal has ended the script. Whoever gets the session may still let time pass in it.
+    host.session.iter_mut().for_each(|session| session.set_interrupt(Interrupt::default()));
     Run {
         transcript: std::mem::take(&mut host.transcript),
         commands: std::mem::take(&mut host.typed).finish(host.session.as_mut()),

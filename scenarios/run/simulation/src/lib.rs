@@ -12,7 +12,7 @@
 //! * [`samples`] – load over time, from CSV files and results of Prometheus queries.
 //! * [`clouds`] – pools, zones and spot machines, from the labels of nodes.
 //! * [`assumptions`] – what a run relied on that is not simulated; [`ignored`] – fields of manifests without effect.
-//! * [`budget`] – how much simulated programs may compute, hold and print.
+//! * [`budget`] – how much simulated programs may compute, hold and print; [`interrupt`] – ends a run early.
 //! * [`history`] – the states of objects, for snapshots.
 //! * [`measures`] – the placement of a workload; [`explaining`] – the scheduler's decisions.
 //! * [`resilience`] – the effects of faults on workloads; [`outcome`] – compares two futures, with a verdict.
@@ -30,6 +30,7 @@ pub mod film_request;
 pub mod hints;
 pub mod history;
 pub mod ignored;
+pub mod interrupt;
 pub mod kinds;
 pub mod measures;
 pub mod number;

@@ -65,7 +65,8 @@ impl Live {
                         self.await_webhooks();
                         until = self.session.next_at().map_or(until, |next| next.min(until));
                     }
-                    self.session.run_unless(until, false, &interrupted);
+                    self.session.run_unless(until.min(self.next_plan()), false, &interrupted);
+                    self.run_due_plans();
                 }
                 self.pace.moved(self.session.now());
                 self.note_time();

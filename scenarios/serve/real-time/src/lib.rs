@@ -7,6 +7,7 @@ mod control;
 mod crashes;
 mod etcd;
 mod pace;
+mod plans;
 mod recording;
 mod save;
 mod show;
@@ -22,7 +23,7 @@ use std::time::Duration;
 use api::{Answer, ApiVerb};
 use https::{Kinds, Message};
 pub use script::recorded::{Setting, options};
-use script::{Interrupt, Run};
+use script::{Interrupt, Plans, Run};
 use simulation::assumptions::Assumptions;
 use simulation::session::{CallId, Nanos, Session};
 use tokio::sync::mpsc::Sender;
@@ -54,6 +55,9 @@ pub struct Live {
     session: Session,
     /// What the script has printed and drawn, without its session.
     prepared: Run,
+    /// What the script has planned for later.
+    plans: Option<Plans>,
+    has_failed_plan: bool,
     pace: Pace,
     /// Where the answers of open requests go.
     open: BTreeMap<CallId, Sender<Answer>>,
@@ -79,6 +83,8 @@ impl Live {
             warnings: Warnings::new(&prepared.notices.assumptions),
             session,
             prepared,
+            plans: None,
+            has_failed_plan: false,
             pace,
             open: BTreeMap::new(),
             recording,
@@ -112,7 +118,7 @@ impl Live {
             std::mem::take(&mut self.held).into_iter().for_each(|to| self.send_kinds(to));
             let wait = match (behind, self.session.next_at()) {
                 (true, _) => Duration::ZERO,
-                (false, Some(next)) => self.pace.until(next).min(TICK),
+                (false, Some(next)) => self.pace.until(next.min(self.next_plan())).min(TICK),
                 (false, None) => TICK,
             };
             match messages.recv_timeout(if behind { wait } else { self.webhooks.wait(wait) }) {
@@ -140,17 +146,18 @@ impl Live {
         // A call takes its time in a paused cluster too: the webhook may wait for a request of its own.
         let paced = if self.pace.is_paused() && self.webhooks.are_called() { Nanos::MAX } else { self.pace.due(now) };
         let due = paced.min(self.crashes.deadline()).min(self.webhooks.due(now));
+        let until = due.min(self.next_plan());
         let (watch, mut steps) = (pace::watch(), 0);
-        while self.session.next_at().is_some_and(|next| next <= due) {
+        while self.session.next_at().is_some_and(|next| next <= until) {
             self.session.step();
             steps += 1;
             if steps % STEPS == 0 && watch() > SLICE || self.session.world().has_webhook_calls() {
-                self.session.run_until(self.session.now());
+                self.run_towards(self.session.now());
                 return true;
             }
         }
-        self.session.run_until(due);
-        false
+        self.run_towards(until);
+        until < due
     }
 
     fn take(&mut self, message: Message) {
@@ -193,7 +200,7 @@ impl Live {
             if self.webhooks.are_called() {
                 break;
             }
-            self.session.run_until(next);
+            self.run_towards(next);
             self.pass_answers();
         }
     }

@@ -91,9 +91,15 @@ impl Recording {
         self.write(&time);
     }
 
+    /// Lets the replay handle the events and plans that are due, even if no time has passed.
+    pub(super) fn run_until(&mut self, at: Nanos) {
+        self.at = at;
+        self.write(&run_until(at));
+    }
+
     fn time(&mut self, at: Nanos) -> String {
         let passes = std::mem::replace(&mut self.at, at) != at;
-        if passes { format!("run_until(\"{}\");\n", duration::text(at)) } else { String::new() }
+        if passes { run_until(at) } else { String::new() }
     }
 
     /// Adds statements.
@@ -112,6 +118,10 @@ impl Recording {
             self.problem = Some(error.to_string());
         }
     }
+}
+
+fn run_until(at: Nanos) -> String {
+    format!("run_until(\"{}\");\n", duration::text(at))
 }
 
 /// The call for input of a command: as text, if that is not longer than in Base64.

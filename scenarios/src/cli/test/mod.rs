@@ -290,7 +290,10 @@ fn check(
     let mut run = script::run(&script, options, Box::new(Unwatched));
     assumptions.clone_from(&run.notices.assumptions);
     healthy(&run, options, coloured)?;
+    // The cluster runs on for the snapshot, which is incomplete after a signal.
+    run.session.iter_mut().for_each(|session| session.set_interrupt(options.interrupt.clone()));
     let now = Snapshot::of(&mut run, options);
+    healthy(&run, options, coloured)?;
     let stored = match Snapshot::read(path, &run) {
         Ok(stored) => stored,
         // An unreadable snapshot, for example after a merge conflict, is replaced.

@@ -220,7 +220,7 @@ impl Closures {
         let (count, limit) = (operations.clone(), limits.reconcile);
         let interrupt = self.program.interrupt.clone();
         engine.on_progress(move |_| {
-            if let Err(problem) = interrupt.check() {
+            if let Err(problem) = crate::interrupt::check(&interrupt) {
                 return Some(Dynamic::from(problem));
             }
             if count.fetch_add(1, Ordering::Relaxed) < limit {

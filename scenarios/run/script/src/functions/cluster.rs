@@ -58,7 +58,8 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
         }
         (_, spec) => (spec, None),
     };
-    let session = Session::create_with(&host.files, &spec, &host.options.overrides).map_err(|text| {
+    let created = Session::create_unless(&host.files, &spec, &host.options.overrides, &host.options.interrupt);
+    let session = created.map_err(|text| {
         let problem = Problem::with_lines(&text);
         Problem { hint: problem.hint.or(origin), ..problem }
     })?;

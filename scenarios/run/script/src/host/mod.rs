@@ -33,6 +33,7 @@ use crate::chaos::ChaosFault;
 use crate::closures::{Closures, Program};
 use crate::errors::{Fallible, Place, Problem, Report};
 use crate::imports::lock;
+use crate::interrupt;
 use crate::measured::Measured;
 use crate::notices::Noticing;
 use crate::options::{Options, Watcher};
@@ -367,7 +368,7 @@ impl Host {
         }
         self.report_assumptions()?;
         self.end_jobs()?;
-        self.options.interrupt.check().map_err(Problem::fatal)?;
+        interrupt::check(&self.options.interrupt).map_err(Problem::fatal)?;
         Ok(printed)
     }
 

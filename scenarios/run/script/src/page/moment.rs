@@ -35,7 +35,7 @@ pub(crate) fn wait_before(session: &Session, at: TerminalId, command: &Command, 
     let mut best = (usize::MAX, 0);
     for wait in WAITS.map(|seconds| seconds * SECOND) {
         let then = session.now().saturating_add(wait);
-        while ahead.now() < then && !is_too_far(&ahead) {
+        while ahead.now() < then && !is_too_far(&ahead) && !ahead.is_interrupted() {
             ahead.run_until(then.min(ahead.now() + SECOND));
         }
         let Some(printed) = printed(&mut ahead, at, text) else { break };

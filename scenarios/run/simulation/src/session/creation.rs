@@ -14,9 +14,11 @@ use super::etcd_callers::EtcdCallers;
 use super::sampler::Sampler;
 use super::saved::SavedFiles;
 use super::states::States;
+use super::watchdog::Watchdog;
 use super::{FIRST_REQUEST, Machine, Overrides, Recording, Session, Start, faults, follower, ready, trace};
 use crate::files::{Folder, UserFiles};
 use crate::history::Recorder;
+use crate::interrupt::Interrupt;
 use crate::saved_cluster;
 
 /// Delay between the last node's becoming ready and the start of the script.
@@ -30,6 +32,29 @@ const APPLIED_TIMEOUT: Duration = Duration::from_secs(180);
 
 const APPLY: &str = "apply -f -";
 const SERVER_SIDE: &str = "apply --server-side -f -";
+
+#[derive(Debug, thiserror::Error)]
+#[error("the start of the cluster was interrupted")]
+struct Interrupted;
+
+impl From<Interrupted> for String {
+    fn from(error: Interrupted) -> String {
+        error.to_string()
+    }
+}
+
+/// Lets time pass before the script begins, when nothing observes the cluster.
+fn run_until(world: &mut World, until: Instant, watchdog: &mut Watchdog) -> Result<(), Interrupted> {
+    while world.next_at().is_some_and(|next| next <= until) {
+        if !watchdog.allows_step(world) {
+            return Err(Interrupted);
+        }
+        world.step();
+    }
+
+    world.run_until(until);
+    Ok(())
+}
 
 /// Whether a manifest may not fit twice into the 256 KiB that the annotations of an object can have.
 fn is_large(manifest: &Value) -> bool {
@@ -49,14 +74,26 @@ impl Session {
 
     /// Starts a cluster and waits until it is idle. The error is shown to the user.
     pub fn create_with(files: &UserFiles, spec: &Value, overrides: &Overrides) -> Result<Session, String> {
-        if let Some(session) = Start::session(spec, overrides)? {
+        Session::create_unless(files, spec, overrides, &Interrupt::default())
+    }
+
+    /// The same for a run that a signal may end, also during the start: see [`Session::set_interrupt`].
+    #[doc(hidden)]
+    pub fn create_unless(
+        files: &UserFiles,
+        spec: &Value,
+        overrides: &Overrides,
+        interrupt: &Interrupt,
+    ) -> Result<Session, String> {
+        if let Some(mut session) = Start::session(spec, overrides)? {
+            session.set_interrupt(interrupt.clone());
             return Ok(session);
         }
         let mut context = overrides.context(files);
         let from = spec["from"].as_array().map_or(std::slice::from_ref(&spec["from"]), Vec::as_slice);
         context.folder.hide_secrets_of(from.iter().filter_map(Value::as_str));
         let (setup, manifests) = crate::spec::cluster(spec, &context)?;
-        let mut session = Session::begin_in(context.folder, setup)?;
+        let mut session = Session::boot(context.folder, setup, Watchdog::new(interrupt.clone()))?;
         if !manifests.is_empty() {
             session = session.with_manifests(&manifests)?;
         }
@@ -65,8 +102,12 @@ impl Session {
         Ok(session)
     }
 
-    /// The same, with a finished setup; `folder` is the script's folder.
-    pub fn begin_in(folder: Folder, mut setup: Setup) -> Result<Session, String> {
+    /// [`Session::create_with`] a finished setup; `folder` is the script's folder.
+    pub fn begin_in(folder: Folder, setup: Setup) -> Result<Session, String> {
+        Session::boot(folder, setup, Watchdog::new(Interrupt::default()))
+    }
+
+    fn boot(folder: Folder, mut setup: Setup, mut watchdog: Watchdog) -> Result<Session, String> {
         let saved = !setup.objects.is_empty();
         // A saved cluster is the same for all seeds until the script begins.
         let seed = setup.seed;
@@ -95,34 +136,40 @@ impl Session {
             if now.since(Instant::START) > READY_TIMEOUT {
                 return Err(format!("only {} of {nodes} nodes became ready within 10 minutes", ready::nodes(&world)));
             }
-            world.run_until(now);
+            run_until(&mut world, now, &mut watchdog)?;
         }
         if world.setup().like.is_some() {
             now = now.max(Instant::START + AGE);
-            world.run_until(now);
+            run_until(&mut world, now, &mut watchdog)?;
             while !ready::installed(&world) {
                 now = now + Duration::from_secs(1);
                 if now.since(Instant::START) > READY_TIMEOUT {
                     return Err("not all system pods became ready within 10 minutes".to_owned());
                 }
-                world.run_until(now);
+                run_until(&mut world, now, &mut watchdog)?;
             }
         }
         let zero = if saved { saved_cluster::zero() } else { now + START_DELAY };
-        let mut session = Session::at(zero, world, seed.0, folder);
+        let mut session = Session::at(zero, world, seed.0, folder, watchdog)?;
         session.world.forget_assumptions();
         Ok(session)
     }
 
     /// A session whose script begins at the next whole second.
-    fn at(zero: Instant, mut world: World, seed: u64, folder: Folder) -> Session {
+    fn at(
+        zero: Instant,
+        mut world: World,
+        seed: u64,
+        folder: Folder,
+        mut watchdog: Watchdog,
+    ) -> Result<Session, Interrupted> {
         let zero = Instant::from_nanos(zero.as_nanos().next_multiple_of(1_000_000_000));
-        world.run_until(zero);
+        run_until(&mut world, zero, &mut watchdog)?;
         world.limit_api_servers(true);
         world.reseed(seed);
         while world.receive().is_some() {}
         world.forget_trace();
-        Session {
+        Ok(Session {
             sampler: Sampler::new(&world, zero),
             expectations: Arc::default(),
             present: trace::present(&world),
@@ -151,7 +198,8 @@ impl Session {
             callers: Callers::default(),
             etcd_callers: EtcdCallers::default(),
             assuming: Default::default(),
-        }
+            watchdog,
+        })
     }
 
     /// The same cluster once these manifests are applied and their pods run.
@@ -170,6 +218,7 @@ impl Session {
                 match self.poll(process) {
                     Some(exit) => break exit,
                     None if self.step() => {}
+                    None if self.is_interrupted() => return Err(Interrupted.into()),
                     None => return Err("the manifests could not be applied".to_owned()),
                 }
             };
@@ -181,12 +230,13 @@ impl Session {
         let second = Duration::from_secs(1);
         loop {
             let next = self.world.now() + second;
-            self.world.run_until(next);
+            run_until(&mut self.world, next, &mut self.watchdog)?;
             if ready::installed(&self.world) || next.since(begun) > APPLIED_TIMEOUT {
                 break;
             }
         }
         let (zero, seed, folder) = (self.world.now() + START_DELAY, self.world.setup().seed, self.folder);
-        Ok(Session { assuming: self.assuming, ..Session::at(zero, self.world, seed.0, Arc::unwrap_or_clone(folder)) })
+        let session = Session::at(zero, self.world, seed.0, Arc::unwrap_or_clone(folder), self.watchdog)?;
+        Ok(Session { assuming: self.assuming, ..session })
     }
 }

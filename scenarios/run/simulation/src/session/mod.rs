@@ -44,6 +44,7 @@ mod trace;
 pub mod traffic;
 mod translate;
 pub mod usage;
+mod watchdog;
 mod webhooks;
 pub mod workstation;
 
@@ -212,6 +213,7 @@ pub struct Session {
     callers: Callers,
     etcd_callers: EtcdCallers,
     assuming: assuming::Assuming,
+    watchdog: watchdog::Watchdog,
 }
 
 impl Session {

@@ -5,8 +5,20 @@ use wavetank_engine::kernel::{Duration, Instant};
 use super::callers::CALLERS;
 use super::process::Wake;
 use super::{Nanos, Session};
+use crate::interrupt::Interrupt;
 
 impl Session {
+    /// While this has a signal, the session and its later copies take no step: whatever lets time pass returns early.
+    #[doc(hidden)]
+    pub fn set_interrupt(&mut self, interrupt: Interrupt) {
+        self.watchdog.interrupt = interrupt;
+    }
+
+    #[doc(hidden)]
+    pub fn is_interrupted(&self) -> bool {
+        self.watchdog.interrupt.signal().is_some()
+    }
+
     /// Handles all events up to and including `at`.
     pub fn run_until(&mut self, at: Nanos) {
         self.run_unless(at, false, &|| false);
@@ -28,7 +40,9 @@ impl Session {
             if !to_change && self.run_cluster(at, interrupted) {
                 continue;
             }
-            self.step();
+            if !self.step() {
+                return;
+            }
             if version.is_some_and(|version| self.object_version() != version) {
                 while self.next_at() == Some(next) && !interrupted() && self.step() {}
                 return;
@@ -39,8 +53,12 @@ impl Session {
         self.world.run_until(at);
     }
 
-    /// Handles the next event of the world or of a process; false if there is none.
+    /// Handles the next event of the world or of a process; false if there is none, or if the run is interrupted.
     pub fn step(&mut self) -> bool {
+        if !self.watchdog.allows_step(&self.world) {
+            return false;
+        }
+
         self.keep_trace();
         if let Some((at, load)) = self.next_write()
             && self.world.next_at().is_none_or(|next| at < next)
@@ -94,6 +112,7 @@ impl Session {
         while let Some(next) = self.world.next_at()
             && next <= until
             && !interrupted()
+            && self.watchdog.allows_step(&self.world)
         {
             self.keep_trace();
             self.step_cluster(next);

@@ -4,9 +4,10 @@ use page::Exercise;
 
 use super::with;
 use crate::call::Call;
-use crate::errors::Fallible;
+use crate::errors::{Fallible, Problem};
 use crate::functions::terminal::open;
 use crate::host::borrow;
+use crate::interrupt;
 use crate::page::{HOLDS_BEFORE, Tries, Verdict, check};
 
 /// The exercise that has a line.
@@ -18,7 +19,11 @@ pub(crate) fn verdict(call: &Call<'_>, exercise: &Exercise, tries: Tries) -> Fal
     open(call)?;
     let mut host = borrow(call.host);
     let folder = host.files.folder(&host.options.overrides.folder);
-    Ok(check(host.session()?, exercise, &folder, tries))
+    let verdict = check(host.session()?, exercise, &folder, tries);
+
+    // A check that was cut short has not failed.
+    interrupt::check(&host.options.interrupt).map_err(Problem::fatal)?;
+    Ok(verdict)
 }
 
 /// Expects the check of the exercise at a line to hold, or to fail.

@@ -80,6 +80,10 @@ impl Session {
     /// Lets the machine's programs run until all of them wait, and carries out what they ask for.
     pub(in crate::session) fn run_workstation(&mut self) {
         loop {
+            if !self.watchdog.allows_step(&self.world) {
+                return;
+            }
+
             let Some(mut hosts) = self.hosts() else { return };
             let requests = hosts.run_programs();
             if requests.is_empty() && !hosts.station.ready {
