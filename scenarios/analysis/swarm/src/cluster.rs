@@ -82,6 +82,8 @@ pub fn draw(seed: u64) -> (Value, Shape) {
     if let Some(installer) = installer {
         spec["like"] = json!(installer);
         spec["control_plane"] = json!({"name": CONTROL_PLANE});
+        // An invariant expects policies to be enforced, which flannel alone does not do.
+        spec["network"] = json!({"policies": true});
         if at("cluster.ties").chance(50) {
             spec["shuffle_ties"] = json!(seed);
         }
