@@ -232,7 +232,11 @@ impl Cluster {
         let started = |seed: &u64| {
             check_interrupt(&*self.progress)?;
             let overrides = Overrides { seed: Some(*seed), ..overrides.clone() };
-            let session = contained(*seed, || Session::create(&spec, &overrides).map_err(AnswerError::Start))?;
+            let create = || Session::create_unless(&UserFiles::real(), &spec, &overrides, &self.progress.interrupt());
+            let created = contained(*seed, || create().map_err(AnswerError::Start));
+            check_interrupt(&*self.progress)?;
+
+            let session = created?;
             let (start, progress) = (start(&spec, session), self.progress.clone());
             Ok(Fork { seed: *seed, start, overrides, files: files.clone(), progress })
         };
