@@ -39,6 +39,7 @@ impl MetricsServer {
     }
 
     /// Whether the CPU of a pod contains an assumption for its requests.
+    #[doc(hidden)]
     pub fn is_assumed(&self, pod: Uid) -> bool {
         self.meters.get(&pod).is_some_and(|meter| meter.is_assumed)
     }

@@ -349,6 +349,7 @@ impl System<'_> {
     }
 
     /// Writes text to standard error.
+    #[doc(hidden)]
     pub fn print_error(&mut self, text: impl AsRef<[u8]>) {
         self.write_all(Fd::STDERR, text.as_ref()).ok();
     }

@@ -23,8 +23,22 @@ fn changed_types_are_found_behind_a_hidden_re_export() {
     let released = listed(INNER).lines;
     for (old, new, broken) in cases {
         let today = listed(&INNER.replace(old, new));
-        assert_eq!(released.difference(&today.lines).collect::<Vec<_>>(), [broken]);
+        assert_eq!(today.broken_of(&released).collect::<Vec<_>>(), [broken]);
     }
+}
+
+#[test]
+fn a_trait_may_ask_less_of_a_parameter_but_not_more() {
+    let with = |bounds: &str| {
+        listed(&format!(
+            "{INNER} impl<T> From<(T,)> for Pod where T: {bounds} {{ fn from(_: (T,)) -> Pod {{ loop {{}} }} }}"
+        ))
+    };
+    let strict = with("Copy + Send");
+    let loose = with("Send");
+
+    assert_eq!(loose.broken_of(&strict.lines).count(), 0);
+    assert_eq!(strict.broken_of(&loose.lines).count(), 1);
 }
 
 #[test]

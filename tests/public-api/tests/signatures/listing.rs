@@ -49,10 +49,28 @@ impl Listing {
         }
     }
 
+    /// The released lines that no longer hold.
+    pub fn broken_of<'a>(&'a self, released: &'a BTreeSet<String>) -> impl Iterator<Item = &'a String> {
+        released.difference(&self.lines).filter(|line| !self.has_with_fewer_bounds(line))
+    }
+
+    /// An `impl` that asks less of its parameters still serves all its users.
+    fn has_with_fewer_bounds(&self, line: &str) -> bool {
+        let Some((head, old)) = line.split_once(" where ").filter(|_| line.starts_with("impl")) else { return false };
+        let mut clauses = self.lines.iter().filter_map(|line| line.strip_prefix(head)?.strip_prefix(" where "));
+        clauses.any(|new| bounds(new).is_subset(&bounds(old)))
+    }
+
     /// The new promises.
     pub fn added_to<'a>(&'a self, released: &'a BTreeSet<String>) -> impl Iterator<Item = &'a String> {
         self.visible.difference(released)
     }
+}
+
+/// The pairs of type and trait in `A: X + Y, B: Z`.
+fn bounds(clause: &str) -> BTreeSet<(&str, &str)> {
+    let predicates = clause.split(", ").map(|predicate| predicate.split_once(": ").unwrap_or(("", predicate)));
+    predicates.flat_map(|(subject, traits)| traits.split(" + ").map(move |name| (subject, name))).collect()
 }
 
 /// All paths of each item that has one.

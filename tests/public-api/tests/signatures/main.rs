@@ -25,7 +25,7 @@ fn the_api_is_the_released_one_with_the_accepted_additions() {
     let released = read_lines(GzDecoder::new(File::open(RELEASED).unwrap()));
     let today = Listing::of(Path::new(&folder), &PUBLIC_CRATES, &released);
 
-    let broken = text(released.difference(&today.lines));
+    let broken = text(today.broken_of(&released));
     let added = text(today.added_to(&released));
     assert!(broken.is_empty(), "released, and now missing or changed:\n{broken}\nnew:\n{added}");
 
