@@ -193,9 +193,7 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
         _ => report::text(&check, if args.details { Length::Whole } else { Length::Screen }),
     });
 
-    // A part of a report does not replace a whole one.
-    let keeps_earlier = check.interrupted.is_some() && out.join(FILES.manifest).exists();
-    let out = if keeps_earlier { out.join("interrupted") } else { out };
+    let out = if check.interrupted.is_some() { Place::folder(out).for_interrupted(&FILES).choose(&FILES) } else { out };
     let written = write(&check, &json, &Place::folder(out.clone()))?;
     if !args.json && !args.markdown {
         let files = written.files.iter().filter_map(|path| path.file_name()?.to_str());

@@ -249,10 +249,14 @@ pub(super) fn quietly(script: &Path) -> Result<(PathBuf, u8), String> {
     if run.session.is_none() {
         return Err(format!("{} has not started a cluster", args.script.display()));
     }
-    let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;
+    let written = artifacts::write(&place_after(&place, &options), &args.format, &run, script.stem(), &drawings)?;
     let code = terminal::report(&written).max(options.interrupt.signal().map_or(run.exit_code(), signals::exit_code));
     let trace = written.files.iter().find(|file| file.extension().is_some_and(|ending| ending == "jsonl"));
     Ok((trace.ok_or("the trace of the run could not be written")?.clone(), code))
+}
+
+fn place_after(place: &Place, options: &Options) -> Place {
+    if options.interrupt.signal().is_some() { place.for_interrupted(&artifacts::RUN) } else { place.clone() }
 }
 
 /// Writes the files of a run and prints its summary; returns the exit code.
@@ -262,7 +266,7 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     if signal.is_some() {
         write_stderr("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
     }
-    let mut written = artifacts::write(place, &args.format, run, script.stem(), drawings)
+    let mut written = artifacts::write(&place_after(place, options), &args.format, run, script.stem(), drawings)
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });
     if let Some(page) = &run.page {
         let report = args.output.as_deref().or(args.report.as_deref());

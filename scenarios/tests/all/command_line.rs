@@ -228,13 +228,17 @@ fn ctrl_c_keeps_the_files_of_the_run_so_far() {
     folder.write("lab.rhai", "cluster(#{ nodes: 1 });\nmark(\"begun\");\nloop {}\n");
     let mut program = Command::new(env!("CARGO_BIN_EXE_wavetank"));
     program.args(["run", "lab.rhai", "--format", "transcript"]).current_dir(&folder.0);
-    let mut child = program.stdout(std::process::Stdio::piped()).spawn().unwrap();
-    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
-    assert!(lines.next().unwrap().unwrap().contains("begun"));
-    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
-    assert!(lines.map(Result::unwrap).any(|line| line.contains("out/lab/transcript.txt")));
-    assert_eq!(child.wait().unwrap().code(), Some(130));
-    assert!(folder.read("out/lab/transcript.txt").ends_with("✗ the run was interrupted\n"));
+
+    // The second run leaves the files of the first.
+    for file in ["out/lab/transcript.txt", "out/lab/interrupted/transcript.txt"] {
+        let mut child = program.stdout(std::process::Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        assert!(lines.next().unwrap().unwrap().contains("begun"));
+        assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+        assert!(lines.map(Result::unwrap).any(|line| line.contains(file)));
+        assert_eq!(child.wait().unwrap().code(), Some(130));
+        assert!(folder.read(file).ends_with("✗ the run was interrupted\n"));
+    }
 }
 
 #[cfg(unix)]

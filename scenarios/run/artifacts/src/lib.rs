@@ -34,7 +34,8 @@ use self::format::{
 };
 pub use self::format::{Format, TRACE};
 
-const RUN: Source = Source {
+/// The files of `wavetank run`.
+pub const RUN: Source = Source {
     manifest: "wavetank-run.json",
     files: &[
         "transcript.txt",

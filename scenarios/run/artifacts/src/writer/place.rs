@@ -55,6 +55,16 @@ impl Place {
         Place { inputs, ..self }
     }
 
+    /// The place for the files of an interrupted command: a part does not replace an earlier whole.
+    #[doc(hidden)]
+    pub fn for_interrupted(&self, source: &Source) -> Place {
+        let folder = self.choose(source);
+        if !folder.join(source.manifest).exists() {
+            return self.clone();
+        }
+        Place { folders: Folders::Named(folder.join("interrupted")), ..self.clone() }
+    }
+
     pub(crate) fn script_name(&self) -> Option<String> {
         Some(self.script.as_ref()?.file_name()?.to_string_lossy().into_owned())
     }
