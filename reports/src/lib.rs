@@ -6,6 +6,7 @@
 //!
 //! Modules in reading order:
 //!
+//! * [`account`] – what happened in a run, over time and with reasons. All other reports take their numbers from it.
 //! * [`lesson`] – the default chart: what a run shows, with a title that states it.
 //! * [`timeline`] – the timeline of a run: a lane per component, a bar per pod, the script's marks.
 //! * [`from_trace`] – builds a timeline from a run's trace.
@@ -31,6 +32,7 @@
 // Units are written in brackets, `[px]`, which rustdoc takes for links.
 #![allow(rustdoc::broken_intra_doc_links)]
 
+pub mod account;
 pub mod architecture;
 pub mod canvas;
 pub mod cascade;

@@ -77,6 +77,15 @@ impl World {
         read.collect()
     }
 
+    /// Passes each key that was written after `revision` to `take`, with its object; `None`: a deletion.
+    #[doc(hidden)]
+    pub fn each_change(&self, revision: u64, take: &mut dyn FnMut(&str, Option<&Arc<Object>>)) {
+        let Some(member) = self.store().latest() else { return };
+        for event in member.store().events_from(revision + 1) {
+            take(&event.key, event.kv.as_ref().and_then(|kv| kv.value.object()));
+        }
+    }
+
     /// etcd's revision; it changes with every write.
     pub fn revision(&self) -> u64 {
         self.store().revision()

@@ -70,6 +70,14 @@ impl World {
         }
     }
 
+    /// Lets the results of requests up to now be counted exactly. It changes no run.
+    #[doc(hidden)]
+    pub fn cut_traffic_results(&mut self) {
+        if let Some(traffic) = &mut self.traffic {
+            traffic.cut_results(self.now);
+        }
+    }
+
     /// The results of all traffic up to now; `None` if there has never been any.
     pub fn traffic(&self) -> Option<Traffic> {
         let traffic = self.traffic.as_ref().filter(|traffic| !traffic.flows().is_empty());

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::history::History;
 use super::losses::Window;
 use super::pace::Pace;
+use super::results::Results;
 use crate::proxy::route::Resolved;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Latency, Spread, hash_bytes};
@@ -93,6 +94,8 @@ pub struct Flow {
     pub latency: Spread,
     /// The results over time.
     pub history: History,
+    #[doc(hidden)]
+    pub results: Results,
     pub gap: Option<Gap>,
     /// Time of the first request; it is sent once the nodes have rules.
     pub begun: Option<Instant>,
@@ -130,6 +133,7 @@ impl Flow {
             tally: Tally::default(),
             latency: Spread::default(),
             history: History::new(now),
+            results: Results::default(),
             gap: None,
             begun: None,
             stopped: false,

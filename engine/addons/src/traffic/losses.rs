@@ -14,7 +14,7 @@ use protocol::trace::note::{Passing, TrafficStep};
 use protocol::trace::{Note, What};
 
 /// A window ends after this long without a loss.
-const CALM: Duration = Duration::from_secs(2);
+pub(super) const CALM: Duration = Duration::from_secs(2);
 
 /// A window of losses.
 #[derive(Clone, Debug)]

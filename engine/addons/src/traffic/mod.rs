@@ -21,6 +21,7 @@ mod node;
 mod pace;
 mod path;
 mod requests;
+pub mod results;
 mod server;
 mod serving;
 mod usage;
@@ -84,6 +85,8 @@ pub struct Traffic {
     /// The streams that are calls, and the calls whose callers have not gone on yet.
     calls: Vec<u32>,
     returned: Vec<calls::Returned>,
+    /// Instants that no batch of results spans.
+    cuts: Vec<Instant>,
 }
 
 /// Maximum time for which a stream waits until its nodes have rules.
@@ -121,6 +124,15 @@ impl Traffic {
     pub fn vary(&mut self, flow: u32, rate: Curve) {
         if let Some(flow) = self.flows.get_mut(flow as usize) {
             flow.pace = Some(Pace::new(rate));
+        }
+    }
+
+    /// Lets the results up to an instant be counted exactly.
+    #[doc(hidden)]
+    pub fn cut_results(&mut self, at: Instant) {
+        if self.cuts.last() != Some(&at) {
+            self.cuts.push(at);
+            self.flows.iter_mut().for_each(|flow| flow.results.cut(at));
         }
     }
 

@@ -129,7 +129,7 @@ impl Traffic {
         (origin, tries, caller): (Origin, u8, Option<Caller>),
         (to, is_new): (Option<Ipv4Addr>, bool),
         ctx: &Context<'_>,
-    ) -> Result<Delays, (Duration, (Loss, RecordId))> {
+    ) -> Result<Delays, (Duration, (Loss, RecordId), Obstacle)> {
         let (Some(path), Some(flow)) = (ctx.path, self.flows.get(origin.flow as usize)) else {
             return Ok(Delays::default());
         };
@@ -151,6 +151,6 @@ impl Traffic {
         let is_of_fault = matches!(by, Obstacle::Dns | Obstacle::Link | Obstacle::PodNetwork);
         let cause = if is_of_fault { ctx.fault } else { RecordId::default() };
         let early = after.filter(|after| *after < timeout);
-        Err(early.map_or((timeout, (Loss::TimedOut, cause)), |after| (after, (Loss::Refused, cause))))
+        Err(early.map_or((timeout, (Loss::TimedOut, cause), by), |after| (after, (Loss::Refused, cause), by)))
     }
 }

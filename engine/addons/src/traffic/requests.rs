@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::calls::Caller;
 use super::node::Routing;
+use super::results::LossCause;
 use super::server::{Peer, Ticket};
 use super::{Context, STREAM, Traffic, serving};
 use kernel::out::RecordId;
@@ -40,6 +41,8 @@ pub(super) struct Request {
     pub to: Option<Ipv4Addr>,
     /// Why it will be lost, with the causing record; `None`: it will succeed.
     pub loss: Option<(Loss, RecordId)>,
+    /// What is known of the loss of its last try.
+    pub cause: Option<LossCause>,
     /// Who waits for it, if it is a call.
     pub caller: Option<Caller>,
 }
@@ -47,7 +50,19 @@ pub(super) struct Request {
 impl Request {
     pub fn new(origin: Origin, now: Instant) -> Self {
         let (takes, link) = (Duration::ZERO, Duration::ZERO);
-        Request { origin, stamp: 0, tries: 0, first: now, sent: now, takes, link, to: None, loss: None, caller: None }
+        Request {
+            origin,
+            stamp: 0,
+            tries: 0,
+            first: now,
+            sent: now,
+            takes,
+            link,
+            to: None,
+            loss: None,
+            cause: None,
+            caller: None,
+        }
     }
 }
 
@@ -103,6 +118,7 @@ impl Traffic {
             });
         }
         let lost = (spec.outside && self.powerless.contains_key(&origin.node)).then_some(Routing::Drop);
+        let unrouted = if lost.is_some() { LossCause::NodeDown } else { LossCause::NoEndpoints };
         let routing = lost.unwrap_or(reused.map_or(routing, |peer| Routing::To(peer.address)));
         let to = if let Routing::To(address) = routing { Some(address) } else { None };
         let travel = self.travel((origin, tries, caller), (to, reused.is_none()), ctx);
@@ -110,7 +126,9 @@ impl Traffic {
         let link = link + delays.link;
         let Some(request) = self.request(ticket) else { return };
         (request.sent, request.takes, request.link, request.to) = (now, takes, link, to);
-        if let Err((after, loss)) = travel {
+        request.cause = to.is_none().then_some(unrouted);
+        if let Err((after, loss, obstacle)) = travel {
+            request.cause = Some(LossCause::Path(obstacle));
             return self.fail(ticket, now + after, loss, out);
         }
         let reason = self.powerless.get(&origin.node).copied().unwrap_or(written);
@@ -221,7 +239,9 @@ impl Traffic {
         let before = out.as_ref().map(|out| out.cause());
         while let Some(Reverse((at, ticket))) = self.results.peek().copied().filter(|Reverse((at, _))| *at <= now) {
             self.results.pop();
-            let Some(Request { origin, first, to, loss, caller, .. }) = self.request(ticket).cloned() else { continue };
+            let Some(Request { origin, first, to, loss, cause, caller, .. }) = self.request(ticket).cloned() else {
+                continue;
+            };
             self.leave(ticket);
             let Some(flow) = self.flows.get_mut(origin.flow as usize) else { continue };
             if let (Some(caller), Some(call)) = (caller, &flow.call) {
@@ -229,9 +249,11 @@ impl Traffic {
             }
             let Some((why, reason)) = loss else {
                 flow.served(at, at.since(first));
+                flow.results.add_served(at, &self.cuts);
                 continue;
             };
             flow.lost(at, why);
+            flow.results.add_lost(at, (why, cause), &self.cuts);
             if let Some(out) = &mut out {
                 let servers = &self.servers;
                 let place = || -> Arc<str> {

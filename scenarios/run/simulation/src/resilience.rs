@@ -1,26 +1,23 @@
 //! The resilience report: when faults were detected, how long recovery took, and what was lost meanwhile.
 //!
-//! It combines the session's observations of workloads ([`crate::session::follower`]) with the log of faults, and
-//! changes nothing in the run. It is available as text, JSON and chart.
+//! It reads the account of the run, and is available as text, JSON and chart.
 
 mod chart;
 mod text;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde::Serialize;
-use wavetank_engine::World;
-use wavetank_engine::faults::Fault;
-use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::kernel::sort::SharedSort;
-use wavetank_engine::objects::{Key, Kind, Object, json};
-use wavetank_engine::world::faults::Struck;
+use wavetank_engine::objects::{Key, Kind};
+use wavetank_reports::account::{Account, Fault, FaultKind, Subject, Target, Workload};
 
 pub use self::chart::chart;
 pub(crate) use self::chart::{line, workloads};
 pub(crate) use self::text::table;
 pub use self::text::text;
-use crate::session::follower::{About, Followed, Signal};
+use crate::session::follower::{About, Followed, Follower, Signal};
 use crate::session::{Nanos, Session};
 
 #[derive(Clone, Debug, Serialize)]
@@ -84,92 +81,75 @@ pub struct WorkloadReport {
 pub fn report(session: &Session) -> Option<Resilience> {
     let follower = session.follower();
     let since = follower.since.filter(|_| !session.world().fault_log().is_empty())?;
-    let end = session.now();
-    let world = session.world();
-    let leaders = etcd_leaders(session);
-    let faults = world.fault_log().iter().map(|fault| {
-        let began = fault.began.since(session.zero()).as_nanos();
-        let ended = fault.ended.map(|ended| ended.since(session.zero()).as_nanos());
-        let latest = ended.unwrap_or(end).saturating_add(LATE);
-        let detected = detection(fault, began, world, &follower.signals, &leaders).filter(|signal| signal.0 <= latest);
-        let (degraded, recovered) = recovery(follower.workloads.values(), began, ended.unwrap_or(end), end);
-        FaultReport {
-            fault: fault.name.to_string(),
-            began: seconds(began),
-            ended: ended.map(seconds),
-            detected_after: detected.as_ref().map(|signal| seconds(signal.0 - began)),
-            detected_by: detected.map(|signal| signal.1),
-            degraded,
-            recovered_after: recovered.map(|at| seconds(at - began)),
-        }
-    });
-    let requests = requests(session);
-    let mut workloads: Vec<WorkloadReport> = follower
-        .workloads
-        .iter()
-        .map(|((kind, key), followed)| workload(label(*kind, key), followed, requests.get(&(*kind, key.clone())), end))
-        .collect();
+    let account = session.account();
+
+    let requests = requests(&account);
+    let mut workloads = Vec::new();
+    for one in &account.workloads {
+        let id = Kind::from_name(&one.subject.kind).map(|kind| (kind, one.subject.key()));
+        let Some(followed) = id.and_then(|id| follower.workloads.get(&id)) else { continue };
+        workloads.push(workload(one, followed, requests.get(&one.subject), since..account.end));
+    }
     workloads
         .shared_sort_by(|a, b| b.below_desired.total_cmp(&a.below_desired).then_with(|| a.workload.cmp(&b.workload)));
-    Some(Resilience { since: seconds(since), until: seconds(end), faults: faults.collect(), workloads })
+
+    let faults = account.faults.iter().map(|one| fault(one, &account, follower)).collect();
+    Some(Resilience { since: seconds(since), until: seconds(account.end), faults, workloads })
 }
 
-fn workload(name: String, followed: &Followed, traffic: Option<&(u64, u64)>, end: Nanos) -> WorkloadReport {
-    let (mut below, mut none, mut lowest) = (0, 0, i64::MAX);
-    for (from, to, desired, available) in spans(followed, end) {
-        let length = to - from;
-        if available < desired {
-            below += length;
-        }
-        if desired > 0 {
-            none += if available <= 0 { length } else { 0 };
-            lowest = lowest.min(available);
-        }
+fn fault(fault: &Fault, account: &Account, follower: &Follower) -> FaultReport {
+    let until = fault.ended.unwrap_or(account.end);
+    let detected = detection(fault, account, &follower.signals).filter(|(at, _)| *at <= until.saturating_add(LATE));
+    let (degraded, recovered) = recovery(follower.workloads.values(), fault.began, until, account.end);
+    FaultReport {
+        fault: fault.label.clone(),
+        began: seconds(fault.began),
+        ended: fault.ended.map(seconds),
+        detected_after: detected.as_ref().map(|(at, _)| seconds(at - fault.began)),
+        detected_by: detected.map(|(_, sign)| sign),
+        degraded,
+        recovered_after: recovered.map(|at| seconds(at - fault.began)),
     }
-    let (desired, available) = followed.steps.last().map_or((0, 0), |last| (last.1, last.2));
+}
+
+fn workload(
+    workload: &Workload,
+    followed: &Followed,
+    requests: Option<&(u64, u64)>,
+    period: Range<Nanos>,
+) -> WorkloadReport {
+    let (_, desired, available) = *followed.steps.last().expect("a followed workload has a state");
+    let wanted = followed.steps.iter().filter(|(_, desired, _)| *desired > 0);
     WorkloadReport {
-        below_desired: seconds(below),
-        without_any: seconds(none),
-        lowest_available: if lowest == i64::MAX { 0 } else { lowest },
+        workload: workload.subject.to_string(),
+        // The period is empty if the fault is the script's last act.
+        below_desired: workload.time_below_desired(period.clone()).map_or(0.0, seconds),
+        without_any: workload.time_without_pods(period).map_or(0.0, seconds),
+        lowest_available: wanted.map(|(.., available)| *available).min().unwrap_or(0),
         desired,
         available,
         pods_created: followed.created,
         pods_evicted: followed.evicted,
         restarts: followed.restarts,
-        requests: traffic.map(|(sent, _)| *sent),
-        requests_lost: traffic.map(|(_, lost)| *lost),
-        workload: name,
+        requests: requests.map(|(sent, _)| *sent),
+        requests_lost: requests.map(|(_, lost)| *lost),
     }
 }
 
-/// Requests per workload, sent and lost. Those of a Service count for each workload whose pods it selects.
-fn requests(session: &Session) -> BTreeMap<(Kind, Key), (u64, u64)> {
-    let world = session.world();
-    let flows = session.flows();
-    let mut found: BTreeMap<(Kind, Key), (u64, u64)> = BTreeMap::new();
-    if flows.is_empty() {
-        return found;
-    }
-    let services = world.objects(Kind::Service);
-    for flow in &flows {
-        let service = services.iter().find(|service| service.key() == flow.spec.service);
-        let Some(Object::Service(service)) = service.map(|service| &**service) else { continue };
-        for kind in [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet, Kind::Job] {
-            let objects = world.objects(kind);
-            for object in objects.iter().filter(|object| object.meta().namespace == flow.spec.service.namespace) {
-                let labels = &json::to_json(object)["spec"]["template"]["metadata"]["labels"];
-                let labels = labels.as_object().into_iter().flatten();
-                let labels =
-                    labels.filter_map(|(key, value)| Some(((&**key).into(), value.as_str()?.into()))).collect();
-                if service.compiled.0.matches(&labels) {
-                    let sum = found.entry((kind, object.key())).or_default();
-                    sum.0 += flow.tally.sent;
-                    sum.1 += flow.tally.lost();
-                }
-            }
+/// Requests per workload, sent and lost. Those of a Service count for each workload whose pods it has selected.
+fn requests(account: &Account) -> BTreeMap<&Subject, (u64, u64)> {
+    let services: BTreeMap<_, _> =
+        account.services.iter().map(|service| (&service.subject, &service.workloads)).collect();
+    let mut sums: BTreeMap<&Subject, (u64, u64)> = BTreeMap::new();
+    for traffic in &account.traffic {
+        let (sent, lost) = traffic.sent.zip(traffic.lost_in(account.whole())).expect("a session counts all requests");
+        for workload in services.get(&traffic.service).copied().into_iter().flatten() {
+            let sum = sums.entry(workload).or_default();
+            sum.0 += sent;
+            sum.1 += lost.at_least;
         }
     }
-    found
+    sums
 }
 
 /// The states of a workload: from, to, desired pods, available pods.
@@ -185,8 +165,7 @@ pub(crate) fn label(kind: Kind, key: &Key) -> String {
 
 /// The same for a kind that may not be known.
 pub(crate) fn named(kind: &str, key: &Key) -> String {
-    let name = format!("{}/{}", kind.to_lowercase(), key.name);
-    if &*key.namespace == "default" { name } else { format!("{name} ({})", key.namespace) }
+    Subject::new(kind, key).to_string()
 }
 
 /// How long after its end a fault may still cause signs and losses. [ns]
@@ -217,51 +196,32 @@ fn recovery<'a>(
     (degraded, last.filter(|_| degraded))
 }
 
-/// Times at which etcd got a new leader. [ns]
-fn etcd_leaders(session: &Session) -> Vec<Nanos> {
-    let (_, leaderships) = session.sampler().finished(session.world());
-    leaderships
-        .iter()
-        .skip(1)
-        .filter(|leadership| leadership.leader.is_some())
-        .map(|leadership| leadership.from)
-        .collect()
-}
-
 /// The first sign of a fault: its time and description.
-fn detection(
-    fault: &Struck,
-    began: Nanos,
-    world: &World,
-    signals: &[Signal],
-    etcd_leaders: &[Nanos],
-) -> Option<(Nanos, String)> {
-    let setup = world.setup();
-    let mut struck: Vec<Endpoint> = fault.parts.iter().flat_map(Fault::strikes).flatten().collect();
-    struck.sort_unstable();
-    struck.dedup();
+fn detection(fault: &Fault, account: &Account, signals: &[Signal]) -> Option<(Nanos, String)> {
+    // The control plane does not see the network of the pods.
+    let visible = fault.targets.iter().filter(|(kind, _)| **kind != FaultKind::PodNetwork);
+    let mut struck: Vec<&Target> = visible.flat_map(|(_, targets)| targets).collect();
     // Most links have the API server at one end, so the other end is the affected one.
-    if struck.iter().any(|place| !matches!(place, Endpoint::ApiServer(_))) {
-        struck.retain(|place| !matches!(place, Endpoint::ApiServer(_)));
+    if struck.iter().any(|target| !matches!(target, Target::ApiServer(_))) {
+        struck.retain(|target| !matches!(target, Target::ApiServer(_)));
     }
-    let concerns = |signal: &Signal| {
-        struck.iter().any(|place| match (place, &signal.about) {
-            (Endpoint::Kubelet(node), About::Node(name)) => {
-                setup.nodes.get(*node as usize).is_some_and(|node| node.name == *name)
-            }
-            (Endpoint::Scheduler(_), About::Leader(lease)) => &**lease == "kube-scheduler",
-            (Endpoint::ControllerManager(_), About::Leader(lease)) => &**lease == "kube-controller-manager",
-            (Endpoint::ApiServer(_), _) => true,
+
+    let concerns = |signal: &&Signal| {
+        struck.iter().any(|target| match (target, &signal.about) {
+            (Target::Node(node) | Target::Kubelet(node), About::Node(name)) => **node == **name,
+            (Target::Scheduler(_), About::Leader(lease)) => &**lease == "kube-scheduler",
+            (Target::ControllerManager(_), About::Leader(lease)) => &**lease == "kube-controller-manager",
+            (Target::ApiServer(_), _) => true,
             _ => false,
         })
     };
-    let from = signals.partition_point(|signal| signal.at < began);
-    let seen = signals.get(from..).unwrap_or_default().iter().find(|signal| concerns(signal));
-    let seen = seen.map(|signal| (signal.at, signal.text.clone()));
-    let of_etcd = struck.iter().any(|place| matches!(place, Endpoint::Etcd(_)));
-    let leader =
-        etcd_leaders.iter().find(|at| of_etcd && **at >= began).map(|at| (*at, "new leader of etcd".to_owned()));
-    seen.into_iter().chain(leader).min()
+    let later = &signals[signals.partition_point(|signal| signal.at < fault.began)..];
+    let seen = later.iter().find(concerns).map(|signal| (signal.at, signal.text.clone()));
+
+    let is_of_etcd = struck.iter().any(|target| matches!(target, Target::Etcd(_)));
+    let mut elections = account.leaders[Account::ETCD].changes().iter().skip(1);
+    let elected = elections.find(|(at, leader)| is_of_etcd && leader.is_some() && *at >= fault.began);
+    seen.into_iter().chain(elected.map(|(at, _)| (*at, "new leader of etcd".to_owned()))).min()
 }
 
 /// [s], rounded to milliseconds.

@@ -19,7 +19,8 @@ use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, condition};
 use crate::clouds::INSTANCE_TYPE;
 use crate::resilience::{label, named, seconds, spans};
 use crate::session::Session;
-use crate::session::follower::reason::{budgets_against, place};
+use crate::session::follower::causes::Causes;
+use crate::session::observer::obstacles::{budgets_against, place};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Outcome {
@@ -84,12 +85,12 @@ impl Outcome {
         let (old, new) = (Pods::of(before.world()), Pods::of(after.world()));
         let moves = moves(&old, &new);
         let follower = after.follower();
+        let causes = Causes::of(after);
         let (since, end) = (follower.since.unwrap_or_else(|| after.now()), after.now());
         let (mut workloads, mut last, mut whole) = (Vec::new(), since, true);
         let own = follower.workloads.iter().map(|((kind, key), followed)| (label(*kind, key), followed));
         // As in the verdict, what serves only its own node is not missed without it.
-        let others =
-            follower.causes().into_iter().flat_map(|all| all.others.iter().filter(|it| !all.of_nodes.contains(it.0)));
+        let others = causes.iter().flat_map(|all| all.others.iter().filter(|it| !all.before.of_nodes.contains(it.0)));
         let others = others.filter(|(owner, _)| !owner.is_per_node());
         for (name, followed) in own.chain(others.map(|(owner, followed)| (owner.to_string(), followed))) {
             let spans: Vec<_> = spans(followed, end).collect();
@@ -134,7 +135,7 @@ impl Outcome {
         let settled = whole && pending.is_empty();
         Outcome {
             workloads,
-            blocked: blocked(before.world(), after, &new),
+            blocked: blocked(before.world(), after, &new, causes.as_ref()),
             settled_after: settled.then(|| seconds(last - since)),
             nodes: nodes(before.world(), after.world()),
             pending,
@@ -236,7 +237,7 @@ fn pending(pod: &Pod) -> Pending {
 }
 
 /// Pods that budgets keep on their nodes: when a drain failed, or now on a node that was cordoned since `before`.
-fn blocked(before: &World, after: &Session, pods: &Pods) -> Vec<Blocked> {
+fn blocked(before: &World, after: &Session, pods: &Pods, causes: Option<&Causes>) -> Vec<Blocked> {
     let cordoned = |world: &World| -> BTreeSet<Name> {
         let nodes = world.objects(Kind::Node);
         let nodes = nodes.iter().filter_map(|object| object.as_node()).filter(|node| node.unschedulable);
@@ -248,7 +249,7 @@ fn blocked(before: &World, after: &Session, pods: &Pods) -> Vec<Blocked> {
         let node = pod.node.as_ref().filter(|node| !daemon && cordoned.contains(*node))?;
         Some((pod.meta.key(), node.to_string(), budgets_against(after.world(), pod)?))
     };
-    let failed = after.follower().causes().into_iter().flat_map(|causes| &causes.unevicted);
+    let failed = causes.into_iter().flat_map(|causes| causes.unevicted);
     let failed = failed.filter_map(|one| Some((one.pod.clone()?, one.node.clone(), one.reason.clone())));
     let all = failed.chain(pods.all().filter_map(kept));
     let all: BTreeMap<_, _> =

@@ -53,7 +53,7 @@ pub fn tables(all: &Ranges) -> String {
         let _ = writeln!(out, "\nWithout a node:");
         for (why, (pods, seeds)) in &all.pending {
             let some = if *seeds < all.runs { format!(" (in {seeds} of {} seeds)", all.runs) } else { String::new() };
-            let _ = writeln!(out, "  {}{some}: {why}", listed(pods));
+            let _ = writeln!(out, "  {}{some}: {why}", super::verdict::text::names(pods));
         }
     }
     if !all.blocked.is_empty() {
@@ -89,14 +89,6 @@ pub fn settled(all: &Ranges) -> String {
 pub fn node_counts(all: &Ranges) -> Option<String> {
     let (before, after) = all.nodes;
     (before != after).then(|| format!("Nodes that accept pods: {before} before, {after} after."))
-}
-
-/// Maximum number of pods that are named.
-const NAMED: usize = 3;
-
-pub(super) fn listed(pods: &[String]) -> String {
-    let named = pods.iter().take(NAMED).cloned().collect::<Vec<_>>().join(", ");
-    if pods.len() > NAMED { format!("{named} and {} more", pods.len() - NAMED) } else { named }
 }
 
 /// The end that all node names have in common, from a dot on.

@@ -11,6 +11,7 @@ use wavetank_engine::setup::Setup;
 
 use super::callers::Callers;
 use super::etcd_callers::EtcdCallers;
+use super::observer::Observer;
 use super::sampler::Sampler;
 use super::saved::SavedFiles;
 use super::states::States;
@@ -170,6 +171,7 @@ impl Session {
         while world.receive().is_some() {}
         world.forget_trace();
         Ok(Session {
+            observer: Observer::new(&world, zero),
             sampler: Sampler::new(&world, zero),
             expectations: Arc::default(),
             present: trace::present(&world),
@@ -190,7 +192,7 @@ impl Session {
             exec_rules: Vec::new(),
             scopes: faults::Scopes::default(),
             endings: super::endings::Endings::default(),
-            follower: follower::Follower::default(),
+            following: follower::Following::default(),
             recorder: None,
             states: None,
             workstation: None,

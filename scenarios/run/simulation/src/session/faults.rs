@@ -40,7 +40,8 @@ impl Session {
         let names = faults.iter().filter_map(|id| self.world.fault_name(*id)).filter(|name| !name.is_empty());
         let over = names.map(str::to_owned).collect();
         self.world.end_faults(faults);
-        self.follower.look(&self.world, self.zero);
+        self.world.cut_traffic_results();
+        self.observe();
         over
     }
 
@@ -65,7 +66,8 @@ impl Session {
     /// Begins a fault. All faults pass through here.
     pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
         let id = self.world.begin_fault(name, parts);
-        self.follower.look(&self.world, self.zero);
+        self.world.cut_traffic_results();
+        self.observe();
         self.endings.started(Part::Fault(id));
         if let Some(Some(scope)) = self.scopes.open.last_mut() {
             scope.push(id);

@@ -24,6 +24,7 @@ mod load;
 mod local;
 mod machine;
 mod node_faults;
+pub(crate) mod observer;
 mod places;
 mod printed;
 mod process;
@@ -201,7 +202,8 @@ pub struct Session {
     exec_rules: Vec<ExecRule>,
     scopes: faults::Scopes,
     endings: endings::Endings,
-    follower: follower::Follower,
+    observer: observer::Observer,
+    following: follower::Following,
     recorder: Option<Box<Recorder>>,
     /// For the page of the run, if there will be one.
     states: Option<Box<States>>,
@@ -244,7 +246,7 @@ impl Session {
 
     /// The workloads as observed since the first fault.
     pub fn follower(&self) -> &follower::Follower {
-        &self.follower
+        self.following.follower(&self.observer)
     }
 
     /// Called at the end of the script: if states are recorded, lets pending work finish.
@@ -314,7 +316,9 @@ impl Session {
     fn launch(&mut self, program: Program, line: &str, agent: Agent, wait: Duration) -> ProcessId {
         let process = ProcessId(self.processes.len() as u32 + 1);
         let record = self.world.note(RecordId(0), Note::new(agent, What::Command { line: line.into() }));
-        let running = Running::new(program, agent, record);
+        let mut running = Running::new(program, agent, record);
+        running.line = line.into();
+        self.world.cut_traffic_results();
         self.timers.insert((self.world.now() + wait, process, running.wake));
         self.processes.insert(process, running);
         process
@@ -402,6 +406,7 @@ impl Session {
 
     /// Records a mark at this instant.
     pub fn mark(&mut self, text: &str) {
+        self.world.cut_traffic_results();
         self.world.note(RecordId(0), Note::new(Agent::Script, What::Mark { text: text.into() }));
     }
 
@@ -458,7 +463,10 @@ impl Session {
             let now = self.world.now().since(self.zero).as_nanos();
             let ended = running.exit.is_some();
             if let Some(exit) = running.exit.as_ref().filter(|exit| exit.code != 0) {
-                self.follower.command_failed(&self.world, &exit.stderr);
+                self.observer.command_failed(now, &running.line, exit);
+                if let Some(baseline) = &self.following.baseline {
+                    self.following.unevicted.extend(baseline.unevicted(&mut self.observer, &self.world, &exit.stderr));
+                }
             }
             match self.clients.contains_key(&process) {
                 true => self.client_io().pass_output(process, printed),

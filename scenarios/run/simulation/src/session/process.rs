@@ -33,6 +33,8 @@ pub(super) enum Wake {
 #[derive(Clone)]
 pub(super) struct Running {
     pub(super) program: Program,
+    /// The command line of kubectl or etcdctl.
+    pub(super) line: Arc<str>,
     pub(super) agent: Agent,
     /// The trace record that causes its next action: the command, or the last message it received.
     pub(super) record: RecordId,
@@ -79,6 +81,7 @@ impl Running {
     pub(super) fn new(program: Program, agent: Agent, record: RecordId) -> Self {
         Running {
             program,
+            line: Arc::default(),
             agent,
             record,
             started: false,

@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use serde_json::Value;
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Kind, Node, Pod};
+use wavetank_reports::account::Subject;
 
-use super::follower::reason::Subject;
 use super::{Overrides, Session};
 
 /// A cluster at the script's time zero.
@@ -35,22 +35,19 @@ impl Start {
 impl Session {
     /// Observes the workloads from now on, also without faults, and notes what a verdict needs.
     pub fn follow(&mut self) {
-        if self.follower.since.is_none() {
-            self.follower.begin_now(&self.world, self.zero);
-        }
-        self.follower.note_causes(&self.world, self.zero);
+        self.following.take_baseline(&mut self.observer, &self.world);
     }
 
     /// Forgets what was observed, so that the next verdict is about what happens from now on.
     pub fn follow_anew(&mut self) {
-        self.follower.begin_now(&self.world, self.zero);
+        self.following.look(&mut self.observer, &self.world);
+        self.following.begin(&self.observer);
         self.follow();
     }
 
     /// The pods that are followed, each with the subject that findings about it have.
     pub fn followed_pods(&self) -> impl Iterator<Item = (&Subject, &Pod)> {
-        let notes = self.follower.causes().into_iter().flat_map(|causes| causes.pods.values());
-        notes.filter_map(|notes| Some((&notes.owner, notes.object.as_pod()?)))
+        self.observer.pods().map(|(owner, observed)| (owner, observed.pod()))
     }
 
     /// Number of pods without a node.

@@ -129,7 +129,7 @@ impl Session {
     fn step_cluster(&mut self, at: Instant) {
         self.sample_until(at);
         self.world.step();
-        self.follower.look(&self.world, self.zero);
+        self.observe();
         if let Some(recorder) = &mut self.recorder {
             recorder.look(&self.world);
         }

@@ -13,8 +13,9 @@ use wavetank_engine::objects::{Kind, Name, Object, Pod};
 use super::{Effect, Finding, Reason, Subject};
 use crate::resilience::{seconds, spans};
 use crate::session::follower::Followed;
-use crate::session::follower::causes::{Causes, Notes, PodNotes, Unevicted};
-use crate::session::follower::reason::{STATIC_POD, place};
+use crate::session::follower::baseline::Unevicted;
+use crate::session::follower::causes::{Causes, Notes, PodNotes};
+use crate::session::observer::obstacles::place;
 use crate::session::{Nanos, Session};
 
 const SECOND: Nanos = 1_000_000_000;
@@ -29,9 +30,12 @@ const STARTING_UP: [&str; 2] = ["Readiness probe failed", "Startup probe failed"
 
 pub(super) fn findings(session: &Session, causes: &Causes) -> Vec<Finding> {
     let (world, end) = (session.world(), session.now());
-    let followed: BTreeMap<Subject, &Followed> = causes.workloads(session.follower()).collect();
+    let own =
+        session.follower().workloads.iter().map(|((kind, key), followed)| (Subject::new(kind.name(), key), followed));
+    let others = causes.others.iter().map(|(subject, followed)| (subject.clone(), followed));
+    let followed: BTreeMap<Subject, &Followed> = own.chain(others).collect();
     let mut pods: BTreeMap<&Subject, Vec<&PodNotes>> = BTreeMap::new();
-    causes.pods.values().for_each(|pod| pods.entry(&pod.owner).or_default().push(pod));
+    causes.pods.iter().for_each(|pod| pods.entry(pod.owner).or_default().push(pod));
     let everyone: BTreeSet<&Subject> = followed.keys().chain(pods.keys().copied()).chain(causes.notes.keys()).collect();
     let (mut findings, none) = (unevicted(causes), Notes::default());
     let node_labels = &OnceCell::new();
@@ -104,10 +108,10 @@ struct Course {
 /// All that is known about one workload.
 struct Case<'a> {
     world: &'a World,
-    causes: &'a Causes,
+    causes: &'a Causes<'a>,
     end: Nanos,
     who: &'a Subject,
-    pods: &'a [&'a PodNotes],
+    pods: &'a [&'a PodNotes<'a>],
     notes: &'a Notes,
     /// The labels of the nodes that have kept their power.
     node_labels: &'a OnceCell<BTreeSet<(Name, Name)>>,
@@ -117,12 +121,12 @@ impl Case<'_> {
     /// `had` pods were available at the start, and it works with `needed`.
     fn course(&self, followed: &Followed, mut had: i64, needed: i64) -> Course {
         let (mut course, mut has_worked) = (Course::default(), had >= needed);
-        let is_crashing = self.causes.crashing.contains(self.who);
+        let is_crashing = self.causes.before.crashing.contains(self.who);
         for (from, to, desired, available) in spans(followed, self.end) {
-            if to <= self.causes.since && to < self.end {
+            if to <= self.causes.before.since && to < self.end {
                 continue;
             }
-            let length = to - from.max(self.causes.since);
+            let length = to - from.max(self.causes.before.since);
             // What is ready between two crashes is not missed afterwards.
             let gained = if is_crashing { 0 } else { available };
             had = had.max(gained).min(desired);
@@ -140,7 +144,7 @@ impl Case<'_> {
     }
 
     fn workload(&self, followed: &Followed) -> Vec<Finding> {
-        let (was_desired, had) = self.causes.initial.get(self.who).copied().unwrap_or_default();
+        let (was_desired, had) = self.causes.before.initial.get(self.who).copied().unwrap_or_default();
         let course = self.course(followed, had, 1);
         let (available, desired) = course.last;
         let rollout = self.stuck_rollout();
@@ -155,7 +159,7 @@ impl Case<'_> {
         }
         // Like the pod of a DaemonSet, it serves only its own node.
         let left_node = |loss: &Reason| matches!(loss, Reason::Evicted { .. } | Reason::NodeLost { .. });
-        if self.causes.of_nodes.contains(self.who) && self.notes.losses.iter().any(left_node) {
+        if self.causes.before.of_nodes.contains(self.who) && self.notes.losses.iter().any(left_node) {
             return Vec::new();
         }
         let mut findings = Vec::new();
@@ -170,19 +174,19 @@ impl Case<'_> {
             }
             findings.push(course.down.finding(self.who, Effect::Down, reasons));
         }
-        if is_down || self.who.kind == STATIC_POD {
+        if is_down || self.who.kind == Subject::STATIC_POD {
             return findings;
         }
         let was_missing = if had == 0 && desired > was_desired { 0 } else { (was_desired - had).max(0) };
         // A pod that was not ready is missed as well, if it has no node any more.
         let placed = self.pods.iter().filter(|pod| pod.is_placed()).count() as i64;
-        let is_displaced = placed < self.causes.placed.get(self.who).map_or(0, |before| desired.min(*before));
+        let is_displaced = placed < self.causes.before.placed.get(self.who).map_or(0, |before| desired.min(*before));
         let is_short = course.fewer.is_open || is_displaced || desired - available > was_missing;
         let stuck = match rollout {
             _ if is_short => Some(lasting(self.who, Effect::Missing { available, desired }, self.reasons(true))),
             Some(effect) => Some(lasting(self.who, effect, self.reasons(true))),
             // The second is a rollout that was stuck already: its failing pod fails again wherever it goes.
-            None if had < was_desired || self.causes.first_obstacles.contains_key(self.who) => None,
+            None if had < was_desired || self.causes.before.first_obstacles.contains_key(self.who) => None,
             None => self.not_started(),
         };
         findings.extend(stuck.into_iter().chain(self.undone(followed, was_desired)));
@@ -198,9 +202,9 @@ impl Case<'_> {
     /// Whether the scheduler refuses all unready pods of a DaemonSet for the reason that it gave at the start,
     /// such as a port that another DaemonSet takes on every node.
     fn fits_as_little_as_before(&self) -> bool {
-        let Some(before) = self.causes.first_obstacles.get(self.who).and_then(refusals) else { return false };
+        let Some(before) = self.causes.before.first_obstacles.get(self.who).and_then(refusals) else { return false };
         let is_refused = |pod: &&PodNotes| pod.obstacles.first().and_then(refusals).is_some_and(|now| now == before);
-        let mut unready = self.pods.iter().filter(|pod| !pod.object.as_pod().is_some_and(Pod::ready));
+        let mut unready = self.pods.iter().filter(|notes| !notes.pod.ready());
         self.notes.refusal.is_none() && unready.all(is_refused)
     }
 
@@ -251,7 +255,8 @@ impl Case<'_> {
     fn has_node(&self, label: &str, value: &str) -> bool {
         let all = self.node_labels.get_or_init(|| {
             let nodes = self.world.objects(Kind::Node);
-            let kept = nodes.iter().map(|node| node.meta()).filter(|node| !self.causes.lost_nodes.contains(&node.name));
+            let kept =
+                nodes.iter().map(|node| node.meta()).filter(|node| !self.causes.lost_nodes.contains(&*node.name));
             kept.flat_map(|node| node.labels.iter()).map(|(key, value)| (key.clone(), value.clone())).collect()
         });
         all.contains(&(label.into(), value.into()))
@@ -260,7 +265,7 @@ impl Case<'_> {
     /// A Deployment whose template has changed, and that has not replaced all its pods.
     fn stuck_rollout(&self) -> Option<Effect> {
         let id = (Kind::Deployment, self.who.key());
-        let original = self.causes.originals.get(&id).filter(|_| self.who.kind == "Deployment")?;
+        let original = self.causes.before.originals.get(&id).filter(|_| self.who.kind == "Deployment")?;
         let current = self.world.object(Kind::Deployment, &id.1)?;
         let (Object::Deployment(old), Object::Deployment(new)) = (&**original, &*current) else { return None };
         let (status, desired) = (&new.status, new.spec.replicas);
@@ -272,7 +277,7 @@ impl Case<'_> {
     /// New pods that have had time to start, and for which `waits` holds.
     fn stuck_pods(&self, waits: impl Fn(&Pod) -> bool) -> Option<Finding> {
         let old_enough = self.pods.iter().filter(|pod| pod.created.is_some_and(|at| self.end - at >= STARTING));
-        let pods = old_enough.filter_map(|pod| pod.object.as_pod()).filter(|pod| !pod.meta.deleting() && waits(pod));
+        let pods = old_enough.map(|notes| notes.pod).filter(|pod| !pod.meta.deleting() && waits(pod));
         let pods = pods.count();
         (pods > 0).then(|| lasting(self.who, Effect::NotStarted { pods }, self.reasons(true)))
     }
@@ -290,9 +295,8 @@ impl Case<'_> {
     /// CronJob, which start with or without the change.
     fn job(&self, followed: Option<&Followed>) -> Option<Finding> {
         let waits = |pod: &Pod| pod.status.phase == Phase::Pending && (followed.is_some() || pod.node.is_none());
-        let is_new = followed.is_some() && !self.causes.initial.contains_key(self.who);
-        let has_ended =
-            |phase| self.pods.iter().filter_map(|pod| pod.object.as_pod()).any(|it| it.status.phase == phase);
+        let is_new = followed.is_some() && !self.causes.before.initial.contains_key(self.who);
+        let has_ended = |phase| self.pods.iter().map(|notes| notes.pod).any(|it| it.status.phase == phase);
         let failed = || {
             self.stuck_pods(|pod| {
                 pod.status.phase == Phase::Failed || (pod.active() && pod.restarts() > 0 && !pod.ready())
@@ -327,9 +331,9 @@ impl Case<'_> {
     /// A number of pods that a user has set, and an autoscaler has changed afterwards.
     fn undone(&self, followed: &Followed, was_desired: i64) -> Option<Finding> {
         let (rescales, desired) = (&self.notes.rescales, followed.steps.last()?.1);
-        let (_, _, reason) = rescales.last().filter(|_| self.causes.initial.contains_key(self.who))?;
+        let (_, _, reason) = rescales.last().filter(|_| self.causes.before.initial.contains_key(self.who))?;
         let mut before = was_desired;
-        let steps = followed.steps.iter().filter(|step| step.0 >= self.causes.since);
+        let steps = followed.steps.iter().filter(|step| step.0 >= self.causes.before.since);
         let mut changes = steps.filter(|step| std::mem::replace(&mut before, step.1) != step.1);
         let by_autoscaler = |at: Nanos, size| rescales.iter().any(|it| it.1 == size && it.0.abs_diff(at) < EVENT_DELAY);
         let (at, asked, _) = *changes.find(|step| !by_autoscaler(step.0, step.1))?;
@@ -339,7 +343,7 @@ impl Case<'_> {
 
     fn control_plane(&self) -> Option<Finding> {
         let plane = &self.causes.control_plane;
-        let course = self.course(&plane.followed, plane.followed.steps.first()?.1, plane.needed);
+        let course = self.course(plane, plane.steps.first()?.1, self.causes.before.control_plane.needed);
         let (available, desired) = course.lowest?;
         let lost = self.notes.losses.iter().cloned();
         if course.down.times == 0 {
@@ -381,7 +385,7 @@ fn unevicted(causes: &Causes) -> Vec<Finding> {
 /// Services that have got a selector under which no pod is ready.
 fn services<'a>(world: &'a World, causes: &'a Causes) -> impl Iterator<Item = Finding> + 'a {
     let selector = |object: &Object| object.as_resource::<Service>()?.api.spec.as_ref()?.selector.clone();
-    let originals = causes.originals.iter().filter(|((kind, _), _)| *kind == Kind::Service);
+    let originals = causes.before.originals.iter().filter(|((kind, _), _)| *kind == Kind::Service);
     let by_label = OnceCell::new();
     originals.filter_map(move |((_, key), original)| {
         let (old, new) = (selector(original)?, selector(&*world.object(Kind::Service, key)?)?);
@@ -406,9 +410,9 @@ fn services<'a>(world: &'a World, causes: &'a Causes) -> impl Iterator<Item = Fi
 }
 
 /// The ready pods by namespace, label and value.
-fn ready_by_label(causes: &Causes) -> BTreeMap<(Name, Name, Name), Vec<&Pod>> {
+fn ready_by_label<'a>(causes: &Causes<'a>) -> BTreeMap<(Name, Name, Name), Vec<&'a Pod>> {
     let mut all: BTreeMap<_, Vec<&Pod>> = BTreeMap::new();
-    for pod in causes.pods.values().filter_map(|pod| pod.object.as_pod()).filter(|pod| pod.ready()) {
+    for pod in causes.pods.iter().map(|notes| notes.pod).filter(|pod| pod.ready()) {
         for (label, value) in pod.meta.labels.iter() {
             all.entry((pod.meta.namespace.clone(), label.clone(), value.clone())).or_default().push(pod);
         }

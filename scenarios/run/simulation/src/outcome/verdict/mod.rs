@@ -12,10 +12,10 @@ use std::str::FromStr;
 
 use serde::Serialize;
 use wavetank_engine::kernel::sort::SharedSort;
+pub use wavetank_reports::account::{Reason, Subject};
 
 use crate::session::Session;
-use crate::session::follower::reason::CONTROL_PLANE;
-pub use crate::session::follower::reason::{Reason, Subject};
+use crate::session::follower::causes::Causes;
 
 /// How bad a change is, from the best to the worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -135,18 +135,18 @@ impl Effect {
 impl Verdict {
     /// Judges the run since [`Session::follow`] was first called; `None` if it never was.
     pub fn of(session: &Session) -> Option<Self> {
-        let causes = session.follower().causes()?;
+        let causes = &Causes::of(session)?;
         let mut findings = judge::findings(session, causes);
         findings.shared_sort_by(Finding::by_harm);
         let short =
-            causes.initial.iter().filter(|(who, (desired, available))| available < desired && who.kind != "Job");
-        let why = |who: &Subject| Some((who.clone(), causes.first_obstacles.get(who)?.clone()));
+            causes.before.initial.iter().filter(|(who, (desired, available))| available < desired && who.kind != "Job");
+        let why = |who: &Subject| Some((who.clone(), causes.before.first_obstacles.get(who)?.clone()));
         Some(Verdict {
             level: findings.first().map_or(Level::Safe, |worst| worst.level),
             findings,
             short_reasons: short.clone().filter_map(|(who, _)| why(who)).collect(),
             short_before: short.map(|(who, _)| who.clone()).collect(),
-            workloads: causes.initial.len(),
+            workloads: causes.before.initial.len(),
         })
     }
 }
@@ -167,7 +167,7 @@ impl Finding {
     pub fn by_harm(&self, other: &Self) -> Ordering {
         let rank = |one: &Finding| {
             let stops_drain = matches!(one.effect, Effect::NotEvicted { .. });
-            (one.level, one.who.kind == CONTROL_PLANE, !one.who.is_per_node(), stops_drain, one.until_end)
+            (one.level, one.who.kind == Subject::CONTROL_PLANE, !one.who.is_per_node(), stops_drain, one.until_end)
         };
         rank(other).cmp(&rank(self)).then(other.seconds.total_cmp(&self.seconds)).then(self.who.cmp(&other.who))
     }

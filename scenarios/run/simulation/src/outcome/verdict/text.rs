@@ -1,15 +1,10 @@
 //! Verdicts as text.
 
 use std::collections::BTreeSet;
-use std::fmt::{self, Display, Formatter};
 use std::mem::discriminant;
 
 use super::seeds::{Recurring, Verdicts};
 use super::{Effect, Finding, Level, Reason, Subject};
-use crate::outcome::range::Range;
-use crate::outcome::text::listed;
-use crate::resilience::named;
-use crate::session::follower::reason::{CONTROL_PLANE, is_zone};
 
 /// Lines for findings, so that the whole answer fits a screen.
 const LINES: usize = 16;
@@ -99,8 +94,9 @@ fn short_before(names: &str, reasons: &[(Subject, Reason)]) -> String {
 }
 
 fn is_alike(a: &Finding, b: &Finding) -> bool {
-    let kind =
-        |one: &Finding| (discriminant(&one.effect), one.until_end, one.who.kind == CONTROL_PLANE, one.reasons.len());
+    let kind = |one: &Finding| {
+        (discriminant(&one.effect), one.until_end, one.who.kind == Subject::CONTROL_PLANE, one.reasons.len())
+    };
     let is_same = |(a, b): (&Reason, &Reason)| match (a, b) {
         (Reason::NotReady { reason: a, .. }, Reason::NotReady { reason: b, .. }) => a == b,
         (Reason::NoRoom { .. }, Reason::NoRoom { .. }) | (Reason::Quota { .. }, Reason::Quota { .. }) => {
@@ -142,7 +138,7 @@ pub fn what(one: &Recurring) -> String {
         (false, _) => format!("for {} in all", one.range.duration()),
     };
     let is_gone = one.worst.reasons.iter().any(Reason::is_trigger);
-    let is_plane = who.kind == CONTROL_PLANE;
+    let is_plane = who.kind == Subject::CONTROL_PLANE;
     match effect {
         Effect::Down | Effect::Missing { .. } if who.kind == "Pod" && *until_end && is_gone => format!("{who} is gone"),
         Effect::Down if is_plane || who.kind == "Pod" => format!("{who} is down {time}"),
@@ -153,7 +149,9 @@ pub fn what(one: &Recurring) -> String {
         }
         Effect::Missing { available, desired } => format!("{who} has {available} of {desired} pods at the end"),
         Effect::NotEvicted { pods, .. } if pods.is_empty() => format!("{who} cannot be drained"),
-        Effect::NotEvicted { nodes, .. } => format!("{who} cannot be evicted from {}", hosts(nodes)),
+        Effect::NotEvicted { nodes, .. } => {
+            format!("{who} cannot be evicted from {}", names(nodes.iter().map(|node| host(node))))
+        }
         Effect::RolloutStuck { updated, desired } => {
             format!("the rollout of {who} does not finish, with {updated} of {desired} pods updated")
         }
@@ -168,94 +166,15 @@ pub fn what(one: &Recurring) -> String {
 
 /// The first names, and the number of the others.
 pub fn names<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
-    listed(&all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>())
+    Reason::names(all)
 }
 
 /// A node without its domain, as a question takes it. An address stays whole.
 pub fn host(node: &str) -> &str {
-    let has_domain = |(_, rest): &(&str, &str)| rest.starts_with(char::is_alphabetic);
-    node.split_once('.').filter(has_domain).map_or(node, |(host, _)| host)
-}
-
-fn hosts(nodes: &BTreeSet<String>) -> String {
-    names(nodes.iter().map(|node| host(node)))
-}
-
-fn joined(all: &BTreeSet<String>, word: &str) -> String {
-    all.iter().cloned().collect::<Vec<_>>().join(word)
+    Reason::host(node)
 }
 
 /// A reason without the cluster's message, where it has words of its own.
 pub fn brief(reason: &Reason) -> String {
-    let duration = |seconds: i64| Range(seconds as f64, seconds as f64).duration();
-    match reason {
-        Reason::Evicted { nodes } => format!("evicted from {}", hosts(nodes)),
-        Reason::NodeLost { nodes } => format!("no power on {}", hosts(nodes)),
-        Reason::Preempted { by } if by.is_empty() => "preempted by a pod of higher priority".to_owned(),
-        Reason::Preempted { by } => format!("preempted by {}", names(by)),
-        Reason::Deleted => "its pods are deleted or replaced".to_owned(),
-        Reason::ScaledToZero => "it is scaled to zero or deleted".to_owned(),
-        Reason::Toleration { seconds: None } => "its pods tolerate an unreachable node for ever".to_owned(),
-        Reason::Toleration { seconds: Some(..=0) } => "its pods are replaced once the node is unreachable".to_owned(),
-        Reason::Toleration { seconds: Some(seconds) } => {
-            format!("its pods tolerate an unreachable node for {}", duration(*seconds))
-        }
-        Reason::SlowStart => "new pods take time to pass their probes".to_owned(),
-        Reason::SingleReplica => "it has one replica".to_owned(),
-        Reason::NotReplaced => "a StatefulSet does not replace a pod on an unreachable node".to_owned(),
-        Reason::NoController => "no controller creates it again".to_owned(),
-        Reason::UnknownController => "its controller is not simulated, so no pod is created again".to_owned(),
-        Reason::Unschedulable { .. } => "no node fits".to_owned(),
-        Reason::NoRoom { resources, zones, .. } => {
-            let zones = if zones.is_empty() { String::new() } else { format!(" in zone {}", joined(zones, " or ")) };
-            format!("no room{zones} ({})", joined(resources, ", "))
-        }
-        Reason::Volume { claim, label, values } => match is_zone(label) {
-            true => format!("the volume of {claim} is in zone {}", joined(values, " and ")),
-            false => format!("the volume of {claim} needs a node with {label}={}", joined(values, " or ")),
-        },
-        Reason::NotReady { reason, message } if message.is_empty() => reason.clone(),
-        Reason::NotReady { reason, message } => format!("{reason}: {message}"),
-        Reason::Refused { .. } => "its pods are refused".to_owned(),
-        Reason::Quota { quota, .. } => format!("the quota {quota} refuses its pods"),
-        Reason::Autoscaler { autoscaler, .. } => format!("the HorizontalPodAutoscaler {autoscaler} sets the number"),
-        Reason::Terminating { grace_seconds } => {
-            format!("it is still terminating when the drain gives up; its grace period is {grace_seconds}s")
-        }
-        Reason::Disrupted { message } => message.clone(),
-        Reason::DrainFailed { .. } => "the drain fails".to_owned(),
-        Reason::Budget { budget, .. } => format!("the budget {budget} allows no disruption"),
-        Reason::SeveralBudgets { budgets } => format!("more than one budget selects its pods: {}", names(budgets)),
-        Reason::Selector { selector } => format!("no ready pod has the labels {selector}"),
-        Reason::ControlPlaneKeptRunning => "too few of its nodes have power".to_owned(),
-    }
-}
-
-impl Display for Reason {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        f.write_str(&brief(self))?;
-        match self {
-            Reason::Unschedulable { message }
-            | Reason::NoRoom { message, .. }
-            | Reason::Refused { message }
-            | Reason::Quota { message, .. }
-            | Reason::Autoscaler { message, .. }
-            | Reason::DrainFailed { message } => write!(f, ": {message}"),
-            Reason::Budget { rule, healthy, needed, .. } => write!(f, " ({rule}; {healthy} healthy, {needed} needed)"),
-            Reason::ControlPlaneKeptRunning => {
-                f.write_str("; the copy keeps it running, but a real cluster replaces no pod until it is back")
-            }
-            _ => Ok(()),
-        }
-    }
-}
-
-impl Display for Subject {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        match &*self.kind {
-            CONTROL_PLANE => f.write_str("the control plane"),
-            "Node" => write!(f, "node/{}", self.name),
-            kind => f.write_str(&named(kind, &self.key())),
-        }
-    }
+    reason.brief()
 }

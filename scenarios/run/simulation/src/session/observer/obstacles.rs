@@ -3,156 +3,19 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
-use serde::Serialize;
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::ContainerState;
 use wavetank_engine::objects::{Key, Kind, Pod, json};
-
-/// An object that a finding is about: usually the owner of pods, or a pod that has none.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Subject {
-    /// `Deployment`; for static pods `StaticPod`, with a name that lacks the node's.
-    pub kind: String,
-    /// Empty for what has none.
-    pub namespace: String,
-    pub name: String,
-}
-
-/// The kind of the static pods of one name on all nodes.
-pub(crate) const STATIC_POD: &str = "StaticPod";
-/// The kind of [`Subject::control_plane`].
-pub(crate) const CONTROL_PLANE: &str = "ControlPlane";
-
-impl Subject {
-    pub(crate) fn new(kind: &str, key: &Key) -> Self {
-        Subject { kind: kind.to_owned(), namespace: key.namespace.to_string(), name: key.name.to_string() }
-    }
-
-    /// The nodes of the control plane together.
-    pub(crate) fn control_plane() -> Self {
-        Subject::new(CONTROL_PLANE, &Key::new("", ""))
-    }
-
-    /// The direct owner of a pod, or the pod itself.
-    pub(super) fn owning(pod: &Pod) -> Self {
-        let named = |kind: &str, name: &str| Subject::new(kind, &Key::new(&pod.meta.namespace, name));
-        match pod.meta.controller() {
-            None => named("Pod", &pod.meta.name),
-            Some(node) if &*node.kind == "Node" => {
-                named(STATIC_POD, pod.meta.name.strip_suffix(&format!("-{}", node.name)).unwrap_or(&pod.meta.name))
-            }
-            Some(owner) => named(&owner.kind, &owner.name),
-        }
-    }
-
-    pub(crate) fn key(&self) -> Key {
-        Key::new(&self.namespace, &self.name)
-    }
-
-    /// Whether its pods belong to their nodes, and come and go with them.
-    pub fn is_per_node(&self) -> bool {
-        self.kind == "DaemonSet" || self.kind == STATIC_POD
-    }
-}
-
-/// A cause of a finding. The variants go from what took a pod away to what kept it from coming back. Each `message` is
-/// the cluster's own.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Reason {
-    /// Pods were evicted from these nodes, as by a drain.
-    Evicted { nodes: BTreeSet<String> },
-    /// These nodes lost their power.
-    NodeLost { nodes: BTreeSet<String> },
-    /// The scheduler removed pods for those of these workloads; empty if its event was lost.
-    Preempted { by: BTreeSet<Subject> },
-    /// A kubelet or a controller removed a pod.
-    Disrupted { message: String },
-    /// Pods were deleted, as by a rollout.
-    Deleted,
-    /// The workload was scaled to zero or deleted.
-    ScaledToZero,
-    /// Pods stay on an unreachable node for this time; `None`: for ever. [s]
-    Toleration { seconds: Option<i64> },
-    /// New pods failed their probes at first, and then got ready.
-    SlowStart,
-    /// The workload has one pod only.
-    SingleReplica,
-    /// A StatefulSet does not replace a pod before its node has confirmed the pod's end.
-    NotReplaced,
-    /// The pod has no controller.
-    NoController,
-    /// The controller of the pods is not simulated.
-    UnknownController,
-    /// The scheduler found no node.
-    Unschedulable { message: String },
-    /// A pod's volume is reachable only from nodes whose `label` has one of the `values`.
-    Volume { claim: String, label: String, values: BTreeSet<String> },
-    /// No node fits, and some lack these resources. `zones` are those that the pod is bound to; empty for any.
-    NoRoom { resources: BTreeSet<String>, zones: BTreeSet<String>, message: String },
-    /// A pod has a node and does not get ready, or a Job has failed.
-    NotReady { reason: String, message: String },
-    /// The API server refused to create a pod.
-    Refused { message: String },
-    /// The same because of a ResourceQuota, `shop/team`.
-    Quota { quota: String, message: String },
-    /// A HorizontalPodAutoscaler, `shop/web`, set the number of pods.
-    Autoscaler { autoscaler: String, message: String },
-    /// A drain gave up on a pod that was still terminating.
-    Terminating { grace_seconds: i64 },
-    /// A drain failed for another reason.
-    DrainFailed { message: String },
-    /// A PodDisruptionBudget, `shop/db`, refused an eviction. `rule`: `minAvailable: 1`.
-    Budget { budget: String, rule: String, healthy: i32, needed: i32 },
-    /// The API server evicts no pod that several budgets select.
-    SeveralBudgets { budgets: Vec<String> },
-    /// No ready pod has the labels that a Service now selects.
-    Selector { selector: String },
-    /// The control plane of a saved cluster runs outside of its nodes, so that the other findings are too mild.
-    ControlPlaneKeptRunning,
-}
-
-impl Reason {
-    /// Whether it says what took pods away, and not why they stayed away.
-    pub fn is_trigger(&self) -> bool {
-        use Reason::{Deleted, Disrupted, Evicted, NodeLost, Preempted, ScaledToZero};
-        matches!(self, Evicted { .. } | NodeLost { .. } | Preempted { .. } | Disrupted { .. } | Deleted | ScaledToZero)
-    }
-
-    /// The budgets that it names.
-    pub fn budgets(&self) -> &[String] {
-        match self {
-            Reason::Budget { budget, .. } => std::slice::from_ref(budget),
-            Reason::SeveralBudgets { budgets } => budgets,
-            _ => &[],
-        }
-    }
-
-    /// From the message of a controller's event `FailedCreate`.
-    pub(super) fn not_created(namespace: &str, message: &str) -> Self {
-        // The beginning names the pod, which differs from try to try.
-        let message = message.split_once("is forbidden: ").map_or(message, |(_, why)| why);
-        let quota = ["exceeded quota: ", "failed quota: "].iter().find_map(|start| message.strip_prefix(start));
-        match quota.and_then(|rest| rest.split([',', ':']).next()) {
-            Some(name) => Reason::Quota { quota: format!("{namespace}/{name}"), message: message.to_owned() },
-            None => Reason::Refused { message: message.to_owned() },
-        }
-    }
-}
+use wavetank_reports::account::Reason;
 
 /// `shop/web-0`
 pub(crate) fn place(key: &Key) -> String {
     format!("{}/{}", key.namespace, key.name)
 }
 
-/// Whether a label of nodes names their zone: Kubernetes' own, the one before it, or that of a storage driver.
-pub(crate) fn is_zone(label: &str) -> bool {
-    label.ends_with("/zone")
-}
-
 /// What the status of a pod gives as the reason why it is not ready.
-pub(super) fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
+pub(crate) fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
     if pod.node.is_none() {
         let refused = pod.condition("PodScheduled").filter(|scheduled| !scheduled.message.is_empty());
         return refused.map(|scheduled| without_node(world, pod, &scheduled.message)).unwrap_or_default();
@@ -189,7 +52,7 @@ fn without_node(world: &World, pod: &Pod, message: &str) -> Vec<Reason> {
         return [Reason::Unschedulable { message }].into_iter().chain(volume).collect();
     }
     let zones = match &volume {
-        Some(Reason::Volume { label, values, .. }) if is_zone(label) => values.clone(),
+        Some(Reason::Volume { label, values, .. }) if Reason::is_zone_label(label) => values.clone(),
         _ => zones(pod),
     };
     [Reason::NoRoom { resources, zones, message }].into_iter().chain(volume).collect()
@@ -198,12 +61,13 @@ fn without_node(world: &World, pod: &Pod, message: &str) -> Vec<Reason> {
 /// The zones to which a pod's selector or affinity binds it.
 fn zones(pod: &Pod) -> BTreeSet<String> {
     let spec = &pod.spec.api;
-    let selected = spec.node_selector.iter().flatten().filter(|(label, _)| is_zone(label)).map(|(_, zone)| zone);
+    let selected =
+        spec.node_selector.iter().flatten().filter(|(label, _)| Reason::is_zone_label(label)).map(|(_, zone)| zone);
     let affinity = spec.affinity.as_ref().and_then(|affinity| affinity.node_affinity.as_ref());
     let required = affinity.and_then(|affinity| affinity.required_during_scheduling_ignored_during_execution.as_ref());
     let terms = required.into_iter().flat_map(|required| &required.node_selector_terms);
     let rules = terms.flat_map(|term| term.match_expressions.iter().flatten());
-    let rules = rules.filter(|rule| is_zone(&rule.key) && rule.operator == "In");
+    let rules = rules.filter(|rule| Reason::is_zone_label(&rule.key) && rule.operator == "In");
     selected.chain(rules.flat_map(|rule| rule.values.iter().flatten())).cloned().collect()
 }
 
@@ -218,7 +82,7 @@ pub(super) fn volume(world: &World, pod: &Pod) -> Option<Reason> {
         let rules = terms.iter().filter_map(|term| term["matchExpressions"].as_array()).flatten();
         let rules: Vec<&Value> = rules.filter(|rule| rule["operator"] == "In").collect();
         let labels = || rules.iter().filter_map(|rule| rule["key"].as_str());
-        let label = labels().find(|label| is_zone(label)).or_else(|| labels().next())?;
+        let label = labels().find(|label| Reason::is_zone_label(label)).or_else(|| labels().next())?;
         let values = rules.iter().filter(|rule| rule["key"] == label).filter_map(|rule| rule["values"].as_array());
         let values = values.flatten().filter_map(Value::as_str).map(str::to_owned).collect();
         Some(Reason::Volume { claim: place(&key), label: label.to_owned(), values })
@@ -257,5 +121,29 @@ pub(crate) fn budgets_against(world: &World, pod: &Pod) -> Option<Reason> {
             })
         }
         many => Some(Reason::SeveralBudgets { budgets: many.iter().map(|one| place(&one.meta.key())).collect() }),
+    }
+}
+
+/// From the message of a controller's event `FailedCreate`.
+pub(super) fn not_created(namespace: &str, message: &str) -> Reason {
+    // The beginning names the pod, which differs from try to try.
+    let message = message.split_once("is forbidden: ").map_or(message, |(_, why)| why);
+    let quota = ["exceeded quota: ", "failed quota: "].iter().find_map(|start| message.strip_prefix(start));
+    match quota.and_then(|rest| rest.split([',', ':']).next()) {
+        Some(name) => Reason::Quota { quota: format!("{namespace}/{name}"), message: message.to_owned() },
+        None => Reason::Refused { message: message.to_owned() },
+    }
+}
+
+/// Why a pod that was active is no longer; `None` if it has done its work.
+pub(super) fn removal(pod: &Pod, is_removed: bool) -> Option<Reason> {
+    let disruption = pod.condition("DisruptionTarget").filter(|condition| condition.holds());
+    match disruption.map(|condition| (&*condition.reason, condition.message.to_string())) {
+        Some(("EvictionByEvictionAPI", _)) => {
+            Some(Reason::Evicted { nodes: pod.node.iter().map(ToString::to_string).collect() })
+        }
+        Some(("PreemptionByScheduler", _)) => Some(Reason::Preempted { by: BTreeSet::new() }),
+        Some((_, message)) => Some(Reason::Disrupted { message }),
+        None => (is_removed || pod.meta.deleting()).then_some(Reason::Deleted),
     }
 }

@@ -1,0 +1,113 @@
+//! Nodes, custom resources, and what the script did to the cluster.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Nanos, Steps, Subject};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Node {
+    pub state: Steps<NodeState>,
+    pub is_cordoned: Steps<bool>,
+    pub has_power: Steps<bool>,
+    /// The pods that stopped being ready on it, with their names.
+    pub unready_pods: Vec<(Nanos, String)>,
+}
+
+/// What the API server shows of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum NodeState {
+    Ready,
+    NotReady,
+    Deleted,
+}
+
+/// A custom resource that has had `status.conditions`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CustomResource {
+    pub subject: Subject,
+    /// By type; empty once it is deleted.
+    pub conditions: Steps<BTreeMap<String, Condition>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Condition {
+    /// `True`, `False` or `Unknown`.
+    pub status: String,
+    pub reason: String,
+    pub message: String,
+}
+
+/// A fault that the script has caused.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Fault {
+    /// Its text in the transcript and the trace: for readers, not for rules.
+    pub label: String,
+    pub began: Nanos,
+    pub ended: Option<Nanos>,
+    /// What it does to whom. Most have one kind.
+    pub targets: BTreeMap<FaultKind, Vec<Target>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FaultKind {
+    NoPower,
+    ShutDown,
+    /// A process is killed or stopped.
+    Down,
+    Hang,
+    /// Links are cut. The targets are both their ends.
+    Partition,
+    /// Links lose or delay messages.
+    BadLink,
+    SlowDisk,
+    FullDisk,
+    SlowCpu,
+    ClockSkew,
+    WatchDelay,
+    WatchDrop,
+    Registry,
+    Pressure,
+    PodNetwork,
+    Webhook,
+}
+
+/// What a fault strikes. Processes of one kind are numbered from 0; those on nodes have the node's name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Target {
+    Node(String),
+    Kubelet(String),
+    KubeProxy(String),
+    Etcd(u8),
+    ApiServer(u8),
+    ControllerManager(u8),
+    Scheduler(u8),
+    CustomController(u8),
+    /// The clients outside of the cluster, such as kubectl.
+    Outside,
+    /// A host or an image; `None` for all.
+    Registry(Option<String>),
+    Webhook(String),
+}
+
+/// A kubectl or etcdctl that has ended with an error.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FailedCommand {
+    pub ended: Nanos,
+    pub line: String,
+    pub exit_code: i32,
+    /// The last lines of its standard error.
+    pub error: Option<String>,
+}

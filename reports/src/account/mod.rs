@@ -1,0 +1,66 @@
+//! The account of a run: what happened to workloads, Services, nodes and leaders, over time and with reasons.
+//!
+//! Snapshots, verdicts, titles and comparisons all read it, so they state the same numbers. What was not observed is
+//! `None`, never zero.
+
+mod cluster;
+mod pairs;
+mod reason;
+mod steps;
+mod subject;
+mod traffic;
+mod workload;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
+pub use self::reason::Reason;
+pub use self::steps::Steps;
+pub use self::subject::Subject;
+pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic};
+pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
+
+/// An instant since the start of the script, or a duration. [ns]
+pub type Nanos = u64;
+
+/// What happened in a run. All lists are in the order of first appearance.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Account {
+    pub end: Nanos,
+    /// Whether it was derived from a trace, which lacks much. An empty list then means "unknown", not "none".
+    pub is_partial: bool,
+    /// All owners of pods, and the pods without one.
+    pub workloads: Vec<Workload>,
+    pub services: Vec<Service>,
+    pub traffic: Vec<Traffic>,
+    pub custom_resources: Vec<CustomResource>,
+    pub nodes: BTreeMap<String, Node>,
+    /// The leader of `etcd`, and the holder of each Lease in `kube-system`; `None` while there is none.
+    pub leaders: BTreeMap<String, Steps<Option<String>>>,
+    pub faults: Vec<Fault>,
+    pub failed_commands: Vec<FailedCommand>,
+}
+
+impl Account {
+    /// The key of etcd in [`Account::leaders`].
+    pub const ETCD: &str = "etcd";
+
+    /// The whole run, with its last instant.
+    pub fn whole(&self) -> Range<Nanos> {
+        0..self.end + 1
+    }
+
+    /// Finds `deployment/web`, or `deployment/web (shop)` in the namespace `shop`.
+    pub fn workload(&self, name: &str) -> Option<&Workload> {
+        self.workloads.iter().find(|workload| workload.subject.to_string() == name)
+    }
+
+    /// Finds `service/web`, or `service/web (shop)`.
+    pub fn service(&self, name: &str) -> Option<&Service> {
+        self.services.iter().find(|service| service.subject.to_string() == name)
+    }
+}

@@ -1,0 +1,236 @@
+//! Writes the [`Account`] of a run while it happens: at the end the cluster no longer says why a pod was missing.
+//!
+//! Between two events it reads what was written to etcd, as a watch would. It needs no trace and changes nothing.
+
+mod events;
+mod faults;
+mod nodes;
+pub(crate) mod obstacles;
+mod pods;
+mod services;
+mod traffic;
+mod workloads;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, LazyLock};
+
+use serde_json::Value;
+use wavetank_engine::World;
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::kernel::maps::Lookup;
+use wavetank_engine::objects::{Key, Kind, Name, Object, Uid};
+use wavetank_reports::account::{Account, Condition, CustomResource, FailedCommand, Subject};
+
+pub(crate) use self::pods::ObservedPod;
+use self::workloads::Owner;
+use super::{Exit, Nanos, Session};
+
+/// Owners come before their pods, and pods before the slices that name them.
+const KINDS: [Kind; 10] = [
+    Kind::Deployment,
+    Kind::ReplicaSet,
+    Kind::StatefulSet,
+    Kind::DaemonSet,
+    Kind::Job,
+    Kind::Node,
+    Kind::Pod,
+    Kind::Service,
+    Kind::EndpointSlice,
+    Kind::Lease,
+];
+static PREFIXES: LazyLock<[(Kind, String); 10]> = LazyLock::new(|| KINDS.map(|kind| (kind, kind.key_prefix())));
+
+/// How much of a failed command's standard error is kept.
+const ERROR_LINES: usize = 5;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Observer {
+    /// Without what [`Session::account`] adds.
+    pub account: Account,
+    zero: Instant,
+    /// The last revision that was read.
+    revision: u64,
+    /// The number of beginnings and ends of faults that were seen.
+    fault_changes: usize,
+    /// Counts the changes of pods, to order those of one instant. It is 0 for the pods that exist at the start.
+    pub serial: u64,
+    /// In the order of the account's workloads.
+    pub owners: Lookup<Subject, Owner>,
+    /// The workload of each ReplicaSet's pods.
+    sets: Lookup<Key, usize>,
+    pods: Lookup<Key, ObservedPod>,
+    /// The pods of each node, from the first time that they were needed.
+    by_node: Option<BTreeMap<Name, BTreeSet<Key>>>,
+    /// The workloads of the pods that have waited for a node and are not yet available: they may preempt others.
+    unplaced: Lookup<Uid, usize>,
+    powerless: BTreeSet<Name>,
+    /// In the order of the account's Services.
+    services: Lookup<Key, services::Endpoints>,
+    slices: Lookup<Key, Arc<Object>>,
+    /// The keys in etcd of the account's custom resources, in their order.
+    custom_resources: Lookup<String, ()>,
+}
+
+impl Session {
+    /// What has happened since the script's start.
+    pub fn account(&self) -> Account {
+        let mut account = self.observer.account.clone();
+        account.end = self.now();
+        account.faults = faults::of(&self.world, self.zero);
+        account.traffic = self.flows().iter().map(|flow| traffic::of(flow, self.zero)).collect();
+
+        let etcd = account.leaders.entry(Account::ETCD.to_owned()).or_default();
+        for period in self.sampler.finished(&self.world).1 {
+            etcd.set(period.from, period.leader.map(|member| format!("etcd-{member}")));
+        }
+        account
+    }
+
+    /// Brings the account up to date.
+    #[inline(always)]
+    pub(super) fn observe(&mut self) {
+        if self.observer.is_behind(&self.world) {
+            self.following.look(&mut self.observer, &self.world);
+        }
+    }
+}
+
+impl Observer {
+    pub fn new(world: &World, zero: Instant) -> Self {
+        let mut observer = Observer { zero, ..Observer::default() };
+        observer.account.end = world.now().since(zero).as_nanos();
+        observer.list_all(world);
+
+        observer.serial = 1;
+        observer.account.workloads.iter_mut().for_each(|workload| workload.pods.keep_last());
+        observer.account.services.iter_mut().for_each(|service| service.ready_endpoints.keep_last());
+        observer
+    }
+
+    #[inline(always)]
+    pub fn is_behind(&self, world: &World) -> bool {
+        world.revision() != self.revision || world.fault_changes() != self.fault_changes
+    }
+
+    /// The instant of the last reading.
+    pub fn now(&self) -> Nanos {
+        self.account.end
+    }
+
+    pub fn read_writes(&mut self, world: &World) {
+        self.account.end = world.now().since(self.zero).as_nanos();
+        let revision = world.revision();
+        if revision < self.revision {
+            // etcd was restored from a backup.
+            return self.list_all(world);
+        }
+
+        world.each_change(self.revision, &mut |path, object| match object {
+            Some(object) => self.written(world, object),
+            None => self.path_deleted(path),
+        });
+        self.revision = revision;
+    }
+
+    pub fn command_failed(&mut self, at: Nanos, line: &str, exit: &Exit) {
+        let lines: Vec<&str> = exit.stderr.lines().collect();
+        let mut failed = FailedCommand::default();
+        failed.ended = at;
+        failed.line = line.to_owned();
+        failed.exit_code = exit.code;
+        failed.error = Some(lines[lines.len().saturating_sub(ERROR_LINES)..].join("\n"));
+        self.account.failed_commands.push(failed);
+    }
+
+    fn list_all(&mut self, world: &World) {
+        self.revision = world.revision();
+        for (kind, key) in self.known_objects() {
+            if world.object(kind, &key).is_none() {
+                self.deleted(kind, &key);
+            }
+        }
+
+        let custom: Vec<Kind> = world.discovery().iter().map(|served| served.kind).collect();
+        for object in KINDS.into_iter().chain(custom).flat_map(|kind| world.objects(kind)) {
+            self.written(world, &object);
+        }
+    }
+
+    fn known_objects(&self) -> Vec<(Kind, Key)> {
+        let mut all = Vec::new();
+        all.extend(self.owners.iter().filter_map(|(subject, owner)| Some((owner.kind?, subject.key()))));
+        all.extend(self.pods.keys().map(|key| (Kind::Pod, key.clone())));
+        all.extend(self.services.keys().map(|key| (Kind::Service, key.clone())));
+        all.extend(self.slices.keys().map(|key| (Kind::EndpointSlice, key.clone())));
+        all.extend(self.account.nodes.keys().map(|name| (Kind::Node, Key::new("", name))));
+        all
+    }
+
+    fn written(&mut self, world: &World, object: &Arc<Object>) {
+        match &**object {
+            Object::Lease(lease) => self.lease_written(&lease.meta, &lease.holder),
+            Object::Pod(_) => self.pod_written(world, object),
+            Object::Event(event) => self.event_written(world, event),
+            Object::Node(node) => self.node_written(node),
+            Object::ReplicaSet(_) => self.set_written(world, object),
+            // The Jobs of a CronJob come and go by themselves.
+            Object::Job(job) if job.meta.controller().is_some() => {}
+            Object::Deployment(_) | Object::StatefulSet(_) | Object::DaemonSet(_) | Object::Job(_) => {
+                self.workload_written(object);
+            }
+            Object::Service(service) => self.service_written(service),
+            Object::EndpointSlice(_) => self.slice_changed(object.key(), Some(object)),
+            Object::Custom(custom) if matches!(custom.kind, Kind::Custom(kind) if !kind.built_in) => {
+                self.custom_resource_written(object, custom.content.get("status"));
+            }
+            _ => {}
+        }
+    }
+
+    fn path_deleted(&mut self, path: &str) {
+        let known = PREFIXES.iter().find_map(|(kind, prefix)| Some((*kind, path.strip_prefix(prefix)?)));
+        if let Some((kind, name)) = known {
+            let (namespace, name) = name.split_once('/').unwrap_or(("", name));
+            self.deleted(kind, &Key::new(namespace, name));
+        } else if let Some(index) = self.custom_resources.get_index_of(path) {
+            self.account.custom_resources[index].conditions.set(self.account.end, BTreeMap::new());
+        }
+    }
+
+    fn deleted(&mut self, kind: Kind, key: &Key) {
+        match kind {
+            Kind::Pod => self.pod_deleted(key),
+            Kind::Node => self.node_deleted(&key.name),
+            Kind::Service => self.service_deleted(key),
+            Kind::EndpointSlice => self.slice_changed(key.clone(), None),
+            Kind::Lease => self.lease_deleted(key),
+            _ => self.workload_deleted(kind, key),
+        }
+    }
+
+    fn custom_resource_written(&mut self, object: &Object, status: Option<&Value>) {
+        let listed = status.and_then(|status| status["conditions"].as_array()).into_iter().flatten();
+        let conditions: BTreeMap<String, Condition> = listed.filter_map(condition).collect();
+        let path = format!("{}{}", object.kind().key_prefix(), object.key());
+        if conditions.is_empty() && !self.custom_resources.contains_key(&path) {
+            return;
+        }
+
+        let (index, known) = self.custom_resources.insert_full(path, ());
+        if known.is_none() {
+            let mut resource = CustomResource::default();
+            resource.subject = Subject::new(object.kind().name(), &object.key());
+            self.account.custom_resources.push(resource);
+        }
+        self.account.custom_resources[index].conditions.set(self.account.end, conditions);
+    }
+}
+
+fn condition(value: &Value) -> Option<(String, Condition)> {
+    let text = |field: &str| value[field].as_str().map(str::to_owned);
+    let mut condition = Condition::default();
+    condition.status = text("status")?;
+    condition.reason = text("reason").unwrap_or_default();
+    condition.message = text("message").unwrap_or_default();
+    Some((text("type")?, condition))
+}

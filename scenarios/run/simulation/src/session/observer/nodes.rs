@@ -1,0 +1,79 @@
+//! The states of nodes, and the leaders of the control plane.
+
+use std::collections::BTreeSet;
+
+use wavetank_engine::World;
+use wavetank_engine::objects::{Key, Name, Node, ObjectMeta, Pod};
+use wavetank_reports::account::{self, NodeState};
+
+use super::Observer;
+
+/// The namespace with the Leases of leader election.
+const LEADERS: &str = "kube-system";
+
+impl Observer {
+    /// Notes which nodes have lost or gained power.
+    pub fn read_faults(&mut self, world: &World) {
+        if std::mem::replace(&mut self.fault_changes, world.fault_changes()) == world.fault_changes() {
+            return;
+        }
+
+        let at = self.now();
+        let specs = world.powerless().filter_map(|node| world.setup().nodes.get(node as usize));
+        let powerless: BTreeSet<Name> = specs.map(|node| node.name.clone()).collect();
+        for node in &self.powerless - &powerless {
+            self.node(&node).has_power.set(at, true);
+        }
+        for node in &powerless - &self.powerless {
+            self.node(&node).has_power.set(at, false);
+            self.pods_on(&node).iter().for_each(|pod| self.lose_pod(world, pod));
+        }
+        self.powerless = powerless;
+    }
+
+    pub(super) fn node_written(&mut self, written: &Node) {
+        let at = self.now();
+        let node = self.node(&written.meta.name);
+        node.state.set(at, if written.ready() { NodeState::Ready } else { NodeState::NotReady });
+        node.is_cordoned.set(at, written.unschedulable);
+    }
+
+    pub(super) fn node_deleted(&mut self, name: &str) {
+        let at = self.now();
+        self.node(name).state.set(at, NodeState::Deleted);
+    }
+
+    pub(super) fn pod_became_unready(&mut self, pod: &Pod) {
+        if let Some(node) = pod.node.as_deref().and_then(|node| self.account.nodes.get_mut(node)) {
+            node.unready_pods.push((self.account.end, pod.meta.name.to_string()));
+        }
+    }
+
+    pub(super) fn lease_written(&mut self, lease: &ObjectMeta, holder: &str) {
+        if &*lease.namespace == LEADERS {
+            self.set_leader(&lease.name, Some(holder).filter(|holder| !holder.is_empty()));
+        }
+    }
+
+    pub(super) fn lease_deleted(&mut self, lease: &Key) {
+        if &*lease.namespace == LEADERS {
+            self.set_leader(&lease.name, None);
+        }
+    }
+
+    fn set_leader(&mut self, lease: &str, holder: Option<&str>) {
+        let leaders = &mut self.account.leaders;
+        let known = leaders.get(lease).and_then(|leader| leader.last()?.as_deref());
+        if known != holder && lease != account::Account::ETCD {
+            leaders.entry(lease.to_owned()).or_default().set(self.account.end, holder.map(str::to_owned));
+        }
+    }
+
+    fn node(&mut self, name: &str) -> &mut account::Node {
+        self.account.nodes.entry(name.to_owned()).or_insert_with(|| {
+            let mut node = account::Node::default();
+            node.has_power.set(self.account.end, true);
+            node
+        })
+    }
+}
