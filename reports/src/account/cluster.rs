@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use protocol::process::Process;
+use protocol::setup::Setup;
 use serde::{Deserialize, Serialize};
 
 use super::{Nanos, Steps, Subject};
@@ -110,4 +112,38 @@ pub struct FailedCommand {
     pub exit_code: i32,
     /// The last lines of its standard error.
     pub error: Option<String>,
+}
+
+impl Fault {
+    pub(crate) fn nodes_without_power(&self) -> impl Iterator<Item = &str> {
+        self.targets.get(&FaultKind::NoPower).into_iter().flatten().filter_map(Target::node)
+    }
+}
+
+impl Target {
+    /// What follows the short name of a script's webhook.
+    pub(crate) const WEBHOOK_DOMAIN: &str = ".wavetank.dev";
+
+    /// `None` for a process of a node that the cluster does not have.
+    #[doc(hidden)]
+    pub fn of(process: Process, setup: &Setup) -> Option<Target> {
+        let name = |node: u32| setup.nodes.get(node as usize).map(|node| node.name.to_string());
+        Some(match process {
+            Process::Etcd(number) => Target::Etcd(number),
+            Process::ApiServer(number) => Target::ApiServer(number),
+            Process::ControllerManager(number) => Target::ControllerManager(number),
+            Process::Scheduler(number) => Target::Scheduler(number),
+            Process::Custom(number) => Target::CustomController(number),
+            Process::Kubelet(node) => Target::Kubelet(name(node)?),
+            Process::Proxy(node) => Target::KubeProxy(name(node)?),
+        })
+    }
+
+    /// The node that it is, or runs on.
+    pub(crate) fn node(&self) -> Option<&str> {
+        match self {
+            Target::Node(node) | Target::Kubelet(node) | Target::KubeProxy(node) => Some(node),
+            _ => None,
+        }
+    }
 }

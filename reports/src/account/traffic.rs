@@ -5,13 +5,11 @@ use std::fmt::{self, Display, Formatter};
 use std::iter::Sum;
 use std::ops::Range;
 
+use go::humanize::with_commas;
 use protocol::traffic::Loss;
 use serde::{Deserialize, Serialize};
 
 use super::{Nanos, Steps, Subject, pairs};
-
-/// Losses that are at least so far apart belong to different periods.
-const CALM: Nanos = 2_000_000_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -95,13 +93,18 @@ pub enum LossCause {
 }
 
 impl Traffic {
+    /// Losses that are at least so far apart belong to different periods.
+    #[doc(hidden)]
+    pub const CALM: Nanos = 2_000_000_000;
+
     pub fn served_in(&self, period: Range<Nanos>) -> Option<Count> {
         self.served.as_ref().map(|served| served.count(period))
     }
 
     pub fn lost_in(&self, period: Range<Nanos>) -> Option<Count> {
         let is_counted = self.uncounted_since.is_none_or(|since| period.end < since);
-        is_counted.then(|| self.lost.values().map(|lost| lost.count(period.clone())).sum())
+        let count = if self.served.is_some() { Batches::count } else { Batches::count_from_trace };
+        is_counted.then(|| self.lost.values().map(|lost| count(lost, period.clone())).sum())
     }
 
     /// The periods of losses, each from its first lost request to its last. Two seconds without a loss end one.
@@ -111,7 +114,7 @@ impl Traffic {
         periods.sort_unstable();
 
         periods.dedup_by(|next, period| {
-            let continues = next.0.saturating_sub(period.1) < CALM;
+            let continues = next.0.saturating_sub(period.1) < Self::CALM;
             if continues {
                 period.1 = period.1.max(next.1);
             }
@@ -128,14 +131,30 @@ impl Batches {
 
     /// The requests after the start of a period, up to and including its end.
     pub fn count(&self, period: Range<Nanos>) -> Count {
-        let later = &self.0[self.0.partition_point(|(_, last, _)| *last <= period.start)..];
-        let touched = later.iter().take_while(|(first, ..)| *first <= period.end && !period.is_empty());
-        let counts = touched.map(|(first, last, count)| {
+        let counts = self.touched(period.clone()).map(|(first, last, count)| {
             let ends_outside = u64::from(*first <= period.start) + u64::from(*last > period.end);
             let at_least = if ends_outside == 0 { *count } else { 2 - ends_outside };
             Count { at_least, at_most: count.saturating_sub(ends_outside).max(at_least) }
         });
         counts.sum()
+    }
+
+    /// In a trace, all reasons share the ends of a period of losses, so a batch need not have requests at its ends.
+    fn count_from_trace(&self, period: Range<Nanos>) -> Count {
+        let counts = self.touched(period.clone()).map(|(first, last, count)| {
+            let is_inside = period.start < *first && *last <= period.end;
+            Count { at_least: if is_inside { *count } else { 0 }, at_most: *count }
+        });
+        counts.sum()
+    }
+
+    fn touched(&self, period: Range<Nanos>) -> impl Iterator<Item = &(Nanos, Nanos, u64)> {
+        let later = &self.0[self.0.partition_point(|(_, last, _)| *last <= period.start)..];
+        later.iter().take_while(move |(first, ..)| *first <= period.end && !period.is_empty())
+    }
+
+    pub(crate) fn push(&mut self, batch: (Nanos, Nanos, u64)) {
+        self.0.push(batch);
     }
 }
 
@@ -148,6 +167,16 @@ impl FromIterator<(Nanos, Nanos, u64)> for Batches {
 impl Count {
     pub fn exact(self) -> Option<u64> {
         (self.at_least == self.at_most).then_some(self.at_least)
+    }
+}
+
+/// `1,200`, or `1,190 to 1,210`.
+impl Display for Count {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self.exact() {
+            Some(number) => f.write_str(&with_commas(number)),
+            None => write!(f, "{} to {}", with_commas(self.at_least), with_commas(self.at_most)),
+        }
     }
 }
 
@@ -173,14 +202,20 @@ impl LossReason {
     }
 }
 
-impl Display for LossError {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
+impl LossError {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
             LossError::Refused => "refused",
             LossError::Timeout => "timeout",
             LossError::Reset => "reset",
             LossError::Overloaded => "overloaded",
-        })
+        }
+    }
+}
+
+impl Display for LossError {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
     }
 }
 

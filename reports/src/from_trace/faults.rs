@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use etcd::EtcdNote;
 use kernel::Instant;
 use kernel::sort::SharedSort;
+use objects::labels::{ZONE, ZONE_BETA};
 use protocol::client::Agent;
 use protocol::process::Process;
 use protocol::setup::{NodeSpec, Setup};
@@ -12,8 +13,6 @@ use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use crate::timeline::Band;
-
-const ZONE: &str = "topology.kubernetes.io/zone";
 
 pub(super) struct Faults<'a> {
     window: Window,
@@ -23,17 +22,9 @@ pub(super) struct Faults<'a> {
     bands: Vec<Band>,
 }
 
-/// The nodes that have no power during a fault of this name: `node/worker-1 down`, `zone/a down`.
-pub(crate) fn nodes_without_power<'a>(fault: &'a str, setup: &'a Setup) -> Vec<&'a str> {
-    match fault.strip_suffix(" down").and_then(|subject| subject.split_once('/')) {
-        Some(("node", node)) => vec![node],
-        Some(("zone", zone)) => {
-            let is_in_zone =
-                |spec: &&NodeSpec| spec.labels.iter().any(|(key, value)| &**key == ZONE && &**value == zone);
-            setup.nodes.iter().filter(is_in_zone).map(|spec| &*spec.name).collect()
-        }
-        _ => Vec::new(),
-    }
+pub(crate) fn zone_of(node: &NodeSpec) -> Option<&str> {
+    let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
+    label(ZONE).or_else(|| label(ZONE_BETA))
 }
 
 impl<'a> Faults<'a> {
@@ -72,9 +63,9 @@ impl<'a> Faults<'a> {
     fn without_power(&self, down: &str) -> bool {
         let Some(node) = down.strip_prefix("kubelet/") else { return false };
         let spec = self.setup.nodes.iter().find(|spec| node.strip_suffix(" down") == Some(&*spec.name));
-        let zone = spec.and_then(|spec| spec.labels.iter().find(|(key, _)| &**key == ZONE));
+        let zone = spec.and_then(zone_of);
         self.open.contains_key(&format!("node/{node}"))
-            || zone.is_some_and(|(_, zone)| self.open.contains_key(&format!("zone/{zone} down")))
+            || zone.is_some_and(|zone| self.open.contains_key(&format!("zone/{zone} down")))
     }
 
     fn began(&mut self, fault: &str, at: Instant) {

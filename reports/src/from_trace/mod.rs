@@ -11,6 +11,7 @@
 //! Each group of lanes has its own reader, which gets all records in order. Their memory is limited, so that a run may
 //! have any length: beyond some thousands of items in a lane, neighbours are merged (`merging`).
 
+mod account;
 mod apiserver;
 mod clients;
 mod controllers;
@@ -37,18 +38,22 @@ use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::trace::{Record, What};
 
+#[doc(hidden)]
+pub use self::account::AccountBuilder;
 use self::apiserver::ApiServers;
 use self::clients::Clients;
 use self::controllers::Controllers;
 use self::drawing::Window;
 use self::etcd::Etcd;
 use self::faults::Faults;
-pub(crate) use self::faults::nodes_without_power;
+pub(crate) use self::faults::zone_of;
 use self::kubelets::Kubelets;
 pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
 use self::scheduler::Schedulers;
 use self::traffic::Users;
+#[doc(hidden)]
+pub use self::traffic::count_losses;
 use crate::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline, version};
 
 /// The timeline of the records between `zero` and `end`. A span that began earlier starts at `zero`, if its first
@@ -158,7 +163,8 @@ impl<'a> Builder<'a> {
 /// Marks the pods on the nodes that a fault has switched off. Their own records cannot show it: a kubelet without power
 /// reports nothing.
 fn show_power_loss(fault: &Band, pods: &mut [PodBar], setup: &Setup) {
-    let nodes = nodes_without_power(&fault.label, setup);
+    let typed = account::labels::fault(&fault.label, setup);
+    let nodes: Vec<&str> = typed.nodes_without_power().collect();
     if nodes.is_empty() {
         return;
     }

@@ -1,8 +1,10 @@
 //! The pods of each workload over time: how many it should have, how many exist, how many are ready.
 //!
 //! A workload has no values before its first write. Traces of older versions do not have the wanted number.
+//! Charts take only the existing pods and the colours from here; the rest reaches them through a derived account.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kernel::Instant;
 use objects::{Key, Kind};
@@ -11,6 +13,7 @@ use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use super::workloads::Workloads;
+use crate::account::{self, Pods, Subject};
 use crate::series::Hue;
 
 /// The pods of a workload.
@@ -52,12 +55,22 @@ pub struct Replicas {
     workloads: Workloads,
     /// By the place of the workload.
     counted: Vec<Counted>,
-    /// Workload and readiness of each existing pod.
-    pods: BTreeMap<Key, (Option<usize>, bool)>,
+    pods: BTreeMap<Key, Pod>,
+    powerless: BTreeSet<String>,
+}
+
+/// An existing pod.
+struct Pod {
+    /// The place of its workload.
+    place: Option<usize>,
+    node: Arc<str>,
+    is_ready: bool,
 }
 
 #[derive(Default)]
 struct Counted {
+    /// Whether the trace has its creation, and so all its pods.
+    is_complete: bool,
     now: Step,
     steps: Vec<Step>,
 }
@@ -65,7 +78,13 @@ struct Counted {
 impl Replicas {
     pub fn new(zero: Instant, end: Instant) -> Self {
         let window = Window { zero, end };
-        Replicas { window, workloads: Workloads::default(), counted: Vec::new(), pods: BTreeMap::new() }
+        Replicas {
+            window,
+            workloads: Workloads::default(),
+            counted: Vec::new(),
+            pods: BTreeMap::new(),
+            powerless: BTreeSet::new(),
+        }
     }
 
     /// Handles the next record.
@@ -83,7 +102,8 @@ impl Replicas {
     fn workload(&mut self, kind: Kind, key: &Key, change: &Change, at: u64) {
         let Some(place) = self.workloads.written(kind, key) else { return };
         if place == self.counted.len() {
-            self.counted.push(Counted::default());
+            let is_complete = matches!(change, Change::Created | Change::Workload { created: true, .. });
+            self.counted.push(Counted { is_complete, ..Counted::default() });
         }
         let counted = &mut self.counted[place];
         let wanted = match change {
@@ -98,29 +118,63 @@ impl Replicas {
         if matches!(change, Change::Pod { created: true, .. }) {
             self.workloads.pod_created(key);
         }
-        let before = self.pods.get(key).copied();
-        let ready = match change {
-            Change::Pod { state, .. } => state.ready && !state.deleting,
-            _ => false,
-        };
-        let place = match before {
-            Some((place, _)) => place,
-            None => self.workloads.of_pod(key),
-        };
-        let gone = matches!(change, Change::Deleted);
-        match gone {
-            true => drop(self.pods.remove(key)),
-            false => drop(self.pods.insert(key.clone(), (place, ready))),
+
+        let before = self.pods.remove(key);
+        let place = before.as_ref().map_or_else(|| self.workloads.of_pod(key), |pod| pod.place);
+        if let Change::Pod { state, node, .. } = change {
+            let is_ready = state.ready && !state.deleting && !self.powerless.contains(&**node);
+            self.pods.insert(key.clone(), Pod { place, node: node.clone(), is_ready });
         }
-        let was_ready = before.is_some_and(|(_, ready)| ready);
-        let Some(counted) = place.and_then(|place| self.counted.get_mut(place)) else { return };
-        if before.is_none() && gone {
-            return;
-        }
-        counted.change(at, |now| {
-            now.current = now.current + u32::from(before.is_none()) - u32::from(gone);
-            now.ready = now.ready + u32::from(ready) - u32::from(was_ready);
+
+        let Some(place) = place else { return };
+        let after = self.pods.get(key);
+        let ready = |pod: Option<&Pod>| u32::from(pod.is_some_and(|pod| pod.is_ready));
+        self.counted[place].change(at, |now| {
+            now.current = now.current + u32::from(after.is_some()) - u32::from(before.is_some());
+            now.ready = now.ready + ready(after) - ready(before.as_ref());
         });
+    }
+
+    pub(super) fn pod_became_ready(&mut self, key: &Key, at: u64) {
+        if let Some(pod) = self.pods.get_mut(key).filter(|pod| !pod.is_ready && !self.powerless.contains(&*pod.node))
+            && let Some(place) = pod.place
+        {
+            pod.is_ready = true;
+            let counted = &mut self.counted[place];
+            counted.change(at.max(counted.now.at), |now| now.ready += 1);
+        }
+    }
+
+    /// The pods of these nodes no longer count as ready, until they are written while their node has power.
+    pub(super) fn lose_power(&mut self, nodes: &BTreeSet<&str>, at: u64) {
+        self.powerless.extend(nodes.iter().map(|node| (*node).to_owned()));
+        for pod in self.pods.values_mut().filter(|pod| pod.is_ready && nodes.contains(&*pod.node)) {
+            pod.is_ready = false;
+            if let Some(place) = pod.place {
+                self.counted[place].change(at, |now| now.ready -= 1);
+            }
+        }
+    }
+
+    pub(super) fn regain_power(&mut self, node: &str) {
+        self.powerless.remove(node);
+    }
+
+    pub(super) fn workload_of(&self, pod: &Key) -> Option<Subject> {
+        self.workloads.get(self.pods.get(pod)?.place?).map(subject)
+    }
+
+    /// The workloads of which all pods are known.
+    pub(super) fn into_account(self) -> Vec<account::Workload> {
+        let complete = self.counted.iter().enumerate().filter(|(_, counted)| counted.is_complete);
+        let each = complete.filter_map(|(place, counted)| {
+            let mut workload = account::Workload { subject: subject(self.workloads.get(place)?), ..Default::default() };
+            for step in &counted.steps {
+                workload.pods.set(step.at, Pods::new(step.wanted.map(i64::from), step.ready.into()));
+            }
+            Some(workload)
+        });
+        each.collect()
     }
 
     /// The workloads that had pods or should have had some, in order of creation.
@@ -128,16 +182,15 @@ impl Replicas {
         let workloads = self.workloads;
         let each = self.counted.into_iter().enumerate().filter(|(_, counted)| counted.was_used());
         let each = each.filter_map(|(place, counted)| {
-            let name = name(workloads.get(place)?);
+            let name = subject(workloads.get(place)?).to_string();
             Some(Workload { name, number: workloads.number(place), steps: counted.steps })
         });
         each.collect()
     }
 }
 
-fn name((kind, key): &(Kind, Key)) -> String {
-    let name = format!("{}/{}", kind.name().to_lowercase(), key.name);
-    if &*key.namespace == "default" { name } else { format!("{name} ({})", key.namespace) }
+fn subject((kind, key): &(Kind, Key)) -> Subject {
+    Subject::new(kind.name(), key)
 }
 
 impl Counted {

@@ -1,56 +1,56 @@
 //! The lanes of requests to Services: periods in which requests were lost.
 
-use std::collections::BTreeMap;
-
 use kernel::Instant;
-use protocol::trace::note::TrafficStep;
-use protocol::trace::{Record, What};
+use protocol::trace::Record;
 
+use super::account::traffic::Streams;
 use super::drawing::{Drawing, Window};
-use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};
+use super::losses;
+use crate::account::{Account, Traffic};
+use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind, Timeline};
 
 pub(super) struct Users {
-    window: Window,
-    /// By flow, in order of their start: the lane, and since when requests are being lost.
-    flows: Vec<(String, Drawing, Option<Instant>)>,
-    places: BTreeMap<String, usize>,
+    end: u64,
+    streams: Streams,
 }
 
 impl Users {
     pub fn new(window: Window) -> Self {
-        Users { window, flows: Vec::new(), places: BTreeMap::new() }
+        Users { end: window.end.since(window.zero).as_nanos(), streams: Streams::new(window) }
     }
 
     pub fn take(&mut self, record: &Record) {
-        let What::Traffic(passing) = &record.note.what else { return };
-        let name = passing.flow.to_string();
-        let place = *self.places.entry(name.clone()).or_insert(self.flows.len());
-        if place == self.flows.len() {
-            let drawing = Drawing::new(self.window, format!("traffic {name}"), LaneGroup::Client);
-            self.flows.push((name, drawing, None));
-        }
-        let Some((_, drawing, since)) = self.flows.get_mut(place) else { return };
-        match passing.step {
-            TrafficStep::Begins => drawing.tick(record.at, TickKind::Other, "begins"),
-            TrafficStep::Loses => *since = Some(record.at),
-            TrafficStep::Lost => {
-                if let Some(start) = since.take() {
-                    let count: u64 = passing.lost.iter().sum();
-                    drawing.span(start, start + passing.lasted, SpanKind::Outage, &format!("{count} lost"));
-                }
-            }
-        }
+        self.streams.take(record);
     }
 
     pub fn finish(self) -> Vec<Lane> {
-        let each = self.flows.into_iter().map(|(_, mut drawing, since)| {
-            if let Some(start) = since {
-                drawing.open_span(start, SpanKind::Outage, "losing");
-            }
-            drawing.finish()
-        });
-        each.collect()
+        self.streams.finish().iter().map(|traffic| lane(traffic, (0, self.end))).collect()
     }
+}
+
+/// Makes the lanes of requests count the account's losses in the time that a timeline shows.
+pub fn count_losses(timeline: &mut Timeline, account: &Account) {
+    for traffic in &account.traffic {
+        let counted = lane(traffic, (timeline.start, timeline.end));
+        if let Some(lane) = timeline.lanes.iter_mut().find(|lane| lane.name == counted.name) {
+            lane.spans = counted.spans;
+        }
+    }
+}
+
+fn lane(traffic: &Traffic, shown: (u64, u64)) -> Lane {
+    let at = Instant::from_nanos;
+    let window = Window { zero: at(0), end: at(shown.1) };
+    let mut drawing = Drawing::new(window, format!("traffic {}", traffic.name), LaneGroup::Client);
+
+    if let Some(began) = traffic.began {
+        drawing.tick(at(began), TickKind::Other, "begins");
+    }
+    for period in losses::periods(traffic, shown) {
+        let label = period.total().map_or("losing".to_owned(), |count| format!("{count} lost"));
+        drawing.span(at(period.start), at(period.end), SpanKind::Outage, &label);
+    }
+    drawing.finish()
 }
 
 #[cfg(test)]
@@ -59,8 +59,8 @@ mod tests {
     use kernel::Duration;
     use kernel::out::RecordId;
     use protocol::client::Agent;
-    use protocol::trace::Note;
-    use protocol::trace::note::Passing;
+    use protocol::trace::note::{Passing, TrafficStep};
+    use protocol::trace::{Note, What};
 
     #[test]
     fn a_window_of_losses_is_a_span_as_long_as_it_lasted() {

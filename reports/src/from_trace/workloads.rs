@@ -51,8 +51,11 @@ impl Workloads {
     pub fn of_pod(&self, pod: &Key) -> Option<usize> {
         let (name, _) = pod.name.rsplit_once('-')?;
         let owner = Key::new(&pod.namespace, name);
-        let direct = || KINDS.into_iter().find_map(|kind| self.places.get(&(kind, owner.clone())).copied());
-        self.deployment(&owner).or_else(direct)
+        let direct = |kind| self.places.get(&(kind, owner.clone())).copied();
+
+        // In a saved cluster, a ReplicaSet may have been written before its Deployment.
+        let of_set = || self.deployment(&owner).or_else(|| direct(Kind::ReplicaSet));
+        [Kind::StatefulSet, Kind::DaemonSet, Kind::Job].into_iter().find_map(direct).or_else(of_set)
     }
 
     pub fn get(&self, place: usize) -> Option<&(Kind, Key)> {
@@ -90,6 +93,9 @@ mod tests {
         assert_eq!(workloads.of_pod(&key("web-6c9d8f7b54-x2k9q")), web);
         assert_eq!(workloads.of_pod(&key("web-api-6c9d8f7b54-x2k9q")), api);
         assert_eq!((workloads.of_pod(&key("db-0")), workloads.of_pod(&key("db"))), (db, None));
+
+        let cache = workloads.written(Kind::StatefulSet, &key("web-cache"));
+        assert_eq!((workloads.of_pod(&key("web-cache-0")), workloads.of_pod(&key("web-debug"))), (cache, None));
     }
 
     #[test]

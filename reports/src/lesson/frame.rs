@@ -18,6 +18,8 @@ pub(super) struct Frame {
     pub shown: Period,
     /// The part whose commands, marks and deeds are drawn. Those in the margins belong to something else.
     pub own: Period,
+    /// The part whose requests are counted: what is shown of the time that the title is about.
+    pub counted: Period,
     /// The instant that the axis calls zero.
     pub origin: u64,
     /// Whether a heading stands above the chart, so that marks at its start would repeat it.
@@ -48,7 +50,13 @@ impl Frame {
         let first = cause.map_or(first, |command| command.start);
         let (start, end) = padded(facts, found, (first, asked.1), asked.1);
         let shown = (if given.0 { asked.0 } else { start.max(asked.0) }, if given.1 { asked.1 } else { end });
-        Frame { shown, own: (if given.0 { asked.0 } else { first }, shown.1), origin: 0, is_section: false }
+        Frame {
+            shown,
+            counted: shown,
+            own: (if given.0 { asked.0 } else { first }, shown.1),
+            origin: 0,
+            is_section: false,
+        }
     }
 
     pub fn of_section(facts: &Facts, found: &[Finding], asked: Period) -> Frame {
@@ -59,7 +67,8 @@ impl Frame {
         // The margin may reach into the next section, as long as nothing is changed there.
         let limit = next_change(facts, asked.1).unwrap_or(facts.end).max(asked.1);
         let shown = padded(facts, found, (first, asked.1), limit);
-        Frame { shown, own: (first, asked.1), origin: first, is_section: true }
+        let counted = (shown.0.max(asked.0), shown.1.min(asked.1));
+        Frame { shown, counted, own: (first, asked.1), origin: first, is_section: true }
     }
 }
 

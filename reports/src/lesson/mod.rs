@@ -2,7 +2,7 @@
 //!
 //! An [`Observer`] reads the records once. The resulting [`Lessons`] draws the chart of the whole run, or of any part.
 //!
-//! * `facts` – commands, pods, workloads, components and what they did.
+//! * `facts` – the numbers of the account; from the records, commands, single pods and what components did.
 //! * `findings` – rules that turn facts into sentences, each with a weight. The heaviest is the title.
 //! * `frame` – the time that is shown; `rows` – the rows that explain the findings, as many as fit.
 //! * `model` – the chart as plain values; `draw` lays it out.
@@ -20,6 +20,7 @@ use self::facts::Facts;
 pub use self::facts::Observer;
 use self::findings::Finding;
 use self::frame::Frame;
+use crate::account::Account;
 use crate::canvas::Scene;
 use crate::series::Panel;
 use crate::size::Size;
@@ -60,7 +61,18 @@ impl Look {
 impl Lessons {
     /// `panels` are the measured quantities of the run, and `expectations` the texts of what its script expected.
     pub fn new(observer: Observer<'_>, panels: Vec<Panel>, expectations: &[String]) -> Lessons {
-        Lessons { facts: observer.finish(panels, expectations) }
+        Lessons { facts: observer.finish(None, panels, expectations) }
+    }
+
+    /// The same with the numbers of the run's account, and not only those that its records have.
+    #[doc(hidden)]
+    pub fn with_account(
+        observer: Observer<'_>,
+        account: Account,
+        panels: Vec<Panel>,
+        expectations: &[String],
+    ) -> Lessons {
+        Lessons { facts: observer.finish(Some(account), panels, expectations) }
     }
 
     /// The marks of the script.

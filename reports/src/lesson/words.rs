@@ -3,6 +3,7 @@
 use go::humanize::with_commas;
 use objects::Kind;
 
+use crate::account::Count;
 use crate::duration::{HOUR, MILLISECOND, MINUTE, SECOND, decimal};
 use crate::series::amounts;
 
@@ -57,6 +58,11 @@ pub(super) fn count(number: usize, noun: &str) -> String {
         Some(stem) => format!("{} {stem}cies", with_commas(number as u64)),
         None => format!("{} {noun}{ending}", with_commas(number as u64)),
     }
+}
+
+/// `1 request`, `190 to 210 requests`.
+pub(super) fn requests(number: Count) -> String {
+    format!("{number} request{}", if number.exact() == Some(1) { "" } else { "s" })
 }
 
 /// `once`, `twice`, `3 times`.

@@ -17,13 +17,14 @@ use protocol::setup::Setup;
 use protocol::trace::Record;
 use trace_file::jsonl::PresentPod;
 
+use crate::account::Account;
 use crate::canvas::Scene;
 use crate::cascade;
 use crate::from_trace::losses::{LossPeriod, Losses};
 use crate::from_trace::nodes::{NodeUse, Nodes};
 use crate::from_trace::queues::{Queue, Queues};
 use crate::from_trace::replicas::{Replicas, Workload, hue_of_scaled};
-use crate::from_trace::{Builder, Reported};
+use crate::from_trace::{Builder, Reported, count_losses};
 use crate::series::{Chart, Panel};
 use crate::size::Size;
 use crate::story::{self, Story};
@@ -155,6 +156,9 @@ pub struct Known {
     pub panels: Vec<Panel>,
     /// The steps of the kinds cascade and waterfall.
     pub story: Option<Story>,
+    /// Where it knows a number, that is drawn instead of the one in `workloads` or `losses`.
+    #[doc(hidden)]
+    pub account: Account,
 }
 
 impl<'a> Facts<'a> {
@@ -195,6 +199,7 @@ impl<'a> Facts<'a> {
             losses: self.losses.finish(),
             panels: Vec::new(),
             story: None,
+            account: Account::default(),
         }
     }
 }
@@ -226,6 +231,7 @@ impl Known {
         let (start, end) = focus::window(&self.timeline, options)?;
         let mut model =
             Timeline { title: self.title(options), subtitle: String::new(), start, end, ..self.timeline.clone() };
+        count_losses(&mut model, &self.account);
         model.pod_groups = options.by.unwrap_or(model.pod_groups);
         if options.detail != Detail::High {
             model
@@ -250,10 +256,10 @@ impl Known {
     fn chart(&self, options: &Options) -> Result<Chart, String> {
         let (start, end) = focus::window(&self.timeline, options)?;
         let mut panels = match options.kind {
-            Kind::Replicas => panels::replicas(&self.workloads, self.timeline.end),
+            Kind::Replicas => panels::replicas(&self.workloads, &self.account, self.timeline.end),
             Kind::Nodes => nodes::panels(&self.nodes, options, (start, end))?,
             Kind::Queues => panels::queues(&self.queues, self.timeline.end),
-            Kind::Losses => panels::losses(&self.losses, &self.panels),
+            Kind::Losses => panels::losses(&self.losses, &self.account, (start, end), &self.panels),
             _ => self.measured(),
         };
         if panels.is_empty() {

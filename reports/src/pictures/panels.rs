@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::from_trace::losses::LossPeriod;
+use crate::account::{self, Account, Traffic};
+use crate::from_trace::losses::{self, LossPeriod};
 use crate::from_trace::queues::Queue;
 use crate::from_trace::replicas::{Step, Workload};
 use crate::series::{Hue, Line, Panel, Period, Point, Unit};
@@ -15,21 +16,47 @@ fn panel(name: &str, title: String, detail: &str, lines: Vec<Line>) -> Panel {
 }
 
 /// A panel for each workload, in its colour.
-pub(super) fn replicas(workloads: &[Workload], end: u64) -> Vec<Panel> {
-    let each = workloads.iter().map(|workload| {
-        let hue = workload.number.map_or(Hue::Plain, Hue::workload);
-        let line = |statistic: &str, hue, light, value: fn(&Step) -> Option<u32>| {
-            let points = steps(&workload.steps, end, value);
-            Line { subject: String::new(), statistic: statistic.to_owned(), hue, light, points }
-        };
-        let lines = vec![
-            line("wanted", Hue::Wanted, false, |step| step.wanted),
-            line("existing", hue, true, |step| Some(step.current)),
-            line("ready", hue, false, |step| Some(step.ready)),
-        ];
-        panel("replicas", workload.name.clone(), "pods", lines)
+pub(super) fn replicas(traced: &[Workload], account: &Account, end: u64) -> Vec<Panel> {
+    let mut known: BTreeMap<String, &account::Workload> =
+        account.workloads.iter().map(|workload| (workload.subject.to_string(), workload)).collect();
+    let mut panels: Vec<Panel> =
+        traced.iter().map(|workload| pods(workload, known.remove(&workload.name), end)).collect();
+
+    known.retain(|_, workload| matches!(workload.pods.changes(), [_, .., (_, last)] if last.desired.is_some()));
+    for (name, workload) in known {
+        panels.push(pods(&Workload { name, number: None, steps: Vec::new() }, Some(workload), end));
+    }
+    panels
+}
+
+fn pods(traced: &Workload, known: Option<&account::Workload>, end: u64) -> Panel {
+    let numbers = known.map_or_else(|| traced.steps.clone(), numbers);
+    let hue = traced.number.map_or(Hue::Plain, Hue::workload);
+    let line = |statistic: &str, hue, light, points| Line {
+        statistic: statistic.to_owned(),
+        hue,
+        light,
+        points,
+        ..Line::default()
+    };
+
+    let mut lines = vec![line("wanted", Hue::Wanted, false, steps(&numbers, end, |step| step.wanted))];
+    // The trace does not count the pods that are older than the script.
+    if !traced.steps.is_empty() && numbers.first().is_some_and(|first| first.ready == 0) {
+        lines.push(line("existing", hue, true, steps(&traced.steps, end, |step| Some(step.current))));
+    }
+    lines.push(line("ready", hue, false, steps(&numbers, end, |step| Some(step.ready))));
+    panel("replicas", traced.name.clone(), "pods", lines)
+}
+
+fn numbers(workload: &account::Workload) -> Vec<Step> {
+    let steps = workload.pods.changes().iter().map(|(at, pods)| Step {
+        at: *at,
+        wanted: pods.desired.and_then(|desired| desired.try_into().ok()),
+        ready: pods.available.try_into().unwrap_or(0),
+        ..Step::default()
     });
-    each.collect()
+    steps.collect()
 }
 
 /// Values that stay constant until the next one.
@@ -62,29 +89,48 @@ pub(super) fn queues(queues: &[Queue], end: u64) -> Vec<Panel> {
 }
 
 /// The periods with losses, and the measured rates if they were stored.
-pub(super) fn losses(flows: &[(String, Vec<LossPeriod>)], measured: &[Panel]) -> Vec<Panel> {
+pub(super) fn losses(
+    traced: &[(String, Vec<LossPeriod>)],
+    account: &Account,
+    shown: (u64, u64),
+    measured: &[Panel],
+) -> Vec<Panel> {
+    let known = losses::by_name(&account.traffic, shown);
+    let flows = if known.is_empty() { traced } else { &known };
+
     let strip = flows.iter().map(|(name, periods)| {
-        let mut reasons: BTreeMap<&str, u64> = BTreeMap::new();
-        for (why, count) in periods.iter().flat_map(|period| &period.lost) {
-            *reasons.entry(why).or_default() += count;
-        }
-        let sum: u64 = reasons.values().sum();
-        let reasons: Vec<String> = reasons.into_iter().map(|(why, count)| format!("{count} {why}")).collect();
-        let drawn = periods.iter().map(period).collect();
         let title = if flows.len() > 1 { format!("Requests of {name}") } else { "Requests".to_owned() };
-        // A period is counted when it ends.
-        let goes_on = periods.last().is_some_and(|period| period.lost.is_empty());
-        let detail = match (reasons.as_slice(), goes_on) {
-            ([], false) => "none lost".to_owned(),
-            ([], true) => "losses go on".to_owned(),
-            (_, true) => format!("{sum} lost, and losses go on"),
-            ([only], false) => only.clone(),
-            (several, false) => format!("{sum} lost; {}", several.join(", ")),
-        };
+        let detail = sum_of_losses(periods, account.traffic.iter().find(|traffic| traffic.name == *name), shown);
+        let drawn = periods.iter().map(period).collect();
         Panel { periods: Some(drawn), ..panel("requests_lost", title, &detail, Vec::new()) }
     });
     let rates = measured.iter().filter(|panel| panel.name == "traffic_requests" || panel.name == "traffic_latency");
     strip.chain(rates.cloned()).collect()
+}
+
+fn sum_of_losses(periods: &[LossPeriod], traffic: Option<&Traffic>, (from, to): (u64, u64)) -> String {
+    let mut reasons: BTreeMap<&str, u64> = BTreeMap::new();
+    for (why, count) in periods.iter().flat_map(|period| &period.lost) {
+        *reasons.entry(why).or_default() += count;
+    }
+    let sum: u64 = reasons.values().sum();
+
+    if periods.iter().any(|period| period.lost.is_empty()) {
+        return match traffic.and_then(|traffic| traffic.lost_in(from..to)) {
+            Some(bounds) => format!("{bounds} lost"),
+            None if sum == 0 => "losses go on".to_owned(),
+            None => format!("{sum} lost, and losses go on"),
+        };
+    }
+
+    let served = traffic.and_then(|traffic| traffic.served_in(from..to));
+    let reasons: Vec<String> = reasons.into_iter().map(|(why, count)| format!("{count} {why}")).collect();
+    match reasons.as_slice() {
+        [] if served.is_some_and(|served| served.at_most == 0) => "none in this time".to_owned(),
+        [] => "none lost".to_owned(),
+        [only] => only.clone(),
+        several => format!("{sum} lost; {}", several.join(", ")),
+    }
 }
 
 fn period(period: &LossPeriod) -> Period {

@@ -1,20 +1,20 @@
 //! The parts of a cluster that something happened to: processes, nodes, and whatever else a fault names.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 
 use etcd::EtcdNote;
 use kernel::sort::SharedSort;
-use objects::{ConditionStatus, Kind};
+use objects::Kind;
 use protocol::client::Agent;
-use protocol::process::Ending;
+use protocol::process::{self, Ending};
 use protocol::setup::Setup;
 use protocol::trace::note::Change;
 use protocol::trace::{Note, What};
 use trace_file::jsonl::agent_name;
 
 use super::deeds;
-use crate::from_trace::{PRESSURES, nodes_without_power};
+use crate::account::{self, Account, Fault, FaultKind, NodeState, Target};
+use crate::from_trace::{PRESSURES, zone_of};
 use crate::lesson::model::Bar;
 use crate::lesson::{Period, overlap};
 use crate::meanings::Tone;
@@ -25,7 +25,7 @@ const OPEN: u64 = u64::MAX;
 /// The meaning of the bar of a node that accepts no new pods.
 pub(in crate::lesson) const CORDONED: &str = "cordoned";
 /// The name of the component that stands for all registries of images.
-pub(in crate::lesson) const REGISTRY: &str = "registry";
+const REGISTRY: &str = "registry";
 
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Component {
@@ -51,7 +51,9 @@ pub(in crate::lesson) enum Part {
 pub(in crate::lesson) struct Outage {
     /// Place among the components.
     pub component: usize,
-    /// `down`, `hangs`, `slow (2s)`.
+    /// `None` for a label in a trace that has no known form.
+    pub kind: Option<FaultKind>,
+    /// For readers: `down`, `hangs`, `slow (2s)`.
     pub what: String,
     /// The sentence of a fault that is more than its component and [`Self::what`].
     pub whole: Option<String>,
@@ -63,6 +65,8 @@ pub(in crate::lesson) struct Outage {
     pub lost_lease: bool,
     /// The nodes that had no power.
     pub nodes: Vec<String>,
+    /// The nodes that were hit in another way.
+    pub troubled: BTreeSet<String>,
 }
 
 #[derive(Default)]
@@ -73,19 +77,16 @@ struct Process {
 
 #[derive(Default)]
 struct Node {
-    was_ready: bool,
-    not_ready: Vec<Period>,
-    cordoned: Vec<Period>,
+    /// Whether the trace has its creation.
+    is_new: bool,
     /// By the resource that is short.
     pressures: BTreeMap<&'static str, Vec<Period>>,
 }
 
 #[derive(Default)]
 pub(super) struct Reader {
-    faults: BTreeMap<Arc<str>, Vec<Period>>,
     processes: BTreeMap<Agent, Process>,
     nodes: BTreeMap<String, Node>,
-    leaders: Vec<(u64, Option<u8>)>,
 }
 
 /// Begins or ends the last of some periods.
@@ -100,24 +101,16 @@ fn switch(periods: &mut Vec<Period>, on: bool, at: u64) {
 impl Reader {
     pub fn take(&mut self, at: u64, note: &Note) {
         match (&note.what, &note.object) {
-            (What::FaultBegan { fault }, _) => switch(self.faults.entry(fault.clone()).or_default(), true, at),
-            (What::FaultEnded { fault }, _) => switch(self.faults.entry(fault.clone()).or_default(), false, at),
             (What::Ended { how }, _) => self.ended(note.by, at, Some(*how)),
-            (What::Started, _) => self.started(note.by, at),
+            (What::Started | What::Etcd(EtcdNote::Started), _) => self.started(note.by, at),
             (What::Leading, _) => self.processes.entry(note.by).or_default().leads.push(at),
-            (What::Etcd(step), _) => self.etcd(at, note.by, step),
-            (What::Committed { change: Change::Node { condition, schedulable, created }, .. }, Some((_, key))) => {
-                let new = || Node { was_ready: !created, ..Node::default() };
-                let node = self.nodes.entry(key.name.to_string()).or_insert_with(new);
-                let ready = *condition == ConditionStatus::True;
-                node.was_ready |= ready;
-                switch(&mut node.not_ready, !ready && node.was_ready, at);
-                switch(&mut node.cordoned, !schedulable, at);
+            (What::Etcd(EtcdNote::Stopped), _) => self.ended(note.by, at, None),
+            (What::Committed { change: Change::Node { created: true, .. }, .. }, Some((_, key))) => {
+                self.nodes.entry(key.name.to_string()).or_default().is_new = true;
             }
             (What::Event { reason, .. }, Some((Kind::Node, key))) => {
                 for (begins, _, name) in PRESSURES.into_iter().filter(|one| [one.0, one.1].contains(&&**reason)) {
-                    let new = || Node { was_ready: true, ..Node::default() };
-                    let node = self.nodes.entry(key.name.to_string()).or_insert_with(new);
+                    let node = self.nodes.entry(key.name.to_string()).or_default();
                     switch(node.pressures.entry(name).or_default(), &**reason == begins, at);
                 }
             }
@@ -139,62 +132,98 @@ impl Reader {
         }
     }
 
-    fn etcd(&mut self, at: u64, by: Agent, step: &EtcdNote) {
-        let Agent::Etcd(member) = by else { return };
-        let leader = self.leaders.last().and_then(|last| last.1);
-        match step {
-            EtcdNote::Proposed { .. } if self.leaders.is_empty() => self.leaders.push((0, Some(member))),
-            EtcdNote::Stopped | EtcdNote::LeaderLost { .. } if leader == Some(member) => self.leaders.push((at, None)),
-            EtcdNote::Leader { member, .. } if leader != Some(*member) => self.leaders.push((at, Some(*member))),
-            _ => {}
-        }
-        match step {
-            EtcdNote::Stopped => self.ended(by, at, None),
-            EtcdNote::Started => self.started(by, at),
-            _ => {}
-        }
-    }
-
-    /// etcd's leaders according to the trace; if it does not know the first one, according to the samples.
-    pub fn leaders(&self, panels: &[Panel]) -> Vec<(u64, Option<u8>)> {
-        let sampled = panels.iter().find(|panel| panel.name == "etcd_leader").and_then(|panel| panel.periods.as_ref());
-        match sampled.filter(|_| self.leaders.first().is_none_or(|first| first.0 > 0)) {
-            Some(periods) => {
-                let member = |subject: &str| subject.strip_prefix("etcd-")?.parse().ok();
-                periods.iter().map(|period| (period.start, member(&period.subject))).collect()
-            }
-            None => self.leaders.clone(),
-        }
-    }
-
     /// A trace that is not `full` does not say when a process got its lease.
-    pub fn finish(self, setup: &Setup, end: u64, full: bool) -> (Vec<Component>, Vec<Outage>) {
+    pub fn finish(mut self, setup: &Setup, account: &Account, end: u64, full: bool) -> (Vec<Component>, Vec<Outage>) {
         let mut all = Assembly { setup, end, components: Vec::new(), places: BTreeMap::new(), outages: Vec::new() };
-        let mut faults = self.faults;
-        let mut without_power: BTreeMap<String, Vec<Period>> = BTreeMap::new();
-        faults.retain(|fault, periods| {
-            let nodes = all.power_loss(fault, periods);
-            nodes.iter().for_each(|node| without_power.entry(node.clone()).or_default().extend(&*periods));
-            nodes.is_empty()
-        });
+        let agents: BTreeMap<Target, Agent> =
+            processes(setup).filter(|(_, agent)| self.processes.contains_key(agent)).collect();
+
+        let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();
+        let mut stopped: BTreeMap<Agent, Vec<Period>> = BTreeMap::new();
+        let mut others = Vec::new();
+        for (fault, periods) in by_label(&account.faults) {
+            let down = fault.targets.get(&FaultKind::Down).into_iter().flatten();
+            let down: Vec<Agent> = down.filter_map(|target| agents.get(target).copied()).collect();
+            down.iter().for_each(|agent| stopped.entry(*agent).or_default().extend(&periods));
+            fault.nodes_without_power().for_each(|node| off.entry(node).or_default().extend(&periods));
+
+            if fault.nodes_without_power().next().is_some() {
+                all.power_loss(fault, &periods);
+            } else if down.is_empty() {
+                others.push((fault, periods));
+            }
+        }
+
         for (agent, process) in &self.processes {
-            let injected = faults.remove(format!("{} down", agent_name(setup, *agent)).as_str()).unwrap_or_default();
-            let node = match agent {
-                Agent::Kubelet(node) | Agent::KubeProxy(node) => setup.nodes.get(*node as usize),
-                _ => None,
-            };
-            let off = node.and_then(|node| without_power.get(&*node.name)).map_or(&[][..], Vec::as_slice);
-            all.process(*agent, process, (&injected, off), full);
+            let off = node_of(*agent, setup).and_then(|node| off.get(node)).map_or(&[][..], Vec::as_slice);
+            all.process(*agent, process, (&stopped.remove(agent).unwrap_or_default(), off), full);
         }
-        for (fault, periods) in &faults {
-            all.fault(fault, periods);
+        for (fault, periods) in others {
+            all.fault(fault, &periods);
         }
-        for (name, node) in &self.nodes {
-            all.node(name, node);
+        for (name, known) in &account.nodes {
+            let mut node = self.nodes.remove(name).unwrap_or_default();
+            node.is_new |= !account.is_partial && known.state.at(0).is_none();
+            all.node(name, &node, known);
         }
+
         all.outages.shared_sort_by_key(|outage| outage.period.0);
         (all.components, all.outages)
     }
+}
+
+/// etcd's leaders. An observed account has them from samples, so a trace that knows the first one is more exact.
+pub(super) fn leaders(traced: &Account, observed: Option<&Account>, panels: &[Panel]) -> Vec<(u64, Option<u8>)> {
+    let member = |name: &str| name.strip_prefix("etcd-")?.parse().ok();
+    let of = |account: &Account| -> Vec<(u64, Option<u8>)> {
+        let changes = account.leaders.get(Account::ETCD).into_iter().flat_map(|leader| leader.changes());
+        changes.map(|(at, leader)| (*at, leader.as_deref().and_then(member))).collect()
+    };
+    let sampled = || {
+        let periods = panels.iter().find(|panel| panel.name == "etcd_leader")?.periods.as_ref()?;
+        Some(periods.iter().map(|period| (period.start, member(&period.subject))).collect())
+    };
+
+    let whole = [traced].into_iter().chain(observed).map(of).find(|leaders| matches!(leaders[..], [(0, _), ..]));
+    whole.or_else(sampled).unwrap_or_else(|| of(traced))
+}
+
+/// For each node, the periods from a loss of power until the state of its pods can be believed again.
+pub(super) fn without_power<'a>(components: &[Component], outages: &'a [Outage]) -> BTreeMap<&'a str, Vec<Period>> {
+    let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();
+    for outage in outages {
+        let not_ready = components[outage.component].not_ready.iter().find(|period| overlap(**period, outage.period));
+        let period = (outage.period.0, not_ready.map_or(0, |period| period.1).max(outage.period.1));
+        outage.nodes.iter().for_each(|node| off.entry(node).or_default().push(period));
+    }
+    off
+}
+
+/// Equal faults with their periods. Those that overlap are one outage.
+fn by_label(faults: &[Fault]) -> Vec<(&Fault, Vec<Period>)> {
+    let mut all: BTreeMap<&str, (&Fault, Vec<Period>)> = BTreeMap::new();
+    for fault in faults {
+        let (_, periods) = all.entry(&fault.label).or_insert((fault, Vec::new()));
+        let ended = fault.ended.unwrap_or(OPEN);
+        match periods.last_mut().filter(|last| fault.began < last.1) {
+            Some(last) => last.1 = last.1.max(ended),
+            None => periods.push((fault.began, ended)),
+        }
+    }
+    all.into_values().collect()
+}
+
+/// All processes, as the account and as the trace names them. Those of nodes are the last.
+fn processes(setup: &Setup) -> impl Iterator<Item = (Target, Agent)> {
+    use process::Process::{Etcd, Kubelet, Proxy};
+    let of_nodes = (0..setup.nodes.len() as u32).flat_map(|node| [Kubelet(node), Proxy(node)]);
+    let all = (0..setup.etcd_members).map(Etcd).chain(process::Process::control_plane(setup)).chain(of_nodes);
+    all.filter_map(|process| Some((Target::of(process, setup)?, process.agent())))
+}
+
+fn node_of(agent: Agent, setup: &Setup) -> Option<&str> {
+    let (Agent::Kubelet(node) | Agent::KubeProxy(node)) = agent else { return None };
+    setup.nodes.get(node as usize).map(|node| &*node.name)
 }
 
 /// Builds components and outages.
@@ -219,7 +248,7 @@ impl Assembly<'_> {
     }
 
     /// Adds an outage that the script has caused.
-    fn outage(&mut self, component: usize, period: Period, what: &str) -> &mut Outage {
+    fn outage(&mut self, component: usize, period: Period, kind: Option<FaultKind>, what: &str) -> &mut Outage {
         let period = self.closed(period);
         let bar =
             Bar::new(period, Tone::Broken, if matches!(what, "down" | "without power") { "down" } else { "fault" });
@@ -228,6 +257,7 @@ impl Assembly<'_> {
         let place = self.outages.len();
         self.outages.push(Outage {
             component,
+            kind,
             what,
             whole: None,
             period,
@@ -235,22 +265,23 @@ impl Assembly<'_> {
             injected: true,
             lost_lease: false,
             nodes,
+            troubled: BTreeSet::new(),
         });
         &mut self.outages[place]
     }
 
-    /// Adds a fault if it is a loss of power; returns its nodes.
-    fn power_loss(&mut self, fault: &str, periods: &[Period]) -> Vec<String> {
-        let nodes: Vec<String> = nodes_without_power(fault, self.setup).into_iter().map(str::to_owned).collect();
-        let subject = fault.trim_end_matches(" down");
-        let (part, name) = subject
-            .strip_prefix("node/")
-            .map_or((Part::Zone, subject.replacen('/', " ", 1)), |node| (Part::Node, node.to_owned()));
-        if !nodes.is_empty() {
-            let place = self.place(part, &name);
-            periods.iter().for_each(|period| self.outage(place, *period, "without power").nodes = nodes.clone());
+    fn power_loss(&mut self, fault: &Fault, periods: &[Period]) {
+        let nodes: Vec<String> = fault.nodes_without_power().map(str::to_owned).collect();
+        let (part, name) = match self.subject(fault) {
+            Some((_, Part::Other, zone)) => (Part::Zone, zone),
+            _ if nodes.len() > 1 => (Part::Zone, format!("zone of {}", nodes[0])),
+            _ => (Part::Node, nodes[0].clone()),
+        };
+
+        let place = self.place(part, &name);
+        for period in periods {
+            self.outage(place, *period, Some(FaultKind::NoPower), "without power").nodes = nodes.clone();
         }
-        nodes
     }
 
     fn process(&mut self, agent: Agent, process: &Process, (injected, off): (&[Period], &[Period]), full: bool) {
@@ -267,7 +298,9 @@ impl Assembly<'_> {
             let next = process.down.get(number + 1).map_or(self.end, |next| next.0.0);
             let leads = process.leads.iter().copied().find(|at| (down.1..=next).contains(at));
             let resumed = leads.or(elects.then_some(next)).unwrap_or(down.1).min(self.end);
-            let outage = self.outage(place, *down, "down");
+            let node = node_of(agent, self.setup);
+            let outage = self.outage(place, *down, Some(FaultKind::Down), "down");
+            outage.troubled.extend(node.map(str::to_owned));
             outage.resumed = resumed.max(outage.period.1);
             outage.injected = injected.iter().any(|fault| overlap(*fault, (down.0, down.0)));
             outage.lost_lease = *how == Some(Ending::LeaseLost);
@@ -280,40 +313,61 @@ impl Assembly<'_> {
         }
     }
 
-    /// Adds any other fault, to the component that its text names first.
-    fn fault(&mut self, fault: &str, periods: &[Period]) {
-        let named = fault.split([' ', ',']).find_map(|word| Some((word, self.named(word)?)));
-        let (part, name, what) = match named {
-            Some((word, (part, name))) => (part, name, fault.strip_prefix(word).unwrap_or(fault).trim_start()),
-            None if fault.contains("registr") => (Part::Other, REGISTRY.to_owned(), fault),
-            None => (Part::Other, "fault".to_owned(), fault),
+    /// Adds any other fault.
+    fn fault(&mut self, fault: &Fault, periods: &[Period]) {
+        let label = fault.label.as_str();
+        let kind = fault.targets.keys().next().copied();
+        let (part, name, what) = match self.subject(fault) {
+            Some((word, part, name)) => (part, name, label.strip_prefix(&word).unwrap_or(label).trim_start()),
+            None if kind == Some(FaultKind::Registry) => (Part::Other, REGISTRY.to_owned(), label),
+            None => (Part::Other, "fault".to_owned(), label),
         };
+
         let place = self.place(part, &name);
         for period in periods {
-            self.outage(place, *period, what).whole = (what == fault).then(|| fault.to_owned());
+            let outage = self.outage(place, *period, kind, what);
+            outage.whole = (what == label).then(|| label.to_owned());
+            outage.troubled = fault.targets.values().flatten().filter_map(Target::node).map(str::to_owned).collect();
         }
     }
 
-    fn named(&self, word: &str) -> Option<(Part, String)> {
+    /// The lane of a fault: that of its first target, or of the other end of its link, as the script has called it.
+    fn subject(&self, fault: &Fault) -> Option<(String, Part, String)> {
+        let mut lanes = fault.targets.values().flatten().take(2).flat_map(|target| self.lanes(target));
+        lanes.find(|(spelling, ..)| fault.label.split([' ', ',']).any(|word| word == spelling))
+    }
+
+    /// The spellings of a target in scripts, each with its lane.
+    fn lanes(&self, target: &Target) -> Vec<(String, Part, String)> {
         let setup = self.setup;
-        let agents = (0..setup.etcd_members).map(Agent::Etcd).chain((0..setup.api_servers).map(Agent::ApiServer));
-        let agents = agents.chain((0..setup.controller_managers).map(Agent::ControllerManager));
-        let agents = agents.chain((0..setup.schedulers.len() as u8).map(Agent::Scheduler));
-        let mut agents = agents.chain((0..setup.custom.len() as u8).map(Agent::Custom));
-        if let Some(agent) = agents.find(|agent| agent_name(setup, *agent) == word) {
-            return Some((Part::Process(agent), deeds::name(setup, agent)));
-        }
-        match word.split_once('/') {
-            Some(("node", node)) => Some((Part::Node, node.to_owned())),
-            Some(("zone" | "webhook" | "kubelet" | "kube-proxy", _)) => Some((Part::Other, word.replacen('/', " ", 1))),
-            _ => setup.nodes.iter().any(|spec| &*spec.name == word).then(|| (Part::Node, word.to_owned())),
+        let other = |sort: &str, name: &str| (format!("{sort}/{name}"), Part::Other, format!("{sort} {name}"));
+        match target {
+            Target::Node(node) | Target::Kubelet(node) | Target::KubeProxy(node) => {
+                let whole = [node.clone(), format!("node/{node}")].map(|word| (word, Part::Node, node.clone()));
+                let zone = setup.nodes.iter().find(|spec| *spec.name == **node).and_then(zone_of);
+                let parts = [other("kubelet", node), other("kube-proxy", node)];
+                whole.into_iter().chain(parts).chain(zone.map(|zone| other("zone", zone))).collect()
+            }
+            Target::Webhook(name) => vec![other("webhook", name.trim_end_matches(Target::WEBHOOK_DOMAIN))],
+            Target::Outside | Target::Registry(_) => Vec::new(),
+            _ => {
+                let Some((_, agent)) = processes(setup).find(|(known, _)| known == target) else { return Vec::new() };
+                let name = deeds::name(setup, agent);
+                [agent_name(setup, agent), name.clone()].map(|word| (word, Part::Process(agent), name.clone())).into()
+            }
         }
     }
 
-    fn node(&mut self, name: &str, node: &Node) {
-        let not_ready: Vec<Period> = node.not_ready.iter().map(|period| self.closed(*period)).collect();
+    fn node(&mut self, name: &str, node: &Node, known: &account::Node) {
+        // A node that joins is not ready at first, which is no outage.
+        let states =
+            known.state.during(0..self.end).skip_while(|(_, state)| node.is_new && **state != NodeState::Ready);
+        let not_ready = states.filter(|(_, state)| **state == NodeState::NotReady);
+        let not_ready: Vec<Period> = not_ready.map(|(time, _)| (time.start, time.end)).collect();
+
+        let cordoned = known.is_cordoned.during(0..self.end).filter(|(_, is_cordoned)| **is_cordoned);
         let mut bars: Vec<Bar> =
-            node.cordoned.iter().map(|period| Bar::new(self.closed(*period), Tone::Waiting, CORDONED)).collect();
+            cordoned.map(|(time, _)| Bar::new((time.start, time.end), Tone::Waiting, CORDONED)).collect();
         for (pressure, periods) in &node.pressures {
             bars.extend(
                 periods

@@ -1,11 +1,14 @@
 //! What the rules and rows of a lesson know about a run. Instants are nanoseconds since the script's start.
 //!
-//! Each part has a reader that gets all records in order, and keeps much less than the trace.
+//! Numbers and faults are those of the account. For the rest, each part has a reader that gets all records in order,
+//! and keeps much less than the trace.
 
 mod commands;
 mod components;
 mod deeds;
+mod numbers;
 mod objects;
+mod traffic;
 mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,15 +21,15 @@ use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
 
 pub(super) use self::commands::{Command, Refusal};
-pub(super) use self::components::{CORDONED, Component, Outage, Part, REGISTRY};
+pub(super) use self::components::{CORDONED, Component, Outage, Part};
 pub(super) use self::deeds::{Actor, Deed, ETCD};
 pub(super) use self::objects::Object;
 pub(super) use self::workloads::{Pod, State, Workload, counts};
 use super::{Period, within};
+use crate::account::Account;
 use crate::from_trace::drawing::Window;
-use crate::from_trace::losses::{LossPeriod, Losses};
 use crate::from_trace::nodes::{NodeUse, Nodes};
-use crate::from_trace::{self, Reported};
+use crate::from_trace::{self, AccountBuilder, Reported};
 use crate::series::Panel;
 use crate::timeline::Mark;
 
@@ -39,6 +42,9 @@ const WORDS: usize = 20_000;
 #[derive(Clone, Debug)]
 pub(super) struct Facts {
     pub end: u64,
+    pub account: Account,
+    /// Whether the trace has more than commands, marks and faults.
+    pub has_full_trace: bool,
     /// Before this instant the pods of a very long run are not known one by one.
     pub complete_from: u64,
     /// False in a saved cluster, of whose pods only those are known that change, and if the trace has no pods.
@@ -57,7 +63,6 @@ pub(super) struct Facts {
     pub workloads: Vec<Workload>,
     pub autoscalers: Vec<Autoscaler>,
     pub nodes: Vec<NodeUse>,
-    pub flows: Vec<(String, Vec<LossPeriod>)>,
     pub panels: Vec<Panel>,
     /// The words of marks, notes and expectations. Objects that they name are drawn before others.
     pub mentioned: BTreeSet<String>,
@@ -76,6 +81,11 @@ pub(super) struct Autoscaler {
 }
 
 impl Facts {
+    /// Whether the available pods of all workloads are known, if only as numbers.
+    pub fn counts_all_pods(&self) -> bool {
+        !self.account.is_partial || self.knows_all_pods
+    }
+
     /// The commands that began in a period and were meant to change something.
     pub fn changes(&self, period: Period) -> impl DoubleEndedIterator<Item = &Command> + Clone {
         self.commands_in(period).iter().filter(|command| command.changes)
@@ -115,6 +125,11 @@ impl Facts {
         self.panels.iter().find(|panel| panel.name == name)
     }
 
+    /// The workloads of users for sums of pods. A pod whose name does not show its owner is not counted twice.
+    pub fn counted_workloads(&self) -> impl Iterator<Item = (usize, &Workload)> + Clone {
+        self.own_workloads().filter(|(_, workload)| self.account.is_partial || workload.account.pods.last().is_some())
+    }
+
     /// The workloads of users, with their places.
     pub fn own_workloads(&self) -> impl Iterator<Item = (usize, &Workload)> + Clone {
         self.workloads.iter().enumerate().filter(|(_, workload)| !workload.is_system())
@@ -135,7 +150,7 @@ pub struct Observer<'a> {
     workloads: workloads::Reader,
     autoscalers: BTreeMap<Key, Autoscaler>,
     nodes: Nodes,
-    losses: Losses,
+    derived: AccountBuilder<'a>,
     /// Whether the trace has more than commands, marks and faults.
     full: bool,
 }
@@ -160,7 +175,7 @@ impl<'a> Observer<'a> {
             workloads: workloads::Reader::new(window, present),
             autoscalers: BTreeMap::new(),
             nodes,
-            losses: Losses::new(zero, end),
+            derived: AccountBuilder::new(setup, zero, end),
             full: false,
         }
     }
@@ -195,19 +210,34 @@ impl<'a> Observer<'a> {
         self.objects.take(at, note);
         self.workloads.take(at, record);
         self.nodes.take(record);
-        self.losses.take(record);
+        self.derived.take(record);
     }
 
-    pub(super) fn finish(mut self, panels: Vec<Panel>, expectations: &[String]) -> Facts {
+    pub(super) fn finish(mut self, account: Option<Account>, panels: Vec<Panel>, expectations: &[String]) -> Facts {
         let end = self.window.end.since(self.window.zero).as_nanos();
         expectations.iter().for_each(|text| mention(&mut self.mentioned, text));
         let commands = self.commands.finish(end, self.full);
-        let leaders = self.components.leaders(&panels);
-        let (components, outages) = self.components.finish(self.setup, end, self.full);
+
+        if let Some((pod, at)) = self.derived.ready_in_etcd() {
+            self.workloads.pod_became_ready(pod, *at);
+        }
+        let derived = self.derived.finish();
+        let leaders = components::leaders(&derived, account.as_ref(), &panels);
+        let account = account.unwrap_or(derived);
+
+        let (components, outages) = self.components.finish(self.setup, &account, end, self.full);
         let knows_all_pods = self.full && self.workloads.knows_all_pods(self.setup);
-        let (workloads, complete_from) = self.workloads.finish(&commands, &components, &outages);
+        let off = components::without_power(&components, &outages);
+        let (workloads, complete_from) = self.workloads.finish(&account, &commands, &off, knows_all_pods);
+        if !self.full {
+            self.autoscalers
+                .extend(workloads.iter().filter_map(Workload::autoscaler).map(|one| (one.key.clone(), one)));
+        }
+
         Facts {
             end,
+            account,
+            has_full_trace: self.full,
             complete_from,
             knows_all_pods,
             source: from_trace::subtitle(self.setup),
@@ -221,7 +251,6 @@ impl<'a> Observer<'a> {
             workloads,
             autoscalers: self.autoscalers.into_values().collect(),
             nodes: self.nodes.finish(),
-            flows: self.losses.finish(),
             panels,
             mentioned: self.mentioned,
         }

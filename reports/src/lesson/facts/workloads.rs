@@ -3,24 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use etcd::EtcdNote;
 use kernel::Instant;
-use kernel::out::RecordId;
+use kernel::maps::Lookup;
 use kernel::sort::SharedSort;
 use objects::{Key, Kind, Phase};
-use protocol::client::Agent;
 use protocol::setup::Setup;
 use protocol::trace::note::{Change, PodStep};
 use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
 
-use super::{Command, Component, Outage};
+use super::Command;
+use crate::account::{self, Account, Subject};
 use crate::duration::MILLISECOND;
 use crate::from_trace::drawing::Window;
 use crate::from_trace::pods::Pods;
 use crate::from_trace::workloads::{SYSTEM, Workloads};
+use crate::lesson::Period;
 use crate::lesson::model::{Steps, value_at};
-use crate::lesson::{Period, overlap};
 use crate::meanings::{PodState, Tone};
 use crate::timeline::PodBar;
 
@@ -28,8 +27,6 @@ use crate::timeline::PodBar;
 const PAUSE: u64 = 300 * MILLISECOND;
 /// Limit on the pods whose incidents are kept.
 const PODS: usize = 200_000;
-/// Limit on the records of reports that are kept.
-const REPORTS: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub(in crate::lesson) struct Workload {
@@ -37,13 +34,19 @@ pub(in crate::lesson) struct Workload {
     pub key: Key,
     /// Its name; with its namespace if another workload has the same.
     label: String,
-    /// Whether it is older than the script, and only those of its pods are known that change.
+    /// Empty if the account does not have it.
+    pub account: account::Workload,
+    /// Whether its numbers count only those of its pods that the trace has.
     pub is_partial: bool,
-    /// `spec.replicas`; empty for kinds without it, and if it `is_partial`.
+    /// Whether `pods` is complete. Of a saved cluster the trace has only those that change, and it may have none.
+    pub has_all_pods: bool,
+    /// The desired pods; empty for Jobs, and if they are not known.
     pub wanted: Steps,
     /// In order of creation.
     pub pods: Vec<Pod>,
+    /// The available pods.
     pub ready: Steps,
+    pub restarts: Vec<u64>,
     /// The periods in which it had not as many ready pods as it should, or pods on their way.
     pub unsettled: Vec<Period>,
 }
@@ -164,6 +167,22 @@ impl Pod {
 }
 
 impl Workload {
+    fn new(kind: Kind, key: Key) -> Self {
+        Workload {
+            kind,
+            label: key.name.to_string(),
+            key,
+            account: account::Workload::default(),
+            is_partial: false,
+            has_all_pods: false,
+            wanted: Vec::new(),
+            pods: Vec::new(),
+            ready: Vec::new(),
+            restarts: Vec::new(),
+            unsettled: Vec::new(),
+        }
+    }
+
     pub fn name(&self) -> &str {
         &self.label
     }
@@ -194,8 +213,8 @@ impl Workload {
     /// The instants in a period at which one of its pods changed or restarted, or its replicas changed.
     pub fn changes(&self, (start, end): Period) -> impl Iterator<Item = u64> {
         let states = self.pods.iter().flat_map(|pod| pod.states.iter().flat_map(|(period, _)| [period.0, period.1]));
-        let restarts = self.pods.iter().flat_map(|pod| pod.incidents.restarts.iter().copied());
-        states.chain(restarts).chain(self.wanted.iter().map(|step| step.0)).filter(move |at| start < *at && *at < end)
+        let numbers = self.wanted.iter().chain(&self.ready).map(|step| step.0);
+        states.chain(numbers).chain(self.restarts.iter().copied()).filter(move |at| start < *at && *at < end)
     }
 }
 
@@ -222,23 +241,16 @@ pub(super) struct Reader {
     end: u64,
     pods: Pods,
     owners: Workloads,
-    wanted: BTreeMap<(Kind, Key), Steps>,
     /// Whether the trace lists the pods that exist at the start. That of a saved cluster does not.
     is_listed: bool,
     /// Whether a pod has been written that was neither listed nor created.
     has_unlisted: bool,
-    /// The workloads whose first write was not their creation.
-    older: BTreeSet<(Kind, Key)>,
+    /// For each workload that was written, whether its first write was its creation.
+    is_new: BTreeMap<(Kind, Key), bool>,
     /// Of each pod of a name, with the instant of its creation.
     incidents: BTreeMap<Key, Vec<(u64, Incidents)>>,
     /// The containers of existing pods that have started.
     started: BTreeMap<Key, BTreeSet<Arc<str>>>,
-    /// Pods whose container has become ready, until their kubelet reports that.
-    reporting: BTreeSet<Key>,
-    /// The records of the way of such reports through etcd, and their pods.
-    report: BTreeMap<RecordId, Key>,
-    /// The pod whose report etcd has applied last, until the API server learns of that.
-    stored: Option<(Key, Instant)>,
 }
 
 impl Reader {
@@ -254,21 +266,17 @@ impl Reader {
             end,
             pods,
             owners: Workloads::default(),
-            wanted: BTreeMap::new(),
             is_listed: !present.is_empty(),
             has_unlisted: false,
-            older: BTreeSet::new(),
+            is_new: BTreeMap::new(),
             incidents: BTreeMap::new(),
             started: BTreeMap::new(),
-            reporting: BTreeSet::new(),
-            report: BTreeMap::new(),
-            stored: None,
         }
     }
 
     /// Only a saved cluster has a calendar of its own and pods, and the latter may never be written.
     pub fn knows_all_pods(&self, setup: &Setup) -> bool {
-        self.is_listed || !self.has_unlisted && self.older.is_empty() && setup.calendar == 0
+        self.is_listed || !self.has_unlisted && self.is_new.values().all(|is_new| *is_new) && setup.calendar == 0
     }
 
     pub fn take(&mut self, at: u64, record: &Record) {
@@ -283,50 +291,18 @@ impl Reader {
             }
         }
         self.pods.take(record);
-        self.follow_report(record);
         match (&record.note.what, &record.note.object) {
             (what, Some((Kind::Pod, key))) => self.pod(at, key, what),
             (What::Committed { change, .. }, Some((kind, key))) if self.owners.written(*kind, key).is_some() => {
                 let is_new = matches!(change, Change::Created | Change::Workload { created: true, .. });
-                if !is_new && !self.is_listed && !self.wanted.contains_key(&(*kind, key.clone())) {
-                    self.older.insert((*kind, key.clone()));
-                }
-                let steps = self.wanted.entry((*kind, key.clone())).or_default();
-                let wanted = match change {
-                    Change::Workload { replicas, .. } => u64::try_from(*replicas).unwrap_or(0),
-                    Change::Deleted if !steps.is_empty() => 0,
-                    _ => return,
-                };
-                if steps.last().is_none_or(|last| last.1 != wanted) {
-                    steps.push((at, wanted));
-                }
+                self.is_new.entry((*kind, key.clone())).or_insert(is_new);
             }
             _ => {}
         }
     }
 
-    /// A script that waits for a pod reads etcd, and may end before the API server learns of the write.
-    fn follow_report(&mut self, record: &Record) {
-        match (&record.note.what, &record.note.object) {
-            (What::Pod { step: PodStep::ContainerReady, .. }, Some((_, key))) => self.reporting.extend([key.clone()]),
-            (What::Request { from: Agent::Kubelet(_), verb, .. }, Some((Kind::Pod, key)))
-                if verb.mutating() && self.reporting.remove(key) =>
-            {
-                self.report.insert(record.id, key.clone());
-            }
-            (What::Etcd(step), _) => {
-                let Some(key) = self.report.get(&record.cause).cloned() else { return };
-                if matches!(step, EtcdNote::Applied { .. }) {
-                    self.stored = Some((key.clone(), record.at));
-                }
-                self.report.insert(record.id, key);
-                if self.report.len() > REPORTS {
-                    self.report.pop_first();
-                }
-            }
-            (What::Committed { .. }, Some((Kind::Pod, key))) => drop(self.stored.take_if(|(stored, _)| stored == key)),
-            _ => {}
-        }
+    pub fn pod_became_ready(&mut self, key: &Key, at: Instant) {
+        self.pods.ready(key, at);
     }
 
     fn pod(&mut self, at: u64, key: &Key, what: &What) {
@@ -380,67 +356,80 @@ impl Reader {
     /// The workloads in the order of their first pods, and the instant from which all their pods are known.
     pub fn finish(
         mut self,
+        account: &Account,
         commands: &[Command],
-        components: &[Component],
-        outages: &[Outage],
+        off: &BTreeMap<&str, Vec<Period>>,
+        knows_all_pods: bool,
     ) -> (Vec<Workload>, u64) {
-        if let Some((key, at)) = &self.stored {
-            self.pods.ready(key, *at);
-        }
         let (merged, bars) = self.pods.finish_with_keys();
         let complete_from = merged.iter().flat_map(|bar| &bar.segments).map(|segment| segment.end).max().unwrap_or(0);
-        let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();
-        for outage in outages {
-            // Until its kubelet reports again, the state of a pod is that of the node's last life.
-            let not_ready =
-                components[outage.component].not_ready.iter().find(|period| overlap(**period, outage.period));
-            let period = (outage.period.0, not_ready.map_or(0, |period| period.1).max(outage.period.1));
-            outage.nodes.iter().for_each(|node| off.entry(node).or_default().push(period));
+
+        let known: Known<'_> = account.workloads.iter().map(|workload| (name(&workload.subject), workload)).collect();
+        for (kind, key) in known.keys() {
+            self.owners.written(*kind, key);
         }
-        let (mut workloads, mut places): (Vec<Workload>, BTreeMap<(Kind, Key), usize>) = Default::default();
-        let mut place = |workloads: &mut Vec<Workload>, name: (Kind, Key)| {
-            *places.entry(name.clone()).or_insert_with(|| {
-                let is_partial = self.older.contains(&name);
-                let wanted = self.wanted.get(&name).filter(|_| !is_partial).cloned().unwrap_or_default();
-                let (kind, key) = name;
-                workloads.push(Workload {
-                    kind,
-                    label: key.name.to_string(),
-                    is_partial,
-                    key,
-                    wanted,
-                    pods: Vec::new(),
-                    ready: Vec::new(),
-                    unsettled: Vec::new(),
-                });
-                workloads.len() - 1
-            })
-        };
+
+        let mut pods: Lookup<(Kind, Key), Vec<Pod>> = Lookup::default();
         for (key, bar) in bars {
-            let known = self.owners.of_pod(&key).and_then(|place| self.owners.get(place)).cloned();
-            let by_name = || bar.owner.as_ref().map(|owner| (Kind::Deployment, Key::new(&key.namespace, owner)));
-            let number = place(&mut workloads, known.or_else(by_name).unwrap_or((Kind::Pod, key.clone())));
             let states =
                 states(&bar, bar.node.as_ref().and_then(|node| off.get(node.as_str())).map_or(&[], Vec::as_slice));
             let born = bar.segments.first().map_or(0, |first| first.start);
             let incidents = self.incidents.get(&key).and_then(|all| all.iter().rfind(|(created, _)| *created <= born));
             let incidents = incidents.map(|(_, incidents)| incidents.clone()).unwrap_or_default();
-            workloads[number].pods.push(Pod { key, node: bar.node, states, incidents });
+
+            let owner = owner(&key, &bar, &self.owners, &known);
+            pods.entry(owner).or_default().push(Pod { key, node: bar.node, states, incidents });
         }
-        for (name, _) in self.wanted.iter().filter(|(_, steps)| steps.iter().any(|step| step.1 > 0)) {
-            if !self.older.contains(name) {
-                place(&mut workloads, name.clone());
-            }
+        for workload in account.workloads.iter().filter(|workload| needs_no_pods(workload, knows_all_pods)) {
+            pods.entry(name(&workload.subject)).or_default();
         }
-        label_namesakes(&mut workloads);
+
         let changes: Vec<u64> =
             commands.iter().filter(|command| command.changes).map(|command| command.start).collect();
-        for workload in &mut workloads {
-            workload.ready = counts(workload.pods.iter(), self.end, |state| state == State::Ready);
-            workload.unsettled = unsettled(workload, &changes, self.end);
-        }
+        let workloads = pods.into_iter().map(|(name, pods)| {
+            let has_all_pods = knows_all_pods || self.is_new.get(&name) == Some(&true);
+            let mut workload = Workload { pods, has_all_pods, ..Workload::new(name.0, name.1.clone()) };
+            match known.get(&name) {
+                Some(known) => workload.read_account(known),
+                None => workload.count_pods(self.end),
+            }
+            workload.unsettled = unsettled(&workload, &changes, self.end);
+            workload
+        });
+
+        let mut workloads: Vec<Workload> = workloads.collect();
+        label_namesakes(&mut workloads);
         (workloads, complete_from)
     }
+}
+
+/// The workloads of the account.
+type Known<'a> = BTreeMap<(Kind, Key), &'a account::Workload>;
+
+/// Rules treat a custom resource that owns pods like a ReplicaSet.
+fn name(subject: &Subject) -> (Kind, Key) {
+    let other = if subject.kind == Subject::STATIC_POD { Kind::Pod } else { Kind::ReplicaSet };
+    (Kind::from_name(&subject.kind).unwrap_or(other), subject.key())
+}
+
+/// The workload of a pod. The trace has no owners, so it goes by the name.
+fn owner(pod: &Key, bar: &PodBar, owners: &Workloads, known: &Known<'_>) -> (Kind, Key) {
+    let itself = (Kind::Pod, pod.clone());
+    if known.get(&itself).is_some_and(|alone| !alone.created.is_empty()) {
+        return itself;
+    }
+
+    let written = owners.of_pod(pod).and_then(|place| owners.get(place)).cloned();
+    let by_name = || bar.owner.as_ref().map(|owner| (Kind::Deployment, Key::new(&pod.namespace, owner)));
+    written.or_else(by_name).unwrap_or(itself)
+}
+
+/// Whether a workload is listed even if the trace has no pod of it. If it has all pods, those that a workload has
+/// adopted or left behind are already listed with their first owner.
+fn needs_no_pods(workload: &account::Workload, knows_all_pods: bool) -> bool {
+    let mut numbers = workload.pods.changes().iter().map(|(_, pods)| pods);
+    let gets_none = numbers.clone().all(|pods| pods.available == 0) && numbers.any(account::Pods::is_short);
+    !knows_all_pods || gets_none || !workload.created.is_empty() && workload.subject.kind != Subject::STATIC_POD
 }
 
 /// Adds the namespace to the names that several namespaces have.
@@ -480,7 +469,7 @@ fn states(bar: &PodBar, off: &[Period]) -> Vec<(Period, State)> {
 
 /// `changes` are the instants of commands, which separate periods however short the pause is.
 fn unsettled(workload: &Workload, changes: &[u64], end: u64) -> Vec<Period> {
-    let missed = counts(workload.pods.iter(), end, State::is_missed);
+    let missed = workload.missed(end);
     let mut instants: Vec<u64> =
         [&missed, &workload.ready, &workload.wanted].into_iter().flatten().map(|step| step.0).collect();
     instants.shared_sort_by_key(|at| *at);

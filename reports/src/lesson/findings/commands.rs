@@ -77,6 +77,10 @@ fn custom(actor: &Actor, period: Period) -> Option<Finding> {
 
 /// The workloads that a command has written, or whose pods. A custom resource often has the name of its workload.
 fn touched<'f>(facts: &Facts, command: &'f Command, named: &Names<'f>) -> BTreeSet<usize> {
+    if !facts.has_full_trace {
+        return changed_by(facts, command);
+    }
+
     let is_workload = |kind: Kind| {
         use Kind::{DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet};
         matches!(kind, Pod | Deployment | ReplicaSet | StatefulSet | DaemonSet | Job) || kind.definition().is_some()
@@ -94,6 +98,24 @@ fn touched<'f>(facts: &Facts, command: &'f Command, named: &Names<'f>) -> BTreeS
         })
         .map(|(_, place)| place)
         .collect()
+}
+
+/// Without the writes of a command: the workloads whose replicas or template changed before the next one began.
+fn changed_by(facts: &Facts, command: &Command) -> BTreeSet<usize> {
+    let soon = (command.start + 1, command.start + REACTION);
+    let soon = (soon.0, facts.commands_in(soon).first().map_or(soon.1, |next| next.start));
+
+    let is_named = |workload: &Workload| {
+        let mut names = command.operands.iter().filter_map(|operand| operand.rsplit('/').next());
+        // An autoscaler may act just when a file is applied.
+        names.any(|name| *name == *workload.key.name)
+            || command.operands.is_empty() && workload.account.rescales.is_empty()
+    };
+    let changes = |workload: &Workload| {
+        let steps = workload.wanted.iter().chain(workload.ready.first()).copied().chain(workload.rollouts());
+        steps.map(|(at, _)| at).any(|at| within(at, soon))
+    };
+    facts.own_workloads().filter(|(_, workload)| is_named(workload) && changes(workload)).map(|one| one.0).collect()
 }
 
 /// What a command did to a workload, before the next command changed that again.
@@ -124,8 +146,10 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
             _ => finding(38, gone, format!("{} of {name} gone", count(pods().count(), "pod"))).ending(Outcome::Gone),
         });
     }
-    let written = command.writes.last()?.at;
-    if workload.kind != Kind::Pod && command.writes.iter().all(|write| write.kind == Kind::Pod && !write.deletes) {
+    let written = command.writes.last().map_or(start, |write| write.at);
+    let edits_pods =
+        !command.writes.is_empty() && command.writes.iter().all(|write| write.kind == Kind::Pod && !write.deletes);
+    if workload.kind != Kind::Pod && edits_pods {
         // Its controller counts pods by their labels.
         let soon = |at: &u64| within(*at, (start, until.min(written + REACTION)));
         let new = workload.pods.iter().map(|pod| pod.life().0).find(soon).map(|at| (at, "gets a new pod"));
@@ -133,22 +157,32 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
         let (at, what) = new.or(leaving.map(|at| (at, "loses a surplus pod")))?;
         return Some(finding(if new.is_some() { 45 } else { 44 }, at, format!("{name} {what}")));
     }
+    let noun = if workload.wanted.is_empty() || workload.kind == Kind::DaemonSet { "pod" } else { "replica" };
+    if !workload.has_all_pods
+        && let Some((_, end)) = workload.rollouts().find(|(at, _)| within(*at, (start, until.min(written + REACTION))))
+    {
+        let updated = format!("{} of {name} updated", count(workload.ready_at(end) as usize, noun));
+        let weight = if until - start > 10 * SECOND { 55 } else { 12 };
+        let open = || finding(weight, until, format!("The rollout of {name} has not ended"));
+        return Some(if end < until { finding(54, end, updated) } else { open() });
+    }
+
     // The reply to a write may come a little after its first effects.
-    let sent = command.writes.first()?.at.saturating_sub(REPLY).max(start);
+    let sent = command.writes.first().map_or(start, |write| write.at.saturating_sub(REPLY).max(start));
     let mut periods = workload.unsettled.iter().filter(|period| period.1 > sent);
     let first = periods.clone().next().filter(|period| period.0 <= written + REACTION)?;
     let is_old = |pod: &&Pod| pod.life().0 <= start;
     let old: BTreeSet<&str> = workload.pods_in((start, start + 1)).map(|pod| pod.version()).collect();
     let mut new = workload.pods_in((start, first.1)).filter(|pod| !is_old(pod));
     let is_rollout = workload.kind == Kind::Deployment
-        && !workload.is_partial
+        && workload.has_all_pods
         && !old.is_empty()
         && new.any(|pod| !old.contains(pod.version()));
     let serves = |end: u64| workload.pods.iter().filter(is_old).any(|pod| pod.before(end + 1) == Some(State::Ready));
     let end = periods.find(|period| !is_rollout || !serves(period.1)).map(|period| period.1);
     let Some(end) = end.filter(|end| *end < until) else {
         let (ready, wanted) = (workload.ready_before(until), value_at(&workload.wanted, until));
-        let what = format!("{ready} of {} of {name} ready", count(wanted as usize, "replica"));
+        let what = format!("{ready} of {} of {name} ready", count(wanted as usize, noun));
         return (ready < wanted && until > start).then(|| finding(12, until, what));
     };
     let ready = workload.ready_at(end) as usize;
@@ -165,9 +199,13 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
     // The new pod of a StatefulSet has the name of the deleted one.
     let lost = workload.pods_in((start, start + 1)).filter(|pod| deletes(&pod.key)).count();
     let before = value_at(&workload.wanted, start) as usize;
-    let replicas = count(ready, if workload.wanted.is_empty() { "pod" } else { "replica" });
-    let renewed =
-        workload.kind != Kind::Pod && !old.is_empty() && ready > 0 && !serves(end) && lost == 0 && !workload.is_partial;
+    let replicas = count(ready, noun);
+    let renewed = workload.kind != Kind::Pod
+        && !old.is_empty()
+        && ready > 0
+        && !serves(end)
+        && lost == 0
+        && workload.has_all_pods;
     Some(match workload.kind {
         Kind::Pod => finding(40, end, format!("Pod {name} ready")).ending(Outcome::Ready),
         _ if command.verb == "drain" => return None,

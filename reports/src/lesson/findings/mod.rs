@@ -1,20 +1,23 @@
 //! Rules that state what a period of a run shows. Each finding has a weight: the rarer and graver, the heavier.
 //!
 //! * `commands` – what came of a command; `pods` – pods that fail, wait or restart, and where pods run.
-//! * `outages` – what a fault did; `quantities` – traffic, autoscaling, memory, etcd.
+//! * `outages` – what a fault did; `traffic` – lost requests; `quantities` – autoscaling, memory, etcd.
 
 mod commands;
 mod outages;
 mod pods;
 mod quantities;
+mod traffic;
 
 use std::cmp::Reverse;
 
 use kernel::sort::SharedSort;
+use objects::Key;
 
-use super::facts::{Command, Facts, Outage};
+use super::facts::{Command, Facts, Outage, Workload};
 use super::{Period, within, words};
 use crate::duration::SECOND;
+use crate::from_trace::losses;
 
 /// Findings that are lighter have no chart of their own in a book, and are no second finding.
 const WORTH: u32 = 25;
@@ -129,6 +132,7 @@ pub(super) fn of(facts: &Facts, period: Period, set_up: bool) -> Vec<Finding> {
     let mut found = commands::findings(facts, period, begins);
     found.extend(pods::findings(facts, period));
     found.extend(outages::findings(facts, period));
+    found.extend(traffic::finding(facts, period));
     found.extend(quantities::findings(facts, period));
     for finding in found.iter_mut().filter(|finding| finding.period.1 <= begins) {
         finding.weight = finding.weight.min(SET_UP);
@@ -159,7 +163,9 @@ pub(super) fn clean_up(facts: &Facts, found: &[Finding], period: Period) -> Opti
     let worthy = || found.iter().filter(|finding| finding.is_worth_a_chart());
     let lesson = worthy().filter(|finding| !is_clean_up(finding)).map(|finding| finding.period.0).max()?;
     let start = worthy().filter(|finding| is_clean_up(finding)).map(|finding| finding.period.0).min()?;
-    (lesson < start).then_some(start)
+
+    let loses_nothing = |stream| losses::periods(stream, (start, period.1)).is_empty();
+    (lesson < start && facts.account.traffic.iter().all(loses_nothing)).then_some(start)
 }
 
 /// The first mark or fault; the start of the period if there is none, or if nothing was done after it.
@@ -216,8 +222,10 @@ fn cause(facts: &Facts, (start, end): Period, effect: Option<u64>) -> (String, O
     let period = (start, end + 1);
     let lasts = |until: u64| effect.is_none_or(|at| at <= until.saturating_add(AT_REST));
     let acts = |command: &&Command| {
-        let written = facts.workloads.iter().filter(|one| command.writes.iter().any(|write| write.key == one.key));
-        let mut unsettled = written.flat_map(|workload| &workload.unsettled);
+        let is_written = |key: &Key| !facts.has_full_trace || command.writes.iter().any(|write| write.key == *key);
+        let written = facts.workloads.iter().filter(|one| is_written(&one.key));
+        let unseen = written.clone().filter(|workload| !workload.has_all_pods).flat_map(Workload::rollouts);
+        let mut unsettled = written.flat_map(|workload| &workload.unsettled).copied().chain(unseen);
         lasts(command.end) || unsettled.any(|one| within(one.0, (command.start, command.end + SECOND)) && lasts(one.1))
     };
     let command = facts.changes(period).rev().take(CAUSES).find(acts);

@@ -7,8 +7,9 @@ use objects::Kind;
 use protocol::client::Agent;
 
 use super::{Finding, Topic};
+use crate::account::{FaultKind, Reason};
 use crate::duration::SECOND;
-use crate::lesson::facts::{Command, Component, Facts, Outage, Part, Pod, REGISTRY, State, Workload};
+use crate::lesson::facts::{Command, Component, Facts, Outage, Part, Pod, State, Workload};
 use crate::lesson::model::value_at;
 use crate::lesson::words::{count, list, time};
 use crate::lesson::{Period, overlap, within};
@@ -61,17 +62,20 @@ pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
 /// So many faults that no effect can be put down to one of them.
 fn many(facts: &Facts, period: Period) -> Option<Finding> {
     let mut starts: Vec<u64> = facts.faults(period).map(|outage| outage.period.0).collect();
-    let faults = starts.len();
+    let faults = facts.account.faults.iter().filter(|fault| within(fault.began, period)).count();
     starts.dedup();
     let (start, end) = (*starts.first().filter(|_| starts.len() > SINGLE)?, period.1);
     let short = |workload: &Workload| -> u64 {
-        workload.unsettled.iter().map(|unsettled| unsettled.1.min(end).saturating_sub(unsettled.0.max(start))).sum()
+        let unsettled = workload.unsettled.iter().map(|one| one.1.min(end).saturating_sub(one.0.max(start)));
+        workload.account.time_below_desired(start..end).unwrap_or_else(|| unsettled.sum())
     };
-    let running = facts.own_workloads().filter(|(_, workload)| workload.ready_at(start.saturating_sub(1)) > 0);
-    let worst = running.min_by_key(|(_, workload)| Reverse(short(workload))).filter(|_| facts.knows_all_pods);
+    let running = facts.counted_workloads().filter(|(_, workload)| workload.ready_before(start) > 0);
+    let all_stay =
+        running.clone().all(|(_, workload)| workload.fewest_ready((start, end)) >= workload.ready_before(start));
+    let worst = running.min_by_key(|(_, workload)| Reverse(short(workload))).filter(|_| facts.counts_all_pods());
     let effect = match worst {
         None => String::new(),
-        Some((_, workload)) if short(workload) == 0 => ": all pods stay ready".to_owned(),
+        Some((_, workload)) if short(workload) == 0 => if all_stay { ": all pods stay ready" } else { "" }.to_owned(),
         Some((_, workload)) => {
             let (name, fewest) = (workload.name(), workload.fewest_ready((start, end)));
             format!(": {name} lacks pods for {}, with {fewest} ready at worst", time(short(workload)))
@@ -146,11 +150,16 @@ impl Hit<'_> {
 
     /// The pods that were ready all the time, if no workload lost one.
     fn kept(&self) -> Option<(u64, Vec<usize>)> {
+        // The pods of a node that has shut down may count as available until the cluster notices.
+        if self.first.kind == Some(FaultKind::ShutDown) {
+            return None;
+        }
+
         let period = self.period();
-        let running = self.facts.own_workloads().filter(|(_, workload)| workload.ready_at(period.0) > 0);
+        let running = self.facts.counted_workloads().filter(|(_, workload)| workload.ready_at(period.0) > 0);
         let whole = running.clone().all(|(_, workload)| workload.fewest_ready(period) >= workload.ready_at(period.0));
         let pods: u64 = running.clone().map(|(_, workload)| workload.ready_at(period.0)).sum();
-        (whole && pods > 0 && self.facts.knows_all_pods).then(|| (pods, running.map(|(place, _)| place).collect()))
+        (whole && pods > 0 && self.facts.counts_all_pods()).then(|| (pods, running.map(|(place, _)| place).collect()))
     }
 
     fn harmless(&self) -> Finding {
@@ -170,17 +179,19 @@ impl Hit<'_> {
         leaders.iter().rfind(|(at, _)| *at < start).filter(|(_, leader)| *leader == Some(member))?;
         let (at, leader) =
             leaders.iter().find_map(|(at, leader)| Some((*at, (*leader)?)).filter(|_| within(*at, (start, end))))?;
-        let fails = match self.first.what.split(' ').next() {
-            Some("down") => "goes down",
-            Some("cut") => "is cut off",
+        let fails = match self.first.kind {
+            Some(FaultKind::Down) => "goes down",
+            Some(FaultKind::Partition) => "is cut off",
             _ => "fails",
         };
-        let text = format!("etcd-{leader} is the new leader {} after etcd-{member} {fails}", time(at - start));
+        // Without a full trace, the leaders come from samples.
+        let about = if self.facts.has_full_trace { "" } else { "about " };
+        let text = format!("etcd-{leader} is the new leader {about}{} after etcd-{member} {fails}", time(at - start));
         Some(Finding::new(text, 76, Topic::Outage, (start, at)).measured())
     }
 
     fn is_registry(&self) -> bool {
-        self.facts.components[self.first.component].name == REGISTRY
+        self.first.kind == Some(FaultKind::Registry)
     }
 
     /// Whether the outage can be why a command failed or hung. A name that is not found, or a wrong flag, is not.
@@ -253,29 +264,18 @@ impl Hit<'_> {
     fn lost_node(&self) -> Option<Finding> {
         let (start, end) = self.period();
         let own = &self.facts.components[self.first.component];
-        let names: Vec<&str> = own.name.split(' ').chain(self.first.what.split(' ')).collect();
-        let is_hit = |node: &&Component| {
-            node.part == Part::Node
-                && names.iter().any(|name| name.trim_end_matches(',').rsplit('/').next() == Some(&node.name))
-        };
+        let is_hit = |node: &&Component| node.part == Part::Node && self.first.troubled.contains(&node.name);
         let noticed =
             |node: &Component| node.not_ready.iter().map(|period| period.0).find(|at| within(*at, (start, end)));
         let (at, node) =
             self.facts.components.iter().filter(is_hit).filter_map(|node| Some((noticed(node)?, &node.name))).min()?;
-        let is_evicted = |pod: &&Pod| {
-            pod.node.as_ref() == Some(node)
-                && pod.first(State::Terminating).is_some_and(|leaving| within(leaving.0, (at, end)))
-        };
         let hit = self
             .facts
             .own_workloads()
             .filter(|(_, workload)| workload.pods.iter().any(|pod| pod.node.as_ref() == Some(node)));
-        let evicted = hit
-            .clone()
-            .flat_map(|(_, workload)| &workload.pods)
-            .filter(is_evicted)
-            .filter_map(|pod| pod.first(State::Terminating));
-        let evicted: Vec<u64> = evicted.map(|leaving| leaving.0).collect();
+
+        let mut evicted = self.evictions();
+        evicted.retain(|evicted| within(*evicted, (at, end)));
         let rest = match evicted.iter().max() {
             Some(last) => format!("{} evicted after {}", count(evicted.len(), "pod"), time(last - start)),
             None => "no pod evicted".to_owned(),
@@ -285,6 +285,28 @@ impl Hit<'_> {
             self.finding(&format!("{subject}NotReady after {}, {rest}", time(at - start)), 82, end)
                 .about(hit.map(|one| one.0)),
         )
+    }
+
+    /// When pods were removed from the nodes that the outage has hit.
+    fn evictions(&self) -> Vec<u64> {
+        let is_hit = |node: &String| self.group.iter().any(|outage| outage.troubled.contains(node));
+        let workloads = self.facts.own_workloads().map(|(_, workload)| workload);
+        if self.facts.account.is_partial {
+            let pods = workloads.flat_map(|workload| &workload.pods).filter(|pod| pod.node.iter().any(is_hit));
+            return pods.filter_map(|pod| Some(pod.first(State::Terminating)?.0)).collect();
+        }
+
+        let removals = workloads.flat_map(|workload| &workload.account.removals).flat_map(|(reason, removals)| {
+            let is_drained = matches!(reason, Reason::Evicted { nodes } if nodes.iter().any(is_hit));
+            removals.iter().filter(move |removal| is_drained || removal.node.iter().any(is_hit))
+        });
+        removals.map(|removal| removal.at).collect()
+    }
+
+    /// Whether pods of which the trace says nothing waited for something that the outage does not explain.
+    fn has_other_obstacle(&self, workload: &Workload, (start, end): Period) -> bool {
+        let mut waits = workload.account.waits.values().flatten();
+        workload.pods.is_empty() && !self.is_registry() && waits.any(|wait| wait.time_in(start..end) > 0)
     }
 
     /// Workloads that lacked pods from some time in the outage until it was over.
@@ -316,7 +338,7 @@ impl Hit<'_> {
             let is_open = wait.1 >= self.asked.1;
             let wanted = value_at(&workload.wanted, self.asked.1);
             let is_complete = is_open && wanted > 0 && workload.ready_before(self.asked.1) == wanted;
-            !is_complete && !workload.pods_in(*wait).any(has_own_reason)
+            !is_complete && !workload.pods_in(*wait).any(has_own_reason) && !self.has_other_obstacle(workload, *wait)
         });
         short.shared_sort_by_key(|(.., wait)| Reverse(wait.1 - wait.0));
         let (_, workload, wait) = *short.first()?;
@@ -368,7 +390,7 @@ impl Hit<'_> {
     /// What controllers of the script do when they are back.
     fn catching_up(&self) -> Option<Finding> {
         let back = self.first.resumed;
-        if !matches!(self.agent(), Some(Agent::Custom(_))) || back >= self.asked.1 {
+        if !matches!(self.agent(), Some(Agent::Custom(_))) || back >= self.asked.1 || !self.facts.has_full_trace {
             return None;
         }
         let next = self.facts.changes((back + 1, self.asked.1)).next().map_or(self.asked.1, |command| command.start);
@@ -426,20 +448,21 @@ impl Hit<'_> {
 
     fn power_loss(&self) -> Option<Finding> {
         let (start, end) = self.period();
-        let is_hit = |workload: &Workload| {
-            let mut down =
-                workload.pods.iter().flat_map(|pod| &pod.states).filter(|(_, state)| *state == State::NodeDown);
-            down.any(|(period, _)| period.0 == start)
-        };
+        let is_hit = |workload: &Workload| workload.loses_power(start);
         let mut hit: Vec<(usize, &Workload)> =
-            self.facts.own_workloads().filter(|(_, workload)| is_hit(workload)).collect();
+            self.facts.counted_workloads().filter(|(_, workload)| is_hit(workload)).collect();
         // Nothing replaces a pod without a workload.
         if hit.iter().any(|(_, workload)| workload.kind != Kind::Pod) {
             hit.retain(|(_, workload)| workload.kind != Kind::Pod);
         }
         // At the start of a script, its first state is already that of the fault.
         let had = |workload: &Workload| match start {
-            0 => workload.pods_in((0, 1)).count() as u64,
+            0 => workload
+                .account
+                .pods
+                .changes()
+                .first()
+                .map_or_else(|| workload.pods_in((0, 1)).count() as u64, |(_, pods)| pods.available.unsigned_abs()),
             _ => workload.ready_at(start - 1),
         };
         hit.shared_sort_by_key(|(_, workload)| workload.ready_at(start) * 1_000 / had(workload).max(1));
@@ -479,7 +502,7 @@ impl Hit<'_> {
             return None;
         }
         if let ([(_, first), .., (_, other)], 2..=4) = (&hit[..], hit.len())
-            && self.facts.knows_all_pods
+            && self.facts.counts_all_pods()
         {
             let mut times: Vec<(u64, &str)> =
                 hit.iter().filter_map(|(_, one)| Some((recovered(one)? - start, one.name()))).collect();
@@ -510,14 +533,14 @@ impl Hit<'_> {
         let open = hit.iter().filter(|(_, workload)| recovered(workload).is_none());
         let open: usize = open.map(|(_, one)| lacking(one, end.saturating_sub(1)).min(lacking(one, start))).sum();
         let lost = count(number, "pod");
-        if noticed.is_none() && hit.is_empty() && !self.facts.knows_all_pods {
+        if noticed.is_none() && hit.is_empty() && !self.facts.counts_all_pods() {
             return Some(Finding::new(subject.clone(), 60, Topic::Outage, (start.max(self.asked.0), end)));
         }
         let noticed = noticed
             .map_or("still Ready for the cluster".to_owned(), |at| format!("NotReady after {}", time(at - start)));
         Some(match last {
             _ if number == 0 => {
-                let is_empty = self.facts.knows_all_pods && !self.facts.workloads.iter().any(is_hit);
+                let is_empty = self.facts.counts_all_pods() && !self.facts.workloads.iter().any(is_hit);
                 let effect = if is_empty { format!("{noticed}; no pod is lost") } else { noticed };
                 Finding { weight: 60, ..finding(effect, Topic::Outage) }
             }

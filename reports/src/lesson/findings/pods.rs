@@ -210,9 +210,9 @@ fn stuck(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> 
 
 fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
     let of = |workload: &Workload| -> Vec<u64> {
-        workload.pods.iter().flat_map(|pod| &pod.incidents.restarts).copied().filter(|at| within(*at, period)).collect()
+        workload.restarts.iter().copied().filter(|at| within(*at, period)).collect()
     };
-    let alive = facts.own_workloads().filter(|(_, workload)| workload.pods_in(period).next().is_some());
+    let alive = facts.own_workloads().filter(|(_, workload)| workload.exists_in(period) || !of(workload).is_empty());
     let mut all: Vec<(usize, &Workload, Vec<u64>)> =
         alive.map(|(place, workload)| (place, workload, of(workload))).collect();
     all.shared_sort_by_key(|(.., restarts)| Reverse(restarts.len()));
@@ -234,7 +234,7 @@ fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
     let weight = if restarts.len() > 1 { 70 } else { 46 };
     let text = format!("Containers of {} restarted {} in {}", worst.name(), times(restarts.len()), time(ended - began));
     // Two workloads of one size are there to be compared.
-    let twin = all.get(1).filter(|(_, other, _)| all.len() == 2 && other.pods.len() == worst.pods.len());
+    let twin = all.get(1).filter(|(_, other, _)| all.len() == 2 && other.size() == worst.size());
     Some(match twin {
         Some((other_place, other, fewer)) => {
             let text = format!("{text}, those of {} {}", other.name(), times(fewer.len()));

@@ -1,11 +1,11 @@
-//! Quantities that changed: lost requests, replicas of autoscalers, memory of pods, size and latency of etcd.
+//! Quantities that changed: replicas of autoscalers, memory of pods, size and latency of etcd.
 
 use std::cmp::Reverse;
 
-use go::humanize::with_commas;
 use kernel::sort::SharedSort;
 
-use super::{Finding, Topic, cause, outages};
+use super::{Finding, Topic, outages};
+use crate::account::FaultKind;
 use crate::duration::{MILLISECOND, MINUTE, SECOND};
 use crate::lesson::facts::{Facts, Outage, Part, Rescale};
 use crate::lesson::words::{count, size, time, times};
@@ -20,7 +20,7 @@ const HUGE: u64 = 1 << 30;
 const SLOW: u64 = 100 * MILLISECOND;
 
 pub(super) fn findings(facts: &Facts, period: Period) -> Vec<Finding> {
-    let rules = [traffic, autoscalers, memory, database, latency];
+    let rules = [autoscalers, memory, database, latency];
     rules.into_iter().filter_map(|rule| rule(facts, period)).collect()
 }
 
@@ -42,47 +42,6 @@ fn named<'n>(facts: &Facts, names: impl Iterator<Item = &'n str>) -> Vec<usize> 
     names
         .filter_map(|name| facts.own_workloads().find(|(_, workload)| &*workload.key.name == name).map(|one| one.0))
         .collect()
-}
-
-fn traffic(facts: &Facts, period: Period) -> Option<Finding> {
-    let flows = facts.flows.iter().map(|(name, losses)| {
-        (name.as_str(), losses.iter().filter(move |loss| loss.start < period.1 && loss.end >= period.0))
-    });
-    let losses = || flows.clone().flat_map(|(_, losses)| losses);
-    let sums = flows.clone().map(|(name, losses)| (name, losses.flat_map(|loss| &loss.lost).map(|lost| lost.1).sum()));
-    let mut sums: Vec<(&str, u64)> = sums.collect();
-    sums.shared_sort_by_key(|(_, lost)| Reverse(*lost));
-    let workloads = named(facts, sums.iter().map(|(name, _)| *name));
-    let Some(first) = losses().map(|loss| loss.start.max(period.0)).min() else {
-        let (sent, _) = values(facts.panel("traffic_requests")?.lines.first()?, period).next()?;
-        let (after, at) = cause(facts, (sent.saturating_sub(SECOND).max(period.0), period.1), None);
-        let weight = if at.is_some() { 83 } else { 44 };
-        return Some(
-            Finding::new(format!("No request lost{after}"), weight, Topic::Traffic, (at.unwrap_or(sent), period.1))
-                .about(workloads),
-        );
-    };
-    let last = losses().map(|loss| loss.end).max()?.min(period.1);
-    let (after, at) = cause(facts, (period.0, first), Some(first));
-    // "Within … after" counts from the cause.
-    let since = at.filter(|at| first - at > SECOND).unwrap_or(first);
-    let text = match &sums[..] {
-        _ if losses().any(|loss| loss.lost.is_empty()) => {
-            format!("Requests are lost{after}, and still are {} later", time(last - first))
-        }
-        // The trace has their number only for a whole period of losses.
-        _ if losses().any(|loss| loss.start < period.0 || loss.end > period.1) => {
-            format!("Requests are lost for {}{after}", time(last - since))
-        }
-        [(_, lost)] => format!("{} lost within {}{after}", count(*lost as usize, "request"), time(last - since)),
-        several => {
-            let each: Vec<String> =
-                several.iter().take(4).map(|(name, lost)| format!("{name} {}", with_commas(*lost))).collect();
-            format!("Requests lost{after}: {}", each.join(", "))
-        }
-    };
-    let finding = Finding::new(text, 95, Topic::Traffic, (at.unwrap_or(first), last)).about(workloads);
-    Some(Finding { measure: (sums.len() == 1).then_some((since, last)), ..finding })
 }
 
 fn autoscalers(facts: &Facts, period: Period) -> Option<Finding> {
@@ -151,10 +110,9 @@ fn memory(facts: &Facts, period: Period) -> Option<Finding> {
         .find(|(_, workload)| workload.pods.iter().any(|pod| pod.key.to_string() == line.subject))?;
     let (top, maximum) = peak(line, period)?;
     let (start, first) = values(line, period).next()?;
-    let pods = || workload.pods.iter().map(|pod| &pod.incidents);
-    let rejections = pods().filter_map(|pod| pod.rejected.as_ref());
+    let rejections = workload.pods.iter().filter_map(|pod| pod.incidents.rejected.as_ref());
     let evicted = rejections.filter(|(at, reason)| reason == "Evicted" && within(*at, period)).count();
-    let restarts = pods().flat_map(|pod| &pod.restarts).filter(|at| within(**at, period)).count();
+    let restarts = workload.restarts.iter().filter(|at| within(**at, period)).count();
     let grows = format!("{} grows to {} of memory", workload.name(), size(maximum));
     let (text, weight) = match (evicted, restarts) {
         (0, 0) => (format!("{grows}, from {} {} earlier", size(first), time(top - start)), 53),
@@ -216,7 +174,8 @@ fn latency(facts: &Facts, period: Period) -> Option<Finding> {
     let faults: Vec<_> =
         facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, near)).collect();
     let is_slowed = |outage: &&&Outage| {
-        outage.what.starts_with("slow") && matches!(facts.components[outage.component].part, Part::Process(_))
+        matches!(outage.kind, Some(FaultKind::SlowDisk | FaultKind::SlowCpu))
+            && matches!(facts.components[outage.component].part, Part::Process(_))
     };
     let slowed = faults.iter().find(is_slowed);
     if maximum < minimum * 5 || slowed.is_none() && (maximum < SLOW || !faults.is_empty()) {

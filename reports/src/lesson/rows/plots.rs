@@ -5,12 +5,13 @@ use std::cmp::Reverse;
 use kernel::sort::SharedSort;
 
 use super::{CAUSE, Choice, NEEDED, Offer};
-use crate::from_trace::losses::LossPeriod;
+use crate::account::Traffic;
+use crate::from_trace::losses;
 use crate::from_trace::nodes::NodeUse;
 use crate::lesson::findings::Topic;
 use crate::lesson::model::{Bar, Curve, Group, Lane, Layer, Note, Plot, Row, Steps, Stroke, value_at};
-use crate::lesson::words::{count, time};
-use crate::lesson::{overlap, within};
+use crate::lesson::within;
+use crate::lesson::words::{requests, time};
 use crate::meanings::Tone;
 use crate::series::{Line, Panel, Point, Unit};
 
@@ -51,44 +52,47 @@ fn windows(line: &Line) -> Steps {
     steps.chain(line.points.last().map(|last| (last.at + half, 0))).collect()
 }
 
-/// For each stream of requests its rates; without samples, the periods with losses.
+/// A row for each stream of requests, those with the most losses first.
 fn traffic(choice: &Choice<'_>) -> Vec<Row> {
-    let mut flows: Vec<&(String, Vec<LossPeriod>)> = choice.facts.flows.iter().collect();
-    flows.shared_sort_by_key(|(_, losses)| {
-        Reverse(losses.iter().flat_map(|loss| &loss.lost).map(|lost| lost.1).sum::<u64>())
-    });
-    let height = if flows.len() > 3 { 2.0 } else { 3.5 };
-    let rows = flows.iter().map(|(name, losses)| {
-        let losses = losses.iter().filter(|loss| overlap((loss.start, loss.end), choice.frame.shown));
-        let sum = |loss: &LossPeriod| loss.lost.iter().map(|lost| lost.1).sum::<u64>();
-        let title = format!("requests to {name}");
-        let lines = choice.facts.panel("traffic_requests").into_iter().flat_map(|panel| &panel.lines);
-        let lines = lines.filter(|line| line.subject == *name || flows.len() == 1);
-        let layer = |line: &Line| match line.statistic.as_str() {
-            "lost" => Layer { tone: Tone::Broken, meaning: "lost", steps: windows(line) },
-            _ => Layer { tone: Tone::Ready, meaning: "served", steps: windows(line) },
-        };
-        let layers: Vec<Layer> = lines.map(layer).collect();
-        if layers.is_empty() {
-            let lost = losses.map(|loss| {
-                let label = if loss.lost.is_empty() { "lost".to_owned() } else { format!("{} lost", sum(loss)) };
-                Bar::new((loss.start, loss.end), Tone::Broken, "lost").labelled(label)
-            });
-            let bars = [Bar::thin(choice.frame.shown, "served")].into_iter().chain(lost).collect();
-            return Row::lane(title, Group::Quantities, Lane { bars, ..Lane::default() });
-        }
-        let mut plot = Plot { height, unit: Unit::PerSecond, layers, ..Plot::default() };
-        let (total, top) = (losses.clone().map(sum).sum::<u64>(), plot.largest(choice.frame.shown));
-        plot.reach = top + top / 4;
-        let at = losses.clone().next().map_or(choice.frame.own.0, |loss| loss.start);
-        if losses.clone().all(|loss| !loss.lost.is_empty()) {
-            let label =
-                if total == 0 { "none lost".to_owned() } else { format!("{} lost", count(total as usize, "request")) };
-            plot.notes.push(Note { at, value: top, label, failed: total > 0 });
-        }
-        Row::plot(title, Group::Quantities, plot)
-    });
-    rows.collect()
+    let mut streams = choice.facts.streams();
+    streams
+        .shared_sort_by_key(|stream| Reverse(choice.facts.lost(stream, choice.frame.counted).map(|lost| lost.at_most)));
+
+    let height = if streams.len() > 3 { 2.0 } else { 3.5 };
+    streams.into_iter().map(|one| stream(choice, one, height)).collect()
+}
+
+/// The rates of a stream; without samples, its periods with losses.
+fn stream(choice: &Choice<'_>, stream: &Traffic, height: f64) -> Row {
+    let Choice { facts, frame, .. } = choice;
+    let title = format!("requests to {}", stream.name);
+    let losses = losses::periods(stream, frame.counted);
+    let served = facts.served(stream, frame.counted);
+
+    let layer = |line: &Line| match line.statistic.as_str() {
+        "lost" => Layer { tone: Tone::Broken, meaning: "lost", steps: windows(line) },
+        _ => Layer { tone: Tone::Ready, meaning: "served", steps: windows(line) },
+    };
+    let layers: Vec<Layer> = facts.rates(stream).map(layer).collect();
+    if layers.is_empty() {
+        let lost = losses.iter().map(|loss| {
+            let label = loss.total().map_or("lost".to_owned(), |total| format!("{total} lost"));
+            Bar::new((loss.start, loss.end), Tone::Broken, "lost").labelled(label)
+        });
+        let bars = served.map(|period| Bar::thin(period, "served")).into_iter().chain(lost).collect();
+        return Row::lane(title, Group::Quantities, Lane { bars, ..Lane::default() });
+    }
+
+    let mut plot = Plot { height, unit: Unit::PerSecond, layers, ..Plot::default() };
+    let top = plot.largest(frame.shown);
+    plot.reach = top + top / 4;
+
+    let (at, label) = match losses.first() {
+        Some(first) => (first.start, facts.lost(stream, frame.counted).map(|lost| format!("{} lost", requests(lost)))),
+        None => (frame.own.0, served.map(|_| "none lost".to_owned())),
+    };
+    plot.notes.extend(label.map(|label| Note { at, value: top, label, failed: !losses.is_empty() }));
+    Row::plot(title, Group::Quantities, plot)
 }
 
 /// The load that a script puts on workloads. Those with the same load share a line.

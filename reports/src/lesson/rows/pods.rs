@@ -86,17 +86,16 @@ impl<'a> Pods<'a> {
                 && stated
                 && matches!(choice.topic, Some(Topic::Outage | Topic::Pods))
                 && lacks_pods(workload, choice);
-            let counted = workload.kind != Kind::Pod
-                && (compares
-                    || pods.is_empty()
-                    || lacks_pods
-                    || !changes && pods.len() > 3
-                    || choice.is_measured() && pods.len() > 4);
-            (!pods.is_empty() || is_short).then_some((importance, Shown { place, workload, pods, stated, counted }))
+            let counted = pods.is_empty()
+                || workload.kind != Kind::Pod
+                    && (compares || lacks_pods || !changes && pods.len() > 3 || choice.is_measured() && pods.len() > 4);
+            let has_numbers = rank.is_some() && workload.exists_in(frame.shown);
+            (!pods.is_empty() || is_short || has_numbers)
+                .then_some((importance, Shown { place, workload, pods, stated, counted }))
         });
         let mut ranked: Vec<(usize, Shown<'a>)> = ranked.collect();
         ranked.shared_sort_by_key(|(importance, _)| *importance);
-        let is_side_by_side = choice.topic == Some(Topic::Traffic) && facts.flows.len() > 1;
+        let is_side_by_side = choice.topic == Some(Topic::Traffic) && facts.streams().len() > 1;
         let shown = ranked
             .into_iter()
             .map(|(_, shown)| shown)
@@ -143,7 +142,7 @@ impl<'a> Pods<'a> {
         if !others.is_empty() {
             let pods: Vec<&Pod> = others.iter().flat_map(|shown| shown.pods.iter().copied()).collect();
             let row = Row::plot(count(pods.len(), "other pod"), Group::Pods, self.stacked(&pods, tall));
-            offers.push(Offer { row, priority: CAUSE, order: u64::MAX });
+            offers.extend((!pods.is_empty()).then_some(Offer { row, priority: CAUSE, order: u64::MAX }));
         }
         offers
     }
@@ -175,12 +174,15 @@ impl<'a> Pods<'a> {
     fn numbers(&self, shown: &Shown<'_>, height: f64) -> Row {
         let (facts, workload) = (self.choice.facts, shown.workload);
         let mut plot = self.stacked(&shown.pods, height);
+        // The lowest layer has the ready pods.
+        plot.layers[0].steps = workload.ready.iter().copied().skip_while(|step| step.1 == 0).collect();
+
         let autoscaler = facts.autoscalers.iter().find(|autoscaler| autoscaler.key == workload.key);
         let frame = self.choice.frame.shown;
         let is_full = cropped(&workload.wanted, frame).iter().all(|step| step.1 == plot.largest(frame))
             && !lacks_pods(workload, self.choice);
         let is_measured = facts.panel("cpu_demand").is_some();
-        match autoscaler.filter(|_| !is_measured) {
+        match autoscaler.filter(|autoscaler| !is_measured && !autoscaler.proposed.is_empty()) {
             Some(autoscaler) => plot.curves.push(Curve::of_steps(
                 "asked for by the load",
                 Stroke::Strong,
@@ -255,7 +257,11 @@ impl<'a> Pods<'a> {
 
 /// Whether a workload had fewer pods than it wanted for a noticeable time.
 fn lacks_pods(workload: &Workload, choice: &Choice<'_>) -> bool {
-    let existing = counts(workload.pods.iter(), choice.facts.end, |state| state != State::Terminating);
+    let existing = if workload.has_all_pods {
+        counts(workload.pods.iter(), choice.facts.end, |state| state != State::Terminating)
+    } else {
+        workload.ready.clone()
+    };
     let is_short = |at: u64| value_at(&existing, at) < value_at(&workload.wanted, at);
     let changes = existing.iter().chain(&workload.wanted).map(|step| step.0).filter(|at| within(*at, choice.frame.own));
     changes.into_iter().any(|at| is_short(at) && is_short(at + choice.near))

@@ -133,10 +133,14 @@ impl Drawings {
         }
         let mut builder = from_trace::Builder::new(session.world().setup(), zero, end);
         let read = session.each_record(Wanted::All, |record| builder.take(record));
-        match session.trace_gap() {
-            Some(gap) => Err(gap),
-            None => read.map(|()| Some(builder.finish(title))).map_err(|error| error.to_string()),
+        if let Some(gap) = session.trace_gap() {
+            return Err(gap);
         }
+        read.map_err(|error| error.to_string())?;
+
+        let mut timeline = builder.finish(title);
+        from_trace::count_losses(&mut timeline, &session.account());
+        Ok(Some(timeline))
     }
 }
 

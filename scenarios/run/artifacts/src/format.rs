@@ -7,9 +7,9 @@ pub enum Format {
     Svg,
     /// The charts as bitmaps: timeline.png, series.png, resilience.png
     Png,
-    /// The values of the time series as a table: series.csv
+    /// The values of the time series as a table: series.csv; also account.json
     Csv,
-    /// Every record of the trace, one JSON object per line: trace.jsonl
+    /// Every record of the trace, one JSON object per line: trace.jsonl; also account.json
     Trace,
     /// The commands and their output: transcript.txt
     Transcript,
@@ -25,8 +25,8 @@ impl Format {
         match self {
             Format::Svg => &[TIMELINE_SVG, "series.svg", RESILIENCE_SVG, FUTURES_SVG],
             Format::Png => &[TIMELINE_PNG, "series.png", RESILIENCE_PNG, FUTURES_PNG],
-            Format::Csv => &["series.csv", RESILIENCE_JSON],
-            Format::Trace => &[TRACE],
+            Format::Csv => &["series.csv", ACCOUNT, RESILIENCE_JSON],
+            Format::Trace => &[TRACE, ACCOUNT],
             Format::Transcript => &["transcript.txt", RESILIENCE_TXT, LESSON],
             Format::Html => &[PAGE],
         }
@@ -35,6 +35,8 @@ impl Format {
 
 /// File name of a run's trace.
 pub const TRACE: &str = "trace.jsonl";
+/// Of two formats: charts need it beside the trace, and it is data like the series.
+pub(crate) const ACCOUNT: &str = "account.json";
 pub(crate) const PAGE: &str = "run.html";
 /// Only of pages.
 pub(crate) const LESSON: &str = "lesson.json";

@@ -3,13 +3,14 @@
 //! A run replaces all files of the previous run and no others. A run that was stopped by an error or a signal writes
 //! what it has produced so far.
 //!
-//! * `format` – the files; [`charts`] draws them, [`run_page`] builds `run.html`.
+//! * `format` – the files; [`charts`] draws them, [`run_page`] builds `run.html`, `account_file` the account.
 //! * [`lesson`] – the text of a page or script with the results of its commands, for sites and slides.
 //! * [`writer`] – writes all files of all commands; `manifest` – the list that distinguishes them from the user's.
 //! * `unlisted` – recognises files of versions without a manifest.
 //! * [`stored`] – opens the folder of a finished run; [`files`] – reads other files of the user.
 //! * [`snapshot`] – compares a run with stored results.
 
+mod account_file;
 pub mod charts;
 pub mod files;
 mod format;
@@ -29,7 +30,7 @@ pub use writer::{Output, Overwrites, Place, Written, check_folder, keep_inputs, 
 
 pub use self::charts::{Charts, NoCharts};
 use self::format::{
-    FUTURES_PNG, FUTURES_SVG, LESSON, PAGE, RESILIENCE_JSON, RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT,
+    ACCOUNT, FUTURES_PNG, FUTURES_SVG, LESSON, PAGE, RESILIENCE_JSON, RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT,
     TIMELINE_PNG, TIMELINE_SVG,
 };
 pub use self::format::{Format, TRACE};
@@ -40,6 +41,7 @@ pub const RUN: Source = Source {
     files: &[
         "transcript.txt",
         TRACE,
+        ACCOUNT,
         TIMELINE_SVG,
         TIMELINE_PNG,
         "series.svg",
@@ -68,7 +70,10 @@ pub fn write(
     output.list_inputs();
     for format in Format::ALL.into_iter().filter(|format| formats.contains(format)) {
         for name in format.file_names() {
-            if format == Format::Trace {
+            if *name == ACCOUNT && format == Format::Csv && formats.contains(&Format::Trace) {
+                continue;
+            }
+            if *name == TRACE {
                 if let Some(session) = &run.session {
                     output.add(name, |out| session.trace_jsonl(out));
                 }
@@ -106,6 +111,7 @@ pub fn write(
 fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Charts) -> Result<Option<Vec<u8>>, String> {
     let resilience = || run.session.as_ref().and_then(simulation::resilience::report);
     match name {
+        ACCOUNT => run.session.as_ref().map(account_file::bytes).transpose().map_err(|error| error.to_string()),
         RESILIENCE_TXT => Ok(resilience().map(|report| simulation::resilience::text(&report).into_bytes())),
         RESILIENCE_JSON => {
             let json = resilience().map(|report| serde_json::to_vec_pretty(&report));

@@ -6,15 +6,17 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
-use simulation::chart_request::Source;
+use simulation::chart_request::{Source, derived_account};
 use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
+use wavetank_reports::account::Account;
 use wavetank_reports::series::{Panel, read_csv, read_expectations};
 
+use crate::account_file::AccountFile;
 use crate::format::{LESSON, TRACE};
 use crate::manifest::Manifest;
 
@@ -53,6 +55,10 @@ impl Source for Stored {
 
     fn expectations(&self) -> Vec<String> {
         self.file("series.csv").map(|text| read_expectations(&text)).unwrap_or_default()
+    }
+
+    fn account(&self) -> Result<Account, String> {
+        Stored::account(self)
     }
 }
 
@@ -144,7 +150,25 @@ impl Stored {
     /// The files from which other forms of the run are made.
     pub fn sources(&self) -> Vec<PathBuf> {
         let others = ["transcript.txt", "series.csv", LESSON, crate::RUN.manifest].map(|name| self.folder().join(name));
-        others.into_iter().chain([self.trace.clone()]).collect()
+        let account = AccountFile::find(self.folder()).map(|file| file.path());
+        others.into_iter().chain(account).chain([self.trace.clone()]).collect()
+    }
+
+    /// What happened in the run: its `account.json`, or else the part of that which the trace has.
+    ///
+    /// # Errors
+    /// A sentence for the user, with the path of the file that is damaged, too new, or of another run.
+    pub fn account(&self) -> Result<Account, String> {
+        let Some(file) = AccountFile::find(self.folder()) else { return derived_account(self) };
+        match file.read(&self.header) {
+            Ok(account) => Ok(account),
+            // A trace with another name need not belong to its folder.
+            Err(_) if !self.trace.ends_with(TRACE) => derived_account(self),
+            Err(error) => Err(format!(
+                "{}: {error}\nhelp: run the script again, or move this file away to use what the trace has",
+                file.path().display()
+            )),
+        }
     }
 
     /// Passes all records to `take`, in order.

@@ -31,6 +31,7 @@ pub(super) fn is_ours(folder: &Path, name: &str) -> bool {
         (_, "svg") => text.starts_with(SVG) && text.contains("<g transform=\"scale(0.25)\">"),
         ("transcript", _) => is_transcript(&text),
         ("trace", _) => text.starts_with("{\"wavetank_trace\":"),
+        ("account", _) => text.starts_with("{\"wavetank_account\":"),
         ("plan", _) => text.starts_with("wavetank swarm --seed "),
         ("series", _) => text.starts_with("seconds,quantity,subject,statistic,value,unit\n"),
         ("resilience", "json") => text.starts_with("{\n  \"since\": "),

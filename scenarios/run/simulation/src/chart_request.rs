@@ -8,8 +8,10 @@ use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::PresentPod;
+use wavetank_reports::account::Account;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::duration::short;
+use wavetank_reports::from_trace::AccountBuilder;
 use wavetank_reports::lesson::{Lessons, Look, Observer};
 use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options};
 use wavetank_reports::series::Panel;
@@ -87,6 +89,22 @@ pub trait Source {
     fn expectations(&self) -> Vec<String> {
         Vec::new()
     }
+    /// What happened in the run; by default, the part of that which its records have.
+    fn account(&self) -> Result<Account, String> {
+        derived_account(self)
+    }
+}
+
+/// The partial account that the records of a run give.
+///
+/// # Errors
+/// If the records cannot be read.
+#[doc(hidden)]
+pub fn derived_account(run: &(impl Source + ?Sized)) -> Result<Account, String> {
+    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+    let mut builder = AccountBuilder::new(run.setup(), run.zero(), end);
+    run.each(&mut |record| builder.take(record))?;
+    Ok(builder.finish())
 }
 
 impl Source for Session {
@@ -120,6 +138,10 @@ impl Source for Session {
     fn expectations(&self) -> Vec<String> {
         Session::expectations(self)
     }
+
+    fn account(&self) -> Result<Account, String> {
+        Ok(Session::account(self))
+    }
 }
 
 /// Why the records of a run cannot be read: a sentence for the user.
@@ -133,7 +155,7 @@ impl From<Unreadable> for String {
     }
 }
 
-/// Reads what the default charts of a run are drawn from, in one pass over its records.
+/// Reads what the default charts of a run are drawn from: its records, its account and its quantities.
 ///
 /// # Errors
 /// If the records cannot be read.
@@ -141,7 +163,9 @@ pub fn lessons(run: &dyn Source) -> Result<Lessons, Unreadable> {
     let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
     let mut observer = Observer::new(run.setup(), run.zero(), end, run.present());
     run.each(&mut |record| observer.take(record)).map_err(Unreadable)?;
-    Ok(Lessons::new(observer, run.panels(), &run.expectations()))
+
+    let account = run.account().map_err(Unreadable)?;
+    Ok(Lessons::with_account(observer, account, run.panels(), &run.expectations()))
 }
 
 /// The charts of the sections of a page. Instants are nanoseconds since the script's zero; a command that begins at
@@ -265,6 +289,13 @@ impl Request {
             }
         })?;
         let mut known = facts.finish(title);
+        if matches!(self.chosen_kind(), Kind::Timeline | Kind::Replicas | Kind::Losses) {
+            known.account = run.account()?;
+        }
+        if scope.is_some() {
+            let is_in_scope = |name: String| known.workloads.iter().any(|workload| workload.name == name);
+            known.account.workloads.retain(|workload| is_in_scope(workload.subject.to_string()));
+        }
         if matches!(self.kind, Some(Kind::Series | Kind::Losses)) {
             known.panels = run.panels();
         }

@@ -93,7 +93,9 @@ pub fn report(session: &Session) -> Option<Resilience> {
     workloads
         .shared_sort_by(|a, b| b.below_desired.total_cmp(&a.below_desired).then_with(|| a.workload.cmp(&b.workload)));
 
-    let faults = account.faults.iter().map(|one| fault(one, &account, follower)).collect();
+    let first = session.world().fault_log().first()?.began.since(session.zero()).as_nanos();
+    let faults =
+        account.faults.iter().filter(|one| one.began >= first).map(|one| fault(one, &account, follower)).collect();
     Some(Resilience { since: seconds(since), until: seconds(account.end), faults, workloads })
 }
 

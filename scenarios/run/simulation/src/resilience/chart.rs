@@ -3,12 +3,11 @@
 
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::trace::packed::{Sort, Wanted};
-use wavetank_reports::from_trace;
 use wavetank_reports::from_trace::replicas::{Replicas, Workload};
 use wavetank_reports::series::{Chart, Hue, Line, Mark, Panel, Point, Unit};
+use wavetank_reports::{account, from_trace};
 
 use super::{Resilience, report};
-use crate::session::follower::Followed;
 use crate::session::{Nanos, Session};
 
 /// Limit on panels; the most affected workloads are drawn.
@@ -19,17 +18,13 @@ const MARKED: usize = 4;
 /// The chart of a run; `None` if it had no fault or no workload.
 pub fn chart(session: &Session, title: &str) -> Option<Chart> {
     let report = report(session)?;
-    let (world, follower) = (session.world(), session.follower());
-    let end = session.now();
-    let earlier = workloads(session);
-    let mut panels = Vec::new();
-    for one in report.workloads.iter().take(PANELS) {
-        let followed = follower.workloads.iter().find(|((kind, key), _)| super::label(*kind, key) == one.workload);
-        if let Some((_, followed)) = followed {
-            let earlier = earlier.iter().find(|workload| workload.name == one.workload);
-            panels.push(panel(&one.workload, followed, earlier, end));
-        }
-    }
+    let world = session.world();
+    let account = session.account();
+    let end = account.end;
+
+    let traced = workloads(session);
+    let affected = report.workloads.iter().take(PANELS).filter_map(|one| account.workload(&one.workload));
+    let panels: Vec<Panel> = affected.map(|workload| panel(workload, &traced, end)).collect();
     if panels.is_empty() || end == 0 {
         return None;
     }
@@ -56,25 +51,25 @@ fn marks(report: &Resilience) -> Vec<Mark> {
     marks
 }
 
-/// The pods of each workload according to the trace. They are observed directly only from the first fault on.
+/// The workloads of the trace, which decides their colours.
 pub(crate) fn workloads(session: &Session) -> Vec<Workload> {
     let mut replicas = Replicas::new(session.zero(), session.world().now());
     match session.each_record(Wanted::Sort(Sort::Committed), |record| replicas.take(record)) {
         Ok(()) => replicas.finish(),
-        // The chart then begins with the first fault.
+        // The lines then have no colours.
         Err(_) => Vec::new(),
     }
 }
 
-fn panel(name: &str, followed: &Followed, earlier: Option<&Workload>, end: Nanos) -> Panel {
-    let since = followed.steps.first().map_or(end, |step| step.0);
-    let hue = earlier.and_then(|workload| workload.number).map_or(Hue::Plain, Hue::workload);
-    let earlier = earlier.iter().flat_map(|workload| &workload.steps).filter(|step| step.at < since);
-    let steps = earlier.map(|step| (step.at, step.wanted.unwrap_or(0).into(), step.ready.into()));
-    let steps: Vec<(Nanos, i64, i64)> = steps.chain(followed.steps.iter().copied()).collect();
+fn panel(workload: &account::Workload, traced: &[Workload], end: Nanos) -> Panel {
+    let name = workload.subject.to_string();
+    let hue = traced.iter().find(|one| one.name == name).and_then(|one| one.number).map_or(Hue::Plain, Hue::workload);
+
+    let changes = workload.pods.changes().iter();
+    let steps: Vec<_> = changes.filter_map(|(at, pods)| Some((*at, pods.desired?, pods.available))).collect();
     Panel {
         name: name.replace('/', "_"),
-        title: name.to_owned(),
+        title: name,
         detail: "pods".to_owned(),
         unit: Unit::Count,
         lines: vec![

@@ -138,7 +138,8 @@ impl Session {
         self.write_trace(&header, out, |take| self.each_record(Wanted::All, take))
     }
 
-    fn trace_header(&self) -> jsonl::Header {
+    #[doc(hidden)]
+    pub fn trace_header(&self) -> jsonl::Header {
         let trace = self.world.trace();
         let empty = self.recording.is_empty() && trace.records().is_empty();
         let last = (!empty).then(|| trace.next_id().0.saturating_sub(1));

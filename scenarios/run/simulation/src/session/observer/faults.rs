@@ -3,14 +3,35 @@
 use std::collections::BTreeSet;
 
 use wavetank_engine::faults::Fault;
-use wavetank_engine::kernel::{Endpoint, Instant};
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::kernel::sort::SharedSort;
+use wavetank_engine::process::Process;
 use wavetank_engine::registry::Scope;
+use wavetank_engine::trace::What;
 use wavetank_engine::world::faults::Struck;
 use wavetank_engine::{Setup, World};
 use wavetank_reports::account::{self, FaultKind, Target};
+use wavetank_reports::from_trace::AccountBuilder;
 
 pub(super) fn of(world: &World, zero: Instant) -> Vec<account::Fault> {
-    world.fault_log().iter().map(|struck| fault(struck, world.setup(), zero)).collect()
+    let logged = world.fault_log().iter().map(|struck| fault(struck, world.setup(), zero));
+    let mut faults: Vec<account::Fault> = logged.chain(unlogged(world, zero)).collect();
+    faults.shared_sort_by_key(|fault| fault.began);
+    faults
+}
+
+/// What was done in a node's shell, such as moving a manifest away, has only a label among the trace's landmarks.
+fn unlogged(world: &World, zero: Instant) -> Vec<account::Fault> {
+    let logged: BTreeSet<(Instant, &str)> =
+        world.fault_log().iter().map(|struck| (struck.began, &*struck.name)).collect();
+    let records = world.trace().landmarks().iter().filter(|record| match &record.note.what {
+        What::FaultBegan { fault } => !logged.contains(&(record.at, &**fault)),
+        what => matches!(what, What::FaultEnded { .. }),
+    });
+
+    let mut builder = AccountBuilder::new(world.setup(), zero, world.now());
+    records.for_each(|record| builder.take(record));
+    builder.finish().faults
 }
 
 fn fault(struck: &Struck, setup: &Setup, zero: Instant) -> account::Fault {
@@ -50,16 +71,7 @@ fn kind(fault: &Fault) -> FaultKind {
 
 fn targets(fault: &Fault, setup: &Setup) -> Vec<Target> {
     let name = |node: u32| setup.nodes[node as usize].name.to_string();
-    let process = |endpoint| match endpoint {
-        Endpoint::Outside => Target::Outside,
-        Endpoint::Etcd(number) => Target::Etcd(number),
-        Endpoint::ApiServer(number) => Target::ApiServer(number),
-        Endpoint::ControllerManager(number) => Target::ControllerManager(number),
-        Endpoint::Scheduler(number) => Target::Scheduler(number),
-        Endpoint::Custom(number) => Target::CustomController(number),
-        Endpoint::Kubelet(node) => Target::Kubelet(name(node)),
-        Endpoint::Proxy(node) => Target::KubeProxy(name(node)),
-    };
+    let process = |endpoint| Process::at(endpoint).map_or(Some(Target::Outside), |process| Target::of(process, setup));
 
     match fault {
         Fault::NoPower(node) | Fault::ShutDown(node) | Fault::PodNetwork(node) | Fault::Pressure { node, .. } => {
@@ -70,6 +82,6 @@ fn targets(fault: &Fault, setup: &Setup) -> Vec<Target> {
             vec![Target::Registry(Some(name.to_string()))]
         }
         Fault::Webhook { name, .. } => vec![Target::Webhook(name.to_string())],
-        other => other.strikes().into_iter().flatten().map(process).collect(),
+        other => other.strikes().into_iter().flatten().filter_map(process).collect(),
     }
 }

@@ -1,0 +1,66 @@
+//! Requests that were lost, or that none was.
+
+use std::cmp::Reverse;
+
+use kernel::sort::SharedSort;
+
+use super::{Finding, Topic, cause};
+use crate::account::{Count, Traffic};
+use crate::duration::SECOND;
+use crate::from_trace::losses;
+use crate::lesson::Period;
+use crate::lesson::facts::Facts;
+use crate::lesson::words::{requests, time};
+
+/// Maximum number of streams in a title.
+const MAX_NAMED: usize = 4;
+
+pub(super) fn finding(facts: &Facts, period: Period) -> Option<Finding> {
+    let mut streams = facts.streams();
+    streams.retain(|stream| facts.served(stream, period).is_some() || !losses::periods(stream, period).is_empty());
+    streams.shared_sort_by_key(|stream| Reverse(facts.lost(stream, period).map(|lost| lost.at_most)));
+
+    let finding = some_lost(facts, &streams, period).or_else(|| none_lost(facts, &streams, period))?;
+    Some(finding.about(streams.iter().flat_map(|stream| facts.workloads_behind(&stream.service))))
+}
+
+fn some_lost(facts: &Facts, streams: &[&Traffic], period: Period) -> Option<Finding> {
+    let losses = streams.iter().flat_map(|stream| losses::periods(stream, period));
+    let (first, last) = losses.map(|loss| (loss.start, loss.end)).reduce(span)?;
+    let (after, at) = cause(facts, (period.0, first), Some(first));
+    // "Within … after" counts from the cause.
+    let since = at.filter(|at| first - at > SECOND).unwrap_or(first);
+
+    let counts: Option<Vec<Count>> = streams.iter().map(|stream| facts.lost(stream, period)).collect();
+    let text = match counts.as_deref() {
+        None if streams.iter().any(|stream| stream.lost_in(period.0..period.1).is_none()) => {
+            format!("Requests are lost{after}, and still are {} later", time(last - first))
+        }
+        None => format!("Requests are lost for {}{after}", time(last - since)),
+        Some([lost]) => format!("{} lost within {}{after}", requests(*lost), time(last - since)),
+        Some(several) => format!("Requests lost{after}: {}", by_stream(streams, several)),
+    };
+
+    let finding = Finding::new(text, 95, Topic::Traffic, (at.unwrap_or(first), last));
+    Some(Finding { measure: (streams.len() == 1).then_some((since, last)), ..finding })
+}
+
+/// `plain 312, probe 98, polite 0`.
+fn by_stream(streams: &[&Traffic], lost: &[Count]) -> String {
+    let named = streams.iter().zip(lost).take(MAX_NAMED).map(|(stream, lost)| format!("{} {lost}", stream.name));
+    let others: Count = lost.iter().skip(MAX_NAMED).copied().sum();
+    named.chain((others.at_most > 0).then(|| format!("others {others}"))).collect::<Vec<_>>().join(", ")
+}
+
+fn none_lost(facts: &Facts, streams: &[&Traffic], period: Period) -> Option<Finding> {
+    let (first, last) = streams.iter().filter_map(|stream| facts.served(stream, period)).reduce(span)?;
+    // A command after the last request was not put to the test.
+    let (after, at) = cause(facts, (first.saturating_sub(SECOND / 2).max(period.0), last), None);
+
+    let weight = if at.is_some() { 83 } else { 44 };
+    Some(Finding::new(format!("No request lost{after}"), weight, Topic::Traffic, (at.unwrap_or(first), period.1)))
+}
+
+fn span(one: Period, other: Period) -> Period {
+    (one.0.min(other.0), one.1.max(other.1))
+}

@@ -1,0 +1,216 @@
+//! The account in the folder of a run, the one that a trace gives, and the numbers that charts take from them.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use artifacts::stored::Stored;
+use simulation::chart_request::{self, Request};
+use wavetank_reports::Theme;
+use wavetank_reports::account::{Account, Steps, Target};
+use wavetank_reports::pictures::Kind;
+
+use crate::folder::Folder;
+
+const FILE: &str = "out/a/account.json";
+const WEB: &str = r#"kubectl("create deployment web --image=nginx:1.27 --replicas=3");
+    kubectl("expose deployment web --name=shop --port=80"); run_for("15s");"#;
+const TRAFFIC: &str = r#"let users = traffic("service/shop", #{ rps: 20, arrivals: "even" }); run_for("5s");"#;
+const OUTAGE: &str = r#"kubectl("scale deployment web --replicas=0"); run_for("30s");"#;
+
+/// Runs a script that goes on after [`WEB`], in a cluster with further `options`.
+fn run(options: &str, then: &str) -> Folder {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.rhai", &format!("cluster(#{{ nodes: 3, {options} }}); {WEB} {then}"));
+    folder.run("run -q a.rhai --format trace,csv").ends(0);
+    folder
+}
+
+fn open(folder: &Folder) -> Stored {
+    Stored::open(Some(&folder.0.join("out/a"))).unwrap()
+}
+
+fn title(folder: &Folder) -> String {
+    chart_request::lessons(&open(folder)).unwrap().finding(None, None)
+}
+
+/// The texts of a chart, one a line.
+fn texts(folder: &Folder, kind: Option<Kind>, from: &str, to: &str) -> String {
+    let request = Request { kind, from: Some(from.into()), to: Some(to.into()), ..Request::default() };
+    let scene = request.scene(&open(folder), "a", &Theme::light()).unwrap();
+    scene.text_boxes().into_iter().map(|(text, _)| text).collect::<Vec<_>>().join("\n")
+}
+
+fn observed_and_derived(folder: &Folder) -> (Account, Account) {
+    let observed = open(folder).account().unwrap();
+    fs::remove_file(folder.0.join(FILE)).unwrap();
+    let derived = open(folder).account().unwrap();
+
+    assert!(derived.is_partial && !observed.is_partial);
+    (observed, derived)
+}
+
+fn values<T>(steps: &Steps<T>) -> Vec<&T> {
+    steps.changes().iter().map(|(_, value)| value).collect()
+}
+
+#[test]
+fn a_file_that_is_damaged_foreign_or_newer_is_refused_and_a_formatted_one_is_read() {
+    let folder = run("", "");
+    let whole = folder.read(FILE);
+    let account = open(&folder).account();
+
+    for (text, message) in [
+        (whole[..whole.len() / 2].to_owned(), "it is damaged: EOF"),
+        (whole.replace("\"available\":3", "\"available\":4"), "does not match its checksum"),
+        (whole.replace("\"wavetank_account\":1", "\"wavetank_account\":2"), "a newer version of wavetank"),
+        ("[1]".to_owned(), "not the account of a run"),
+        (run("", OUTAGE).read(FILE), "another run"),
+    ] {
+        folder.write(FILE, &text);
+        folder.run("chart").ends(2).prints_error("account.json: ").prints_error(message);
+    }
+
+    let value: serde_json::Value = serde_json::from_str(&whole).unwrap();
+    folder.write(FILE, &format!("\u{feff}{value:#}").replace('\n', "\r\n"));
+    assert_eq!(open(&folder).account(), account);
+}
+
+#[test]
+fn a_file_of_the_user_with_that_name_is_neither_replaced_nor_read() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.rhai", &format!("cluster(); {WEB}"));
+    folder.write(FILE, "mine");
+    folder.run("run -q a.rhai --format trace").ends(0);
+
+    assert_eq!(folder.read(FILE), "mine");
+    assert!(!open(&folder).account().unwrap().is_partial);
+    folder.run("export --as csv -o out/a/account-2.json").ends(2);
+    folder.run("run a.rhai --format csv --out table").ends(0).says("account.json");
+}
+
+#[test]
+fn a_derived_account_agrees_with_the_observed_one_where_it_knows_something() {
+    let then = format!(
+        r#"{TRAFFIC} kubectl("create deployment bad --image=busybox -- false"); run_for("20s");
+        let code = kubectl("get pod missing").code;
+        kubectl("set image deployment/web nginx=nginx:1.26"); run_for("20s");
+        let off = crash("node/worker-2"); run_for("70s"); off.end(); run_for("40s"); {OUTAGE}"#
+    );
+    let (observed, derived) = observed_and_derived(&run("", &then));
+
+    assert_eq!((derived.end, derived.workloads.len()), (observed.end, 2));
+    for workload in &derived.workloads {
+        let known = observed.workload(&workload.subject.to_string()).unwrap();
+        assert_eq!(values(&workload.pods), values(&known.pods), "{}", workload.subject);
+        assert_eq!(workload.restarts_in(derived.whole()), known.restarts_in(derived.whole()), "{}", workload.subject);
+    }
+
+    let traffic = &derived.traffic[0];
+    let counted = 0..traffic.uncounted_since.unwrap() - 1_000_000_000;
+    assert!(traffic.lost_in(counted.clone()).unwrap().at_least > 0);
+    assert_eq!(traffic.lost_in(counted.clone()), observed.traffic[0].lost_in(counted));
+    assert_eq!((traffic.lost_in(derived.whole()), traffic.served_in(derived.whole())), (None, None));
+
+    let states = values(&derived.nodes["worker-2"].state);
+    assert!(states.len() > 1 && values(&observed.nodes["worker-2"].state).ends_with(&states));
+    assert_eq!(derived.leaders[Account::ETCD], observed.leaders[Account::ETCD]);
+    assert_eq!(derived.failed_commands[0].line, observed.failed_commands[0].line);
+}
+
+#[test]
+fn a_derived_account_has_the_pod_for_which_the_script_waited_last() {
+    let then =
+        r#"kubectl("scale deployment web --replicas=4"); run_until(|| pods().filter(|p| p.ready).len() == 4, "1m");"#;
+    let (observed, derived) = observed_and_derived(&run("", then));
+    assert_eq!(derived.workloads[0].pods.last(), observed.workload("deployment/web").unwrap().pods.last());
+}
+
+#[test]
+fn the_label_of_a_fault_gives_its_kind_and_targets() {
+    let faults = [
+        r#"crash("node/worker-1")"#,
+        r#"crash("worker-2")"#,
+        r#"crash("etcd")"#,
+        r#"hang("kube-scheduler")"#,
+        r#"partition("worker-2", "kube-apiserver")"#,
+        r#"disk("etcd-0", #{ fsync: "80ms" })"#,
+        r#"slow_cpu("all nodes", 2)"#,
+        r#"clock_skew("kube-scheduler", "5s")"#,
+        r#"watch_delay("kube-scheduler", "1s")"#,
+        r#"registry_lacks("nginx:9")"#,
+        r#"registry_down("ghcr.io")"#,
+        r#"pod_network_down("worker-3")"#,
+    ];
+    let then = faults.map(|fault| format!(r#"let fault = {fault}; run_for("1s"); fault.end(); run_for("1s");"#));
+    let (observed, derived) = observed_and_derived(&run("", &then.concat()));
+
+    assert_eq!(derived.faults.len(), faults.len());
+    assert_eq!(derived.faults, observed.faults);
+}
+
+#[test]
+fn a_fault_in_the_shell_of_a_node_is_in_the_account() {
+    let folder = Folder::outside_of_repositories();
+    let script = r#"cluster(#{ like: "kind" });
+        shell("docker exec kind-control-plane mv /etc/kubernetes/manifests/kube-scheduler.yaml /tmp/");
+        run_for("30s");"#;
+    folder.write("a.rhai", script);
+    folder.run("run -q a.rhai --format trace").ends(0);
+
+    let account = open(&folder).account().unwrap();
+    let targets: BTreeSet<&Target> = account.faults.iter().flat_map(|fault| fault.targets.values().flatten()).collect();
+    assert_eq!(targets, [&Target::Scheduler(0)].into());
+}
+
+#[test]
+fn a_title_has_the_same_numbers_without_a_full_trace() {
+    for (then, part) in [
+        (format!("{TRAFFIC} {OUTAGE}").as_str(), " requests lost within "),
+        (r#"kubectl("scale deployment web --replicas=5"); run_for("9s");"#, "5 replicas of web ready "),
+        (r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("30s");"#, "3 replicas of web updated "),
+        (r#"crash("node/worker-1"); run_for("7m");"#, "1 pod replaced after "),
+        (r#"crash("kubelet/worker-1"); run_for("7m");"#, "1 pod evicted after "),
+        (r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#, "Containers of a restarted "),
+    ] {
+        let full = title(&run("", then));
+        assert!(full.contains(part), "{full}");
+        assert_eq!(title(&run(r#"trace: "fingerprint""#, then)), full);
+    }
+}
+
+#[test]
+fn a_chart_counts_the_requests_of_its_time_range() {
+    let folder = run("", &format!("{TRAFFIC} {OUTAGE}"));
+    for (kind, from, expected) in [
+        (None, "30s", "\n200 requests lost\n"),
+        (None, "10s", "pods of web"),
+        (None, "30500ms", "181 to 199 requests lost within"),
+        (Some(Kind::Losses), "30s", "200 refused"),
+        (Some(Kind::Timeline), "30s", "200 lost"),
+    ] {
+        let texts = texts(&folder, kind, from, "40s");
+        assert!(texts.contains(expected), "{expected}: {texts}");
+    }
+}
+
+#[test]
+fn no_request_lost_needs_requests_that_were_served() {
+    let folder = run("", &format!(r#"{TRAFFIC} users.stop(); run_for("5s"); {OUTAGE}"#));
+    assert!(texts(&folder, None, "16s", "19s").starts_with("No request lost\n"));
+    assert!(!texts(&folder, None, "22s", "50s").contains("lost"));
+    assert!(!title(&folder).contains("lost after"), "{}", title(&folder));
+
+    let earlier = run(r#"trace: "fingerprint""#, &format!("{TRAFFIC} {OUTAGE}"));
+    fs::remove_file(earlier.0.join(FILE)).unwrap();
+    assert!(!title(&earlier).contains("lost"), "{}", title(&earlier));
+}
+
+#[test]
+fn each_pod_of_a_saved_cluster_is_counted_once() {
+    let folder = Folder::outside_of_repositories();
+    folder.run("new cluster --template sample-cluster").ends(0);
+    folder.write("a.rhai", r#"cluster(#{ from: "cluster.yaml" }); crash("node/worker-2"); run_for("7m");"#);
+    folder.run("run -q a.rhai --format trace").ends(0);
+
+    assert!(title(&folder).contains(", 2 pods replaced "), "{}", title(&folder));
+}
