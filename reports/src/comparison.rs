@@ -14,6 +14,7 @@
 
 use serde::Serialize;
 
+use crate::account::Totals;
 use crate::canvas::{self, Anchor, Area, Scene, Text};
 use crate::csv;
 use crate::error::ReportError;
@@ -53,6 +54,9 @@ pub struct Measures {
     /// How long each bound pod waited for its node, ascending. [ns]
     #[serde(skip)]
     pub waits: Vec<u64>,
+    /// Of the whole run, from its account.
+    #[serde(flatten)]
+    pub totals: Totals,
 }
 
 /// One configuration: its runs, by seed.
@@ -84,13 +88,25 @@ const FIGURES: [Figure; 12] = [
     Figure { key: "used_nodes", title: "used nodes", unit: "", of: |v| v.mean(|m| m.used_nodes as f64) },
     Figure { key: "node_deviation", title: "pods per node, deviation", unit: "", of: |v| v.mean(|m| m.node_deviation) },
     Figure { key: "node_skew", title: "pods per node, skew", unit: "", of: |v| v.mean(|m| m.node_skew as f64) },
-    Figure { key: "zone_skew", title: "pods per zone, skew", unit: "", of: Variant::zone_skew },
+    Figure { key: "zone_skew", title: "pods per zone, skew", unit: "", of: |v| v.known_mean(|m| m.zone_skew) },
     Figure { key: "cpu_used", title: "CPU utilisation", unit: "%", of: |v| v.mean(|m| m.cpu_used) },
     Figure { key: "memory_used", title: "memory utilisation", unit: "%", of: |v| v.mean(|m| m.memory_used) },
     Figure { key: "cpu_stranded", title: "CPU stranded", unit: "%", of: |v| v.mean(|m| m.cpu_stranded) },
     Figure { key: "memory_stranded", title: "memory stranded", unit: "%", of: |v| v.mean(|m| m.memory_stranded) },
     Figure { key: "pending_p50", title: "pending time p50", unit: "ms", of: |v| v.wait(50) },
     Figure { key: "pending_p99", title: "pending time p99", unit: "ms", of: |v| v.wait(99) },
+];
+
+/// Shown if a run knows them.
+const OUTCOMES: [Figure; 3] = [
+    Figure {
+        key: "downtime",
+        title: "time without pods",
+        unit: "s",
+        of: |v| Some(v.known_mean(|m| m.totals.downtime)? / 1e9),
+    },
+    Figure { key: "restarts", title: "container restarts", unit: "", of: |v| v.known_mean(|m| m.totals.restarts) },
+    Figure { key: "requests_lost", title: "requests lost", unit: "", of: |v| v.known_mean(|m| m.totals.requests_lost) },
 ];
 
 impl Measures {
@@ -111,8 +127,10 @@ impl Variant {
         (!self.runs.is_empty()).then(|| sum / self.runs.len() as f64)
     }
 
-    fn zone_skew(&self) -> Option<f64> {
-        self.runs.iter().all(|(_, m)| m.zone_skew.is_some()).then(|| self.mean(|m| m.zone_skew.unwrap_or(0) as f64))?
+    /// `None` unless all runs know the figure.
+    fn known_mean(&self, of: fn(&Measures) -> Option<u64>) -> Option<f64> {
+        let values = self.runs.iter().map(|(_, measures)| of(measures).map(|value| value as f64));
+        values.sum::<Option<f64>>().filter(|_| !self.runs.is_empty()).map(|sum| sum / self.runs.len() as f64)
     }
 
     /// A percentile of the waits of all runs. [ms]
@@ -140,7 +158,7 @@ impl Comparison {
         let mut row = |title: &str, of: &dyn Fn(&Variant) -> String| {
             table.row([title.to_owned()].into_iter().chain(self.variants.iter().map(of)));
         };
-        for figure in &FIGURES {
+        for figure in FIGURES.iter().chain(OUTCOMES.iter().filter(|figure| self.knows(figure))) {
             row(figure.title, &|variant| number((figure.of)(variant), figure.unit));
             if figure.key == "pending_p50" {
                 row("pending time p95", &|variant| number(variant.wait(95), "ms"));
@@ -155,10 +173,15 @@ impl Comparison {
         )
     }
 
+    fn knows(&self, figure: &Figure) -> bool {
+        self.variants.iter().any(|variant| (figure.of)(variant).is_some())
+    }
+
     /// A line for each run, with the percentiles of that run alone.
     pub fn csv(&self) -> String {
         let mut out = "variant,seed,pods,pending,nodes,used_nodes,node_deviation,node_skew,zone_skew,cpu_used_percent,\
-            memory_used_percent,cpu_stranded_percent,memory_stranded_percent,pending_p50_ns,pending_p95_ns,pending_p99_ns\n"
+            memory_used_percent,cpu_stranded_percent,memory_stranded_percent,pending_p50_ns,pending_p95_ns,pending_p99_ns,\
+            downtime_ns,restarts,requests_served,requests_lost\n"
             .to_owned();
         for variant in &self.variants {
             for (seed, m) in &variant.runs {
@@ -169,7 +192,9 @@ impl Comparison {
                 let shares = shares.map(|share| format!("{share:.3}")).join(",");
                 let waits = [50, 95, 99].map(|percent| maybe(m.wait(percent))).join(",");
                 let (deviation, skew, zones) = (m.node_deviation, m.node_skew, maybe(m.zone_skew));
-                out += &format!("{name},{seed},{whole},{deviation:.3},{skew},{zones},{shares},{waits}\n");
+                let Totals { downtime, restarts, requests_served, requests_lost } = m.totals;
+                let totals = [downtime, restarts, requests_served, requests_lost].map(maybe).join(",");
+                out += &format!("{name},{seed},{whole},{deviation:.3},{skew},{zones},{shares},{waits},{totals}\n");
             }
         }
         out
@@ -202,10 +227,7 @@ impl Comparison {
         let (gap, bar) = (size * 2.2, size * 1.5);
         let panel = (width - 2.0 * margin - gap * (columns - 1.0)) / columns;
         let height = size * 2.1 + bar * self.variants.len() as f64 + size * 1.2;
-        let shown: Vec<&Figure> = FIGURES
-            .iter()
-            .filter(|figure| self.variants.iter().any(|variant| (figure.of)(variant).is_some()))
-            .collect();
+        let shown: Vec<&Figure> = FIGURES.iter().chain(&OUTCOMES).filter(|figure| self.knows(figure)).collect();
         for (place, figure) in shown.iter().enumerate() {
             let left = margin + (panel + gap) * (place as f64 % columns);
             let top = y + height * (place as f64 / columns).floor();
@@ -270,7 +292,9 @@ mod tests {
         assert_eq!(nearest_rank(&[1, 2, 3, 4], 99), Some(4));
         assert_eq!(comparison.csv().lines().count(), 5);
         assert!(
-            comparison.csv().contains("\"a\",1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000\n")
+            comparison
+                .csv()
+                .contains("\"a\",1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000,,,,\n")
         );
     }
 

@@ -8,6 +8,7 @@ mod pairs;
 mod reason;
 mod steps;
 mod subject;
+mod totals;
 mod traffic;
 mod workload;
 
@@ -20,6 +21,7 @@ pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKi
 pub use self::reason::Reason;
 pub use self::steps::Steps;
 pub use self::subject::Subject;
+pub use self::totals::Totals;
 pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic};
 pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
 

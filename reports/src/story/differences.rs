@@ -14,10 +14,12 @@ use protocol::trace::note::Change;
 
 use super::chain::chain;
 use super::log::{Act, Log, Place};
+use super::outcomes::{self, UNKNOWN};
 use super::owners::Owners;
 use super::states::{State, reached};
 use super::steps::{Action, Span, spans};
 use super::{component, fold, text::instant, words};
+use crate::account::Account;
 use crate::duration::short;
 use crate::table::{Align, Table};
 
@@ -33,6 +35,10 @@ pub struct Differences {
     pub delay: Option<String>,
     /// Figures of both runs.
     pub rows: Vec<Row>,
+    /// How their accounts differ, as sentences, the most harmful first.
+    pub outcomes: Vec<String>,
+    /// Whether a trace lacks the objects, so that their states were not compared.
+    pub lacks_trace: bool,
 }
 
 /// A figure of both runs.
@@ -69,22 +75,58 @@ impl Differences {
     pub fn of<'a>(logs: [&'a Log<'a>; 2], names: [&'a str; 2]) -> Differences {
         let [one, two] = [0, 1].map(|side| Side::new(logs[side], names[side]));
         let rows = figures(logs[0]).into_iter().zip(figures(logs[1]));
+        let rows = rows.map(|((name, a), (_, b))| Row { name, values: [a, b] }).collect();
+        if logs.into_iter().any(has_only_landmarks) {
+            return Differences { rows, lacks_trace: true, ..Differences::default() };
+        }
         Differences {
             first: first_difference(&one, &two),
             delay: largest_delay(&one, &two),
-            rows: rows.map(|((name, a), (_, b))| Row { name, values: [a, b] }).collect(),
+            rows,
+            ..Differences::default()
         }
+    }
+
+    /// Adds what the accounts of the runs say.
+    #[must_use]
+    pub fn with_accounts(mut self, accounts: [&Account; 2], names: [&str; 2]) -> Differences {
+        self.outcomes = outcomes::sentences(accounts, names);
+        let [first, second] = accounts.map(outcomes::figures);
+        for ((name, one), (_, two)) in first.into_iter().zip(second) {
+            for (side, value) in [(0, one), (1, two)].into_iter().filter_map(|(side, value)| Some((side, value?))) {
+                self.row(name).values[side] = value;
+            }
+        }
+        self
+    }
+
+    fn row(&mut self, name: &'static str) -> &mut Row {
+        let index = self.rows.iter().position(|row| row.name == name).unwrap_or_else(|| {
+            self.rows.push(Row { name, values: [UNKNOWN, UNKNOWN].map(str::to_owned) });
+            self.rows.len() - 1
+        });
+        &mut self.rows[index]
+    }
+
+    /// What is known of the states of single objects.
+    fn course(&self) -> Option<&str> {
+        if self.lacks_trace {
+            return Some("Single objects are not compared, because a run has no full trace.");
+        }
+        let same = "Both runs had the same course: every object reached the same states in the same order.";
+        self.first.as_deref().or(self.outcomes.is_empty().then_some(same))
     }
 
     /// The sentences, and the figures as a table.
     pub fn text(&self, names: [&str; 2]) -> String {
-        let same = "Both runs had the same course: every object reached the same states in the same order.";
-        let mut out = format!("{}\n", self.first.as_deref().unwrap_or(same));
-        out += &self.delay.iter().map(|delay| format!("{delay}\n")).collect::<String>();
+        let sentences = self.outcomes.iter().map(String::as_str).chain(self.course()).chain(self.delay.as_deref());
+        let out: String = sentences.flat_map(|sentence| [sentence, "\n"]).collect();
+
         let columns = [("", Align::Left), (names[0], Align::Right), (names[1], Align::Right), ("", Align::Left)];
         let mut table = Table::new(columns);
         for Row { name, values: [one, two] } in &self.rows {
-            table.row([*name, one.as_str(), two.as_str(), if one == two { "" } else { "≠" }]);
+            let differs = one != two && one != UNKNOWN && two != UNKNOWN;
+            table.row([*name, one.as_str(), two.as_str(), if differs { "≠" } else { "" }]);
         }
         out + "\n" + &table.to_string()
     }
@@ -299,8 +341,18 @@ fn sort(action: &Action) -> String {
     text.split([' ', '(', '{']).next().unwrap_or_default().to_owned()
 }
 
-/// The outcome of a run in figures.
+/// Whether the trace has commands or faults, but none of their effects.
+fn has_only_landmarks(log: &Log<'_>) -> bool {
+    log.len() > 0 && log.objects().is_empty()
+}
+
+/// The figures of a trace.
 fn figures(log: &Log<'_>) -> Vec<(&'static str, String)> {
+    let known = |value| if has_only_landmarks(log) { UNKNOWN.to_owned() } else { value };
+    counts(log).into_iter().map(|(name, value)| (name, known(value))).collect()
+}
+
+fn counts(log: &Log<'_>) -> Vec<(&'static str, String)> {
     let mut ready: Vec<u64> = Vec::new();
     let (mut pods, mut failed, mut removed) = (0_usize, 0_usize, 0_usize);
     for object in log.objects().iter().filter(|object| object.kind == Kind::Pod && !object.commits.is_empty()) {

@@ -15,6 +15,7 @@ mod differences;
 mod fold;
 mod log;
 mod mermaid;
+mod outcomes;
 mod owners;
 mod rollout;
 mod scope;

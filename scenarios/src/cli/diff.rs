@@ -17,8 +17,8 @@ use super::{ERROR, FINE, print, print_json, write_stderr};
 /// Compare two runs: where they diverge, and why
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Objects are matched by their owner and their order, because generated names differ between seeds. The report has the first \
-difference in what happened to an object, the largest delay, and the outcomes.
+Objects are matched by their owner and their order, because generated names differ between seeds. The report has the outcomes \
+that differ, such as lost requests, the first difference in what happened to an object, the largest delay, and a table.
 
 Examples:
   wavetank run my-lab.rhai --seed 1 --out seed-1
@@ -88,7 +88,8 @@ fn compared(args: &DiffArgs) -> Result<(), String> {
     let names = names(&runs);
     let names = [names[0].as_str(), names[1].as_str()];
     let logs = [log_of(&runs[0])?, log_of(&runs[1])?];
-    let differences = Differences::of([&logs[0], &logs[1]], names);
+    let accounts = [runs[0].account()?, runs[1].account()?];
+    let differences = Differences::of(logs.each_ref(), names).with_accounts(accounts.each_ref(), names);
     let mut text = differences.text(names);
     if let Some(path) = &args.file {
         let chart = together([timeline_of(&runs[0])?, timeline_of(&runs[1])?], names);
@@ -104,7 +105,9 @@ fn compared(args: &DiffArgs) -> Result<(), String> {
     if args.json {
         let figures = differences.rows.iter().map(|row| json!({"name": row.name, "values": row.values}));
         print_json(&json!({
-            "runs": names, "first_difference": differences.first, "largest_delay": differences.delay,
+            "runs": names, "outcomes": differences.outcomes,
+            "lacks_trace": differences.lacks_trace,
+            "first_difference": differences.first.as_ref().or(differences.outcomes.first()), "largest_delay": differences.delay,
             "figures": figures.collect::<Vec<_>>(),
         }));
     } else {

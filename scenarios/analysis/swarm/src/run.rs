@@ -113,6 +113,18 @@ fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
     (outcome, Some(run.session))
 }
 
+/// Carries out the steps of a plan and runs for `longer`. It checks no invariants, and so needs no trace.
+pub fn steps_only(session: Session, plan: &Plan, longer: Nanos) -> Session {
+    let mut run = Run::new(session);
+    for step in &plan.steps {
+        run.session.run_until(step.at);
+        run.step(step);
+    }
+
+    run.session.run_until(run.session.now() + longer);
+    run.session
+}
+
 /// Runs a plan for its writes.
 fn writes(session: Session, plan: &Plan) -> Writes {
     let mut run = Run { writes: Some(Writes::default()), ..Run::new(session) };

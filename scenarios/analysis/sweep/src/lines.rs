@@ -9,10 +9,7 @@ use std::collections::BTreeMap;
 use script::Measured;
 use serde::{Deserialize, Serialize};
 use simulation::session::{Nanos, Session};
-use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::note::Change;
-use wavetank_engine::trace::packed::{Sort, Wanted};
-use wavetank_engine::trace::{TraceLevel, What};
+use wavetank_reports::account::{Account, Batches};
 
 const MS: Nanos = 1_000_000;
 const S: Nanos = 1_000 * MS;
@@ -86,11 +83,9 @@ impl Line {
 /// The lines of a run: ready pods, lost requests, and what the script has measured several times.
 pub fn of(session: Option<&Session>, measured: &[Measured], end: Nanos) -> Vec<Line> {
     let mut lines: Vec<Line> = Vec::new();
-    if let Some(session) = session {
-        if session.world().setup().trace == TraceLevel::Full {
-            lines.push(Line::sampled(READY, "", ready(session).into_iter(), end));
-        }
-        let lost = lost(session);
+    if let Some(account) = session.map(Session::account) {
+        lines.push(Line::sampled(READY, "", ready(&account).into_iter(), end));
+        let lost = lost(&account);
         if !lost.is_empty() {
             lines.push(Line::sampled(LOST, "", lost.into_iter(), end));
         }
@@ -106,59 +101,35 @@ pub fn of(session: Option<&Session>, measured: &[Measured], end: Nanos) -> Vec<L
     lines
 }
 
-/// Changes of the number of ready pods, without those of the cluster itself.
-fn ready(session: &Session) -> Vec<(Nanos, f64)> {
-    let present = session.present().iter().filter_map(|pod| pod.pod.split_once('/'));
-    let present = present.filter(|(namespace, _)| *namespace != SYSTEM);
-    let mut pods: BTreeMap<Key, bool> = present.map(|(namespace, name)| (Key::new(namespace, name), true)).collect();
-    let mut count = pods.len() as i64;
-    let mut changes = vec![(0, count as f64)];
-    // Unreadable records are left out here; `trace_gap` reports them.
-    let _ = session.each_record(Wanted::Sort(Sort::Committed), |record| {
-        let (What::Committed { change, .. }, Some((Kind::Pod, key))) = (&record.note.what, &record.note.object) else {
-            return;
-        };
-        if &*key.namespace == SYSTEM {
-            return;
+/// Changes of the number of available pods, without those of the cluster itself.
+fn ready(account: &Account) -> Vec<(Nanos, f64)> {
+    let mut changes = BTreeMap::from([(0, 0)]);
+    for workload in account.workloads.iter().filter(|workload| workload.subject.namespace != SYSTEM) {
+        let mut before = 0;
+        for (at, pods) in workload.pods.changes() {
+            *changes.entry(*at).or_default() += pods.available - before;
+            before = pods.available;
         }
-        let now = match change {
-            Change::Pod { state, .. } => state.ready && !state.deleting,
-            Change::Deleted => false,
-            _ => return,
-        };
-        let before = match change {
-            Change::Deleted => pods.remove(key),
-            _ => pods.insert(key.clone(), now),
-        };
-        let before = before.unwrap_or(false);
-        if now != before {
-            count += if now { 1 } else { -1 };
-            changes.push((record.at.since(session.zero()).as_nanos(), count as f64));
-        }
-    });
-    // What is stored at the end may not be in the trace yet: the API server has not got its answer.
-    let objects = session.world().objects(Kind::Pod);
-    let stored = objects.iter().filter_map(|object| object.as_pod()).filter(|pod| &*pod.meta.namespace != SYSTEM);
-    changes.push((session.now(), stored.filter(|pod| pod.ready() && !pod.meta.deleting()).count() as f64));
-    changes
+    }
+    running_sum(changes)
 }
 
 /// How many requests were lost since the start; empty if none were sent.
-fn lost(session: &Session) -> Vec<(Nanos, f64)> {
-    let mut losses: BTreeMap<Nanos, u64> = BTreeMap::new();
-    for flow in session.flows().iter().filter(|flow| flow.tally.sent > 0) {
-        let (start, width) = (flow.history.start().since(session.zero()).as_nanos(), flow.history.width().as_nanos());
-        losses.entry(start).or_default();
-        for (number, bucket) in (1..).zip(flow.history.buckets()) {
-            *losses.entry(start + number * width).or_default() += bucket.lost;
-        }
+fn lost(account: &Account) -> Vec<(Nanos, f64)> {
+    let mut changes: BTreeMap<Nanos, i64> =
+        account.traffic.iter().filter_map(|traffic| Some((traffic.began?, 0))).collect();
+    for (_, last, count) in account.traffic.iter().flat_map(|traffic| traffic.lost.values()).flat_map(Batches::all) {
+        *changes.entry(*last).or_default() += count.cast_signed();
     }
-    let mut sum = 0;
-    let total = losses.into_iter().map(|(at, lost)| {
-        sum += lost;
-        (at, sum as f64)
+    running_sum(changes)
+}
+
+fn running_sum(changes: BTreeMap<Nanos, i64>) -> Vec<(Nanos, f64)> {
+    let sums = changes.into_iter().scan(0, |sum, (at, change)| {
+        *sum += change;
+        Some((at, *sum as f64))
     });
-    total.collect()
+    sums.collect()
 }
 
 #[cfg(test)]

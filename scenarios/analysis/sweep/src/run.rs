@@ -4,7 +4,6 @@ use script::{Figure, Interrupt, Options, Report, Run, Script, Unwatched};
 use simulation::files::UserFiles;
 use simulation::measures;
 use simulation::session::Session;
-use wavetank_engine::traffic::Flow;
 
 use super::inputs::Versions;
 use super::lines;
@@ -105,16 +104,16 @@ fn standard(session: &Session) -> Vec<RunFigure> {
     let measures = measures::of(session);
     let wait = |percent| measures.wait(percent).map(|wait| wait as f64 / 1e9);
     let (count, lower) = (|number: u64| Some(number as f64), Some(false));
-    let flows = session.flows();
-    let requests = |of: fn(&Flow) -> u64| (!flows.is_empty()).then(|| flows.iter().map(of).sum::<u64>() as f64);
+    let totals = measures.totals;
+    let sent = session.account().traffic.iter().filter_map(|traffic| traffic.sent).reduce(|sum, more| sum + more);
     let all = [
         ("virtual_time", "s", Some(session.now() as f64 / 1e9), None),
         ("wait_p50", "s", wait(50), lower),
         ("wait_p95", "s", wait(95), lower),
         ("wait_p99", "s", wait(99), lower),
         ("pending", "", count(measures.pending), lower),
-        ("requests", "", requests(|flow| flow.tally.sent), None),
-        ("requests_lost", "", requests(|flow| flow.tally.lost()), lower),
+        ("requests", "", sent.and_then(count), None),
+        ("requests_lost", "", totals.requests_lost.and_then(count), lower),
         ("pods", "", count(measures.pods), None),
         ("used_nodes", "", count(measures.used_nodes), None),
         ("node_deviation", "", Some(measures.node_deviation), None),
@@ -124,6 +123,8 @@ fn standard(session: &Session) -> Vec<RunFigure> {
         ("memory_used", "%", Some(measures.memory_used), None),
         ("cpu_stranded", "%", Some(measures.cpu_stranded), None),
         ("memory_stranded", "%", Some(measures.memory_stranded), None),
+        ("downtime", "s", totals.downtime.map(|time| time as f64 / 1e9), lower),
+        ("restarts", "", totals.restarts.and_then(count), None),
     ];
     let figures = all.into_iter().filter_map(|(name, unit, value, higher_is_better)| {
         let (name, unit, value) = (name.to_owned(), unit.to_owned(), Figure::Number(value?));

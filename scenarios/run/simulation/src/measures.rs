@@ -24,7 +24,7 @@ struct Load {
 pub fn of(session: &Session) -> Measures {
     let world = session.world();
     let (nodes, pods) = (world.objects(Kind::Node), world.objects(Kind::Pod));
-    let mut measures = Measures { waits: waits(session), ..Measures::default() };
+    let mut measures = Measures { waits: waits(session), totals: session.account().totals(), ..Measures::default() };
     let mut loads: BTreeMap<&str, Load> = BTreeMap::new();
     for pod in pods.iter().filter_map(|pod| pod.as_pod()).filter(|pod| !pod.status.phase.terminal()) {
         let request = &pod.spec.terms.requests.effective;

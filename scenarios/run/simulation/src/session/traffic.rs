@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use wavetank_engine::kernel::Latency;
-use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Object};
 use wavetank_engine::proxy::route::{self, Unreachable};
@@ -13,8 +12,9 @@ use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_engine::trace::{Record, What, jsonl};
 use wavetank_engine::traffic::{Flow, FlowSpec, Loss, Obstacle};
 use wavetank_engine::world::{Clients, Lookups};
+use wavetank_reports::account::{LossReason, Traffic};
 
-use super::{Nanos, PodSelector, Pods, Session};
+use super::{Nanos, PodSelector, Pods, Session, observer};
 use crate::spec::traffic::TrafficSpec;
 use crate::target::Target;
 use crate::{duration, hints};
@@ -26,7 +26,7 @@ pub struct LossWindow {
     pub at: Nanos,
     /// From the first loss to the last; `None` while it continues. [ns]
     pub lasted: Option<Nanos>,
-    /// Number of lost requests by [`Loss`]; zeros while it continues.
+    /// Number of lost requests by [`Loss`].
     pub lost: [u64; 4],
     /// Reason of the first loss.
     pub why: Loss,
@@ -156,30 +156,27 @@ impl Session {
 
     /// When and why requests of a flow were lost.
     pub fn losses(&self, flow: usize) -> Vec<LossWindow> {
-        let Some(name) = self.flows().get(flow).map(|flow| flow.spec.name.clone()) else { return Vec::new() };
-        let mut windows: Vec<(RecordId, LossWindow)> = Vec::new();
+        let Some(flow) = self.flows().into_iter().nth(flow) else { return Vec::new() };
+        let traffic = observer::traffic::of(&flow, self.zero);
+        let mut windows: Vec<LossWindow> =
+            traffic.loss_periods().into_iter().map(|period| window(&traffic, period)).collect();
+
+        let is_over = flow.stopped && flow.tally.in_flight() == 0;
+        if let Some(last) = windows.last_mut().filter(|_| !is_over) {
+            last.lasted = last.lasted.filter(|lasted| last.at + lasted + Traffic::CALM <= self.now());
+        }
+
         // Unreadable records are left out here; `trace_gap` reports them.
         let _ = self.each_record(Wanted::Sort(Sort::Traffic), |record| {
             let What::Traffic(passing) = &record.note.what else { return };
-            if passing.flow != name {
-                return;
-            }
-            match (passing.step, passing.why) {
-                (TrafficStep::Loses, Some(why)) => {
-                    let at = record.at.since(self.zero).as_nanos();
-                    let because = self.because(record);
-                    let pod = passing.at.to_string();
-                    windows.push((record.id, LossWindow { at, lasted: None, lost: [0; 4], why, pod, because }));
-                }
-                (TrafficStep::Lost, _) => {
-                    if let Some((_, window)) = windows.iter_mut().rev().find(|(id, _)| *id == record.cause) {
-                        (window.lasted, window.lost) = (Some(passing.lasted.as_nanos()), passing.lost);
-                    }
-                }
-                _ => {}
+            let begun = windows.partition_point(|window| window.at <= record.at.since(self.zero).as_nanos());
+            let is_first_loss = passing.flow == flow.spec.name && passing.step == TrafficStep::Loses;
+            if let Some(window) = windows[..begun].last_mut().filter(|_| is_first_loss) {
+                window.pod = passing.at.to_string();
+                window.because = self.because(record);
             }
         });
-        windows.into_iter().map(|(_, window)| window).collect()
+        windows
     }
 
     /// The causes of a record that have a description for users.
@@ -202,6 +199,22 @@ impl Session {
         let mut all: Vec<String> = told.collect();
         all.dedup();
         all
+    }
+}
+
+/// A period of losses, without what only the trace knows.
+fn window(traffic: &Traffic, (first, last): (Nanos, Nanos)) -> LossWindow {
+    let count = |loss: Loss, until: Nanos| -> u64 {
+        let alike = traffic.lost.iter().filter(|(reason, _)| **reason == LossReason::new(loss, reason.cause));
+        alike.map(|(_, batches)| batches.count(first.saturating_sub(1)..until).at_least).sum()
+    };
+    LossWindow {
+        at: first,
+        lasted: Some(last - first),
+        lost: Loss::ALL.map(|loss| count(loss, last)),
+        why: Loss::ALL.into_iter().max_by_key(|loss| count(*loss, first)).expect("there are kinds of losses"),
+        pod: String::new(),
+        because: Vec::new(),
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use wavetank_engine::World;
+use wavetank_engine::faults::Fault;
 use wavetank_engine::objects::{Key, Name, Node, ObjectMeta, Pod};
+use wavetank_engine::{Process, World};
 use wavetank_reports::account::{self, NodeState};
 
 use super::Observer;
@@ -14,12 +15,19 @@ const LEADERS: &str = "kube-system";
 impl Observer {
     /// Notes which nodes have lost or gained power.
     pub fn read_faults(&mut self, world: &World) {
-        if std::mem::replace(&mut self.fault_changes, world.fault_changes()) == world.fault_changes() {
+        if !self.may_power_differ(world) {
             return;
         }
+        self.fault_changes = world.fault_changes();
+
+        self.read_shutdowns(world);
+        let shut_down = self.shutdowns.iter().map(|(_, node)| *node);
+        let (running, off): (Vec<u32>, Vec<u32>) =
+            shut_down.partition(|node| world.is_running(Process::Kubelet(*node)));
+        self.shutting_down = running;
 
         let at = self.now();
-        let specs = world.powerless().filter_map(|node| world.setup().nodes.get(node as usize));
+        let specs = world.powerless().chain(off).filter_map(|node| world.setup().nodes.get(node as usize));
         let powerless: BTreeSet<Name> = specs.map(|node| node.name.clone()).collect();
         for node in &self.powerless - &powerless {
             self.node(&node).has_power.set(at, true);
@@ -29,6 +37,26 @@ impl Observer {
             self.pods_on(&node).iter().for_each(|pod| self.lose_pod(world, pod));
         }
         self.powerless = powerless;
+    }
+
+    fn read_shutdowns(&mut self, world: &World) {
+        let log = world.fault_log();
+        for (place, fault) in log.iter().enumerate().skip(self.faults_read) {
+            for part in &fault.parts {
+                if let Fault::ShutDown(node) = part {
+                    self.shutdowns.push((place, *node));
+                }
+            }
+        }
+        self.faults_read = log.len();
+        self.shutdowns.retain(|(place, _)| log[*place].ended.is_none());
+    }
+
+    #[inline(always)]
+    pub(super) fn may_power_differ(&self, world: &World) -> bool {
+        let is_off = |node: &u32| !world.is_running(Process::Kubelet(*node));
+        world.fault_changes() != self.fault_changes
+            || !self.shutting_down.is_empty() && self.shutting_down.iter().any(is_off)
     }
 
     pub(super) fn node_written(&mut self, written: &Node) {

@@ -5,7 +5,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::traffic::{Flow, Obstacle};
 use wavetank_reports::account::{Batches, LossCause, LossReason, Subject, Traffic};
 
-pub(super) fn of(flow: &Flow, zero: Instant) -> Traffic {
+pub(crate) fn of(flow: &Flow, zero: Instant) -> Traffic {
     let nanos = |at: Instant| at.since(zero).as_nanos();
     let batches = |batches: &results::Batches| -> Batches {
         batches.all.iter().map(|batch| (nanos(batch.first), nanos(batch.last), batch.count)).collect()

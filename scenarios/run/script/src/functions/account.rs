@@ -1,0 +1,148 @@
+//! `account`: what has happened in a period, as a map.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use rhai::Dynamic;
+use serde_json::{Value, json};
+use simulation::duration;
+use wavetank_reports::account::{Account, Count, Nanos, Service, Traffic, Workload};
+
+use super::{Call, Function, Group, Receiver};
+use crate::convert::to_script;
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+
+pub(super) const FUNCTIONS: &[Function] = &[Function {
+    name: "account",
+    group: Group::Objects,
+    signatures: &["account()", "account(from)", "account(from, to)"],
+    summary: "Returns what has happened, from the [account of the run](account.md), as a map. `from` and `to` count \
+        from the start of the script, as for `at`; without `to` the period ends now. Times are in seconds, and unknown \
+        values are `()`.\n\n\
+        | map | fields | value |\n\
+        |---|---|---|\n\
+        | `workloads[\"deployment/web\"]` | `desired`, `available`, `rollout` | at the end of the period |\n\
+        | | `fewest_available`, `restarts` | in the period |\n\
+        | | `below_desired`, `without_any` | how long it had too few pods, and none |\n\
+        | | `reasons` | a list: why pods went, waited, or were refused |\n\
+        | `services[\"service/web\"]` | `ready_endpoints`, `fewest_ready_endpoints` | at the end; in the period |\n\
+        | `traffic[\"web\"]` | `served`, `lost` | numbers of requests, if they are \
+        [exact](account.md#requests-in-a-period) |\n\
+        | | `lost_at_least`, `lost_at_most`, `reasons` | always known |\n\
+        | `nodes[\"worker-1\"]` | `state`, `cordoned`, `has_power` | at the end |\n\
+        | `leaders[\"etcd\"]` | | the leader at the end; also of each Lease in `kube-system` |\n\n\
+        Outside of the namespace `default`, a name is like `deployment/web (shop)`. The lists `faults` (`label`, \
+        `began`, `ended`, `targets`) and `failed_commands` (`line`, `exit_code`, `error`) have those of the period.",
+    example: "run_until(\"1m\");\n\
+        kubectl(\"rollout restart deployment/web\");\n\
+        run_for(\"30s\");\n\
+        expect(account(\"1m\").workloads[\"deployment/web\"].fewest_available > 0, \"web stays available\");",
+    receiver: Receiver::Cluster,
+    arity: 0..=2,
+    run: account,
+}];
+
+/// The part of a run that is asked for.
+struct Period {
+    from: Nanos,
+    to: Nanos,
+    /// The last instant whose changes count. A fault at the very end of an earlier period belongs to the next.
+    last: Nanos,
+}
+
+impl Period {
+    fn time(&self) -> Range<Nanos> {
+        self.from..self.to
+    }
+
+    fn instants(&self) -> Range<Nanos> {
+        self.from..self.last + 1
+    }
+}
+
+fn account(call: &Call<'_>) -> Fallible<Dynamic> {
+    let account = borrow(call.host).session()?.account();
+    let from = if call.args.is_empty() { 0 } else { call.duration(0)? };
+    let to = if call.args.len() < 2 { account.end } else { call.duration(1)? };
+    if from > to || to > account.end {
+        let [from, to, now] = [from, to, account.end].map(duration::text);
+        let problem = Problem::new(format!("the run has no period from {from} to {to}: it is {now} now"));
+        return Err(problem.hint("both times count from the start of the script").into());
+    }
+
+    let last = if to == account.end || to == from { to } else { to - 1 };
+    Ok(to_script(&excerpt(&account, &Period { from, to, last })))
+}
+
+fn excerpt(account: &Account, period: &Period) -> Value {
+    let nodes = account.nodes.iter().filter_map(|(name, node)| {
+        let state = node.state.at(period.last)?;
+        let cordoned = node.is_cordoned.at(period.last);
+        Some((name, json!({"state": state, "cordoned": cordoned, "has_power": node.has_power.at(period.last)})))
+    });
+    let leaders = account.leaders.iter().map(|(name, leader)| (name, json!(leader.at(period.last))));
+
+    let begun = account.faults.iter().filter(|fault| fault.began <= period.last);
+    let faults = begun.filter(|fault| fault.ended.is_none_or(|ended| ended >= period.from)).map(|fault| {
+        let ended = fault.ended.map(seconds);
+        json!({"label": fault.label, "began": seconds(fault.began), "ended": ended, "targets": fault.targets})
+    });
+    let failed = account.failed_commands.iter().filter(|command| period.instants().contains(&command.ended));
+    let failed =
+        failed.map(|command| json!({"line": command.line, "exit_code": command.exit_code, "error": command.error}));
+
+    json!({
+        "workloads": Value::from_iter(account.workloads.iter().filter_map(|one| workload(one, period))),
+        "services": Value::from_iter(account.services.iter().filter_map(|one| service(one, period))),
+        "traffic": Value::from_iter(account.traffic.iter().map(|one| (&one.name, traffic(one, period)))),
+        "nodes": Value::from_iter(nodes),
+        "leaders": Value::from_iter(leaders),
+        "faults": Value::from_iter(faults),
+        "failed_commands": Value::from_iter(failed),
+    })
+}
+
+fn workload(workload: &Workload, period: &Period) -> Option<(String, Value)> {
+    let pods = workload.pods.at(period.last)?;
+    let is_within = |at: &Nanos| period.instants().contains(at);
+    let removals = workload.removals.iter().filter(|(_, all)| all.iter().any(|removal| is_within(&removal.at)));
+    let waits = workload.waits.iter().filter(|(_, all)| all.iter().any(|wait| wait.time_in(period.instants()) > 0));
+    let refusals = workload.refusals.iter().filter(|(_, all)| all.iter().any(is_within));
+    let reasons = removals.map(|pair| pair.0).chain(waits.map(|pair| pair.0)).chain(refusals.map(|pair| pair.0));
+
+    let figures = json!({
+        "desired": pods.desired,
+        "available": pods.available,
+        "rollout": workload.rollout.at(period.last).map(|rollout| rollout.state),
+        "fewest_available": workload.fewest_available(period.instants()),
+        "restarts": workload.restarts_in(period.instants()),
+        "below_desired": workload.time_below_desired(period.time()).map(seconds),
+        "without_any": workload.time_without_pods(period.time()).map(seconds),
+        "reasons": Value::from_iter(reasons.map(ToString::to_string)),
+    });
+    Some((workload.subject.to_string(), figures))
+}
+
+fn service(service: &Service, period: &Period) -> Option<(String, Value)> {
+    let ready = service.ready_endpoints.at(period.last)?;
+    let fewest = service.ready_endpoints.during(period.instants()).filter_map(|(_, ready)| *ready).min();
+    Some((service.subject.to_string(), json!({"ready_endpoints": ready, "fewest_ready_endpoints": fewest})))
+}
+
+fn traffic(traffic: &Traffic, period: &Period) -> Value {
+    let lost = traffic.lost_in(period.time()).expect("a session counts all requests");
+    let losses = traffic.lost.iter().filter(|(_, batches)| batches.count(period.time()).at_most > 0);
+    let reasons = losses.map(|(why, _)| why.cause.map_or(why.error.to_string(), |cause| cause.to_string()));
+    json!({
+        "served": traffic.served_in(period.time()).and_then(Count::exact),
+        "lost": lost.exact(),
+        "lost_at_least": lost.at_least,
+        "lost_at_most": lost.at_most,
+        "reasons": BTreeSet::from_iter(reasons),
+    })
+}
+
+fn seconds(nanos: Nanos) -> f64 {
+    nanos as f64 / 1e9
+}

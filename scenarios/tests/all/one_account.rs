@@ -1,0 +1,153 @@
+//! In random clusters with random faults, all readers of the account state the same numbers: for any period, at both
+//! levels of tracing, and as the cluster itself has them.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use simulation::outcome::verdict::{Effect, Verdict};
+use simulation::session::{Overrides, Session};
+use simulation::{chart_request, measures, resilience};
+use swarm::{Choice, Plan};
+use wavetank::account::{Account, Count};
+use wavetank_engine::kernel::Seed;
+use wavetank_engine::objects::Kind;
+use wavetank_reports::story::Differences;
+
+const SECOND: u64 = 1_000_000_000;
+
+/// The statements that were compared, so that no check passes for lack of a case.
+type Compared = BTreeSet<&'static str>;
+
+#[test]
+fn all_readers_agree_in_a_few_seeds() {
+    assert!(check_seeds(3).contains("a snapshot of requests"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_readers_agree_in_many_seeds() {
+    let all = ["a snapshot of requests", "a title with losses", "a title without losses", "a verdict", "resilience"];
+    assert_eq!(check_seeds(25), all.into());
+}
+
+fn check_seeds(count: usize) -> Compared {
+    let plans = (1..).map(|seed| (seed, Plan::draw(seed, 120 * SECOND, &Choice::default())));
+    let mut compared = Compared::new();
+    for (seed, plan) in plans.filter(|(_, plan)| plan.steps.iter().any(|step| step.kind == "traffic")).take(count) {
+        println!("seed {seed}");
+        let sessions = ["full", "fingerprint"].map(|level| run(&plan, level));
+        let account = sessions[0].account();
+        assert!(account == sessions[1].account(), "the level of tracing changes the account");
+        assert!(account == serde_json::from_str(&serde_json::to_string(&account).unwrap()).unwrap());
+
+        let mut random = Seed(seed).rng(0, 0, 0, 0);
+        let mut instant = |unit: u64| 1 + random.below(account.end.min(240 * SECOND) / unit - 1);
+        let periods = [1, SECOND].repeat(6).into_iter().map(|unit| (instant(unit) * unit, instant(unit) * unit));
+        let periods: Vec<_> = periods.filter(|(a, b)| a != b).map(|(a, b)| a.min(b)..a.max(b)).collect();
+
+        for session in &sessions {
+            check_totals(session, &account);
+            check_workloads(session, &account, &mut compared);
+            check_titles(session, &account, &periods, &mut compared);
+        }
+        periods.iter().for_each(|period| check_snapshot(&account, period, &mut compared));
+    }
+    compared
+}
+
+fn run(plan: &Plan, level: &str) -> Session {
+    let mut cluster = plan.cluster.clone();
+    cluster["trace"] = level.into();
+    let mut session = Session::create(&cluster, &Overrides::default()).unwrap();
+    session.follow();
+    swarm::run::steps_only(session, plan, 60 * SECOND)
+}
+
+fn lost_in(account: &Account, period: &Range<u64>) -> Count {
+    account.traffic.iter().map(|traffic| traffic.lost_in(period.clone()).unwrap()).sum()
+}
+
+/// The clients' own counters, a script's windows, `compare`, `diff` and a sweep.
+fn check_totals(session: &Session, account: &Account) {
+    let flows = session.flows();
+    let lost = flows.iter().filter(|flow| flow.tally.sent > 0).map(|flow| flow.tally.lost()).reduce(|a, b| a + b);
+    assert_eq!(measures::of(session).totals.requests_lost, lost);
+    for (number, flow) in flows.iter().enumerate() {
+        assert_eq!(session.losses(number).iter().flat_map(|window| window.lost).sum::<u64>(), flow.tally.lost());
+        assert_eq!(account.traffic[number].served_in(account.whole()).unwrap().exact(), Some(flow.tally.served));
+    }
+
+    let diff = Differences::default().with_accounts([account; 2], ["a", "b"]);
+    let row = diff.rows.iter().find(|row| row.name == "requests lost");
+    assert_eq!(row.map(|row| row.values[0].parse().unwrap()), lost);
+
+    let lines = sweep::lines::of(Some(session), &[], account.end);
+    let line = lines.iter().find(|line| line.name == sweep::lines::LOST);
+    assert_eq!(line.map(|line| line.changes().last().unwrap().1 as u64), lost);
+}
+
+/// The pods in etcd, the resilience report and the verdict.
+fn check_workloads(session: &Session, account: &Account, compared: &mut Compared) {
+    let objects = session.world().objects(Kind::Pod);
+    let ready = objects.iter().filter_map(|object| object.as_pod()).filter(|pod| pod.ready() && !pod.meta.deleting());
+    let (sure, unsure): (Vec<_>, Vec<_>) =
+        ready.partition(|pod| account.nodes[pod.node.as_deref().unwrap()].has_power.changes().len() == 1);
+    let available: i64 = account.workloads.iter().filter_map(|it| it.pods.last()).map(|pods| pods.available).sum();
+    assert!((sure.len()..=sure.len() + unsure.len()).contains(&(available as usize)));
+
+    for reported in resilience::report(session).into_iter().flat_map(|report| report.workloads) {
+        let workload = account.workload(&reported.workload).unwrap();
+        let short = workload.time_below_desired(0..account.end).unwrap_or(0);
+        assert!((reported.below_desired - short as f64 / 1e9).abs() < 0.001, "{reported:?}");
+        assert_eq!(reported.restarts as usize, workload.restarts_in(account.whole()));
+        assert_eq!(reported.available, workload.pods.last().unwrap().available);
+        compared.insert("resilience");
+    }
+
+    let findings = Verdict::of(session).unwrap().findings;
+    for workload in &account.workloads {
+        // For a verdict, a workload that is scaled to zero is down as well.
+        let is_wanted = workload.pods.changes().iter().all(|(_, pods)| pods.desired > Some(0));
+        let has_run = workload.pods.changes().iter().any(|(_, pods)| pods.available > 0);
+        let Some(downtime) = workload.downtime(account.end).filter(|_| is_wanted && has_run) else { continue };
+
+        let down = findings.iter().find(|finding| finding.who == workload.subject && finding.effect == Effect::Down);
+        assert!((down.map_or(0.0, |down| down.seconds) - downtime as f64 / 1e9).abs() < 0.001, "{down:?} {downtime}");
+        compared.extend(down.map(|_| "a verdict"));
+    }
+}
+
+fn check_titles(session: &Session, account: &Account, periods: &[Range<u64>], compared: &mut Compared) {
+    let lessons = chart_request::lessons(session).unwrap();
+    let counted = regex::Regex::new(r"^([\d,]+) requests? lost").unwrap();
+    for period in periods {
+        let title = lessons.finding(Some(period.start), Some(period.end));
+        let lost = lost_in(account, period);
+        assert!(lost.exact().is_some() || period.start % SECOND != 0, "{period:?}");
+
+        if title.starts_with("No request lost") {
+            assert_eq!(lost.exact(), Some(0), "{period:?}");
+            compared.insert("a title without losses");
+        } else if let Some(number) = counted.captures(&title) {
+            assert_eq!(lost.exact(), number[1].replace(',', "").parse().ok(), "{period:?}: {title}");
+            compared.insert("a title with losses");
+        }
+    }
+}
+
+/// The period is the second of three steps.
+fn check_snapshot(account: &Account, period: &Range<u64>, compared: &mut Compared) {
+    let steps = [0, period.start, period.end].map(|at| (at, "step".to_owned()));
+    for traffic in &account.traffic {
+        let mut alone = account.clone();
+        alone.traffic = vec![traffic.clone()];
+        let text = artifacts::snapshot::outcome_text(&alone, &steps);
+        let step = text.split("# step").nth(2).unwrap();
+
+        let lost = traffic.lost_in(period.clone()).unwrap().at_most;
+        let served = traffic.served_in(period.clone()).unwrap().at_most;
+        let said = ["no request lost", "some requests lost", "all requests lost"].map(|words| step.contains(words));
+        assert_eq!(said, [lost == 0 && served > 0, lost > 0 && served > 0, lost > 0 && served == 0], "{step}");
+        compared.extend((lost + served > 0).then_some("a snapshot of requests"));
+    }
+}
