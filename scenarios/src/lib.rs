@@ -1,10 +1,12 @@
-//! The `wavetank` program: runs scripts against a simulated Kubernetes cluster.
+//! Tests against a simulated Kubernetes cluster: no containers, virtual time, and the same result on every machine.
 //!
-//! A scenario is a Rhai script or a Markdown page. It starts a cluster, runs kubectl commands, advances virtual time
-//! and states expectations. A run produces a transcript, a trace and charts, with the same bytes for the same seed on
-//! every machine.
+//! ```no_run
+#![doc = include_str!("../tests/all/library_example.rs")]
+//! ```
 //!
-//! As a library:
+//! Start with [`Cluster`]; [`account`] has the types of what it observes.
+//!
+//! The program `wavetank` runs Rhai scripts and Markdown pages against the same cluster. Its parts:
 //!
 //! * [`session`], [`spec`], [`transcript`] – a cluster, its description, and the commands that run against it.
 //! * [`script`] – runs a script or a page.
@@ -15,9 +17,14 @@
 
 #[doc(hidden)]
 pub mod cli;
+mod cluster;
 mod exports;
 mod with_real_disk;
 
+pub use k8s_openapi;
+pub use wavetank_reports::account;
+
+pub use self::cluster::{Cluster, ClusterBuilder, Error};
 #[doc(hidden)]
 pub use self::exports::artifacts::{files, run_page};
 pub use self::exports::artifacts::{snapshot, stored};

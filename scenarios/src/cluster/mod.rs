@@ -1,0 +1,197 @@
+//! A simulated cluster for tests in Rust.
+
+mod builder;
+mod error;
+
+use std::fmt;
+use std::time::Duration;
+
+use script::words::{self, Program};
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use simulation::assumptions::Assumption;
+use simulation::kinds::kind_of;
+use simulation::session::{Exit, Nanos, ProcessId, Session};
+use simulation::spec;
+use simulation::target::Target;
+use wavetank_engine::objects::{Key, Kind, Object, json};
+use wavetank_reports::account::Account;
+
+pub use self::builder::ClusterBuilder;
+pub use self::error::Error;
+
+/// A simulated cluster. Its time is virtual, and passes only in [`kubectl`](Self::kubectl), [`apply`](Self::apply) and
+/// [`run_for`](Self::run_for). The same calls and seed give the same results on every machine.
+#[derive(Clone)]
+pub struct Cluster {
+    session: Session,
+    steps: Vec<(Nanos, String)>,
+    command_timeout: Duration,
+}
+
+impl Cluster {
+    /// Runs a command such as `"get pods -o wide"` until it ends, and returns its standard output. Quotes work as in a
+    /// shell, pipes do not.
+    pub fn kubectl(&mut self, command: &str) -> Result<String, Error> {
+        let line = words::command_line(command, false).map_err(Error::of_argument(command))?;
+        if let Some(other) = line.program.filter(|program| *program != Program::Kubectl) {
+            return Err(Error::of_argument(command)(format!("this method runs kubectl, not {}", other.name())));
+        }
+
+        let process = self.session.start_kubectl(line.words, line.stdin);
+        self.finish(process, line.shown)
+    }
+
+    /// Applies the text of manifests, in YAML or JSON. For files, use `kubectl("apply -f deploy")`.
+    pub fn apply(&mut self, manifests: &str) -> Result<(), Error> {
+        let arguments = ["apply", "-f", "-"].map(str::to_owned);
+        let manifests = words::dedent(manifests.trim_start_matches('\u{feff}'));
+        let process = self.session.start_kubectl(arguments.to_vec(), Some(manifests));
+        self.finish(process, arguments.join(" ")).map(drop)
+    }
+
+    pub fn run_for(&mut self, duration: Duration) {
+        self.session.run_until(self.after(duration));
+    }
+
+    /// The virtual time since the cluster was built.
+    pub fn elapsed(&self) -> Duration {
+        Duration::from_nanos(self.session.now())
+    }
+
+    /// Reads `"deployment/web"` or `"deployment/web -n shop"` from etcd, without a request. The type may be one of
+    /// [`k8s_openapi`], your own, or `serde_json::Value`.
+    pub fn get<T: DeserializeOwned>(&self, target: &str) -> Result<T, Error> {
+        let wrong = Error::of_argument(target);
+        let (namespace, object) = parse(target)?;
+        let (kind, name) = object.split_once('/').ok_or_else(|| wrong("write it like deployment/web".to_owned()))?;
+        let kind = self.kind(kind)?;
+
+        let key = Key::new(if kind.namespaced() { &namespace } else { "" }, name);
+        let object = self.session.world().object(kind, &key);
+        typed(target, &*object.ok_or_else(|| Error::NotFound { target: target.to_owned() })?)
+    }
+
+    /// The same for all of `"pods"` or `"pods -n shop"`, sorted by name.
+    pub fn list<T: DeserializeOwned>(&self, target: &str) -> Result<Vec<T>, Error> {
+        let (namespace, kind) = parse(target)?;
+        let kind = self.kind(&kind)?;
+
+        let objects = self.session.world().objects(kind);
+        let chosen = objects.iter().filter(|object| !kind.namespaced() || *object.meta().namespace == *namespace);
+        chosen.map(|object| typed(target, object)).collect()
+    }
+
+    /// From now on, sends requests to `"service/web"` at even intervals.
+    pub fn traffic(&mut self, service: &str, requests_per_second: u32) -> Result<(), Error> {
+        let keys = json!({"rps": requests_per_second, "arrivals": "even"});
+        let spec = spec::traffic::traffic(&keys, self.session.folder()).map_err(Error::of_argument(service))?;
+        self.session.start_traffic(service, spec).map(drop).map_err(Error::of_argument(service))
+    }
+
+    /// Takes the power from `"node/worker-1"` or `"zone/a"`, or kills a process such as `"kube-scheduler"`.
+    pub fn crash(&mut self, target: &str) -> Result<(), Error> {
+        self.session.crash(target, false).map(drop).map_err(Error::of_argument(target))
+    }
+
+    /// Undoes a [`crash`](Self::crash).
+    pub fn restart(&mut self, target: &str) -> Result<(), Error> {
+        self.session.restart(target).map(drop).map_err(Error::of_argument(target))
+    }
+
+    /// Cuts the links between two nodes or processes, such as `"worker-1"` and `"kube-apiserver"`.
+    pub fn partition(&mut self, one: &str, other: &str) -> Result<(), Error> {
+        self.session.cut(&[one], &[other], true).map(drop).map_err(Error::of_argument(&format!("{one}, {other}")))
+    }
+
+    /// Ends all partitions.
+    pub fn heal(&mut self) {
+        self.session.heal();
+    }
+
+    /// A copy with the same past, and a future of its own.
+    #[must_use]
+    pub fn fork(&self) -> Cluster {
+        self.clone()
+    }
+
+    /// Begins the next part of [`outcome`](Self::outcome).
+    pub fn step(&mut self, name: &str) {
+        self.session.mark(name);
+        self.steps.push((self.session.now(), words::one_line(name)));
+    }
+
+    /// What has happened so far, over time and with reasons.
+    pub fn account(&self) -> Account {
+        self.session.account()
+    }
+
+    /// The account as text for `insta::assert_snapshot!`, [step](Self::step) by step. It has no times, generated names
+    /// or choices among equal nodes.
+    pub fn outcome(&self) -> String {
+        let first = self.steps.first().is_none_or(|(at, _)| *at > 0).then(|| (0, "start".to_owned()));
+        let steps: Vec<(Nanos, String)> = first.into_iter().chain(self.steps.iter().cloned()).collect();
+        artifacts::snapshot::outcome_text(&self.account(), &steps)
+    }
+
+    /// What the run has relied on that is not simulated, such as the program of an unknown image.
+    pub fn assumptions(&self) -> Vec<Assumption> {
+        // Taking them from a copy leaves them for the next call.
+        let mut copy = self.session.clone();
+        copy.check_new_pods();
+        copy.take_assumptions()
+    }
+
+    /// Everything else: slow disks, clock skew, new nodes, the trace.
+    pub fn session(&mut self) -> &mut Session {
+        &mut self.session
+    }
+
+    fn finish(&mut self, process: ProcessId, command: String) -> Result<String, Error> {
+        let exit = self.wait_for(process);
+        self.session.take_output();
+        match exit {
+            Some(Exit { code: 0, stdout, .. }) => Ok(stdout),
+            Some(Exit { code, stdout, stderr }) => Err(Error::Command { command, code, stdout, stderr }),
+            None => Err(Error::Timeout { command, after: self.command_timeout }),
+        }
+    }
+
+    fn wait_for(&mut self, process: ProcessId) -> Option<Exit> {
+        let deadline = self.after(self.command_timeout);
+        while self.session.next_at().is_some_and(|next| next <= deadline) && self.session.step() {
+            if let Some(exit) = self.session.poll(process) {
+                return Some(exit);
+            }
+        }
+
+        self.session.run_until(deadline);
+        self.session.kill(process);
+        None
+    }
+
+    fn after(&self, duration: Duration) -> Nanos {
+        Nanos::try_from(self.elapsed().saturating_add(duration).as_nanos()).unwrap_or(Nanos::MAX)
+    }
+
+    fn kind(&self, name: &str) -> Result<Kind, Error> {
+        kind_of(name, &self.session.custom_kinds()).map_err(Error::of_argument(name))
+    }
+}
+
+impl fmt::Debug for Cluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Cluster").field("elapsed", &self.elapsed()).finish_non_exhaustive()
+    }
+}
+
+/// The namespace of a target, and the rest.
+fn parse(target: &str) -> Result<(String, String), Error> {
+    let parsed = Target::parse(target).and_then(Target::single).map_err(String::from);
+    let parsed = parsed.map_err(Error::of_argument(target))?;
+    Ok((parsed.namespace().to_owned(), parsed.object))
+}
+
+fn typed<T: DeserializeOwned>(target: &str, object: &Object) -> Result<T, Error> {
+    serde_json::from_value(json::to_json(object)).map_err(|source| Error::Type { target: target.to_owned(), source })
+}
