@@ -14,6 +14,10 @@ pub(super) struct AllowRead {
 }
 
 impl AllowRead {
+    pub(super) fn folders(&self) -> &[PathBuf] {
+        &self.allow_read
+    }
+
     /// Opens the folders for all that this process reads from now on. The error is a sentence.
     pub(super) fn apply(&self) -> Result<(), String> {
         let allow =

@@ -34,6 +34,7 @@ mod run;
 mod seeds;
 mod serve;
 mod shell;
+mod shell_words;
 mod signals;
 mod strict;
 mod summary;

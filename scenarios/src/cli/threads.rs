@@ -6,6 +6,8 @@ const MAX_JOBS: usize = 1_024;
 const STACK: usize = 1 << 28;
 /// The same if the address space is short; a program's main thread usually has as much. [bytes]
 const SMALLEST_STACK: usize = 1 << 23;
+/// The stack that `main.rs` gives to commands with a single run. [bytes]
+const MAIN_STACK: usize = 1 << 30;
 /// The stacks take at most one in so many bytes of a limited address space.
 const SHARE: u64 = 8;
 
@@ -17,9 +19,23 @@ pub(super) fn jobs(text: &str) -> Result<usize, String> {
 
 /// This many threads, or one for each core. The error is a sentence.
 pub(super) fn pool(jobs: Option<usize>) -> Result<rayon::ThreadPool, String> {
-    let cores = || std::thread::available_parallelism().map_or(1, usize::from);
-    let count = jobs.filter(|jobs| *jobs > 0).unwrap_or_else(cores);
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs.unwrap_or(0)).stack_size(stack(address_space(), count));
+    build(jobs.unwrap_or(0), STACK)
+}
+
+/// The same with at most a thread for each run. A script that works in `run` must not overflow the stack in `test`.
+pub(super) fn pool_for_tests(jobs: Option<usize>, runs: usize) -> Result<rayon::ThreadPool, String> {
+    let count = or_cores(jobs.unwrap_or(0)).min(runs.max(1));
+    build(count, MAIN_STACK).or_else(|_| build(count, SMALLEST_STACK))
+}
+
+fn or_cores(jobs: usize) -> usize {
+    if jobs > 0 { jobs } else { std::thread::available_parallelism().map_or(1, usize::from) }
+}
+
+fn build(jobs: usize, largest_stack: usize) -> Result<rayon::ThreadPool, String> {
+    let count = or_cores(jobs);
+    let pool =
+        rayon::ThreadPoolBuilder::new().num_threads(jobs).stack_size(stack(address_space(), count, largest_stack));
     pool.build().map_err(|error| {
         format!(
             "cannot start {count} threads: {error}\n\
@@ -29,9 +45,9 @@ pub(super) fn pool(jobs: Option<usize>) -> Result<rayon::ThreadPool, String> {
 }
 
 /// The stack of each thread. Batch systems limit the address space, in which unused stack counts as well.
-fn stack(address_space: Option<u64>, threads: usize) -> usize {
+fn stack(address_space: Option<u64>, threads: usize, largest: usize) -> usize {
     let share = address_space.and_then(|limit| usize::try_from(limit / SHARE).ok());
-    share.map_or(STACK, |share| (share / threads).clamp(SMALLEST_STACK, STACK))
+    share.map_or(largest, |share| (share / threads).clamp(SMALLEST_STACK, largest))
 }
 
 #[cfg(all(unix, not(target_os = "openbsd")))]

@@ -40,7 +40,8 @@ fn strict_leaves_a_quiet_run_and_a_failed_one_their_codes() {
 #[test]
 fn tests_report_it() {
     let folder = folder("assumed-test");
-    folder.run("test typo/script.rhai typo/page.md --update").ends(0).says(&format!("     assumed: {LINE}"));
+    let updated = folder.run("test typo/script.rhai typo/page.md --update").ends(0);
+    assert_eq!(updated.says("(in typo/script.rhai and 1 other test)").stdout.matches(LINE).count(), 1);
     let json = folder.run("test typo/script.rhai --json").ends(0).json();
     assert_eq!(json["results"][0]["assumptions"][0]["subject"], "nginx:lates");
     let xml = folder.run("test typo/script.rhai typo/page.md --strict --report junit").ends(5).stdout;

@@ -29,7 +29,7 @@ fn a_run_prints_its_transcript_and_writes_whole_files() {
     let fingerprint = run.figure("fingerprint");
     assert!(fingerprint.len() == 16 && fingerprint.chars().all(|c| c.is_ascii_hexdigit()), "{fingerprint}");
     assert!(run.figure("virtual time").ends_with('s') && run.figure("events") != "0");
-    let series = ["series.csv", "series.png", "series.svg"];
+    let series = ["account.json", "series.csv", "series.png", "series.svg"];
     let names = ["timeline.png", "timeline.svg", "trace.jsonl", "transcript.txt", "wavetank-run.json"];
     let mut expected: Vec<String> = series.iter().chain(&names).map(|name| format!("out/lab/{name}")).collect();
     expected.insert(0, "lab.rhai".into());
@@ -421,7 +421,7 @@ fn test_keeps_compares_and_shows_what_differs() {
     folder.run("test . --shuffle-ties 3").ends(0);
     let kept = folder.read("lab.snapshot");
     assert!(
-        kept.starts_with("wavetank snapshot 2\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
+        kept.starts_with("wavetank snapshot 3\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
         "{kept}"
     );
 
@@ -468,6 +468,7 @@ fn test_replaces_snapshots_of_the_first_version_and_no_other_files() {
     folder.write("a.transcript.txt", &old.replace("created", "exists"));
     folder.run("test .").ends(1).says("`kubectl create namespace shop` printed something else");
     folder.run("test . --update").ends(0);
+    std::fs::remove_dir_all(folder.0.join("out")).unwrap();
     assert_eq!(folder.files(), ["a.rhai", "a.snapshot", "a.trace"], "the trace is not wavetank's");
     folder.write("a.snapshot", "a picture of the sea");
     folder.run("test .").ends(2).says("this is no snapshot");
@@ -489,7 +490,7 @@ fn test_finds_scripts_below_folders_and_says_what_it_does_not_find() {
     folder.run("test deep/lib").ends(2).says("error: ");
     folder.run("test none").ends(2).prints_error("there is no file or folder none");
     folder.run("test gone.trace").ends(2).prints_error("is no script");
-    folder.run("test").ends(2).prints_error("required arguments");
+    folder.run("test").ends(2).prints_error("no tests are named");
 }
 
 #[test]

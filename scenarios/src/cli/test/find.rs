@@ -1,8 +1,9 @@
 //! Finds the scripts for `wavetank test`, and snapshots without a script.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use artifacts::{files, snapshot};
+use artifacts::{RUN, files, snapshot, writer};
 use host_files::Entry;
 use script::page::{is_marked, is_page, is_scenario};
 use simulation::files::{Folder, Refusal, UserFiles};
@@ -21,6 +22,8 @@ pub(super) struct Found {
     pub refused: Vec<(PathBuf, Refusal)>,
     /// The indexes of scenarios.
     scenarios: Vec<PathBuf>,
+    /// The files of earlier runs, whose commands may have saved scripts and pages.
+    outputs: BTreeSet<PathBuf>,
 }
 
 /// Finds scripts; the error is a sentence for the user.
@@ -60,13 +63,24 @@ fn is_script(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ending == "rhai")
 }
 
+/// A script that is a broken symlink still exists: its target may only be missing in this checkout.
+fn is_orphan(path: &Path) -> bool {
+    snapshot::script_of(path).is_some_and(|script| !script.is_file() && !script.is_symlink())
+}
+
 /// Whether a file of a folder is a page that is meant to be run.
 fn is_marked_page(path: &Path) -> bool {
     is_page(&path.to_string_lossy()) && files::read(path).is_ok_and(|text| is_marked(&text))
 }
 
 fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), String> {
-    for (path, entry) in entries(named, below)? {
+    let mut entries = entries(named, below)?;
+    if entries.iter().any(|(path, entry)| path.ends_with(RUN.manifest) && matches!(entry, Ok(Entry::File { .. }))) {
+        found.outputs.extend(writer::written_in(&named.path.join(below), &RUN));
+    }
+    entries.retain(|(path, _)| !found.outputs.contains(path));
+
+    for (path, entry) in entries {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let is_searched = path.is_dir() && name != "lib" && !name.starts_with('.');
         match entry {
@@ -81,7 +95,7 @@ fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), String> {
                 found.scenarios.push(path);
             }
             Ok(_) if is_script(&path) || is_marked_page(&path) => found.scripts.push(path),
-            Ok(_) if snapshot::script_of(&path).is_some_and(|script| !script.is_file()) => found.orphans.push(path),
+            Ok(_) if is_orphan(&path) => found.orphans.push(path),
             Ok(_) => {}
         }
     }
@@ -90,29 +104,31 @@ fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::Folder;
     use super::*;
 
     #[test]
     fn scripts_are_found_sorted_and_orphans_reported() {
-        let folder = Folder::new("found");
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path().to_owned();
+        let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).unwrap();
+        std::fs::create_dir_all(folder.join("deep/lib")).unwrap();
         let files = ["b.rhai", "a.rhai", "deep/c.rhai", "deep/lib/steps.rhai", "a.trace", "gone.transcript.txt"];
-        files.iter().for_each(|name| drop(folder.write(name, "")));
-        folder.write("lost.snapshot", "wavetank snapshot 2\n");
-        folder.write("mine.snapshot", "a picture of the sea");
-        folder.write("mine.trace", "execve(\"/bin/ls\")");
-        folder.write("a.md", "# Notes\n");
-        folder.write("lab.md", "<!-- wavetank: seed: 7 -->\n");
-        let found = find(std::slice::from_ref(&folder.0)).unwrap();
+        files.iter().for_each(|name| write(name, ""));
+        write("lost.snapshot", "wavetank snapshot 2\n");
+        write("mine.snapshot", "a picture of the sea");
+        write("mine.trace", "execve(\"/bin/ls\")");
+        write("a.md", "# Notes\n");
+        write("lab.md", "<!-- wavetank: seed: 7 -->\n");
+        let found = find(std::slice::from_ref(&folder)).unwrap();
         let names = |paths: &[PathBuf]| -> Vec<String> {
             paths
                 .iter()
-                .map(|path| path.strip_prefix(&folder.0).unwrap().display().to_string().replace('\\', "/"))
+                .map(|path| path.strip_prefix(&folder).unwrap().display().to_string().replace('\\', "/"))
                 .collect()
         };
         assert_eq!(names(&found.scripts), ["a.rhai", "b.rhai", "deep/c.rhai", "lab.md"]);
         assert_eq!(names(&found.orphans), ["gone.transcript.txt", "lost.snapshot"]);
-        assert!(find(&[folder.0.join("nowhere")]).unwrap_err().contains("no file or folder"));
-        assert!(find(&[folder.0.join("a.trace")]).unwrap_err().contains("is no script"));
+        assert!(find(&[folder.join("nowhere")]).unwrap_err().contains("no file or folder"));
+        assert!(find(&[folder.join("a.trace")]).unwrap_err().contains("is no script"));
     }
 }

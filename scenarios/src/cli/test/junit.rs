@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
-use super::{Failure, Outcome, STRICT, strict};
+use super::outcome::{Outcome, with_slashes};
+use crate::cli::strict;
 
 /// The text of the report.
 pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, String> {
@@ -17,28 +18,22 @@ pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, Str
         let status = match &outcome.result {
             Ok(_) => TestCaseStatus::success(),
             Err(failure) => {
-                let kind = match failure {
-                    Failure::Error(_) | Failure::Crashed(_) => NonSuccessKind::Error,
-                    Failure::Expectation(_) | Failure::Differs(_) | Failure::Assumed => NonSuccessKind::Failure,
-                };
-                let text = plain(&failure.text(false));
+                let kind = if failure.kind.is_error() { NonSuccessKind::Error } else { NonSuccessKind::Failure };
                 let mut status = TestCaseStatus::non_success(kind);
-                let first = match failure {
-                    Failure::Differs(difference) => difference.facts.first().map(String::as_str),
-                    Failure::Error(text) | Failure::Crashed(text) | Failure::Expectation(text) => text.lines().next(),
-                    Failure::Assumed => Some(STRICT),
-                };
-                status.set_message(plain(first.unwrap_or_default())).set_description(text);
+                status.set_message(plain(&failure.summary)).set_description(plain(&failure.text));
                 status
             }
         };
-        let path = outcome.path.display().to_string().replace('\\', "/");
+        let path = with_slashes(&outcome.path);
         let (folder, name) = path.rsplit_once('/').unwrap_or((".", &path));
         let mut case = TestCase::new(plain(name), status);
         case.set_classname(plain(folder)).set_time(outcome.took);
         case.extra.insert("file".into(), plain(&path).into());
-        if !outcome.assumptions.is_empty() {
-            case.set_system_out(plain(&strict::lines("assumed: ", &outcome.assumptions)));
+
+        let mut notices = strict::lines("assumed: ", &outcome.assumptions);
+        notices.extend(outcome.failed_command_lines());
+        if !notices.is_empty() {
+            case.set_system_out(plain(&notices));
         }
         suite.add_test_case(case);
     }
@@ -54,21 +49,32 @@ fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Verdict;
+    use script::{Options, Script};
+
+    use super::super::failure::{Failure, Kind};
+    use super::super::outcome::Verdict;
     use super::*;
 
     #[test]
+    fn a_crash_is_an_error_of_its_script() {
+        let script = Script { name: "a.rhai".into(), folder: ".".into(), text: "print(\"boom\");".into() };
+        let options = Options::default();
+        let run = script::run(&script, &options, Box::new(crate::cli::run::tests::Fragile));
+        let failure = Failure::of_run(&run, &options.interrupt, None).unwrap();
+        assert_eq!(failure.kind, Kind::Crashed);
+
+        let xml = report(&[Outcome::new("a.rhai".as_ref(), Err(failure))], Duration::ZERO).unwrap();
+        assert!(xml.contains("<error message=\"error: internal error in wavetank: the watcher broke"), "{xml}");
+    }
+
+    #[test]
     fn a_report_counts_cases_and_escapes_what_users_wrote() {
-        let outcome = |path: &str, result| Outcome {
-            path: path.into(),
-            took: Duration::from_millis(1_500),
-            result,
-            assumptions: Default::default(),
-        };
+        let outcome =
+            |path: &str, result| Outcome { took: Duration::from_millis(1_500), ..Outcome::new(path.as_ref(), result) };
         let outcomes = [
             outcome("scripts/good.rhai", Ok(Verdict::Passed)),
-            outcome("a&b.rhai", Err(Failure::Expectation("✗ 1 < 2 \u{1b}[31m& \"x\"\u{0}\u{ffff} ]]>\n".into()))),
-            outcome("scripts/broken.rhai", Err(Failure::Error("error: no\n".into()))),
+            outcome("a&b.rhai", Err(Failure::new(Kind::Failed, "✗ 1 < 2 \u{1b}[31m& \"x\"\u{0}\u{ffff} ]]>\n"))),
+            outcome("scripts/broken.rhai", Err(Failure::error("error: no"))),
         ];
         let xml = report(&outcomes, Duration::from_secs(3)).unwrap();
         assert!(

@@ -9,7 +9,7 @@
 //! | wavetank, in an output folder | [`Output`] | its own unedited files; beside others the new one gets a number |
 //! | wavetank, anywhere else | [`Batch`] | its own unedited files; others are an error |
 //!
-//! Only [`update`] changes an input, because the user has asked for that.
+//! Only [`update`] and `remove` change an input, because the user has asked for that.
 
 mod batch;
 mod folder;
@@ -30,6 +30,7 @@ pub use self::growing::Growing;
 use self::inputs::Protected;
 pub use self::inputs::{Overwrites, keep_inputs};
 pub use self::place::{Place, relative};
+use crate::manifest::{Manifest, Source};
 
 /// Why a file is not written.
 #[derive(Debug, thiserror::Error)]
@@ -46,6 +47,9 @@ pub enum WriteError {
     Exists(PathBuf),
     #[error("cannot write {}: {}", .0.display(), .1)]
     System(PathBuf, io::Error),
+    #[doc(hidden)]
+    #[error("cannot remove {}: {}", .0.display(), .1)]
+    NotRemoved(PathBuf, io::Error),
 }
 
 impl WriteError {
@@ -83,6 +87,22 @@ pub fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
 /// Replaces an input, for `--update`.
 pub fn update(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
     fill_whole(path, |out| out.write_all(content.as_ref())).map_err(WriteError::at(path))
+}
+
+/// Removes an input, such as an obsolete snapshot. One that is gone already is no error.
+#[doc(hidden)]
+pub fn remove(path: &Path) -> Result<(), WriteError> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(WriteError::NotRemoved(path.to_owned(), error)),
+        _ => Ok(()),
+    }
+}
+
+/// The files that `source` has written into a folder.
+#[doc(hidden)]
+pub fn written_in(folder: &Path, source: &Source) -> Vec<PathBuf> {
+    let files = Manifest::read(folder, source.manifest).unwrap_or_default().files;
+    files.iter().map(|entry| folder.join(&entry.name)).collect()
 }
 
 /// Writes a file where there is none, and creates its folder.

@@ -33,8 +33,9 @@ pub(crate) fn listed<'a>(folder: &Folder, paths: impl Iterator<Item = &'a Path>)
         matches!(entry, Some(Entry::File { bytes, .. }) if bytes == size)
     };
 
-    let mut outputs = BTreeSet::new();
-    for path in paths.filter(|path| is_list(path)) {
+    let (unfinished, paths): (Vec<&Path>, Vec<&Path>) = paths.partition(|path| is_being_written(path));
+    let mut outputs: BTreeSet<PathBuf> = unfinished.into_iter().map(Path::to_owned).collect();
+    for path in paths.into_iter().filter(|path| is_list(path)) {
         let content = unrecorded.file(path, MAX_FILE).unwrap_or_default();
         let Ok(list) = serde_json::from_slice::<List>(&content) else { continue };
         outputs.insert(path.to_owned());
@@ -46,6 +47,18 @@ pub(crate) fn listed<'a>(folder: &Folder, paths: impl Iterator<Item = &'a Path>)
         outputs.extend(files.filter(|(path, size)| has_size(path, *size)).map(|(path, _)| path));
     }
     outputs
+}
+
+/// While a test runs, the writer may have temporary files for another: `.a.snapshot.123.tmp`, `.wavetank-123/…`.
+fn is_being_written(path: &Path) -> bool {
+    let is_process = |text: &str| text.parse::<u32>().is_ok();
+    let is_updated = |file: &str| [".snapshot", ".md", ".mdx"].iter().any(|ending| file.ends_with(ending));
+
+    path.iter().filter_map(|name| name.to_str()).any(|name| {
+        let temporary = name.strip_suffix(".tmp").and_then(|rest| rest.rsplit_once('.'));
+        temporary.is_some_and(|(file, process)| is_updated(file) && is_process(process))
+            || name.strip_prefix(".wavetank-").is_some_and(is_process)
+    })
 }
 
 fn is_list(path: &Path) -> bool {

@@ -194,6 +194,7 @@ fn check_dotted_keys(text: &str) -> Result<(), LineError> {
 
 fn has_type(value: &DeValue<'_>, wanted: Type) -> bool {
     match (wanted, value) {
+        (Type::Boolean, _) => matches!(value, DeValue::Boolean(_)),
         (Type::Number, _) => value.is_integer(),
         (Type::Table, _) => value.is_table(),
         (Type::Yaml, _) => value.is_str() || value.is_table(),

@@ -23,6 +23,18 @@ const TOP: &[Key] = &[
     ),
     key("images", "\"images.yaml\"", "what your own images run: a YAML file, or a table for each image"),
     key("cluster", "#{ nodes: 5 }", "the cluster, with the keys of `cluster(…)` in a script"),
+    key("test", "#{ timeout: \"1m\" }", "defaults for `wavetank test`"),
+];
+
+const TEST: &[Key] = &[
+    key("paths", "[\"tests\"]", "the scripts, pages or folders that `wavetank test` runs if you name none"),
+    key("timeout", "\"1m\"", "maximum wall time of each test, as `--timeout` (default: no limit)"),
+    key(
+        "seeds",
+        "\"1..5\"",
+        "run each test with these seeds, as `--seeds`; not with `--seed`, `--update` or `--review`",
+    ),
+    key("strict", "true", "fail a test that relied on something that is not simulated, as `--strict`"),
 ];
 
 const CONTROL_PLANE: &[Key] = &[
@@ -50,6 +62,7 @@ const fn list(name: &'static str, keys: &'static [&'static [Key]]) -> Table {
 pub(super) const TABLES: &[Table] = &[
     table("", &[TOP]),
     table("images.*", &[cluster::IMAGE_PROGRAM]),
+    table("test", &[TEST]),
     table("cluster", &[cluster::CLUSTER]),
     list("cluster.nodes", &[cluster::NODE]),
     list("cluster.nodes.images", &[cluster::IMAGE]),
@@ -68,6 +81,7 @@ pub(super) const TABLES: &[Table] = &[
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Type {
+    Boolean,
     Number,
     Text,
     Table,
@@ -85,6 +99,11 @@ const TYPES: &[(&str, Type)] = &[
     ("profile", Type::Text),
     ("out", Type::Path),
     ("images", Type::Yaml),
+    ("test", Type::Table),
+    ("test.paths", Type::Paths),
+    ("test.timeout", Type::Text),
+    ("test.seeds", Type::Text),
+    ("test.strict", Type::Boolean),
     ("cluster", Type::Table),
     ("cluster.from", Type::Paths),
     ("cluster.scheduler", Type::Yaml),
@@ -125,6 +144,7 @@ impl Type {
 
     pub fn description(self) -> &'static str {
         match self {
+            Type::Boolean => "true or false, without quotes",
             Type::Number => "a whole number, without quotes",
             Type::Text => "a text in quotes",
             Type::Table => "a table; `wavetank reference project` lists its keys",

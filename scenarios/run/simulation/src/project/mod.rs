@@ -5,7 +5,7 @@
 //!
 //! * `keys` – the tables from which the reader, the reference and the schema work; `reference` – the latter two.
 //! * `document` – from TOML to values with known keys; `paths` – the paths among them, and the output folder.
-//! * `cluster` – combines the file's cluster with that of a script.
+//! * `cluster` – combines the file's cluster with that of a script; `test_table` – the table `[test]`.
 
 mod cluster;
 mod document;
@@ -13,6 +13,7 @@ mod error;
 mod keys;
 mod paths;
 mod reference;
+mod test_table;
 #[cfg(test)]
 mod tests;
 

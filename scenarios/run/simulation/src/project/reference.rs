@@ -58,6 +58,7 @@ pub fn schema() -> String {
 fn schema_of(name: &str) -> Value {
     let mut schema = match Type::of(name) {
         None => json!({}),
+        Some(Type::Boolean) => json!({"type": "boolean"}),
         Some(Type::Number) => json!({"type": "integer", "minimum": 0}),
         Some(Type::Text | Type::Path) => json!({"type": "string"}),
         Some(Type::Table) => json!({"type": "object"}),

@@ -1,0 +1,176 @@
+//! The flags of `wavetank test`.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+use regex::Regex;
+use script::Options;
+use simulation::duration::{self, Nanos};
+use sweep::plan::Shard;
+use sweep::seeds::SeedList;
+
+use crate::cli::run::CommonArgs;
+use crate::cli::shell_words::{path_word, word};
+use crate::cli::{asking, assignment, threads};
+
+/// Compare scripts with their snapshots, and Markdown pages with the outputs they show
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The snapshot of NAME.rhai is NAME.snapshot in the same folder. It holds the commands with their outputs, and what happened to \
+workloads and requests, without times and generated names. Snapshots of older versions are read as well; --update replaces them. \
+Folders named `lib` contain modules and are skipped. The run of a failed test is written to out/NAME-test, for `why` and `chart`.
+
+A Markdown page is compared with itself: what it shows below a command has to be what the run prints, apart from generated names, \
+ages and addresses. Lines `...` stand for any lines. --update writes the outputs into the page. In folders, pages with a comment \
+`<!-- wavetank: … -->` are tested.
+
+The table [test] of wavetank.toml can set paths, timeout, seeds and strict.
+
+Examples:
+  wavetank test scripts/                     every script below the folder
+  wavetank test scripts/ --update            write new snapshots; review them as a diff
+  wavetank test scripts/ --review            accept or reject each changed snapshot
+  wavetank test scripts/ --filter drain      only the tests with `drain` in their path
+  wavetank test scripts/ --seeds 1..20       which tests are flaky?
+  wavetank test lab.md                       the outputs that a page shows
+  wavetank test scripts/ --report junit -o report.xml
+  wavetank test scripts/ --shard 2/4 --timeout 1m --report github
+  wavetank test scripts/ --shuffle-ties 1    the order of simultaneous events must not matter
+
+Exit codes:
+  0  all scripts match their snapshots
+  1  an expectation failed, a snapshot differs or is missing, or a snapshot has no script
+  2  the command or a script has an error, a test timed out, or no test was selected
+  3  the simulator crashed in a script; the others are not affected
+  5  with --strict: a script relied on something that is not simulated")]
+pub(in crate::cli) struct TestArgs {
+    /// Scripts and Markdown pages, or folders with them [default: the paths of wavetank.toml]
+    #[arg(value_name = "DIR")]
+    pub(super) paths: Vec<PathBuf>,
+    /// Write new snapshots, and outputs into pages, instead of comparing
+    #[arg(long, short)]
+    pub(super) update: bool,
+    /// Ask whether to accept each new or changed snapshot; the answers are lines of standard input
+    #[arg(long, conflicts_with = "update")]
+    pub(super) review: bool,
+    /// What to do with obsolete snapshots, whose script no longer exists
+    #[arg(long, value_name = "ACTION", default_value = "reject")]
+    pub(super) unreferenced: Unreferenced,
+    /// Run only the tests whose path contains a match of this regular expression; may be repeated
+    #[arg(long, value_name = "REGEX")]
+    pub(super) filter: Vec<Regex>,
+    /// Run only this part of the tests: 2/8 is the second of eight
+    #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
+    pub(super) shard: Option<Shard>,
+    /// Stop after the first test that fails
+    #[arg(long)]
+    pub(super) fail_fast: bool,
+    /// Number of tests to run in parallel [default: number of cores]
+    #[arg(long, short, value_name = "N", value_parser = threads::jobs)]
+    pub(super) jobs: Option<usize>,
+    /// Maximum wall time of each test, such as 30s; 0 is no limit [default: no limit]
+    #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+    pub(super) timeout: Option<Nanos>,
+    /// Find flaky tests by running each with these seeds: 1..20 or 1,3-5,7. A number alone is a count: 5 is 1..5
+    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds, conflicts_with_all = ["seed", "update", "review"])]
+    pub(super) seeds: Option<SeedList>,
+    /// Value for a setting, which every script must have; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
+    set: Vec<(String, String)>,
+    /// Latency profile, instead of the scripts': laptop, production or slow-disk
+    #[arg(long, value_name = "NAME")]
+    profile: Option<String>,
+    /// Write a report for CI in this format; may be repeated
+    #[arg(long, value_name = "FORMAT", value_delimiter = ',')]
+    pub(super) report: Vec<ReportFormat>,
+    /// File for the JUnit report [default: standard output; all other output then goes to standard error]
+    #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE", requires = "report")]
+    pub(super) out: Option<PathBuf>,
+    /// Print the results as JSON; all other output then goes to standard error
+    #[arg(long)]
+    pub(super) json: bool,
+    #[command(flatten)]
+    pub(super) common: CommonArgs,
+}
+
+/// Formats that CI systems read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum ReportFormat {
+    /// JUnit XML, a test case for each script
+    Junit,
+    /// Annotations for GitHub Actions, printed with the results
+    Github,
+}
+
+/// The names are those of cargo-insta.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Unreferenced {
+    /// Count each as a failed test
+    Reject,
+    /// Print a warning
+    Warn,
+    /// Remove them
+    Delete,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReportError {
+    #[error("--json and --report cannot both be printed; name a file for the report with -o")]
+    BothPrinted,
+    #[error("-o names the file of --report junit; GitHub reads annotations from what is printed")]
+    NotForFiles,
+    #[error("cannot write the report to {}: it is a folder", .0.display())]
+    IsFolder(PathBuf),
+    #[error("cannot write the report to {}: its folder does not exist", .0.display())]
+    NoFolder(PathBuf),
+}
+
+impl TestArgs {
+    /// Checks before the tests run that the report can be written.
+    pub(super) fn check_report(&self) -> Result<(), ReportError> {
+        if self.json && self.prints_junit() {
+            return Err(ReportError::BothPrinted);
+        }
+
+        let Some(out) = &self.out else { return Ok(()) };
+        if !self.report.contains(&ReportFormat::Junit) {
+            return Err(ReportError::NotForFiles);
+        }
+        if out.is_dir() {
+            return Err(ReportError::IsFolder(out.clone()));
+        }
+        if !folder_of(out).is_dir() {
+            return Err(ReportError::NoFolder(out.clone()));
+        }
+        Ok(())
+    }
+
+    pub(super) fn prints_junit(&self) -> bool {
+        self.report.contains(&ReportFormat::Junit) && self.out.is_none()
+    }
+
+    pub(super) fn options(&self, is_page: bool) -> Result<Options, String> {
+        let mut options = self.common.options(is_page)?;
+        options.settings.clone_from(&self.set);
+        options.overrides.profile.clone_from(&self.profile);
+        options.overrides.record_states = !is_page;
+        Ok(options)
+    }
+
+    /// The command line that runs one test again with one seed.
+    pub(super) fn command_to_repeat(&self, test: &Path, seed: u64) -> String {
+        let mut flags = self.common.repeated();
+        flags.extend(self.set.iter().map(|(name, value)| format!("--set={name}={value}")));
+        flags.extend(self.profile.iter().map(|name| format!("--profile={name}")));
+        flags.extend(self.timeout.map(|timeout| format!("--timeout={}", duration::text(timeout))));
+        flags.extend(self.common.allowed.folders().iter().map(|folder| format!("--allow-read={}", folder.display())));
+
+        let mut words = vec![format!("wavetank test {} --seed {seed}", path_word(test))];
+        words.extend(flags.iter().map(|flag| word(flag)));
+        words.join(" ")
+    }
+}
+
+pub(super) fn folder_of(file: &Path) -> &Path {
+    file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}

@@ -1,0 +1,136 @@
+//! Why a test failed, in words.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use artifacts::snapshot::{self, Difference};
+use script::{FailedCheck, Interrupt, Place, Run};
+use simulation::duration;
+
+use super::parallel::TIMED_OUT;
+use crate::cli::{ASSUMED, CRASHED, ERROR, FAILED};
+
+#[derive(Debug)]
+pub(super) struct Failure {
+    pub kind: Kind,
+    /// One line.
+    pub summary: String,
+    /// Whole lines.
+    pub text: String,
+    /// The same for a terminal.
+    pub coloured: String,
+    pub place: Option<Box<Place>>,
+}
+
+/// From the least to the most serious, which decides the exit code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    /// A strict test would have passed, but has made assumptions.
+    Assumed,
+    /// An expectation failed, or the snapshot differs or is missing.
+    Failed,
+    /// The script or its snapshot's file has an error, or the test timed out.
+    Error,
+    Interrupted,
+    /// The simulator crashed.
+    Crashed,
+}
+
+impl Kind {
+    pub fn exit_code(self) -> u8 {
+        match self {
+            Kind::Assumed => ASSUMED,
+            Kind::Failed => FAILED,
+            Kind::Error | Kind::Interrupted => ERROR,
+            Kind::Crashed => CRASHED,
+        }
+    }
+
+    /// Reports distinguish a test that could not run to its end from one that failed.
+    pub fn is_error(self) -> bool {
+        self >= Kind::Error
+    }
+}
+
+impl Failure {
+    pub fn new(kind: Kind, text: impl Display) -> Failure {
+        let text = format!("{}\n", text.to_string().trim_end());
+        let summary = text.lines().next().unwrap_or_default().to_owned();
+        Failure { kind, summary, coloured: text.clone(), text, place: None }
+    }
+
+    pub fn error(text: impl Display) -> Failure {
+        Failure::new(Kind::Error, text)
+    }
+
+    pub fn of_difference(difference: &Difference) -> Failure {
+        Failure {
+            summary: difference.facts.first().cloned().unwrap_or_default(),
+            coloured: difference.text(true),
+            ..Failure::new(Kind::Failed, difference.text(false))
+        }
+    }
+
+    /// `None` if the script ran to its end and met every expectation; only then may its snapshot be written.
+    pub fn of_run(run: &Run, interrupt: &Interrupt, timeout: Option<Duration>) -> Option<Failure> {
+        let expectations: String = run.checks.failed.iter().map(expectation_line).collect();
+        let mut failure = match early_end(run, interrupt, timeout) {
+            // An error is often only the consequence of an expectation that failed before it.
+            Some(mut failure) => {
+                failure.prepend(&expectations);
+                failure
+            }
+            None if expectations.is_empty() => return None,
+            None => Failure::new(Kind::Failed, expectations),
+        };
+
+        let first_expectation = run.checks.failed.first().map(|check| &check.place);
+        failure.place = first_expectation.or(run.reports.first().map(|report| &report.place)).cloned().map(Box::new);
+
+        if failure.kind <= Kind::Error {
+            // An error or a timeout may have nothing to do with the cluster.
+            let heading = if run.checks.failed.is_empty() { "in this run" } else { "likely cause" };
+            snapshot::causes(run).iter().for_each(|cause| failure.append(&format!("{heading}: {cause}\n")));
+        }
+        Some(failure)
+    }
+
+    pub fn append(&mut self, lines: &str) {
+        self.text.push_str(lines);
+        self.coloured.push_str(lines);
+    }
+
+    pub fn prepend(&mut self, lines: &str) {
+        self.text.insert_str(0, lines);
+        self.coloured.insert_str(0, lines);
+    }
+}
+
+fn early_end(run: &Run, interrupt: &Interrupt, timeout: Option<Duration>) -> Option<Failure> {
+    if let Some(crash) = run.crash() {
+        return Some(Failure { coloured: crash.render(true), ..Failure::new(Kind::Crashed, crash.render(false)) });
+    }
+
+    let errors = |coloured| run.reports.iter().map(|report| report.render(coloured)).collect::<String>();
+    match (interrupt.signal(), timeout) {
+        (Some(TIMED_OUT), Some(timeout)) => Some(timed_out(run, timeout)),
+        (Some(_), _) => Some(Failure::new(Kind::Interrupted, "the run was interrupted")),
+        (None, _) if run.reports.is_empty() => None,
+        (None, _) => Some(Failure { coloured: errors(true), ..Failure::error(errors(false)) }),
+    }
+}
+
+fn timed_out(run: &Run, timeout: Duration) -> Failure {
+    let mut failure = Failure::error(format!("timed out after {timeout:?} of wall time; --timeout sets the limit"));
+    if let Some(session) = &run.session {
+        let command = run.commands.last().and_then(|typed| typed.line.lines().next());
+        let command = command.map(|line| format!(", and the last command was `{line}`")).unwrap_or_default();
+        failure.append(&format!("virtual time had reached {}{command}\n", duration::text(session.now())));
+    }
+    failure
+}
+
+fn expectation_line(check: &FailedCheck) -> String {
+    let milliseconds = check.at / 1_000_000;
+    format!("✗ {} at {}.{:03}s   {}\n", check.message, milliseconds / 1_000, milliseconds % 1_000, check.place)
+}

@@ -1,0 +1,65 @@
+//! Combines the runs of a test with several seeds. It is flaky if some pass and some fail.
+
+use std::time::Duration;
+
+use simulation::assumptions::Assumptions;
+
+use super::args::TestArgs;
+use super::failure::Kind;
+use super::outcome::Seeds;
+use super::plan::Test;
+use super::trial::Trial;
+
+/// Takes a trial for each seed, and returns the first of the worst with the results of all. `None` if some are missing.
+pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args: &TestArgs) -> Option<Trial> {
+    let kind = |trial: &Trial| trial.outcome.failure().map(|failure| failure.kind);
+    let mut seeds = Seeds::default();
+    let mut took = Duration::ZERO;
+    let mut assumptions = Assumptions::default();
+    let mut worst: Option<(u64, Trial)> = None;
+
+    for &seed in &test.seeds {
+        let trial = trials.next()?;
+        match kind(&trial) {
+            Some(Kind::Interrupted) => return Some(trial),
+            Some(_) => seeds.failed.push(seed),
+            None => seeds.passed.push(seed),
+        }
+        took += trial.outcome.took;
+        assumptions.extend(trial.outcome.assumptions.all().iter().cloned());
+        if worst.as_ref().is_none_or(|(_, worst)| kind(&trial) > kind(worst)) {
+            worst = Some((seed, trial));
+        }
+    }
+
+    let (seed, mut trial) = worst?;
+    if let Err(failure) = &mut trial.outcome.result {
+        let verdict = verdict(&seeds);
+        failure.prepend(&format!("{verdict}\nto repeat what follows: {}\n", args.command_to_repeat(&test.path, seed)));
+        failure.summary = format!("{verdict}: {}", failure.summary);
+    }
+    // A new snapshot would only make the other seeds fail.
+    trial.change = trial.change.filter(|_| seeds.passed.is_empty());
+    trial.outcome.took = took;
+    trial.outcome.assumptions = assumptions;
+    trial.outcome.seeds = Some(seeds);
+    Some(trial)
+}
+
+fn verdict(seeds: &Seeds) -> String {
+    if seeds.passed.is_empty() {
+        return format!("fails with every seed ({})", list(&seeds.failed));
+    }
+    let failed = seeds.failed.len();
+    let all = failed + seeds.passed.len();
+    format!("flaky: fails with {failed} of {all} seeds ({}), passes with {}", list(&seeds.failed), list(&seeds.passed))
+}
+
+/// As `--seeds` reads them: `1,3-5,7`.
+fn list(seeds: &[u64]) -> String {
+    let ranges = seeds.chunk_by(|seed, next| next - seed == 1).map(|range| match range {
+        [first, .., last] => format!("{first}-{last}"),
+        _ => range[0].to_string(),
+    });
+    ranges.collect::<Vec<_>>().join(",")
+}

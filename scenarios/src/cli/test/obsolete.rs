@@ -1,0 +1,47 @@
+//! Snapshots whose script no longer exists. Only the disk decides that, never which tests have run.
+
+use std::path::PathBuf;
+
+use artifacts::{snapshot, writer};
+
+use super::args::Unreferenced;
+use super::console::Console;
+use super::failure::{Failure, Kind};
+
+pub(super) struct Obsolete {
+    pub path: PathBuf,
+    /// Where its script would be.
+    pub script: PathBuf,
+    /// The first format has two files without a header. One alone may be a transcript that the user has saved.
+    is_certain: bool,
+}
+
+impl Obsolete {
+    pub fn all(orphans: &[PathBuf]) -> Vec<Obsolete> {
+        let pairs = Vec::from_iter(orphans.iter().filter_map(|path| Some((path, snapshot::script_of(path)?))));
+        let obsolete = |(path, script): &(&PathBuf, PathBuf)| {
+            let with_header = snapshot::file(script);
+            let has_partner =
+                || pairs.iter().any(|(other, of)| of == script && other != path && **other != with_header);
+            let is_certain = **path == with_header || has_partner();
+            Obsolete { path: (*path).clone(), script: script.clone(), is_certain }
+        };
+        pairs.iter().map(obsolete).collect()
+    }
+
+    pub fn handle(&self, action: Unreferenced, console: &Console) -> Result<(), Failure> {
+        let path = self.path.display();
+        match action {
+            Unreferenced::Warn => console.warn(&format!("the snapshot {path} has no script")),
+            Unreferenced::Delete if self.is_certain => {
+                writer::remove(&self.path).map_err(Failure::error)?;
+                console.say(&format!("removed {path}, which has no script\n"));
+            }
+            Unreferenced::Reject | Unreferenced::Delete => {
+                let how = if self.is_certain { "with --unreferenced delete" } else { "yourself, or rename it" };
+                return Err(Failure::new(Kind::Failed, format!("this snapshot has no script; remove it {how}")));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,157 @@
+//! One run of a test, and its comparison. It prints and writes nothing.
+
+use std::path::Path;
+
+use artifacts::snapshot::{self, Snapshot};
+use script::page::HOLDS_BEFORE;
+use script::{Options, PageRun, Run, Script, Unwatched};
+
+use super::failure::{Failure, Kind};
+use super::outcome::{Outcome, Verdict};
+use super::page;
+use super::parallel::Stop;
+use super::plan::Test;
+use crate::cli::page::write_outputs;
+use crate::cli::run::clock;
+
+pub(super) struct Trial {
+    pub outcome: Outcome,
+    /// What `--update` writes, and `--review` offers.
+    pub change: Option<Change>,
+    pub failed_run: Option<(Script, Run)>,
+    pub warnings: Vec<String>,
+}
+
+pub(super) enum Change {
+    /// `diff` has all lines that differ; it is `None` if nothing was compared.
+    Snapshot {
+        new: Box<Snapshot>,
+        diff: Option<Vec<String>>,
+    },
+    Page(Box<PageRun>),
+}
+
+impl Change {
+    /// Returns whether a file has changed.
+    pub fn write(&self, test: &Path) -> Result<bool, Failure> {
+        match self {
+            Change::Snapshot { new, .. } => new.write(test).map(|()| true).map_err(Failure::error),
+            Change::Page(run) => write_outputs(run, test).map_err(Failure::error),
+        }
+    }
+}
+
+/// Runs a test. With `update`, a difference is a change and no failure.
+pub(super) fn run(test: &Test, seed: Option<u64>, update: bool, stop: &Stop<'_>) -> Trial {
+    let elapsed = clock();
+    let outcome = Outcome::new(&test.path, Ok(Verdict::Passed));
+    let mut trial = Trial { outcome, change: None, failed_run: None, warnings: Vec::new() };
+
+    let watched = stop.watch(test.timeout, |interrupt| {
+        let mut options = Options { interrupt, ..test.options.clone() };
+        options.overrides.seed = seed.or(options.overrides.seed);
+        panics::contain(|| {
+            let script = Script::read(&test.path).map_err(Failure::error)?;
+            Check { test, script, options, update, trial: &mut trial }.verdict()
+        })
+    });
+
+    trial.outcome.result = match watched {
+        Ok(Ok(result)) => result,
+        Ok(Err(crash)) => Err(Failure::new(Kind::Crashed, crash.report())),
+        Err(error) => Err(Failure::error(format!("cannot start a thread: {error}; use fewer --jobs"))),
+    };
+    trial.outcome.took = elapsed();
+    trial
+}
+
+/// Fills a trial.
+struct Check<'a> {
+    test: &'a Test,
+    script: Script,
+    options: Options,
+    update: bool,
+    trial: &'a mut Trial,
+}
+
+impl Check<'_> {
+    fn verdict(&mut self) -> Result<Verdict, Failure> {
+        let run = script::run(&self.script, &self.options, Box::new(Unwatched));
+        self.trial.outcome.assumptions.clone_from(&run.notices.assumptions);
+        // The comparison of a page reports the failed commands that it does not show.
+        if !self.script.is_page() || self.update || run.exit_code() != 0 {
+            self.trial.outcome.failed_commands.clone_from(&run.notices.failed);
+        }
+
+        let run = self.healthy(run)?;
+        if self.script.is_page() { self.compare_page(run) } else { self.compare_snapshot(run) }
+    }
+
+    fn compare_snapshot(&mut self, mut run: Run) -> Result<Verdict, Failure> {
+        // The cluster runs on for the snapshot, which is incomplete after a signal.
+        run.session.iter_mut().for_each(|session| session.set_interrupt(self.options.interrupt.clone()));
+        let new = Box::new(Snapshot::of(&mut run, &self.options));
+        let run = self.healthy(run)?;
+        let stored = Snapshot::read(&self.test.path, &run);
+
+        if self.update {
+            // An unreadable snapshot, for example after a merge conflict, is replaced.
+            let is_current = stored.ok().flatten().is_some_and(|stored| stored.text == new.text());
+            self.trial.change = (!is_current).then_some(Change::Snapshot { new, diff: None });
+            return Ok(Verdict::Passed);
+        }
+
+        let Some(stored) = stored.map_err(Failure::error)? else {
+            self.trial.change = Some(Change::Snapshot { new, diff: None });
+            let file = snapshot::file(Path::new(&self.script.name));
+            return Err(Failure::new(Kind::Failed, format!("there is no snapshot {} yet", file.display())));
+        };
+        let Some(difference) = snapshot::difference(&stored.snapshot, &new) else {
+            return Ok(if stored.version < snapshot::VERSION { Verdict::PassedOld } else { Verdict::Passed });
+        };
+
+        let failure = Failure::of_difference(&difference);
+        self.trial.change = Some(Change::Snapshot { new, diff: Some(difference.lines) });
+        self.fail(run, failure)
+    }
+
+    fn compare_page(&mut self, run: Run) -> Result<Verdict, Failure> {
+        self.trial.warnings.extend(run.warnings.iter().filter(|warning| warning.ends_with(HOLDS_BEFORE)).cloned());
+        let Some(page_run) = &run.page else { return Ok(Verdict::Passed) };
+        self.check_other_values(page_run)?;
+
+        let failure = if self.update { None } else { page::differences(page_run, &self.script.name) };
+        if self.update || failure.is_some() {
+            self.trial.change = Some(Change::Page(Box::new(page_run.clone())));
+        }
+        failure.map_or(Ok(Verdict::Passed), |failure| self.fail(run, failure))
+    }
+
+    /// Runs the page until each variable of its exercises has had each of its values. Outputs are not compared.
+    fn check_other_values(&mut self, first: &PageRun) -> Result<(), Failure> {
+        for seed in page::other_seeds(&self.script, first, &self.options) {
+            let mut options = self.options.clone();
+            options.overrides.seed = Some(seed);
+            let run = script::run(&self.script, &options, Box::new(Unwatched));
+            if let Err(mut failure) = self.healthy(run) {
+                failure.append(&format!("with --seed {seed}\n"));
+                return Err(failure);
+            }
+        }
+        Ok(())
+    }
+
+    fn healthy(&mut self, run: Run) -> Result<Run, Failure> {
+        match Failure::of_run(&run, &self.options.interrupt, self.test.timeout) {
+            None => Ok(run),
+            Some(failure) => self.fail(run, failure),
+        }
+    }
+
+    fn fail<T>(&mut self, run: Run, failure: Failure) -> Result<T, Failure> {
+        if failure.kind != Kind::Interrupted && run.session.is_some() {
+            self.trial.failed_run = Some((self.script.clone(), run));
+        }
+        Err(failure)
+    }
+}
