@@ -239,24 +239,24 @@ struct Typed {
 }
 
 /// Runs a script as `wavetank run SCRIPT` does, without transcript and summary; returns its trace and exit code.
-pub(super) fn quietly(script: &Path) -> Result<(PathBuf, u8), String> {
+/// An interrupted run writes nothing, and has no trace.
+pub(super) fn quietly(script: &Path) -> Result<(Option<PathBuf>, u8), String> {
     let words = [OsStr::new("run"), OsStr::new("--"), script.as_os_str()];
     let args = Typed::try_parse_from(words).map_err(|error| error.to_string())?.args;
     let Prepared { script, options, place, drawings } = prepare(&args)?;
     let run = script::run(&script, &options, Box::new(Unwatched));
     run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
     run.checks.failed.iter().for_each(|check| write_stderr(&format!("✗ {}   {}", check.message, check.place)));
+    if let Some(signal) = options.interrupt.signal() {
+        return Ok((None, signals::exit_code(signal)));
+    }
     if run.session.is_none() {
         return Err(format!("{} has not started a cluster", args.script.display()));
     }
-    let written = artifacts::write(&place_after(&place, &options), &args.format, &run, script.stem(), &drawings)?;
+    let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;
     let code = terminal::report(&written).max(options.interrupt.signal().map_or(run.exit_code(), signals::exit_code));
     let trace = written.files.iter().find(|file| file.extension().is_some_and(|ending| ending == "jsonl"));
-    Ok((trace.ok_or("the trace of the run could not be written")?.clone(), code))
-}
-
-fn place_after(place: &Place, options: &Options) -> Place {
-    if options.interrupt.signal().is_some() { place.for_interrupted(&artifacts::RUN) } else { place.clone() }
+    Ok((Some(trace.ok_or("the trace of the run could not be written")?.clone()), code))
 }
 
 /// Writes the files of a run and prints its summary; returns the exit code.
@@ -266,10 +266,12 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     if signal.is_some() {
         write_stderr("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
     }
-    let mut written = artifacts::write(&place_after(place, options), &args.format, run, script.stem(), drawings)
+    let place = if signal.is_some() { &place.for_interrupted(&artifacts::RUN) } else { place };
+    let mut written = artifacts::write(place, &args.format, run, script.stem(), drawings)
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });
     if let Some(page) = &run.page {
         let report = args.output.as_deref().or(args.report.as_deref());
+        let report = report.filter(|earlier| signal.is_none() || !earlier.is_file());
         let update = args.update && signal.is_none() && run.crash().is_none();
         page::write(page, &args.script, report, update, &mut written);
     }

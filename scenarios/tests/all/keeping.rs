@@ -104,6 +104,26 @@ fn no_option_overwrites_an_input_under_any_name() {
 }
 
 #[test]
+fn an_export_is_made_again_after_a_checkout_for_windows_and_without_its_list() {
+    let folder = Folder::new("export-again");
+    let export = |pod: &str| {
+        folder
+            .write("a.rhai", &format!("cluster(#{{ nodes: 1 }}); kubectl(`run {pod} --image=nginx`); run_for(`5s`);"));
+        folder.run("run a.rhai --format transcript,trace,svg").ends(0);
+        folder.run("export --run a --as markdown -o a.md").ends(0);
+        assert!(folder.read("a/timeline.svg").contains(pod));
+    };
+    export("apple");
+
+    folder.write("a/timeline.svg", &folder.read("a/timeline.svg").replace('\n', "\r\n"));
+    export("banana");
+
+    std::fs::remove_file(folder.0.join(".wavetank-files.json")).unwrap();
+    export("cherry");
+    assert!(folder.read("a/timeline.svg.old").contains("banana"));
+}
+
+#[test]
 fn explore_keeps_its_inputs_in_the_output_folder() {
     let folder = Folder::new("explore-inputs");
     let script = |more: &str| format!("cluster(#{{ nodes: 1 }}); {more} expect(false, \"never\");");

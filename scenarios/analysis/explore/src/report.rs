@@ -28,6 +28,7 @@ pub fn text(search: &Search, findings: &[Finding], flags: &str) -> String {
     let mut out = format!("{}: ", counted(search.attempts, "attempt"));
     out += &match findings.len() {
         0 if search.crashed.is_some() => "the simulator crashed\n".to_owned(),
+        0 if search.attempts == 0 => "nothing was tried\n".to_owned(),
         0 => "every expectation held\n".to_owned(),
         1 => "1 expectation broke\n".to_owned(),
         count => format!("{count} expectations broke\n"),

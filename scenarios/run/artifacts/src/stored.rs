@@ -261,7 +261,7 @@ pub fn out() -> Result<PathBuf, ProjectError> {
 /// Path of a run's trace.
 fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, String> {
     let Some(given) = run else { return only_run(&out()?, how) };
-    let named = if given.exists() { given.to_owned() } else { out()?.join(given) };
+    let named = if given.is_file() || given.join(TRACE).exists() { given.to_owned() } else { out()?.join(given) };
     let run = if named.is_dir() { &named } else { given };
     let trace = if run.is_file() { run.to_path_buf() } else { run.join(TRACE) };
     match trace.is_file() {

@@ -8,6 +8,7 @@ use std::path::Path;
 const BEGINNING: u64 = 512;
 /// Charts are 1600 wide; bitmaps have twice as many pixels.
 const SVG: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"1600\" ";
+const CHART: &str = "<g transform=\"scale(0.25)\">";
 const PNG_WIDTH: u32 = 3_200;
 /// Length of a PNG up to its first chunk of pixels, of a chunk without its content, and of the last chunk. [bytes]
 const PNG_HEAD: u64 = 33;
@@ -28,7 +29,7 @@ pub(super) fn is_ours(folder: &Path, name: &str) -> bool {
     let text = String::from_utf8_lossy(&bytes);
     match name.rsplit_once('.').unwrap_or_default() {
         (_, "png") => is_picture(&bytes, metadata.len()),
-        (_, "svg") => text.starts_with(SVG) && text.contains("<g transform=\"scale(0.25)\">"),
+        (_, "svg") => text.starts_with(SVG) && text.contains(CHART),
         ("transcript", _) => is_transcript(&text),
         ("trace", _) => text.starts_with("{\"wavetank_trace\":"),
         ("account", _) => text.starts_with("{\"wavetank_account\":"),
@@ -44,6 +45,7 @@ pub(super) fn is_ours(folder: &Path, name: &str) -> bool {
 }
 
 /// Whether a file in the folder of a run or sweep looks like one that `chart`, `export` or `sweep --on` adds there.
+/// A chart is recognised in any folder.
 pub(super) fn is_addition(folder: &Path, name: &str) -> bool {
     const MARKS: [(&str, &str); 9] = [
         (".svg", "\" role=\"img\""),
@@ -61,7 +63,8 @@ pub(super) fn is_addition(folder: &Path, name: &str) -> bool {
     let mut bytes = Vec::new();
     let read = File::open(folder.join(name)).and_then(|file| file.take(16 * BEGINNING).read_to_end(&mut bytes));
     let text = String::from_utf8_lossy(&bytes);
-    is_output_folder && read.is_ok() && MARKS.iter().any(|(ending, mark)| name.ends_with(ending) && text.contains(mark))
+    let has_mark = MARKS.iter().any(|(ending, mark)| name.ends_with(ending) && text.contains(mark));
+    read.is_ok() && has_mark && (is_output_folder || name.ends_with(".svg") && text.contains(CHART))
 }
 
 /// Each line has a time stamp, or blanks in its place, or is prose. Lines that a user has added are mostly neither.

@@ -80,7 +80,7 @@ const CHARTS: [(&str, &str); 3] = [
 
 /// Runs the command; returns the exit code.
 pub(super) fn export(args: &ExportArgs) -> u8 {
-    match opened(args).and_then(|(run, code)| Ok((written(args, &run)?, code))) {
+    match exported(args) {
         Ok((files, code)) => {
             files.iter().for_each(|path| print(&format!("written       {}\n", path.display())));
             code
@@ -92,15 +92,20 @@ pub(super) fn export(args: &ExportArgs) -> u8 {
     }
 }
 
-/// The run, and its exit code if it was made just now.
-fn opened(args: &ExportArgs) -> Result<(Stored, u8), String> {
-    match args.script.as_deref() {
+/// The files, and the exit code of the run if it was made just now.
+fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), String> {
+    let (run, code) = match args.script.as_deref() {
         Some(script) if is_source(script) && !script.is_dir() || is_scenario(&UserFiles::real(), script) => {
             let (trace, code) = super::run::quietly(script)?;
-            Ok((Stored::open(Some(&trace))?, code))
+            let Some(trace) = trace else {
+                write_stderr("interrupted: nothing is exported");
+                return Ok((Vec::new(), code));
+            };
+            (Stored::open(Some(&trace))?, code)
         }
-        older => Ok((args.run.open(older)?, FINE)),
-    }
+        older => (args.run.open(older)?, FINE),
+    };
+    Ok((written(args, &run)?, code))
 }
 
 fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {

@@ -13,7 +13,7 @@ use wavetank_reports::fill_whole;
 use super::WriteError;
 use super::inputs::Protected;
 use super::staging::{Staging, unused};
-use crate::manifest::{Entry, Manifest};
+use crate::manifest::{Digesting, Entry, Manifest};
 use crate::{files, unlisted};
 
 const MANIFEST: &str = ".wavetank-files.json";
@@ -137,8 +137,13 @@ impl Batch {
         }
 
         let is_unlisted = listed.iter().all(|entry| entry.name != new.name);
-        let is_unedited = || old.bytes <= files::MAX_FILE && fs::read(&path).is_ok_and(|it| (self.is_unedited)(&it));
-        if old == *new || listed.contains(&old) || is_unlisted && is_unedited() {
+        let is_unedited = |content: Vec<u8>| {
+            is_unlisted && (self.is_unedited)(&content) || listed.contains(&with_unix_line_ends(&new.name, &content))
+        };
+        if old == *new
+            || listed.contains(&old)
+            || old.bytes <= files::MAX_FILE && fs::read(&path).is_ok_and(is_unedited)
+        {
             Ok(Present::Replaceable)
         } else if is_unlisted && unlisted::is_addition(&self.folder, &new.name) {
             Ok(Present::Older)
@@ -146,6 +151,13 @@ impl Batch {
             Err(WriteError::Foreign(path))
         }
     }
+}
+
+/// git may have checked a file out with the line ends of Windows, which is no edit.
+fn with_unix_line_ends(name: &str, content: &[u8]) -> Entry {
+    let mut digest = Digesting::new(io::sink());
+    digest.write_all(String::from_utf8_lossy(content).replace("\r\n", "\n").as_bytes()).expect("a sink takes all");
+    digest.entry(name)
 }
 
 /// A symlink stays one, and the file keeps its permissions.
