@@ -81,7 +81,7 @@ pub enum Cause {
     Negative(String),
     #[error("the unit of {} is not one of {}\nexport plain numbers: in Grafana, turn off \"Formatted data\"", quoted(.0), .1)]
     Unit(String, &'static str),
-    #[error("the unit in the heading {} is not one of {}\nname the unit of the numbers, such as #{{ file: …, unit: {:?} }}; `times` converts from any other", quoted(.0), .1.units(), .1.base_unit())]
+    #[error("the unit in the heading {} is not one of {}\nname the unit that the numbers have, in the form #{{ file: …, unit: {:?} }}; upper and lower case differ, and `times` converts from any other", quoted(.0), .1.units(), .1.base_unit())]
     HeadingUnit(String, Measure),
     #[error("`unit` is one of {}, not {}\nupper and lower case differ; `times` converts from any other unit", .1.units(), quoted(.0))]
     NoSuchUnit(String, Measure),

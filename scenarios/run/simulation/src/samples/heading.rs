@@ -16,7 +16,7 @@ const REMARKS: &str = "in of all total sum avg average mean median min minimum m
     measured estimated expected forecast old new before after today yesterday used usage rss heap working set cache \
     user system limit limits request requests requested count none ok success errors get post http https grpc \
     pod pods container containers node nodes cluster namespace default prod production staging dev test canary stable \
-    eu web app api db database frontend backend server worker service gateway ingress nginx";
+    w/o with without incl excl eu web app api db database frontend backend server worker service gateway ingress nginx";
 /// Words that say what is measured, so that a prefix alone may follow them: `cpu_m`.
 const AMOUNTS: &str = "cpu memory mem requests in";
 /// What may follow `per` without being a part of the unit.
@@ -169,6 +169,7 @@ fn in_name(name: &str, measure: Measure) -> Unit {
             Some((_, factor)) => known(factor, measure),
             None if is_among(word, PERCENT) || measure.resembles(word) => Unit::Wrong,
             None if is_among(word, "month year") && place > 0 && is_among(words[place - 1], "per") => Unit::Wrong,
+            None if place > 0 && measure != Measure::Rate && is_foreign_unit(word) => Unit::Wrong,
             None => Unit::Absent,
         });
         place = end;
@@ -176,9 +177,15 @@ fn in_name(name: &str, measure: Measure) -> Unit {
     found
 }
 
+/// Whether a word in the name of CPU or memory shows that its numbers are neither cores nor bytes.
+fn is_foreign_unit(word: &str) -> bool {
+    is_among(word, OTHER_UNITS) && !is_among(word, "month year") || is_among(word, "usec usecs nsec msec utilization")
+}
+
 /// Separates the words of `memoryMB`, `req/h` and `requests-per-hour`. Other dashes belong to a name, as in `web-gb`.
 fn spaced(name: &str) -> String {
-    static BORDER: LazyLock<Regex> = LazyLock::new(|| Regex::new("([a-z]{2})([A-Z])").expect("the pattern is valid"));
+    static BORDER: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new("([a-z]{2}|CPU)([A-Z])").expect("the pattern is valid"));
 
     // The path in `GET /day` is no rate.
     let is_path = |word: &&str| word.len() > 1 && word.starts_with('/');

@@ -242,6 +242,8 @@ fn an_unknown_unit_is_refused_until_the_script_names_one() {
     for (measure, headings) in [
         (Measure::Rate, "hits/month|a (Anfragen pro Stunde)|a (kB/s)|rps (x1000)|sum(increase(a_total[5m]))"),
         (Measure::Cpu, "cpu (jiffies)|cpu %|cpu_percent|cpu (core-seconds)|cpu [MHz]"),
+        (Measure::Cpu, "cpu MHz|cpu_usage_usec|CPUUtilization"),
+        (Measure::Memory, "memory in pages|memory_pages"),
         (Measure::Memory, "memory (Mo)|memory (huge-pages)|memory_mb|memory (m)|memory (mB)|memory MB (GiB)"),
         (Measure::Metric, "queue (thousands of jobs)|size (mb)"),
     ] {
