@@ -16,6 +16,7 @@
 //! * [`scheduler_file`], [`image_file`], [`saved_cluster`] – read the user's files from the machine's disk.
 
 #[doc(hidden)]
+#[allow(rustdoc::invalid_html_tags, reason = "these comments are the text of --help")]
 pub mod cli;
 mod cluster;
 mod exports;
