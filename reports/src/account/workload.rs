@@ -32,6 +32,9 @@ pub struct Workload {
     pub refusals: BTreeMap<Reason, Vec<Nanos>>,
     #[serde(with = "pairs")]
     pub restarts: BTreeMap<Restart, Vec<Nanos>>,
+    /// Why and when a drain gave up on one of its pods.
+    #[serde(default, with = "pairs")]
+    pub failed_evictions: BTreeMap<Reason, Vec<Nanos>>,
     /// When an autoscaler set the number of pods, to which, and why.
     pub rescales: Vec<(Nanos, i64, Reason)>,
 }

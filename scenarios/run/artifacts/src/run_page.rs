@@ -50,6 +50,7 @@ pub fn drawn(session: Session) -> Result<String, String> {
         outcome: None,
         futures: None,
         measured: Vec::new(),
+        outline: Default::default(),
     };
     Ok(player::charts(&charts(&run, "The run so far")?))
 }

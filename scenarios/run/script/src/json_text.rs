@@ -19,7 +19,7 @@ pub(super) fn register(engine: &mut Engine) {
 }
 
 /// Any value of a script as JSON. Values without a JSON form become text; numbers that are not finite become `null`.
-fn of(value: &Dynamic) -> Value {
+pub(super) fn of(value: &Dynamic) -> Value {
     if value.is_unit() {
         return Value::Null;
     }

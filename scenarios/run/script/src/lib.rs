@@ -46,6 +46,7 @@ mod names;
 pub mod notices;
 pub mod object;
 mod options;
+pub mod outline;
 pub mod page;
 mod parsed;
 mod plans;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use panics::Crash;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
-use simulation::files::UserFiles;
+use simulation::files::{InputRecord, UserFiles};
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
 use simulation::project::ProjectFile;
@@ -27,6 +27,7 @@ use crate::names::Names;
 use crate::notices::Notices;
 use crate::object::Object;
 use crate::options::{Options, Unwatched, Watcher};
+use crate::outline::Outline;
 use crate::page::{self, PageRun};
 use crate::parsed::Parsed;
 use crate::plans::{Globals, Plans};
@@ -61,6 +62,8 @@ pub struct Run {
     pub futures: Option<series::Chart>,
     /// The figures that the script has stated, in order.
     pub measured: Vec<Measured>,
+    #[doc(hidden)]
+    pub outline: Outline,
 }
 
 impl Run {
@@ -108,7 +111,8 @@ pub fn run_keeping_plans(
 type Kept<'a> = Option<&'a mut Option<Plans>>;
 
 fn run_to_end(files: &UserFiles, script: &Script, options: &Options, watcher: Box<dyn Watcher>, kept: Kept<'_>) -> Run {
-    let files = &files.of_script(&script.folder, script.is_page());
+    let inputs = options.overrides.record_states.then(InputRecord::default);
+    let files = &inputs.iter().fold(files.of_script(&script.folder, script.is_page()), UserFiles::recorded_in);
     let mut options = options.clone();
     options.overrides.folder.clone_from(&script.folder);
     let host: Shared = Arc::new(Mutex::new(Host::new(files.clone(), options.clone(), watcher)));
@@ -121,6 +125,11 @@ fn run_to_end(files: &UserFiles, script: &Script, options: &Options, watcher: Bo
         });
     for report in run.reports.iter_mut().filter(|_| script.is_page()) {
         report.place = report.place.clone().in_source(&script.name, &::page::Origins::of(&script.text));
+    }
+
+    if let Some(record) = inputs {
+        run.outline.sources = imports::lock(&texts).values().cloned().collect();
+        run.outline.inputs = record.inputs().into_values().map(|input| input.real).collect();
     }
     run
 }
@@ -399,5 +408,6 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         outcome: host.outcome.take(),
         futures: host.futures.take(),
         measured: std::mem::take(&mut host.measured),
+        outline: std::mem::take(&mut host.outline),
     }
 }

@@ -24,13 +24,18 @@ pub(super) struct CommandLog {
 }
 
 impl CommandLog {
-    /// Adds a command. Without a process, [`CommandLog::finished`] must follow.
-    pub fn begin(&mut self, shown: &str, process: Option<ProcessId>) {
+    /// Adds a command, and returns its index. Without a process, [`CommandLog::finished`] must follow.
+    pub fn begin(&mut self, shown: &str, process: Option<ProcessId>) -> usize {
         if let Some(process) = process {
             self.places.insert(process, self.typed.len());
         }
         let line = shown.strip_prefix("$ ").unwrap_or(shown).to_owned();
         self.typed.push(Typed { line, ..Typed::default() });
+        self.typed.len() - 1
+    }
+
+    pub fn index_of(&self, process: ProcessId) -> Option<usize> {
+        self.places.get(&process).copied()
     }
 
     /// Adds output of a process: whole lines, or its last one.

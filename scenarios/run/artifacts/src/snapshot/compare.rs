@@ -1,333 +1,268 @@
-//! Differences between two snapshots, as sentences and as a diff.
+//! Compares the steps of two snapshots, and puts the difference first that explains the others.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use similar::{Algorithm, ChangeTag, DiffOp, TextDiff, capture_diff_slices};
-use simulation::history::histories::count;
+use similar::{Algorithm, capture_diff_slices};
+use wavetank_reports::account::Reason;
 
-use super::sentences::{describe, sentence};
-use super::{Command, Exit, History, Made, ObjectHistories, Snapshot, text};
+use super::command_line::{self, Effect};
+use super::report::{Difference, changed_exit, changed_lines, error_of, quoted, shortened};
+use super::step::{Entry, Fact, Severity, Step};
+use super::{Command, Exit, braces, outcome, output};
 
-/// Limits on sentences and on lines of the diff.
-const FACTS: usize = 12;
-const SHOWN: usize = 40;
-/// Limit on the length of a line of the diff. [characters]
-const WIDTH: usize = 160;
-/// Limit on the length of a command quoted in a sentence. [characters]
-const QUOTED: usize = 80;
-/// Limit on the histories of one name that are paired with each other.
-const PAIRED: usize = 50;
-
-/// The differences between a run and its stored snapshot.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Difference {
-    /// Differences in how the snapshots were made: seed, profile, settings.
-    pub made: Vec<String>,
-    /// Differences in what happened, a sentence each.
-    pub facts: Vec<String>,
-    /// The diff: lines with `- ` before, lines with `+ ` now, and commands without a prefix as context.
-    pub lines: Vec<String>,
+struct Change {
+    rank: Rank,
+    sentence: String,
+    cause: Option<String>,
+    /// Its part of the diff, and the line above that.
+    lines: Vec<String>,
+    context: String,
 }
 
-/// Compares what both snapshots contain; `None` if that is equal.
-pub fn difference(before: &Snapshot, now: &Snapshot) -> Option<Difference> {
-    let mut out = Difference::default();
-    let mut outputs = Difference::default();
-    commands(&before.commands, &now.commands, &mut out, &mut outputs);
-    if let (Some(before), Some(now)) = (&before.objects, &now.objects) {
-        objects(before, now, &mut out);
-    }
-    out.facts.append(&mut outputs.facts);
-    out.lines.append(&mut outputs.lines);
-    if out.facts.is_empty() {
-        return None;
-    }
-    out.made = made(&before.made, &now.made);
-    Some(out)
+/// The order within a step: causes before their effects.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Command,
+    MissingObject,
+    Outcome(Severity),
+    FailedWait,
+    /// These mostly follow from the others, and come after those of all steps.
+    Output,
 }
 
-impl Difference {
-    /// The report for the terminal.
-    pub fn text(&self, coloured: bool) -> String {
-        let mut out: Vec<String> = self.made.clone();
-        out.extend(self.facts.iter().take(FACTS).cloned());
-        if self.facts.len() > FACTS {
-            out.push(format!("… and {}", more(self.facts.len() - FACTS, "difference")));
+pub(super) fn steps(before: &[Step], now: &[Step]) -> Difference {
+    let mut changes = Vec::new();
+    for (old, new) in paired(&compared_entries(before), &compared_entries(now), |(_, entry)| title(entry)) {
+        let step = new.or(old).map_or(0, |(step, _)| *step);
+        changes.extend(entries(old.map(|it| it.1), new.map(|it| it.1)).into_iter().map(|change| (step, change)));
+    }
+
+    let known = known_objects(before);
+    let mut step = 0;
+    for (old, new) in paired(before, now, |step| main_action(step).map(title)) {
+        changes.extend(outcomes(old, new, &known).into_iter().map(|change| (step, change)));
+        step += usize::from(new.is_some());
+    }
+
+    changes.sort_by_key(|(step, change)| (change.rank == Rank::Output, *step, change.rank));
+    report(changes.into_iter().map(|(_, change)| change).collect())
+}
+
+/// Sentences for the first change, and for the first later one with a cause if that has none; a diff of all.
+fn report(changes: Vec<Change>) -> Difference {
+    let explained = changes.iter().position(|change| change.cause.is_some());
+    let mut difference = Difference::default();
+    let mut context = String::new();
+    for (index, change) in changes.into_iter().enumerate() {
+        if index == 0 || Some(index) == explained {
+            difference.facts.push(change.sentence);
+            difference.facts.extend(change.cause.map(|cause| format!("cause: {}", shortened(&cause))));
         }
-        if !self.lines.is_empty() {
-            out.push(String::new());
+
+        if change.context != context && !change.context.is_empty() {
+            difference.lines.push(change.context.clone());
         }
-        out.extend(self.lines.iter().take(SHOWN).map(|line| painted(line, coloured)));
-        if self.lines.len() > SHOWN {
-            out.push(format!("… {}", more(self.lines.len() - SHOWN, "line")));
-        }
-        out.join("\n") + "\n"
+        context = change.context;
+        difference.lines.extend(change.lines);
     }
+    difference
 }
 
-/// `1 more line`, `2 more lines`
-fn more(count: usize, noun: &str) -> String {
-    format!("{count} more {noun}{}", if count == 1 { "" } else { "s" })
-}
-
-fn painted(line: &str, coloured: bool) -> String {
-    let text = cut(line, WIDTH);
-    match line.as_bytes().first() {
-        Some(b'-') if coloured => format!("\x1b[31m{text}\x1b[0m"),
-        Some(b'+') if coloured => format!("\x1b[32m{text}\x1b[0m"),
-        _ => text,
+/// Pairs the items with equal keys, and between them those that take each other's place.
+fn paired<'a, T, K: Ord + std::hash::Hash>(
+    before: &'a [T],
+    now: &'a [T],
+    key: impl Fn(&T) -> K,
+) -> Vec<(Option<&'a T>, Option<&'a T>)> {
+    let keys = |items: &[T]| Vec::from_iter(items.iter().map(&key));
+    let mut pairs = Vec::new();
+    for operation in capture_diff_slices(Algorithm::Myers, &keys(before), &keys(now)) {
+        let old = before.get(operation.old_range()).unwrap_or_default();
+        let new = now.get(operation.new_range()).unwrap_or_default();
+        pairs.extend((0..old.len().max(new.len())).map(|index| (old.get(index), new.get(index))));
     }
+    pairs
 }
 
-fn cut(text: &str, width: usize) -> String {
-    match text.chars().count() > width {
-        true => text.chars().take(width).chain(['…']).collect(),
-        false => text.to_owned(),
-    }
+/// Commands and values, each with the number of its step.
+fn compared_entries(steps: &[Step]) -> Vec<(usize, &Entry)> {
+    let all = steps.iter().enumerate().flat_map(|(index, step)| step.entries.iter().map(move |entry| (index, entry)));
+    all.filter(|(_, entry)| matches!(entry, Entry::Command(_) | Entry::Value { .. })).collect()
 }
 
-/// Differences in how the two were made, as far as both record it.
-fn made(before: &Made, now: &Made) -> Vec<String> {
-    let mut out = Vec::new();
-    let mut report = |what: &str, before: Option<String>, now: Option<String>| {
-        if let (Some(before), Some(now)) = (before, now)
-            && before != now
-        {
-            out.push(format!("The snapshot was made with {what}{before}, this run with {now}."));
-        }
+/// What a step is named after: the action that most likely has caused its outcome.
+fn main_action(step: &Step) -> Option<&Entry> {
+    let weight = |entry: &Entry| match entry {
+        Entry::Command(command) => match command_line::effect(&command.line) {
+            Effect::Reads | Effect::Waits => None,
+            Effect::Drains => Some(0),
+            Effect::Changes if command_line::verb(&command.line) != "create" => Some(1),
+            Effect::Changes | Effect::Cordons => Some(2),
+        },
+        Entry::Action(text) => Some(if text.starts_with("traffic ") { 3 } else { 1 }),
+        Entry::Mark(_) | Entry::Value { .. } => None,
     };
-    report("seed ", before.seed.map(|seed| seed.to_string()), now.seed.map(|seed| seed.to_string()));
-    report("profile ", before.profile.clone(), now.profile.clone());
-    let list = |settings: &Vec<String>| match settings.is_empty() {
-        true => "no --set".to_owned(),
-        false => format!("--set {}", settings.join(" --set ")),
-    };
-    report("", before.settings.as_ref().map(list), now.settings.as_ref().map(list));
-    out
+    step.entries.iter().filter(|entry| weight(entry).is_some()).min_by_key(|entry| weight(entry))
 }
 
-/// Compares the commands in order. Differences of outputs go into `outputs`, to be shown last, because they mostly
-/// follow from the others.
-fn commands(before: &[Command], now: &[Command], out: &mut Difference, outputs: &mut Difference) {
-    let lines = |commands: &[Command]| commands.iter().map(|command| command.line.clone()).collect::<Vec<_>>();
-    for op in capture_diff_slices(Algorithm::Myers, &lines(before), &lines(now)) {
-        let (_, old, new) = op.as_tag_tuple();
-        let (old, new) = (before.get(old).unwrap_or_default(), now.get(new).unwrap_or_default());
-        if let DiffOp::Equal { .. } = op {
-            old.iter().zip(new).for_each(|(before, now)| command(before, now, out, outputs));
-            continue;
-        }
-        let pairs = old.len().min(new.len());
-        for (before, now) in old.iter().zip(new) {
-            let (was, is) = (quoted(&before.line), quoted(&now.line));
-            out.facts.push(match was == is {
-                true => format!("{is} was given another text"),
-                false => format!("{is} was typed, before {was}"),
-            });
-            changed_lines(None, &before.line.lines().collect::<Vec<_>>(), &now.line.lines().collect::<Vec<_>>(), out);
-        }
-        for removed in old.iter().skip(pairs) {
-            out.facts.push(format!("{} was not typed, unlike before", quoted(&removed.line)));
-        }
-        for added in new.iter().skip(pairs) {
-            out.facts.push(format!("{} was typed, unlike before", quoted(&added.line)));
-        }
+fn title(entry: &Entry) -> String {
+    match entry {
+        Entry::Command(Command { line: text, .. })
+        | Entry::Value { name: text, .. }
+        | Entry::Action(text)
+        | Entry::Mark(text) => text.clone(),
     }
 }
 
-/// Compares two runs of the same command.
-fn command(before: &Command, now: &Command, out: &mut Difference, outputs: &mut Difference) {
+fn heading(entry: &Entry) -> String {
+    let sign = match entry {
+        Entry::Command(_) => '$',
+        Entry::Value { .. } => '@',
+        Entry::Action(_) => '!',
+        Entry::Mark(_) => '#',
+    };
+    format!("{sign} {}", title(entry).lines().next().unwrap_or_default())
+}
+
+fn entries(before: Option<&Entry>, now: Option<&Entry>) -> Vec<Change> {
+    let context = now.map(heading).unwrap_or_default();
+    match (before, now) {
+        (Some(Entry::Command(old)), Some(Entry::Command(new))) if old.line == new.line => commands(old, new, &context),
+        _ if before == now => Vec::new(),
+        (Some(Entry::Value { name: old_name, lines: old }), Some(Entry::Value { name, lines })) if old_name == name => {
+            let sentence = match (&old[..], &lines[..]) {
+                ([old], [new]) => format!("{} is {}, before {}", quoted(name), shortened(new), shortened(old)),
+                _ => format!("{} has changed", quoted(name)),
+            };
+            vec![Change { rank: Rank::Output, sentence, cause: None, lines: changed_lines(old, lines), context }]
+        }
+        _ => vec![other_entry(before, now)],
+    }
+}
+
+fn other_entry(before: Option<&Entry>, now: Option<&Entry>) -> Change {
+    let verb = if matches!(now.or(before), Some(Entry::Command(_))) { "typed" } else { "recorded" };
+    let old = before.map(title).unwrap_or_default();
+    let new = now.map(title).unwrap_or_default();
+    let sentence = match (before, now) {
+        (None, _) => format!("{} was {verb}, unlike before", quoted(&new)),
+        (_, None) => format!("{} was not {verb}, unlike before", quoted(&old)),
+        _ if quoted(&old) == quoted(&new) => format!("{} was given another text", quoted(&new)),
+        _ => format!("{} was {verb}, before {}", quoted(&new), quoted(&old)),
+    };
+
+    let lines = changed_lines(&Vec::from_iter(old.lines()), &Vec::from_iter(new.lines()));
+    Change { rank: Rank::Command, sentence, cause: None, lines, context: String::new() }
+}
+
+/// Compares two runs of a command. It may confirm more objects than before.
+fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
     let name = quoted(&now.line);
-    match (before.exit, now.exit) {
-        (was, is) if was == is => {}
-        (Exit::Unknown, _) | (_, Exit::Unknown) => {}
-        (Exit::Code(was), Exit::Code(is)) => out.facts.push(format!("{name} exited with {is}, before with {was}")),
-        (_, Exit::Running) => out.facts.push(format!("{name} was still running at the end, unlike before")),
-        (_, Exit::Code(is)) => {
-            out.facts.push(format!("{name} exited with {is}, before it was still running at the end"))
-        }
-    }
-    if before.output != now.output {
-        outputs.facts.push(match (before.output.is_empty(), now.output.is_empty()) {
-            (false, true) => format!("{name} printed nothing, unlike before"),
-            (true, false) => format!("{name} printed something, unlike before"),
-            _ => format!("{name} printed something else"),
-        });
-        changed_lines(
-            Some(&format!("$ {}", now.line.lines().next().unwrap_or_default())),
-            &before.output,
-            &now.output,
-            outputs,
-        );
-    }
+    let (old_objects, old) = split_output(before);
+    let (new_objects, new) = split_output(now);
+    let missing = Vec::from_iter(old_objects.difference(&new_objects).cloned());
+    let mut lines = changed_lines(&braces::fold(&missing), &[]);
+    lines.extend(changed_lines(&old, &new));
+
+    let is_action = matches!(command_line::effect(&now.line), Effect::Changes | Effect::Cordons);
+    let (rank, sentence) = if let Some(sentence) = changed_exit(before, now) {
+        lines.extend(changed_lines(&[exit(before)], &[exit(now)]));
+        // These fail because of the pods that they use.
+        let is_cause = is_action && !matches!(command_line::verb(&now.line), "exec" | "run" | "");
+        (if is_cause { Rank::Command } else { Rank::FailedWait }, sentence)
+    } else if !missing.is_empty() {
+        let missing = Reason::names(missing.iter().map(|line| format!("`{line}`")));
+        (if is_action { Rank::MissingObject } else { Rank::Output }, format!("{name} no longer prints {missing}"))
+    } else if !lines.is_empty() {
+        (Rank::Output, format!("{name} printed something else"))
+    } else {
+        return Vec::new();
+    };
+
+    let cause = error_of(new.iter().copied().filter(|line| now.exit != Exit::Code(0) && !old.contains(line)));
+    vec![Change { rank, sentence, cause, lines, context: context.to_owned() }]
 }
 
-fn changed_lines<T: AsRef<str>>(title: Option<&str>, before: &[T], now: &[T], out: &mut Difference) {
-    let (before, now): (Vec<&str>, Vec<&str>) =
-        (before.iter().map(AsRef::as_ref).collect(), now.iter().map(AsRef::as_ref).collect());
-    out.lines.extend(title.map(str::to_owned));
-    let diff = TextDiff::from_slices(&before, &now);
-    out.lines.extend(diff.iter_all_changes().filter_map(|change| match change.tag() {
-        ChangeTag::Delete => Some(format!("- {}", change.value())),
-        ChangeTag::Insert => Some(format!("+ {}", change.value())),
-        ChangeTag::Equal => None,
-    }));
-}
-
-/// The first line of a command, quoted and shortened for a sentence.
-fn quoted(line: &str) -> String {
-    format!("`{}`", cut(line.lines().next().unwrap_or_default(), QUOTED))
-}
-
-fn objects(before: &ObjectHistories, now: &ObjectHistories, out: &mut Difference) {
-    let none = Vec::new();
-    for subject in before.keys().chain(now.keys()).collect::<BTreeSet<_>>() {
-        let (old, new) = (before.get(subject).unwrap_or(&none), now.get(subject).unwrap_or(&none));
-        if old == new {
-            continue;
-        }
-        let (mut removed, mut added) = (without(old, new), without(new, old));
-        if removed.is_empty() && added.is_empty() {
-            out.facts.push(format!("{} went through its lives in another order", describe(subject, 1)));
-        }
-        for history in &removed {
-            out.lines.push(format!("- {}: {}", text::title(subject), text::states(history)));
-        }
-        for history in &added {
-            out.lines.push(format!("+ {}: {}", text::title(subject), text::states(history)));
-        }
-        while let Some((was, is)) = most_alike(&removed, &added) {
-            let count = removed[was].count.min(added[is].count);
-            let what = sentence(&removed[was].states, &added[is].states);
-            out.facts.push(format!("{} {what}", describe(subject, count)));
-            take(&mut removed, was, count);
-            take(&mut added, is, count);
-        }
-        for history in removed {
-            out.facts.push(format!(
-                "{} was not there, before it was: {}",
-                describe(subject, history.count),
-                history.states
-            ));
-        }
-        for history in added {
-            out.facts.push(format!("{} was not there before: {}", describe(subject, history.count), history.states));
-        }
+fn exit(command: &Command) -> String {
+    match command.exit {
+        Exit::Code(code) => format!("exit {code}"),
+        Exit::Running | Exit::Unknown => "still running".to_owned(),
     }
 }
 
-/// The histories that `others` lacks, or has fewer times.
-fn without(histories: &[History], others: &[History]) -> Vec<History> {
-    let mut out: Vec<History> = Vec::new();
-    for History { states, .. } in histories {
-        let more = count(histories, states).saturating_sub(count(others, states));
-        if more > 0 && out.iter().all(|known| known.states != *states) {
-            out.push(History { states: states.clone(), count: more });
-        }
-    }
-    out
+/// The confirmations of a command, and its other lines.
+fn split_output(command: &Command) -> (BTreeSet<String>, Vec<&str>) {
+    let confirms = command_line::effect(&command.line) != Effect::Reads;
+    let (confirmations, rest): (Vec<&str>, Vec<&str>) =
+        command.output.iter().map(String::as_str).partition(|line| confirms && output::confirmed(line).is_some());
+    (confirmations.into_iter().flat_map(braces::unfold).collect(), rest)
 }
 
-fn take(histories: &mut Vec<History>, place: usize, count: u64) {
-    if let Some(history) = histories.get_mut(place) {
-        history.count -= count;
-    }
-    histories.retain(|history| history.count > 0);
+/// The objects that a snapshot mentions, without their namespaces.
+fn known_objects(steps: &[Step]) -> BTreeSet<String> {
+    let confirmations = steps.iter().flat_map(Step::commands).flat_map(|command| split_output(command).0);
+    let subjects = steps.iter().flat_map(|step| &step.facts).map(|fact| object(fact).to_owned());
+    confirmations.filter_map(|line| output::confirmed(&line)).chain(subjects).collect()
 }
 
-/// The most similar pair of histories. Equal states count more than equal nodes.
-fn most_alike(before: &[History], now: &[History]) -> Option<(usize, usize)> {
-    let pairs = (0..before.len().min(PAIRED)).flat_map(|was| (0..now.len().min(PAIRED)).map(move |is| (was, is)));
-    pairs.min_by_key(|(was, is)| {
-        let states = |history: &History| history.states.split(", ").map(str::to_owned).collect::<BTreeSet<_>>();
-        let (before, now) = (states(&before[*was]), states(&now[*is]));
-        let others = before.symmetric_difference(&now);
-        others.map(|state| if state.starts_with("on ") { 1 } else { 3 }).sum::<u32>()
+fn object(fact: &Fact) -> &str {
+    fact.subject.split(' ').next().unwrap_or_default()
+}
+
+fn outcomes(before: Option<&Step>, now: Option<&Step>, known: &BTreeSet<String>) -> Vec<Change> {
+    let is_healthy = |fact: &Fact| matches!(fact.severity, Severity::Normal | Severity::Gap);
+    let is_unrelated = |fact: &Fact| fact.may_be_added && is_healthy(fact) && !known.contains(object(fact));
+
+    let mut subjects: BTreeMap<&str, (Vec<&Fact>, Vec<&Fact>)> = BTreeMap::new();
+    for fact in before.into_iter().flat_map(|step| &step.facts) {
+        subjects.entry(&fact.subject).or_default().0.push(fact);
+    }
+    for fact in now.into_iter().flat_map(|step| &step.facts).filter(|fact| !is_unrelated(fact)) {
+        subjects.entry(&fact.subject).or_default().1.push(fact);
+    }
+
+    let action = now.or(before).and_then(main_action);
+    subjects.into_values().filter_map(|(old, new)| of_subject(old, new, action)).collect()
+}
+
+fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry>) -> Option<Change> {
+    let displaced = |facts: &[&Fact]| facts.iter().map(|fact| fact.displaced).max().unwrap_or(0);
+    if displaced(&before) != displaced(&now) && !now.iter().any(|fact| fact.is_outage) {
+        before.retain(|fact| outcome::is_obstacle(fact));
+        now.retain(|fact| outcome::is_obstacle(fact));
+    }
+
+    let removed = without(&before, &now);
+    let added = without(&now, &before);
+    let subject = &added.first().or(removed.first())?.subject;
+    let what = match (removed.first(), added.first()) {
+        (Some(old), Some(new)) => format!("{}; before: {}", new.text, old.text),
+        (None, Some(new)) => format!("{}, unlike before", new.text),
+        (old, None) => format!("no longer \"{}\"", old?.text),
+    };
+    let when = action.map_or_else(|| "at the start".to_owned(), |action| format!("after {}", quoted(&title(action))));
+
+    let explained = added.iter().filter(|fact| fact.cause.is_some()).min_by_key(|fact| fact.severity);
+    let lines = |facts: &[&Fact]| Vec::from_iter(facts.iter().map(|fact| fact.line()));
+    Some(Change {
+        rank: Rank::Outcome(added.iter().map(|fact| fact.severity).min().unwrap_or_default()),
+        sentence: format!("{subject} {when}: {what}"),
+        cause: explained.and_then(|fact| fact.cause.clone()).or_else(|| remark(&before, &now)),
+        lines: changed_lines(&lines(&removed), &lines(&added)),
+        context: action.map(heading).unwrap_or_default(),
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::super::Subject;
-    use super::*;
+fn without<'a>(facts: &[&'a Fact], others: &[&Fact]) -> Vec<&'a Fact> {
+    let others = BTreeSet::from_iter(others.iter().map(|other| outcome::without_chance(&other.text)));
+    facts.iter().copied().filter(|fact| !others.contains(&outcome::without_chance(&fact.text))).collect()
+}
 
-    fn snapshot(commands: &[(&str, i32, &str)], objects: &[(&str, &str, &str, u64)]) -> Snapshot {
-        let commands = commands.iter().map(|(line, code, output)| Command {
-            line: line.to_string(),
-            exit: Exit::Code(*code),
-            output: output.lines().map(str::to_owned).collect(),
-        });
-        let mut histories = ObjectHistories::new();
-        for (kind, name, states, count) in objects {
-            let subject = Subject { kind: kind.to_string(), name: name.to_string() };
-            histories.entry(subject).or_default().push(History { states: states.to_string(), count: *count });
-        }
-        let made = Made { seed: Some(1), profile: Some("laptop".into()), settings: Some(Vec::new()) };
-        Snapshot { made, commands: commands.collect(), objects: Some(histories) }
-    }
-
-    #[test]
-    fn the_same_is_no_difference_whatever_the_seed() {
-        let before = snapshot(&[("kubectl get pods", 0, "a")], &[("Pod", "default/a", "created", 1)]);
-        let mut now = before.clone();
-        now.made.seed = Some(2);
-        assert_eq!(difference(&before, &now), None);
-    }
-
-    #[test]
-    fn what_happened_otherwise_is_told_in_words_and_shown() {
-        let before = snapshot(
-            &[("kubectl get pods", 0, "NAME\na\nb"), ("kubectl get nodes", 0, "w1")],
-            &[("Pod", "default/web-…", "created, on worker-1, Running, ready", 3), ("Pod", "shop/a", "created", 1)],
-        );
-        let mut now = snapshot(
-            &[("kubectl get pods", 1, "NAME\na\nc"), ("kubectl delete node w1", 0, ""), ("kubectl get nodes", 0, "w1")],
-            &[
-                ("Pod", "default/web-…", "created, on worker-1, Running, ready", 1),
-                ("Pod", "default/web-…", "created, on worker-2, Running, ready", 2),
-                ("Pod", "shop/a", "created, on worker-1, Failed", 1),
-                ("Secret", "default/s", "created", 1),
-            ],
-        );
-        now.made.seed = Some(7);
-        let shown = difference(&before, &now).unwrap().text(false);
-        let expected = "\
-The snapshot was made with seed 1, this run with 7.
-`kubectl get pods` exited with 1, before with 0
-`kubectl delete node w1` was typed, unlike before
-pod web-… (×2) was bound to worker-2, before to worker-1
-pod shop/a was bound to worker-1, before to no node; it failed, unlike before
-secret s was not there before: created
-`kubectl get pods` printed something else
-
-- Pod default/web-…: created, on worker-1, Running, ready (×2)
-+ Pod default/web-…: created, on worker-2, Running, ready (×2)
-- Pod shop/a: created
-+ Pod shop/a: created, on worker-1, Failed
-+ Secret default/s: created
-$ kubectl get pods
-- b
-+ c
-";
-        assert_eq!(shown, expected);
-    }
-
-    #[test]
-    fn what_one_of_them_does_not_know_is_not_compared() {
-        let mut before = snapshot(&[("kubectl get pods", 0, "a")], &[]);
-        before.objects = None;
-        before.commands[0].exit = Exit::Unknown;
-        let now = snapshot(&[("kubectl get pods", 1, "a")], &[("Pod", "default/a", "created", 1)]);
-        assert_eq!(difference(&before, &now), None);
-    }
-
-    #[test]
-    fn a_long_difference_is_cut() {
-        let many: String = (0..500).map(|i| format!("line {i}\n")).collect();
-        let before = snapshot(&[("kubectl get pods", 0, &many)], &[]);
-        let now = snapshot(&[("kubectl get pods", 0, &many.replace("line", "row"))], &[]);
-        let text = difference(&before, &now).unwrap().text(false);
-        assert_eq!(text.lines().count(), 1 + 1 + SHOWN + 1);
-        assert!(text.ends_with("… 961 more lines\n"), "{text}");
-    }
+/// The settings behind a change that is no trouble in itself, such as a probe that no longer fails.
+fn remark(before: &[&Fact], now: &[&Fact]) -> Option<String> {
+    let has = |facts: &[&Fact], words: &str| facts.iter().any(|fact| fact.text.contains(words));
+    let remarks = now.iter().flat_map(|fact| &fact.remarks).filter(|(words, _)| has(before, words) != has(now, words));
+    let mut remarks = Vec::from_iter(remarks.map(|(_, remark)| remark.as_str()));
+    remarks.dedup();
+    (!remarks.is_empty()).then(|| remarks.join("; "))
 }

@@ -1,33 +1,44 @@
 //! Snapshots: the results of a run in a stable form, to detect changes in a script's behaviour, also between versions
 //! of the simulator.
 //!
-//! A snapshot contains the commands with their exit codes and outputs, and the states that objects went through. It
-//! leaves out what may change although the cluster did the same: times, record numbers, generated names, and all
-//! comments on the run (notes, marks, expectations, `print`). Parts of an output that depend on time or random numbers
-//! are masked: see `output`. For what counts as a state of an object, see [`simulation::history`].
+//! A snapshot has the steps of a script, each with its commands and its outcome. It leaves out what may change although
+//! the cluster did the same: times, generated values, placement. `docs/reference/snapshots.md` states the rules.
 //!
-//! * `text` – the file format, designed for readable diffs.
-//! * `compare` – describes the differences between two snapshots.
-//! * `version_1` – reads files of the first version.
+//! * `of_run` – divides a run into steps; `outcome` – reads each from the account; `output`, `masks` – what commands
+//!   print.
+//! * `text` – the file format; `compare`, `report` – the differences between two snapshots.
+//! * `version_1`, `version_2` – older files, and the rules by which they are compared.
 
+mod braces;
+mod causes;
+mod columns;
+mod command_line;
 mod compare;
+mod masks;
+mod of_run;
+mod outcome;
 mod output;
-mod sentences;
+mod report;
+mod step;
 mod text;
 mod version_1;
+mod version_2;
 
 use std::path::{Path, PathBuf};
 
-pub use compare::{Difference, difference};
 use script::{Options, Run};
-use simulation::history::mask;
 pub use simulation::history::{History, ObjectHistories, Recorder, SETTLING, Subject};
 use simulation::session::Session;
 
+pub use self::causes::causes;
+pub use self::outcome::outcome_text;
+pub use self::report::Difference;
+use self::step::Step;
+use self::text::{HEAD, ReadError};
 use crate::files;
 
 /// Version of the format, in the first line of the file.
-pub const VERSION: u32 = 2;
+pub const VERSION: u32 = 3;
 
 /// The stored results of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,8 +46,11 @@ pub struct Snapshot {
     pub made: Made,
     /// The commands in the order of their start.
     pub commands: Vec<Command>,
-    /// The states of the objects; `None` if unknown.
+    /// The states of the objects, which older versions compare; `None` if unknown.
     pub objects: Option<ObjectHistories>,
+    /// `None` for a file of an older version.
+    #[doc(hidden)]
+    pub steps: Option<Vec<Step>>,
 }
 
 /// How a snapshot was made. It helps to explain a difference and is not compared itself.
@@ -99,7 +113,7 @@ impl Snapshot {
             Some(recorder) => recorder.map(Recorder::histories),
             None => Some(ObjectHistories::new()),
         };
-        Snapshot { made, commands: commands.collect(), objects }
+        Snapshot { made, commands: commands.collect(), objects, steps: Some(of_run::steps(run, options)) }
     }
 
     /// Reads the stored snapshot of a script in any version; `None` if there is none. `run` is the run it will be
@@ -107,8 +121,8 @@ impl Snapshot {
     pub fn read(script: &Path, run: &Run) -> Result<Option<Stored>, String> {
         let path = file(script);
         if let Some(text) = read(&path)? {
-            let snapshot = text::read(&text).map_err(|problem| format!("{}: {problem}", path.display()))?;
-            return Ok(Some(Stored { snapshot, version: VERSION, text }));
+            let (snapshot, version) = parse(&text).map_err(|problem| format!("{}: {problem}", path.display()))?;
+            return Ok(Some(Stored { snapshot, version, text }));
         }
         let old = version_1::Files::read(script);
         Ok(old.map(|old| Stored { snapshot: old.reduce(run), version: 1, text: String::new() }))
@@ -117,7 +131,7 @@ impl Snapshot {
     /// Writes this snapshot beside the script, and removes files of the first version.
     pub fn write(&self, script: &Path) -> Result<(), String> {
         let path = file(script);
-        if read(&path)?.is_some_and(|text| !text::is_snapshot(&text)) {
+        if read(&path)?.is_some_and(|text| !text.starts_with(HEAD)) {
             return Err(format!("{} is no snapshot of wavetank; it stays as it is", path.display()));
         }
         // git may have checked it out with the line ends of Windows.
@@ -130,20 +144,21 @@ impl Snapshot {
 
     /// The content of its file.
     pub fn text(&self) -> String {
-        text::write(self)
+        match &self.steps {
+            Some(steps) => text::write(&self.made, steps),
+            None => version_2::text::write(self),
+        }
     }
 }
 
-impl Command {
-    fn of(line: &str, exit: Exit, output: &[&str]) -> Command {
-        // In the background: the job number is not part of the command.
-        let job = line
-            .split_once(" &   [")
-            .and_then(|(command, rest)| Some(format!("{command} &{}", rest.split_once(']')?.1)));
-        let line = job.as_deref().unwrap_or(line);
-        let typed: Vec<String> = line.lines().map(|line| mask::typed(line.trim_end())).collect();
-        Command { line: typed.join("\n"), exit, output: output::kept(line, output) }
-    }
+/// Compares two snapshots by the rules of the older one; `None` if nothing differs that matters.
+pub fn difference(before: &Snapshot, now: &Snapshot) -> Option<Difference> {
+    let mut difference = match (&before.steps, &now.steps) {
+        (Some(before), Some(now)) => compare::steps(before, now),
+        _ => version_2::compare::snapshots(before, now),
+    };
+    difference.made = report::made(&before.made, &now.made);
+    (!difference.facts.is_empty()).then_some(difference)
 }
 
 #[derive(Clone, Debug)]
@@ -163,8 +178,21 @@ pub fn file(script: &Path) -> PathBuf {
 pub fn script_of(path: &Path) -> Option<PathBuf> {
     let name = path.file_name()?.to_str()?;
     match name.strip_suffix(".snapshot") {
-        Some(stem) => text::is_snapshot(&read(path).ok()??).then(|| path.with_file_name(format!("{stem}.rhai"))),
+        Some(stem) => read(path).ok()??.starts_with(HEAD).then(|| path.with_file_name(format!("{stem}.rhai"))),
         None => version_1::script_of(path),
+    }
+}
+
+/// The content of a file, and its version.
+fn parse(text: &str) -> Result<(Snapshot, u32), ReadError> {
+    match text.lines().next().and_then(|line| line.trim_end().strip_prefix(HEAD)).ok_or(ReadError::NoSnapshot)? {
+        "2" => Ok((version_2::text::read(text).map_err(ReadError::Version2)?, 2)),
+        "3" => {
+            let (made, steps) = text::read(text)?;
+            let commands = steps.iter().flat_map(Step::commands).cloned().collect();
+            Ok((Snapshot { made, commands, objects: None, steps: Some(steps) }, VERSION))
+        }
+        other => Err(ReadError::UnknownVersion(other.to_owned())),
     }
 }
 

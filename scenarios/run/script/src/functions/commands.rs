@@ -285,7 +285,7 @@ pub(super) fn launch(call: &Call<'_>, line: CommandLine, background: bool) -> Fa
         Program::Etcdctl => session.start_etcdctl(Tool::Etcdctl, line.words, line.stdin, Vec::new()),
         Program::Etcdutl => session.start_etcdctl(Tool::Etcdutl, line.words, line.stdin, Vec::new()),
     };
-    host.typed.begin(&shown, Some(process));
+    host.begin_command(&shown, Some(process));
     if background {
         host.jobs.push(process);
     }

@@ -3,6 +3,7 @@
 //! A function checks its arguments itself, for better error messages than Rhai's. The cluster may be left out:
 //! `c.run_for("15s")` and `run_for("15s")` are the same.
 
+mod account;
 mod api_server;
 mod chart;
 mod checks;
@@ -25,6 +26,7 @@ mod plans;
 mod programs;
 mod prose;
 mod requests;
+mod snapshot;
 mod standing;
 pub(super) mod terminal;
 mod time;
@@ -70,6 +72,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         endings::FUNCTIONS,
         faults::FUNCTIONS,
         plans::FUNCTIONS,
+        account::FUNCTIONS,
         programs::FUNCTIONS,
         machines::FUNCTIONS,
         webhooks::FUNCTIONS,
@@ -81,6 +84,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         measure::FUNCTIONS,
         checks::FUNCTIONS,
         standing::FUNCTIONS,
+        snapshot::FUNCTIONS,
         prose::FUNCTIONS,
         chart::FUNCTIONS,
     ];

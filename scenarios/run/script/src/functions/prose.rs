@@ -6,6 +6,7 @@ use simulation::transcript::Kind;
 use super::{Call, Function, Group, Receiver};
 use crate::errors::Fallible;
 use crate::host::borrow;
+use crate::outline::Item;
 use crate::words::{dedent, one_line};
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -50,6 +51,7 @@ fn mark(call: &Call<'_>) -> Fallible<Dynamic> {
 pub(super) fn add_mark(call: &Call<'_>, text: &str) -> Fallible<()> {
     let mut host = borrow(call.host);
     host.session()?.mark(text);
+    host.add_to_outline(Item::Mark(text.to_owned()));
     host.say(Kind::Mark, &format!("── {} ──", one_line(text)))
 }
 

@@ -158,7 +158,7 @@ pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<P
         following.note_sourced(text, session);
     }
     let process = host.session()?.type_command(at, text);
-    host.typed.begin(&shown, Some(process));
+    host.begin_command(&shown, Some(process));
     host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));
     Ok(process)
 }

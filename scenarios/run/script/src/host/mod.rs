@@ -37,6 +37,7 @@ use crate::interrupt;
 use crate::measured::Measured;
 use crate::notices::Noticing;
 use crate::options::{Options, Watcher};
+use crate::outline::{Item, Outline, Part};
 use crate::page::{Following, readable};
 use crate::reading::Reading;
 use crate::typed::CommandLog;
@@ -68,6 +69,7 @@ pub(super) struct Host {
     pub processes: BTreeMap<ProcessId, Process>,
     pub background: u32,
     pub typed: CommandLog,
+    pub outline: Outline,
     /// Settings the script has read.
     pub asked: BTreeSet<String>,
     /// The compiled script, for `closures`: its functions that the cluster runs.
@@ -227,6 +229,7 @@ impl Host {
             processes: BTreeMap::new(),
             background: 0,
             typed: CommandLog::default(),
+            outline: Outline::default(),
             asked: BTreeSet::new(),
             program: None,
             closures: None,
@@ -292,8 +295,26 @@ impl Host {
         self.session.as_ref().map_or(0, Session::now)
     }
 
+    /// Whether functions concern a copy of the cluster now.
+    pub fn is_in_copy(&self) -> bool {
+        self.asides.iter().any(|aside| aside.is_active)
+    }
+
+    pub fn add_to_outline(&mut self, item: Item) {
+        let now = self.now();
+        self.outline.parts.push(Part { item, began: now, ended: now, is_in_copy: self.is_in_copy() });
+    }
+
+    pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>) {
+        let index = self.typed.begin(shown, process);
+        self.add_to_outline(Item::Command(index));
+    }
+
     /// Adds to the transcript, now.
     pub fn say(&mut self, kind: Kind, text: &str) -> Fallible<()> {
+        if kind == Kind::Fault {
+            self.add_to_outline(Item::Action(text.to_owned()));
+        }
         self.say_at(self.now(), kind, text)
     }
 

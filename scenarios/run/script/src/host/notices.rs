@@ -19,6 +19,10 @@ impl Host {
         let Some(known) = self.processes.get_mut(&process) else { return Ok(()) };
         let Some((command, place)) = known.command.take() else { return Ok(()) };
         let prefix = known.prefix();
+        if let Some(index) = self.typed.index_of(process).filter(|_| known.number.is_none()) {
+            self.outline.command_ended(index, self.now());
+        }
+
         let saved = self.session.as_mut().map(|session| session.take_saved_elsewhere(process)).unwrap_or_default();
         for path in saved {
             let text = format!("{prefix}wavetank: {path} is written to {SAVED}{path} in the folder of the run's files");

@@ -1,7 +1,7 @@
 //! Records the states of objects during a run.
 //!
 //! It reads etcd's history between two events, as a watch would. It changes nothing in the run, and its memory grows
-//! with the number of objects, not with the length of the run.
+//! with the number of objects, not with the length of the run, unless the script asks for a trace.
 
 use wavetank_engine::World;
 use wavetank_engine::apiserver::change_note;
@@ -9,6 +9,7 @@ use wavetank_engine::objects::{Key, Kind};
 
 use super::histories::{HistoryBuilder, ObjectHistories};
 use super::object_states::Seen;
+use super::object_trace::{ChosenObjects, ObjectTrace};
 use crate::duration::Nanos;
 
 /// How long the cluster continues after the script: a pod's grace period and some seconds. [ns]
@@ -17,6 +18,7 @@ pub const SETTLING: Nanos = 40_000_000_000;
 #[derive(Clone, Debug)]
 pub struct Recorder {
     histories: HistoryBuilder,
+    traces: Vec<ObjectTrace>,
     /// Last revision that was read.
     revision: u64,
     /// One prefix for all kinds: written objects contain their kind, and a deletion is identified by its key.
@@ -27,7 +29,7 @@ impl Recorder {
     /// Starts recording. Existing objects have no history until they change.
     pub fn new(world: &World) -> Self {
         let prefix = [(Kind::Pod, "/registry/".to_owned())];
-        let mut recorder = Recorder { histories: HistoryBuilder::default(), revision: 0, prefix };
+        let mut recorder = Recorder { histories: HistoryBuilder::default(), traces: Vec::new(), revision: 0, prefix };
         recorder.look(world);
         recorder.histories.begin();
         recorder
@@ -51,7 +53,22 @@ impl Recorder {
                 }
             }
         }
+        for trace in &mut self.traces {
+            world.each_change(self.revision, &mut |path, object| trace.changed(path, object));
+        }
         self.revision = revision;
+    }
+
+    /// Starts a trace, and returns its index.
+    pub(crate) fn start_trace(&mut self, chosen: ChosenObjects, world: &World) -> usize {
+        self.traces.push(ObjectTrace::new(chosen, world));
+        self.traces.len() - 1
+    }
+
+    /// The lines of a trace so far.
+    #[doc(hidden)]
+    pub fn trace(&self, index: usize) -> &str {
+        &self.traces[index].text
     }
 
     /// Called at the end of the script. Pending work may still finish: whether it does so just before or just after the

@@ -88,7 +88,7 @@ use self::states::States;
 use self::workstation::{Client, Workstation};
 pub use crate::duration::Nanos;
 use crate::files::{Folder, UserFiles};
-use crate::history::Recorder;
+use crate::history::{ChosenObjects, Recorder};
 use crate::kinds::kind_of;
 use crate::spec;
 pub use crate::spec::etcd::DiskSpeed;
@@ -256,6 +256,12 @@ impl Session {
         {
             self.run_until(self.now() + crate::history::SETTLING);
         }
+    }
+
+    /// Starts a trace for the snapshot, and returns its index; `None` if states are not recorded.
+    #[doc(hidden)]
+    pub fn trace_objects(&mut self, chosen: ChosenObjects) -> Option<usize> {
+        Some(self.recorder.as_mut()?.start_trace(chosen, &self.world))
     }
 
     /// The recorded states of objects, if any.
@@ -464,6 +470,7 @@ impl Session {
             let ended = running.exit.is_some();
             if let Some(exit) = running.exit.as_ref().filter(|exit| exit.code != 0) {
                 self.observer.command_failed(now, &running.line, exit);
+                self.observer.note_failed_evictions(&self.world, now, &exit.stderr);
                 if let Some(baseline) = &self.following.baseline {
                     self.following.unevicted.extend(baseline.unevicted(&mut self.observer, &self.world, &exit.stderr));
                 }

@@ -1,4 +1,4 @@
-//! Reads snapshots of the first version and reduces them to the content of current ones.
+//! Reads snapshots of the first version and reduces them to the content of the second.
 //!
 //! They consist of two files beside the script. `NAME.transcript.txt` is a complete transcript. `NAME.trace` begins
 //! with the fingerprint and the totals of the run; then follows its trace if it was small, else a digest for each
@@ -47,7 +47,7 @@ impl Files {
         Some(files).filter(|files| files.transcript.is_some())
     }
 
-    /// Extracts what current snapshots contain.
+    /// Extracts what snapshots of the second version contain.
     pub fn reduce(&self, run: &Run) -> Snapshot {
         let trace = self.trace.as_deref().map(Trace::read).unwrap_or_default();
         let mut exits = trace.exits.iter();
@@ -67,7 +67,7 @@ impl Files {
         {
             recorder.complete(objects);
         }
-        Snapshot { commands, made: trace.made, objects }
+        Snapshot { commands, made: trace.made, objects, steps: None }
     }
 }
 

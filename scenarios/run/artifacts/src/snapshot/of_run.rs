@@ -1,0 +1,171 @@
+//! Divides a run into steps, and fills them with its commands, values and outcome.
+
+use std::collections::BTreeSet;
+
+use script::outline::Item;
+use script::{Options, Run, Typed};
+use simulation::session::Session;
+use wavetank_reports::account::Nanos;
+
+use super::command_line::{self, Effect};
+use super::masks::{self, Masks};
+use super::outcome::Outcome;
+use super::step::{Entry, Step};
+use super::{Command, Exit, output};
+
+/// A larger file is a saved cluster or a load, and not what a user has written. [bytes]
+const MAX_SOURCE: u64 = 8 << 20;
+
+pub(super) fn steps(run: &Run, options: &Options) -> Vec<Step> {
+    let account = run.session.as_ref().map(Session::account).unwrap_or_default();
+    let origins = Origins::of(run, options, account.nodes.keys());
+
+    let mut division = Division { steps: vec![Step::default()], starts: vec![0], ..Division::default() };
+    for part in &run.outline.parts {
+        let entry = origins.entry(run, &part.item);
+        if !part.is_in_copy {
+            division.advance(effect(&entry), part.began, part.ended);
+        }
+        division.current().push(entry);
+    }
+
+    let world = run.session.as_ref().map(Session::world);
+    let facts = Outcome::new(&account, &division.starts, account.end, world).facts(&origins.masks);
+    let steps = division.steps.into_iter().zip(facts).map(|(step, facts)| Step { facts, ..step });
+    steps.filter(|step| *step != Step::default()).collect()
+}
+
+fn effect(entry: &Entry) -> Effect {
+    match entry {
+        Entry::Command(command) => command_line::effect(&command.line),
+        // Requests that are under way belong to the step that has sent them.
+        Entry::Action(text) if text.starts_with("traffic ") && text.ends_with(" stops") => Effect::Reads,
+        Entry::Action(_) => Effect::Changes,
+        Entry::Mark(_) | Entry::Value { .. } => Effect::Reads,
+    }
+}
+
+/// Begins a step at each action that follows a pause. The time that commands take is no pause, so latencies move no
+/// border.
+#[derive(Default)]
+struct Division {
+    steps: Vec<Step>,
+    starts: Vec<Nanos>,
+    busy_until: Nanos,
+    has_paused: bool,
+    /// A drain waits, but not for the replacements of its pods. So drains in a row are one step.
+    has_drained: bool,
+}
+
+impl Division {
+    fn advance(&mut self, effect: Effect, began: Nanos, ended: Nanos) {
+        self.has_paused |= began > self.busy_until || effect == Effect::Waits;
+        self.busy_until = self.busy_until.max(ended);
+
+        let begins_step = match effect {
+            Effect::Reads | Effect::Waits => false,
+            Effect::Cordons | Effect::Drains => self.has_paused,
+            Effect::Changes => self.has_paused || self.has_drained,
+        };
+        if begins_step {
+            self.begin_step(began);
+        }
+        self.has_drained |= effect == Effect::Drains;
+    }
+
+    /// Marks go with what follows them.
+    fn begin_step(&mut self, at: Nanos) {
+        let before = self.current();
+        let marks = before.iter().rev().take_while(|entry| matches!(entry, Entry::Mark(_))).count();
+        let entries = before.split_off(before.len() - marks);
+
+        self.steps.push(Step { entries, facts: Vec::new() });
+        self.starts.push(at);
+        self.has_paused = false;
+        self.has_drained = false;
+    }
+
+    fn current(&mut self) -> &mut Vec<Entry> {
+        &mut self.steps.last_mut().expect("there is a first step").entries
+    }
+}
+
+/// What the user has written, as opposed to what the script has looked up.
+struct Origins {
+    /// With its modules and settings.
+    script: String,
+    masks: Masks,
+    /// The nodes that the script does not name.
+    unnamed_nodes: BTreeSet<String>,
+}
+
+impl Origins {
+    fn of<'a>(run: &Run, options: &Options, nodes: impl Iterator<Item = &'a String>) -> Self {
+        let settings = options.settings.iter().map(|(_, value)| format!("\"{value}\""));
+        let script = Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n");
+
+        let mut masks = Masks::default();
+        masks.add_source(&script);
+        if let Some(files) = run.session.as_ref().map(|session| session.files().unrecorded()) {
+            let texts = run.outline.inputs.iter().filter_map(|path| files.read_up_to(path, MAX_SOURCE).ok());
+            texts.for_each(|text| masks.add_source(&text));
+        }
+
+        let code = script.lines().filter(|line| !line.trim_start().starts_with("//"));
+        let named: BTreeSet<&str> = code.flat_map(|line| line.split(ends_name)).collect();
+        let unnamed_nodes = nodes.filter(|node| !named.contains(node.as_str())).cloned().collect();
+        Origins { script, masks, unnamed_nodes }
+    }
+
+    fn entry(&self, run: &Run, item: &Item) -> Entry {
+        let one_line = |text: &str| output::plain(&script::words::one_line(text));
+        let value = |name: &str, text: &str| Entry::Value {
+            name: self.masks.identities(&one_line(name)),
+            lines: output::limited(text.lines().map(|line| self.masks.printed(&output::plain(line))).collect()),
+        };
+
+        match item {
+            Item::Mark(text) => Entry::Mark(self.masks.printed(&one_line(text))),
+            Item::Action(text) => {
+                let text = one_line(text.trim_start_matches(['↯', '⇉', ' ']));
+                Entry::Action(self.masks.printed(&self.without_nodes(&text, &text)))
+            }
+            Item::Command(index) => Entry::Command(self.command(&run.commands[*index])),
+            Item::Value { name, text } => value(name, text),
+            Item::Trace { target, index } => {
+                let recorder = run.session.as_ref().and_then(Session::recorder);
+                value(&format!("trace of {target}"), recorder.map_or("", |recorder| recorder.trace(*index)))
+            }
+        }
+    }
+
+    fn command(&self, typed: &Typed) -> Command {
+        let line = command_line::without_job(&typed.line);
+        let line = command_line::without_manifest(&line);
+        let output = output::kept(line, &typed.output, &self.masks);
+
+        let mut masked = self.masks.identities(&self.without_nodes(line, line));
+        if line.contains("set image") {
+            masked = masks::image_tags(&masked, &self.script);
+        }
+        Command {
+            line: Vec::from_iter(masked.trim_end().lines().map(output::plain)).join("\n"),
+            exit: typed.code.map_or(Exit::Running, Exit::Code),
+            output: output.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect(),
+        }
+    }
+
+    /// Masks the nodes that the script has looked up for an action, such as that of a pod.
+    fn without_nodes(&self, text: &str, action: &str) -> String {
+        let is_masked = |word: &str| self.unnamed_nodes.contains(word) && action.split(ends_name).any(|it| it == word);
+        let pieces = text.split_inclusive(ends_name).map(|piece| {
+            let word = piece.trim_end_matches(ends_name);
+            if is_masked(word) { piece.replacen(word, "<node>", 1) } else { piece.to_owned() }
+        });
+        pieces.collect()
+    }
+}
+
+fn ends_name(c: char) -> bool {
+    !c.is_alphanumeric() && c != '-' && c != '.'
+}

@@ -1,0 +1,91 @@
+//! Assigns lost requests to the steps that have caused them.
+//!
+//! kube-proxy follows pods with a delay, so losses may go on for a moment after the next action.
+
+use std::collections::BTreeMap;
+
+use wavetank_reports::account::{LossCause, LossError, LossReason, Nanos, Service, Traffic};
+
+use super::services::LAG;
+use super::{Outcome, SECOND, spans};
+
+/// The losses of one stream in one step.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Losses {
+    pub counts: BTreeMap<(Occasion, LossReason), u64>,
+    /// Whether a pod was stopped that had requests.
+    pub has_stop: bool,
+}
+
+/// From chance to certainty.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Occasion {
+    /// The stream began before kube-proxy had caught up with the step before.
+    Start,
+    /// A pod had just been stopped.
+    Stop,
+    Other,
+}
+
+impl Outcome<'_> {
+    /// The losses of each step, for a stream that lasts from the step `first` to `last`.
+    pub(super) fn losses(
+        &self,
+        traffic: &Traffic,
+        service: Option<&Service>,
+        first: usize,
+        last: usize,
+    ) -> Vec<Losses> {
+        let mut steps = vec![Losses::default(); self.steps.len()];
+        let stops = service.map(|service| self.stops(service)).unwrap_or_default();
+        for (_, step) in stops.range(self.steps[first].start..self.steps[last].end) {
+            steps[first.max(*step)].has_stop = true;
+        }
+
+        let end = self.steps.last().map_or(0, |step| step.end);
+        for (reason, batches) in &traffic.lost {
+            for (from, to, count) in batches.all().iter().take_while(|(from, ..)| *from < end) {
+                let step = self.step_at(from.saturating_sub(1)).clamp(first, last);
+                let stop = stops.range(to.saturating_sub(LAG)..=*to).next_back().filter(|_| is_of_pod(*reason));
+                let is_late = reason.cause == Some(LossCause::NoEndpoints)
+                    && service.is_some_and(|service| has_just_recovered(service, self.steps[step].start, *to));
+
+                let (step, occasion) = match stop {
+                    Some((_, stopped)) if *stopped < first && !steps[first].has_stop => (first, Occasion::Start),
+                    Some((_, stopped)) => ((*stopped).clamp(first, last), Occasion::Stop),
+                    None if is_late && step == first => (first, Occasion::Start),
+                    None => (step - usize::from(is_late), Occasion::Other),
+                };
+                *steps[step].counts.entry((occasion, *reason)).or_default() += count;
+            }
+        }
+        steps
+    }
+
+    pub(super) fn step_at(&self, at: Nanos) -> usize {
+        self.steps.partition_point(|step| step.start <= at).saturating_sub(1)
+    }
+
+    /// When available pods of a Service were removed, each time with the step that this belongs to.
+    fn stops(&self, service: &Service) -> BTreeMap<Nanos, usize> {
+        let mut stops = BTreeMap::new();
+        for (workload, spans) in service.workloads.iter().filter_map(|subject| self.workloads.get(subject)) {
+            let available = |at| workload.pods.at(at).map(|pods| pods.available);
+            let instants = spans::removals(workload).filter(|at| available(*at) < available(at.saturating_sub(1)));
+            stops.extend(instants.filter_map(|at| Some((at, spans.iter().position(|it| it.period.contains(&at))?))));
+        }
+        stops
+    }
+}
+
+/// Whether the pod's program was not there, or has not answered.
+pub(super) fn is_of_pod(reason: LossReason) -> bool {
+    matches!(reason.cause, None | Some(LossCause::NotListening)) && reason.error != LossError::Overloaded
+}
+
+/// Whether a Service got its first endpoint at about the start of a step, and `at` is shortly after that.
+fn has_just_recovered(service: &Service, start: Nanos, at: Nanos) -> bool {
+    let endpoints = &service.ready_endpoints;
+    let mut before = endpoints.during(start.saturating_sub(LAG)..start + 1);
+    at < start + LAG && before.any(|(_, ready)| *ready == Some(0)) && endpoints.at(start + SECOND) > Some(&Some(0))
+}

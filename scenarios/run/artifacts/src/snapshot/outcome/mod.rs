@@ -1,0 +1,110 @@
+//! The outcome of each step, read from the account: what changed for workloads, Services, traffic, nodes and custom
+//! resources, in words that depend neither on timing nor on placement.
+
+mod cluster;
+mod losses;
+mod obstacles;
+mod services;
+mod settings;
+mod spans;
+mod traffic;
+mod workloads;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use wavetank_engine::World;
+use wavetank_reports::account::{Account, Nanos, Subject, Workload};
+
+pub(super) use self::obstacles::is_obstacle;
+use self::settings::Settings;
+use self::spans::Span;
+pub(super) use self::traffic::without_chance;
+use super::masks::Masks;
+use super::step::{Entry, Fact, Step};
+use super::{output, text};
+
+const SECOND: Nanos = 1_000_000_000;
+
+/// Facts with the numbers of their steps.
+type Facts = Vec<(usize, Fact)>;
+
+pub(super) struct Outcome<'a> {
+    account: &'a Account,
+    steps: Vec<Range<Nanos>>,
+    /// Each with one span for each step.
+    workloads: BTreeMap<&'a Subject, (&'a Workload, Vec<Span>)>,
+    /// Only for the causes, which are not compared.
+    world: Option<&'a World>,
+}
+
+/// The outcome of each step as a snapshot has it. A step has a name, and lasts from its instant until the next.
+pub fn outcome_text(account: &Account, steps: &[(Nanos, String)]) -> String {
+    let starts = Vec::from_iter(steps.iter().map(|(at, _)| *at));
+    let mut masks = Masks::default();
+    let workloads = account.workloads.iter().filter(|it| it.rollout.last().is_some()).map(|it| &it.subject);
+    for named in workloads.chain(account.services.iter().map(|service| &service.subject)) {
+        masks.add_source(&named.to_string());
+    }
+
+    let facts = Outcome::new(account, &starts, account.end, None).facts(&masks);
+    let steps =
+        steps.iter().zip(facts).map(|((_, name), facts)| Step { entries: vec![Entry::Mark(name.clone())], facts });
+    Vec::from_iter(steps.map(|step| text::of_step(&step))).join("\n")
+}
+
+impl<'a> Outcome<'a> {
+    /// What happened after `last` is left out.
+    pub fn new(account: &'a Account, starts: &[Nanos], last: Nanos, world: Option<&'a World>) -> Self {
+        let ends = starts.iter().skip(1).copied().chain([last + 1]);
+        let steps = Vec::from_iter(starts.iter().zip(ends).map(|(start, end)| *start..end));
+        let workloads =
+            account.workloads.iter().map(|it| (&it.subject, (it, spans::of(it, &steps, account)))).collect();
+        Outcome { account, steps, workloads, world }
+    }
+
+    /// The facts of each step.
+    pub fn facts(&self, masks: &Masks) -> Vec<Vec<Fact>> {
+        let mut steps = vec![Vec::new(); self.steps.len()];
+        let mut of_cron_jobs = BTreeSet::new();
+        for mut facts in
+            [self.of_nodes(), self.of_workloads(), self.of_resources(), self.of_services(), self.of_traffic()]
+        {
+            for (_, fact) in &mut facts {
+                fact.subject = masks.identities(&fact.subject);
+                fact.text = masks.printed(&output::plain(&script::words::one_line(&fact.text)));
+            }
+
+            // How many Jobs a CronJob starts, and in which step, is a matter of time.
+            let is_periodic = |fact: &Fact| fact.subject.starts_with("job/") && fact.subject.contains('…');
+            facts.sort_by_cached_key(|(step, fact)| (*step, fact.subject.clone(), is_obstacle(fact), fact.line()));
+            facts.retain(|(_, fact)| !is_periodic(fact) || of_cron_jobs.insert(fact.line()));
+
+            for equal in facts.chunk_by(|one, next| one.0 == next.0 && one.1.line() == next.1.line()) {
+                let (step, mut fact) = equal[0].clone();
+                if equal.len() > 1 && !is_obstacle(&fact) {
+                    fact.text += &format!(" (×{})", equal.len());
+                }
+                steps[step].push(fact);
+            }
+        }
+        steps
+    }
+
+    fn settings(&self, workload: &Subject) -> Option<Settings<'a>> {
+        Settings::of(self.world?, workload)
+    }
+}
+
+/// Whether an object is a part of the cluster itself.
+fn is_system(subject: &Subject) -> bool {
+    matches!(&*subject.namespace, "kube-system" | "kube-flannel" | "local-path-storage")
+}
+
+/// A sentence with a remark, if there is one.
+fn with_remark(sentence: String, remark: Option<String>) -> String {
+    match remark {
+        Some(remark) => format!("{sentence}; {remark}"),
+        None => sentence,
+    }
+}

@@ -1,0 +1,153 @@
+//! Quotes the fields of the manifests that bear on a cause, so that the reader knows where to look.
+//!
+//! They are read at the end of the run. A template that the script has changed may have been another one before.
+
+use serde_json::Value;
+use wavetank_engine::World;
+use wavetank_engine::objects::selector::Selector;
+use wavetank_engine::objects::{Kind, json};
+use wavetank_reports::account::{Reason, Subject};
+
+use super::obstacles::probe_kind;
+
+pub(super) struct Settings<'a> {
+    world: &'a World,
+    subject: Subject,
+    workload: Value,
+}
+
+impl<'a> Settings<'a> {
+    pub fn of(world: &'a World, subject: &Subject) -> Option<Self> {
+        let kinds = [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet, Kind::ReplicaSet, Kind::Job, Kind::Pod];
+        let kind = kinds.into_iter().find(|kind| kind.name() == subject.kind)?;
+        let workload = json::to_json(&*world.object(kind, &subject.key())?);
+        Some(Settings { world, subject: subject.clone(), workload })
+    }
+
+    pub fn of_strategy(&self) -> Option<String> {
+        let spec = &self.workload["spec"];
+        Some(format!("its strategy is {}", flow(spec.get("strategy").or(spec.get("updateStrategy"))?)))
+    }
+
+    /// A field of the containers, such as `resources/requests`; `None` if none has it.
+    pub fn of_containers(&self, path: &str) -> Option<String> {
+        let values = Vec::from_iter(self.in_containers(path).map(flow));
+        (!values.is_empty()).then(|| format!("{} is {}", path.replace('/', "."), values.join(" and ")))
+    }
+
+    /// The probe that a message of the kubelet is about.
+    pub fn of_probe(&self, message: &str) -> Option<String> {
+        self.of_containers(&format!("{}Probe", probe_kind(message)))
+    }
+
+    pub fn of_readiness(&self) -> String {
+        self.or_absent("readinessProbe")
+    }
+
+    /// A field of the containers, or that none has it.
+    pub fn or_absent(&self, field: &str) -> String {
+        self.of_containers(field).unwrap_or_else(|| format!("there is no {field}"))
+    }
+
+    pub fn has(&self, path: &str) -> bool {
+        self.in_containers(path).next().is_some()
+    }
+
+    /// What decides whether a pod that comes or goes loses requests.
+    pub fn of_lifecycle(&self) -> String {
+        let hook = self.of_containers("lifecycle/preStop").unwrap_or_else(|| "there is no preStop hook".to_owned());
+        let grace = &self.template()["spec"]["terminationGracePeriodSeconds"];
+        let probe = self.of_readiness();
+        format!("in {} {hook}, terminationGracePeriodSeconds is {grace}, and {probe}", self.subject)
+    }
+
+    /// What may hold pods back without a warning.
+    pub fn of_delay(&self) -> Option<String> {
+        let quote = |spec: &Value, field: &str| Some(format!("{field} is {}", flow(spec.get(field)?)));
+        let pod = &self.template()["spec"];
+        let all = [
+            quote(&self.workload["spec"], "paused"),
+            quote(&self.workload["spec"], "minReadySeconds"),
+            quote(&self.workload["spec"], "updateStrategy"),
+            quote(pod, "readinessGates"),
+            quote(pod, "schedulerName").filter(|_| pod["schedulerName"] != "default-scheduler"),
+            self.of_init_containers(),
+            self.of_containers("lifecycle/postStart"),
+            self.of_containers("startupProbe/initialDelaySeconds"),
+            self.of_containers("readinessProbe/initialDelaySeconds"),
+        ];
+        let all = Vec::from_iter(all.into_iter().flatten());
+        (!all.is_empty()).then(|| format!("no pod reports a new error; {}", all.join(", ")))
+    }
+
+    /// They often wait for a Service, which a policy may block.
+    fn of_init_containers(&self) -> Option<String> {
+        let containers = self.template()["spec"]["initContainers"].as_array()?;
+        let names = Reason::names(containers.iter().map(|container| flow(&container["name"])));
+        let policies = self.world.objects(Kind::NetworkPolicy);
+        let near = policies.iter().map(|policy| policy.meta()).filter(|it| *it.namespace == *self.subject.namespace);
+
+        Some(match Reason::names(near.map(|meta| format!("networkpolicy/{}", meta.name))).as_str() {
+            "" => format!("the init container {names} has to finish first"),
+            policies => format!("the init container {names} has to finish first (the namespace has {policies})"),
+        })
+    }
+
+    pub fn of_ports(&self, service: &Subject) -> Option<String> {
+        let json = json::to_json(&*self.world.object(Kind::Service, &service.key())?);
+        Some(format!("{service} has the ports {}", flow(&json["spec"]["ports"])))
+    }
+
+    pub fn of_budgets(&self) -> String {
+        let Some((name, spec)) = self.selecting(Kind::PodDisruptionBudget, "selector").pop() else {
+            return "no PodDisruptionBudget selects them".to_owned();
+        };
+        let rule = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
+        format!("the PodDisruptionBudget {name} allows it ({rule}: {})", flow(&spec[rule]))
+    }
+
+    pub fn of_policies(&self) -> String {
+        let policies = self.selecting(Kind::NetworkPolicy, "podSelector");
+        let names = Reason::names(policies.iter().map(|(name, _)| format!("networkpolicy/{name}")));
+        format!("{} is selected by {}", self.subject, if policies.is_empty() { "no NetworkPolicy" } else { &names })
+    }
+
+    fn template(&self) -> &Value {
+        self.workload["spec"].get("template").unwrap_or(&self.workload)
+    }
+
+    fn in_containers(&self, path: &str) -> impl Iterator<Item = &Value> {
+        let pointer = format!("/{path}");
+        let containers = self.template()["spec"]["containers"].as_array().into_iter().flatten();
+        containers.filter_map(move |container| container.pointer(&pointer))
+    }
+
+    /// The names and specs of the objects whose selector in `field` matches the pods.
+    fn selecting(&self, kind: Kind, field: &str) -> Vec<(String, Value)> {
+        let labels = self.template()["metadata"]["labels"].as_object().into_iter().flatten();
+        let labels = labels.filter_map(|(key, value)| Some((key.as_str().into(), value.as_str()?.into()))).collect();
+        let selects = |spec: &Value| {
+            let selector = serde_json::from_value(spec[field].clone()).ok();
+            selector.and_then(|it| Selector::from_label_selector(&it).ok()).is_some_and(|it| it.matches(&labels))
+        };
+
+        let objects = self.world.objects(kind);
+        let near = objects.iter().filter(|object| *object.meta().namespace == *self.subject.namespace);
+        let specs = near.map(|object| (object.meta().name.to_string(), json::to_json(object)["spec"].take()));
+        specs.filter(|(_, spec)| selects(spec)).collect()
+    }
+}
+
+/// A value in the flow style of YAML, without the usual defaults of probes.
+fn flow(value: &Value) -> String {
+    const DEFAULTS: [&str; 2] = ["successThreshold: 1", "scheme: HTTP"];
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(flow)).join(", ")),
+        Value::Object(fields) => {
+            let fields = fields.iter().map(|(name, field)| format!("{name}: {}", flow(field)));
+            format!("{{{}}}", Vec::from_iter(fields.filter(|field| !DEFAULTS.contains(&field.as_str()))).join(", "))
+        }
+        other => other.to_string(),
+    }
+}

@@ -1,0 +1,146 @@
+//! Whether a stream of requests has lost none, some or all of them in a step, and why.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use wavetank_reports::account::{Batches, LossCause, LossReason, Nanos, Service, Traffic, Workload};
+
+use super::losses::{Losses, Occasion, is_of_pod};
+use super::settings::Settings;
+use super::spans::Span;
+use super::{Facts, Outcome, SECOND, with_remark, workloads};
+use crate::snapshot::step::{Fact, Severity};
+
+/// A stream that ends so soon after a step had only requests of that step under way.
+const IN_FLIGHT: Nanos = 7 * SECOND / 10;
+/// A stream that has lost everything for so long at its end has not recovered.
+const LASTING: Nanos = 25 * SECOND;
+
+const NONE_LOST: &str = "no request lost";
+const SOME_LOST: &str = "some requests lost";
+const AT_STOP: &str = "a pod starts or stops";
+const AT_START: &str = " after the first moment";
+/// Without a hook, a pod's end races with kube-proxy. Whether a request falls between them is chance.
+const NO_HOOK: &str = " (no preStop hook)";
+/// A pod that is ready too early loses requests at the same time, which that race must not excuse.
+const NO_PROBE: &str = " (no readinessProbe)";
+
+/// The text of a fact without what is chance, for the comparison.
+pub(in crate::snapshot) fn without_chance(text: &str) -> String {
+    let lucky = format!("{NONE_LOST}{NO_HOOK}");
+    text.replace(AT_START, "").replace(&format!("{SOME_LOST}: {AT_STOP}{NO_HOOK}"), &lucky)
+}
+
+impl Outcome<'_> {
+    pub(super) fn of_traffic(&self) -> Facts {
+        let mut facts = Facts::new();
+        for traffic in self.account.traffic.iter().filter(|_| !self.steps.is_empty()) {
+            let service = self.account.services.iter().find(|service| service.subject == traffic.service);
+            let end = traffic.lost.values().chain(&traffic.served).map(last_result).max().unwrap_or(0);
+            let first = self.step_at(traffic.began.unwrap_or(0));
+            let last = self.step_at(end.saturating_sub(IN_FLIGHT)).max(first);
+
+            let losses = self.losses(traffic, service, first, last);
+            let of_step = |step: usize| Some((step, self.requests_in(traffic, service, step, &losses[step])?));
+            facts.extend((first..=last).filter_map(of_step));
+        }
+        facts
+    }
+
+    fn requests_in(&self, traffic: &Traffic, service: Option<&Service>, step: usize, losses: &Losses) -> Option<Fact> {
+        let name = traffic.name.replace(|c: char| c.is_whitespace() || c.is_control() || "{}".contains(c), "-");
+        let mut fact = Fact::new(format!("traffic/{name}"), "unknown");
+        let period = &self.steps[step];
+        let Some(served) = traffic.served_in(period.clone()).map(|served| served.at_most) else { return Some(fact) };
+        let lost: u64 = losses.counts.values().sum();
+        if served + lost == 0 {
+            return None;
+        }
+
+        let counted = losses.counts.iter().filter(|((occasion, _), _)| *occasion != Occasion::Start || served == 0);
+        let main = counted.max_by_key(|((occasion, reason), count)| (*occasion, !is_of_pod(*reason), **count));
+        let main = main.map(|(key, _)| *key);
+        fact.text = format!("{NONE_LOST}{}", if lost > 0 { AT_START } else { "" });
+        if let Some((occasion, reason)) = main {
+            let cause = reason.cause.map(|cause| format!(": {cause}")).unwrap_or_default();
+            let sum = format!("{lost} of {} requests are lost ({}){cause}", lost + served, reason.error);
+            fact.text = format!("{}: {}", share(traffic, period, served), words(losses, occasion));
+            fact.severity = Severity::LostRequests;
+            fact.is_outage = matches!(reason.cause, Some(LossCause::Policy | LossCause::ClosedPort(_)));
+            fact.cause = Some(with_remark(sum, service.and_then(|service| self.remark(service, step, reason))));
+        }
+
+        let Some(service) = service else { return Some(fact) };
+        let may_race = losses.has_stop && main.is_none_or(|(occasion, _)| occasion == Occasion::Stop);
+        fact.displaced = self.displaced_behind(service, step);
+        if let Some(settings) = self.settings_behind(service, step) {
+            fact.remarks = vec![("NetworkPolicy".to_owned(), settings.of_policies())];
+            if may_race && !settings.has("lifecycle/preStop") {
+                fact.text += NO_HOOK;
+                fact.text += if settings.has("readinessProbe") { "" } else { NO_PROBE };
+                fact.remarks.extend([NO_HOOK, NO_PROBE].map(|words| (words.to_owned(), settings.of_lifecycle())));
+            }
+        }
+        Some(fact)
+    }
+
+    /// The workload of a Service that has lost pods in a step.
+    fn disturbed(&self, service: &Service, step: usize) -> Option<(&Workload, &Span)> {
+        let mut behind = self.behind(service, step).into_iter();
+        behind.find(|(workload, span)| workloads::triggers(workload, span).next().is_some())
+    }
+
+    fn settings_behind(&self, service: &Service, step: usize) -> Option<Settings<'_>> {
+        let disturbed = self.disturbed(service, step).map(|(workload, _)| &workload.subject);
+        self.settings(disturbed.or(service.workloads.first())?)
+    }
+
+    /// The settings that bear on a loss.
+    fn remark(&self, service: &Service, step: usize, reason: LossReason) -> Option<String> {
+        let disturbed = self.disturbed(service, step);
+        let settings = self.settings_behind(service, step);
+        let has_endpoints = service.ready_endpoints.during(self.steps[step].clone()).all(|(_, ready)| *ready > Some(0));
+        match reason.cause {
+            Some(LossCause::NoEndpoints) if has_endpoints => {
+                let ports = settings?.of_ports(&service.subject)?;
+                Some(format!("pods are ready, but not for this targetPort or traffic policy; {ports}"))
+            }
+            Some(LossCause::NoEndpoints) => match disturbed {
+                Some((workload, span)) => self.cause_of_dip(workload, span),
+                None => Some(self.cause_of_no_endpoints(service, self.steps[step].end)),
+            },
+            Some(LossCause::ClosedPort(_)) => settings?.of_ports(&service.subject),
+            Some(LossCause::Policy) => Some(settings?.of_policies()),
+            _ if disturbed.is_some() && is_of_pod(reason) => Some(settings?.of_lifecycle()),
+            Some(LossCause::NotListening) => Some(settings?.of_readiness()),
+            None => settings?.of_containers("resources/limits/cpu"),
+            _ => None,
+        }
+    }
+}
+
+fn last_result(batches: &Batches) -> Nanos {
+    batches.all().last().map_or(0, |(_, last, _)| *last)
+}
+
+fn share(traffic: &Traffic, period: &Range<Nanos>, served: u64) -> &'static str {
+    let last_served = traffic.served.as_ref().map_or(0, last_result);
+    let is_lasting = traffic.lost_in(last_served + LASTING..period.end).is_some_and(|lost| lost.at_most > 0);
+    match served {
+        0 => "all requests lost",
+        _ if is_lasting => "some requests lost, in the end all",
+        _ => SOME_LOST,
+    }
+}
+
+/// The causes at one occasion. Pods that do not answer come with most others by chance, so they are named only alone.
+fn words(losses: &Losses, occasion: Occasion) -> String {
+    let reasons = losses.counts.keys().filter(|(own, reason)| *own == occasion && !is_of_pod(*reason));
+    let cause = |reason: LossReason| reason.cause.map_or("the pods are overloaded".to_owned(), |it| it.to_string());
+    let causes: BTreeSet<String> = reasons.map(|(_, reason)| cause(*reason)).collect();
+    match occasion {
+        Occasion::Stop => AT_STOP.to_owned(),
+        _ if causes.is_empty() => "a pod does not answer".to_owned(),
+        _ => Vec::from_iter(causes).join("; "),
+    }
+}

@@ -1,0 +1,88 @@
+//! The content of a snapshot: steps, each with what the script did and with its outcome.
+
+use super::Command;
+
+/// Actions without a pause between them, and all that follows until the next action.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Step {
+    pub(super) entries: Vec<Entry>,
+    pub(super) facts: Vec<Fact>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Entry {
+    /// Not compared.
+    Mark(String),
+    /// A fault, traffic or the like. Its wording is wavetank's, and is not compared.
+    Action(String),
+    Command(Command),
+    /// A named value, or a trace.
+    Value {
+        name: String,
+        lines: Vec<String>,
+    },
+}
+
+/// One line of an outcome.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Fact {
+    /// `deployment/web (shop)`
+    pub subject: String,
+    pub text: String,
+    /// The number of pods on drained or lost nodes, if the text depends on it. It is a matter of placement.
+    pub displaced: usize,
+    /// This field and the following ones are not stored.
+    pub severity: Severity,
+    /// With the names and numbers that would make the text unstable.
+    pub cause: Option<String>,
+    /// Words of a text, each with the setting that explains why they have come or gone.
+    pub remarks: Vec<(String, String)>,
+    /// Whether an unrelated object in the manifests would have such a line.
+    pub may_be_added: bool,
+    /// Whether no placement excuses it.
+    pub is_outage: bool,
+}
+
+/// Causes come before their effects.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Severity {
+    /// Why pods wait, restart or stay.
+    Obstacle,
+    MissingPods,
+    /// Of a Service or a custom resource.
+    NotReady,
+    /// No pod was available for a while.
+    Gap,
+    LostRequests,
+    #[default]
+    Normal,
+}
+
+impl Step {
+    pub(super) fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.entries.iter().filter_map(|entry| match entry {
+            Entry::Command(command) => Some(command),
+            _ => None,
+        })
+    }
+}
+
+impl Fact {
+    pub fn new(subject: impl ToString, text: impl Into<String>) -> Self {
+        Fact { subject: subject.to_string(), text: text.into(), ..Fact::default() }
+    }
+
+    pub fn parse(line: &str) -> Option<Self> {
+        let (subject, text) = line.split_once(": ")?;
+        let note = text.strip_suffix(" displaced]").and_then(|text| text.rsplit_once(" ["));
+        let (text, displaced) = note.and_then(|(text, count)| Some((text, count.parse().ok()?))).unwrap_or((text, 0));
+        Some(Fact { displaced, ..Fact::new(subject, text) })
+    }
+
+    pub fn line(&self) -> String {
+        match self.displaced {
+            0 => format!("{}: {}", self.subject, self.text),
+            count => format!("{}: {} [{count} displaced]", self.subject, self.text),
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! What a script adds to its snapshot.
+
+use rhai::Dynamic;
+use serde_json::Value;
+use simulation::history::ChosenObjects;
+use wavetank_engine::objects::selector::Selector;
+
+use super::{Call, Function, Group, Receiver};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+use crate::json_text;
+use crate::outline::Item;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "snapshot",
+        group: Group::Checks,
+        signatures: &["snapshot(name, value)"],
+        summary: "Adds a named value to the script's [snapshot](snapshots.md), and prints it: a text, a number, an \
+            array, a map or an object. `wavetank test` fails when it changes. Generated parts are masked.",
+        example: "snapshot(\"strategy\", get(\"deployment/web\").spec.strategy);",
+        receiver: Receiver::Cluster,
+        arity: 2..=2,
+        run: snapshot,
+    },
+    Function {
+        name: "snapshot_trace",
+        group: Group::Checks,
+        signatures: &["snapshot_trace(target)"],
+        summary: "Adds to the script's [snapshot](snapshots.md#values-and-traces) what happens to some objects from now \
+            on, in order. The [target](#targets) is an object, a kind, or several with commas; they need not exist \
+            yet. It has an effect only in `wavetank test`.",
+        example: "snapshot_trace(\"pods -l app=web\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: snapshot_trace,
+    },
+];
+
+fn snapshot(call: &Call<'_>) -> Fallible<Dynamic> {
+    let name = call.text(0, "name")?.trim().to_owned();
+    if name.is_empty() {
+        return Err(Problem::new("a value in a snapshot needs a name").hint("write snapshot(\"replicas\", 3)").into());
+    }
+
+    let text = match json_text::of(call.arg(1)?) {
+        Value::String(text) => text,
+        value @ (Value::Array(_) | Value::Object(_)) => api::yaml_text(&value),
+        value => value.to_string(),
+    };
+    let separator = if text.contains('\n') { '\n' } else { ' ' };
+
+    let mut host = borrow(call.host);
+    host.say(simulation::transcript::Kind::Output, &format!("{name}:{separator}{}", text.trim_end()))?;
+    host.add_to_outline(Item::Value { name, text });
+    Ok(Dynamic::UNIT)
+}
+
+fn snapshot_trace(call: &Call<'_>) -> Fallible<Dynamic> {
+    let target = call.target("target", 1)?;
+    let labels = target.selector.as_deref().unwrap_or_default();
+    let unreadable = |error| Problem::new(format!("the selector \"{labels}\" cannot be read: {error}"));
+    let selector = labels.parse::<Selector>().map_err(unreadable)?;
+
+    let mut host = borrow(call.host);
+    if host.is_in_copy() {
+        return Err(Problem::new("a copy of the cluster has no snapshot").hint("use snapshot(name, value)").into());
+    }
+
+    let session = host.session()?;
+    let mut chosen = ChosenObjects { objects: Vec::new(), namespace: target.namespace().to_owned(), selector };
+    for object in target.object.split([',', ' ']).filter(|object| !object.is_empty()) {
+        let (kind, name) = object.split_once('/').map_or((object, None), |(kind, name)| (kind, Some(name.to_owned())));
+        chosen.objects.push((session.kind(kind).map_err(|text| Problem::with_lines(&text))?, name));
+    }
+    if chosen.objects.is_empty() {
+        return Err(Problem::new("`snapshot_trace` needs a kind").hint("write \"pods -l app=web\"").into());
+    }
+
+    if let Some(index) = session.trace_objects(chosen) {
+        host.add_to_outline(Item::Trace { target: call.text(0, "target")?.to_string(), index });
+    }
+    Ok(Dynamic::UNIT)
+}

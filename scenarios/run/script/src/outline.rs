@@ -1,0 +1,50 @@
+//! What a script did, in order and with instants: a snapshot divides it into steps.
+
+use std::path::PathBuf;
+
+use simulation::session::Nanos;
+
+#[derive(Clone, Debug, Default)]
+pub struct Outline {
+    pub parts: Vec<Part>,
+    /// The texts of the script and its modules. Like `inputs`, only if states are recorded.
+    pub sources: Vec<String>,
+    /// The files that it has read.
+    pub inputs: Vec<PathBuf>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Part {
+    pub item: Item,
+    pub began: Nanos,
+    /// When the script went on. Later than `began` only for a command in the foreground.
+    pub ended: Nanos,
+    /// Whether it concerned a copy of the cluster, which has a clock of its own.
+    pub is_in_copy: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Item {
+    Mark(String),
+    /// A fault, traffic, a load or a controller begins or ends.
+    Action(String),
+    /// Its index in the run's commands.
+    Command(usize),
+    Value {
+        name: String,
+        text: String,
+    },
+    /// `index` is that of the recorder's trace.
+    Trace {
+        target: String,
+        index: usize,
+    },
+}
+
+impl Outline {
+    pub(crate) fn command_ended(&mut self, index: usize, at: Nanos) {
+        if let Some(part) = self.parts.iter_mut().rfind(|part| part.item == Item::Command(index)) {
+            part.ended = at;
+        }
+    }
+}
