@@ -2,13 +2,14 @@
 //!
 //! Between two events it reads what was written to etcd, as a watch would. It needs no trace and changes nothing.
 
+mod drains;
 mod events;
 mod faults;
 mod nodes;
 pub(crate) mod obstacles;
 mod pods;
 mod services;
-mod traffic;
+pub(super) mod traffic;
 mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,6 +65,11 @@ pub(crate) struct Observer {
     /// The workloads of the pods that have waited for a node and are not yet available: they may preempt others.
     unplaced: Lookup<Uid, usize>,
     powerless: BTreeSet<Name>,
+    /// How many faults of the log were read, and the places and nodes of the shutdowns among them that last.
+    faults_read: usize,
+    shutdowns: Vec<(usize, u32)>,
+    /// Nodes that will lose their power when their kubelet has ended.
+    shutting_down: Vec<u32>,
     /// In the order of the account's Services.
     services: Lookup<Key, services::Endpoints>,
     slices: Lookup<Key, Arc<Object>>,
@@ -109,7 +115,7 @@ impl Observer {
 
     #[inline(always)]
     pub fn is_behind(&self, world: &World) -> bool {
-        world.revision() != self.revision || world.fault_changes() != self.fault_changes
+        world.revision() != self.revision || self.may_power_differ(world)
     }
 
     /// The instant of the last reading.
