@@ -102,6 +102,7 @@ impl Container {
                 self.run = Run::Running { started: *started, id, ready: status.ready };
                 let begun = started.moved(-setup.calendar);
                 self.program = ContainerRun { begun, number, up: true, listens: begun, ..ContainerRun::default() };
+                self.program.described = setup.kubelet.images.described_server(&self.image).cloned();
             }
             ContainerState::Terminated { exit_code, reason, started, finished, container_id, .. } => {
                 let (exit_code, oom) = (*exit_code, &**reason == "OOMKilled");

@@ -12,11 +12,13 @@ use objects::quantity::Quantity;
 use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::kubelet::ProbeKind;
 
+use super::health::{HEALTH, describes_answers};
 use super::inside::own_commands::Own;
+use super::inside::sockets::Port;
 use super::memory::MEMORY;
 use super::program::{self, Program};
 use super::state::PodWorker;
-use super::{Context, images};
+use super::{Context, images, probes};
 
 /// Beginning of the annotations that describe a program.
 const ANNOTATIONS: &str = "wavetank.dev/";
@@ -43,11 +45,20 @@ impl PodWorker {
                     .report(ctx.out);
             }
         }
+        self.report_predicted_probes(n, spec, ctx);
         if self.is_made_up(n, ctx) {
             return;
         }
         let image = &*self.locate(n).1.image;
         match ctx.setup.kubelet.images.may_have_tag(image) {
+            // It exists, but only its server is described.
+            None if self.described(n).is_some() => {
+                let assumed = Own::ALL.into_iter().filter(|own| !self.executes(n, *own));
+                for command in assumed.filter_map(|own| own.command(spec)).filter(|it| !program::is_certain(it)) {
+                    self.assumption(n, AssumptionKind::GuessedCheck).subject(command.join(" ")).report(ctx.out);
+                }
+                return;
+            }
             None => {
                 self.assumption(n, AssumptionKind::UnknownImage).subject(image).report(ctx.out);
                 // Only the checks of a script that is run could be expected to run, too.
@@ -74,6 +85,7 @@ impl PodWorker {
         // A server does not end, unless its options say when.
         let is_told = code.is_none() || program::hog(spec).is_some_and(|hog| hog.lasts.is_some());
         let report = match (images.outline(image), words.first()) {
+            _ if code.is_none() && self.described(n).is_some() => return,
             // The image of a script that has run is reported already, without its end.
             (None, _) if !self.is_made_up(n, ctx) && !self.locate(n).1.program.is_assumed => self
                 .assumption(n, AssumptionKind::UnknownImage)
@@ -129,7 +141,36 @@ impl PodWorker {
             let image = with_tag(&self.locate(n).1.image);
             sizes.contains_key(&*image) || sizes.contains_key(images::repository(&image))
         };
-        self.meta_of(n).annotations.iter().any(|(key, _)| key.starts_with(ANNOTATIONS)) || !sizes.is_empty() && sized()
+        self.is_annotated(n) || !sizes.is_empty() && sized()
+    }
+
+    pub(super) fn is_annotated(&self, n: usize) -> bool {
+        self.meta_of(n).annotations.iter().any(|(key, _)| key.starts_with(ANNOTATIONS))
+    }
+
+    /// Reports HTTP, TCP and gRPC probes that succeed although neither a program nor an annotation says so.
+    fn report_predicted_probes(&self, n: usize, spec: &api::Container, ctx: &mut Context<'_, '_>) {
+        let meta = self.meta_of(n);
+        for which in ProbeKind::ALL {
+            let Some(port) = which.of(spec).and_then(|probe| probes::port_of(probe, spec)) else { continue };
+            let has = |key| program::annotation_of(meta, key, &spec.name).is_some();
+            if has(HEALTH) || has(which.annotation()) || self.asks(n, which) || self.repeats(n, ctx) {
+                continue;
+            }
+
+            let is_known = || ctx.setup.kubelet.images.outline(&self.locate(n).1.image).is_some();
+            let report = if describes_answers(meta, &spec.name) && is_known() {
+                let check = format!("{} probe at port {port}", which.name());
+                Some(self.assumption(n, AssumptionKind::GuessedCheck).subject(check))
+            } else if program::is_answered(spec, meta, &ctx.setup.kubelet.images) {
+                None
+            } else {
+                self.port_assumption(n, Port::tcp(port))
+            };
+            if let Some(report) = report.filter(|_| self.may_fail(n, which, ctx)) {
+                report.report(ctx.out);
+            }
+        }
     }
 
     /// Reports probes and hooks that no simulated program answers.

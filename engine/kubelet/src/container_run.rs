@@ -153,7 +153,12 @@ impl PodWorker {
         let meta = self.meta_of(n);
         let ignores = self.spec_of(n).is_some_and(|spec| program::ignores_sigterm(spec, &self.pod().spec.api, meta));
         let ignores = ignores.then_some((Duration::from_nanos(u64::MAX / 4), 0));
-        let (obeys, code) = program::stops(meta, &name).or(lingers).or(ignores).unwrap_or_else(|| {
+        let described = self.described(n).and_then(|server| match server.exit {
+            None => Some((Duration::from_nanos(u64::MAX / 4), 0)),
+            Some(0) if server.stops <= 0.0 => None,
+            Some(code) => Some((Duration::from_millis_f64(server.stops * 1e3), code)),
+        });
+        let (obeys, code) = program::stops(meta, &name).or(lingers).or(ignores).or(described).unwrap_or_else(|| {
             // With the code 0, the Job would count work that was broken off as done.
             let code = if self.is_saved_task(ctx) { TERMINATED } else { 0 };
             (self.time_to_stop(n, ctx), code)

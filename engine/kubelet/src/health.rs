@@ -11,8 +11,7 @@
 use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::ProbeKind;
 
-use super::listening::{DRAINS, LISTENS_AFTER};
-use super::program::{ANNOTATION, STOP, annotation_of};
+use super::program::{ANNOTATION, annotation_of};
 use super::state::{ContainerRun, Health, HealthOverride};
 use kernel::{Duration, Instant};
 use objects::ObjectMeta;
@@ -27,7 +26,7 @@ pub const READY: &str = "wavetank.dev/ready";
 
 /// Whether annotations describe how the program of a container answers, so that its probes are predicted.
 pub(super) fn describes_answers(pod: &ObjectMeta, container: &str) -> bool {
-    let keys = [ANNOTATION, STOP, LISTENS_AFTER, DRAINS, HEALTH];
+    let keys = [ANNOTATION, HEALTH];
     let of_probes = ProbeKind::ALL.map(ProbeKind::annotation);
     keys.into_iter().chain(of_probes).any(|key| annotation_of(pod, key, container).is_some())
 }

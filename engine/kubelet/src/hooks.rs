@@ -17,8 +17,9 @@ use protocol::kubelet::PodEvent;
 use super::Context;
 use super::health::describes_answers;
 use super::inside::own_commands::Own;
+use super::listening::{DRAINS, LISTENS_AFTER};
 use super::probes;
-use super::program;
+use super::program::{self, STOP, annotation_of};
 use super::state::{PodWorker, Run, Stage};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
@@ -137,7 +138,13 @@ impl PodWorker {
         let Some(spec) = self.spec_of(n).filter(|_| ctx.setup.kubelet.image_programs) else { return false };
         own.handler(spec).and_then(|handler| handler.http_get.as_ref()).is_some_and(|get| {
             let to_itself = get.host.as_deref().is_none_or(str::is_empty);
-            !to_itself || !describes_answers(self.meta_of(n), &spec.name)
+            let meta = self.meta_of(n);
+            let is_timed =
+                [STOP, LISTENS_AFTER, DRAINS].iter().any(|key| annotation_of(meta, key, &spec.name).is_some());
+            let is_predicted = describes_answers(meta, &spec.name)
+                || is_timed && !program::shows_ports(spec, meta, &ctx.setup.kubelet.images);
+            let has_port = probes::port(&get.port, spec).parse::<u16>().is_ok();
+            !to_itself || !has_port || self.described(n).is_some() || !is_predicted
         })
     }
 

@@ -6,7 +6,7 @@
 //! `phase` (the reported status), `report` (batching and sending it), `outage` (what remains after the end of the
 //! process, or of the machine), `adoption` (saved nodes and pods), `other_watches` (only counted). Programs in
 //! containers: `container_run` (when a program ends), `program` (predicts what its command does), `inside` (simulates
-//! it), `listening`, `health`, `memory`, `cpu`, `load`, `logs`, with annotations of the pod (`schedule`); `components`
+//! it), `listening`, `ports`, `health`, `memory`, `cpu`, `load`, `logs`, with annotations (`schedule`); `components`
 //! has those that run a part of the cluster itself, and `assumptions` reports what is not known about them. Pods are
 //! terminated by the node in `eviction` with `ranking`, `local_storage`, `system_oom` and `image_gc`, `preemption`,
 //! `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
@@ -49,6 +49,7 @@ mod phase;
 mod pod_network;
 mod pod_termination;
 mod pod_worker;
+mod ports;
 mod precedents;
 mod preemption;
 pub mod probes;
@@ -61,7 +62,7 @@ mod resize;
 mod resources;
 mod restart;
 mod runtime;
-mod serving;
+pub mod serving;
 pub mod shutdown;
 mod state;
 mod static_pods;

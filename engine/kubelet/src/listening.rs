@@ -5,9 +5,7 @@
 //! listening, unless it drains first (`wavetank.dev/drains: "true"`, or `wavetank.dev/drains.NAME`): then it listens
 //! until it ends.
 //!
-//! Models: nothing of Kubernetes; it stands for the programs. Probes and traffic use it.
-
-use k8s_openapi::api::core::v1 as api;
+//! Models: nothing of Kubernetes; it stands for the programs. `ports` says at which ports.
 
 use super::Context;
 use super::program::annotation_of;
@@ -39,35 +37,21 @@ impl PodWorker {
         !self.containers.is_empty() && self.containers.iter().all(|container| container.listens(now))
     }
 
-    /// Whether the pod accepts connections on `port` at `now`: the container that declares it, sidecars included, or
-    /// any regular one if none does.
-    pub(crate) fn listens_on(&self, port: i32, now: Instant) -> bool {
-        let owners = self.owners(port);
-        if owners.is_empty() {
-            return self.containers.iter().any(|container| container.listens(now));
-        }
-        owners.into_iter().any(|n| self.locate(n).1.listens(now))
-    }
-
-    /// The containers that declare a port.
-    pub(crate) fn owners(&self, port: i32) -> Vec<usize> {
-        let spec = &self.pod().spec.api;
-        let specs = spec.init_containers.iter().flatten().chain(&spec.containers).enumerate();
-        let declares = |spec: &api::Container| spec.ports.iter().flatten().any(|it| it.container_port == port);
-        specs.filter(|(_, spec)| declares(spec)).map(|(n, _)| n).collect()
-    }
-
     /// The n-th container's program has started: schedules the time at which it listens.
     pub(super) fn begin_listening(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         let meta = self.meta_of(n);
         let name = &self.locate(n).1.name;
-        let after = annotation_of(meta, LISTENS_AFTER, name).and_then(seconds).unwrap_or_else(|| {
-            let image = &self.locate(n).1.image;
-            ctx.setup.kubelet.images.outline_of_own(image).map_or(Duration::ZERO, |outline| outline.listens_after)
-        });
+        let image = &self.locate(n).1.image;
+        let images = &ctx.setup.kubelet.images;
+        let described = images.described_server(image).cloned();
+        let after = annotation_of(meta, LISTENS_AFTER, name)
+            .and_then(seconds)
+            .or_else(|| Some(Duration::from_millis_f64(described.as_ref()?.ready * 1e3)))
+            .unwrap_or_else(|| images.outline_of_own(image).map_or(Duration::ZERO, |outline| outline.listens_after));
         let drains = annotation_of(meta, DRAINS, name) == Some("true");
         let program = &mut self.container_mut(n).program;
         (program.listens, program.drains) = (program.begun + after, drains);
+        program.described = described.filter(|_| ctx.setup.kubelet.image_programs);
         let number = program.number;
         if after > Duration::ZERO {
             ctx.after(after, self.uid, PodEvent::Listening(n as u16, number));

@@ -68,6 +68,11 @@ impl Precedents {
         ready.filter_map(|(spec, n)| containers(&spec.api).nth(*n)).any(|old| old.name == container.name && has(old))
     }
 
+    /// Whether the same container was ready in the pod's workload.
+    pub(crate) fn was_ready(&self, pod: &Pod, container: &api::Container) -> bool {
+        self.of_pod(pod).is_some_and(|precedent| precedent.has(&pod.spec.api, container))
+    }
+
     fn of_pod(&self, pod: &Pod) -> Option<&Precedent> {
         if self.0.is_empty() { None } else { self.0.get(&Workload::of(&pod.meta)) }
     }
@@ -140,8 +145,7 @@ fn start(pod: &Pod, founded: Option<Instant>) -> Option<u64> {
 impl PodWorker {
     /// Whether the n-th container is one that was ready in the saved cluster.
     pub(crate) fn repeats(&self, n: usize, ctx: &Context<'_, '_>) -> bool {
-        let (pod, spec) = (self.pod(), self.spec_of(n));
-        ctx.precedents.of_pod(pod).zip(spec).is_some_and(|(precedent, spec)| precedent.has(&pod.spec.api, spec))
+        self.spec_of(n).is_some_and(|spec| ctx.precedents.was_ready(self.pod(), spec))
     }
 
     /// Whether the pod belongs to a Job or CronJob of the saved cluster.

@@ -2,15 +2,32 @@
 //!
 //! Models: nothing of Kubernetes; it is what the network would show.
 
+use container::Protocol;
+use container::images::{Asks, Question};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::Kubelet;
+use super::inside::sockets::Port;
+use super::ports::{NOTICED, PortState};
+use super::precedents::Precedents;
 use super::state::{PodWorker, Run, Service};
+use super::{Kubelet, program};
 use kernel::{Duration, Instant};
+use objects::Uid;
+use protocol::assumption::AssumptionReport;
 use protocol::event::{Effects, Event};
+use protocol::inside::Place;
 use protocol::setup::Setup;
 use protocol::traffic::{PodServer, TrafficEvent};
 use protocol::work::ServedPort;
+
+/// What the requests of `traffic` meet at a port.
+#[derive(Clone, Debug)]
+pub enum TrafficPort {
+    /// With what is assumed for that.
+    Open(Option<AssumptionReport>),
+    Closed,
+    NotListening,
+}
 
 impl PodWorker {
     /// The number of the container that handles requests. Unless [`PodWorker::choose_server`] knows better, it is the
@@ -51,25 +68,94 @@ impl PodWorker {
         let program = self.containers().nth(self.server_container()).filter(|container| {
             !self.reported.gone && !container.program.over && matches!(container.run, Run::Running { .. })
         });
-        let container = program.map(|container| container.program.number.into());
-        Service { address: self.ip, container, listening: program.is_some_and(|container| container.listens(now)) }
+        Service {
+            address: self.ip,
+            container: program.map(|container| container.program.number),
+            listening: program.is_some_and(|container| container.listens(now)),
+            ports_version: program.map_or(0, |_| self.ports_version(now)),
+        }
+    }
+
+    /// Whether a closed container is known to have a port, so that the many pods that work need no simulated programs.
+    fn is_known_to_listen(&self, port: Port, setup: &Setup, now: Instant) -> bool {
+        let mut closed = self.containers().enumerate().filter(|(_, it)| it.program.inside.is_none() && it.listens(now));
+        port.protocol == Protocol::Tcp
+            && closed.any(|(n, container)| {
+                let after = now.since(container.program.begun).max(NOTICED);
+                let question = Question { port: port.number, asks: Asks::Open, after };
+                self.spec_of(n).is_some_and(|spec| program::images::succeeds(spec, &setup.kubelet.images, question))
+            })
+    }
+
+    fn traffic_port(&self, port: Port, precedents: &Precedents, setup: &Setup, now: Instant) -> TrafficPort {
+        let is_declared = || !self.owners(port.number.into()).is_empty();
+        match self.port_state(port, precedents, now) {
+            _ if self.reported.gone => TrafficPort::NotListening,
+            PortState::Socket(_) | PortState::Described(_) => TrafficPort::Open(None),
+            _ if self.is_known_to_listen(port, setup, now) => TrafficPort::Open(None),
+            // Among unknown programs, the one that was chosen for the requests has the port.
+            PortState::Assumed(_) if !is_declared() && !self.service(now).listening => TrafficPort::NotListening,
+            PortState::Assumed(n) => {
+                TrafficPort::Open(self.port_assumption(n, port).filter(|_| setup.kubelet.image_programs))
+            }
+            PortState::Closed => TrafficPort::Closed,
+            PortState::NotListening => TrafficPort::NotListening,
+        }
     }
 
     /// Reports the state if it has changed.
     pub(super) fn report_server(&mut self, node: u32, out: &mut Effects) {
         let now = self.service(out.now());
-        let Service { address, container, listening } = now;
+        let Service { address, container, listening, .. } = now;
         if self.reported.last == Some(now) {
             return;
         }
         self.reported.last = Some(now);
         let Some(address) = address else { return };
+        let container = container.map(u64::from);
         let server = PodServer { node, address, uid: self.uid, key: self.object.key(), container, listening };
         out.after(Duration::ZERO, Event::Traffic(TrafficEvent::Pod(Box::new(server))));
     }
 }
 
 impl Kubelet {
+    /// The containers that have to be opened to know what `traffic` meets at a port of a pod.
+    #[doc(hidden)]
+    pub fn containers_to_open(&self, pod: Uid, port: Port, setup: &Setup, now: Instant) -> Vec<Place> {
+        let Some(worker) = self.pods.get(&pod).filter(|_| setup.kubelet.image_programs) else { return Vec::new() };
+        let state = worker.port_state(port, &self.precedents, now);
+        if matches!(state, PortState::Socket(_) | PortState::Described(_))
+            || worker.is_known_to_listen(port, setup, now)
+        {
+            return Vec::new();
+        }
+
+        let mut closed = self.closed_containers(pod);
+        closed.retain(|place| {
+            let n = place.container.into();
+            worker.spec_of(n).filter(|_| worker.locate(n).1.listens(now)).is_some_and(|spec| {
+                program::shows_ports(spec, worker.meta_of(n), &setup.kubelet.images)
+                    && !self.precedents.was_ready(worker.pod(), spec)
+            })
+        });
+        closed
+    }
+
+    /// What `traffic` meets at a port of a pod, or of any pod that shares the node's address with it.
+    #[doc(hidden)]
+    pub fn traffic_port(&self, pod: Uid, port: Port, setup: &Setup, now: Instant) -> TrafficPort {
+        let Some(worker) = self.pods.get(&pod) else { return TrafficPort::NotListening };
+        let check = |worker: &PodWorker| worker.traffic_port(port, &self.precedents, setup, now);
+        if worker.pod().spec.api.host_network != Some(true) {
+            return check(worker);
+        }
+
+        let owner = worker.ip.and_then(|address| self.pods.get(&self.pod_at_port(address, port)?));
+        let mut of_all = self.pods.values().filter(|other| other.ip == worker.ip).map(check);
+        let found = owner.map(check).or_else(|| of_all.find(|it| matches!(it, TrafficPort::Open(_))));
+        found.unwrap_or_else(|| check(worker))
+    }
+
     /// [`Setup::served_ports`] has changed.
     pub fn choose_servers(&mut self, setup: &Setup) {
         self.pods.values_mut().for_each(|worker| worker.choose_server(setup));

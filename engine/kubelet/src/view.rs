@@ -4,6 +4,7 @@
 //! (pkg/kubelet/server/server.go).
 
 use super::Kubelet;
+use super::inside::sockets::Port;
 use super::state::Run;
 use super::{exec, logs, static_pods};
 use kernel::Instant;
@@ -29,7 +30,7 @@ impl Kubelet {
     /// Whether a pod accepts connections on `port` at `now`.
     #[deprecated(note = "the simulator does not use it")]
     pub fn pod_listens_on(&self, uid: Uid, port: i32, now: Instant) -> bool {
-        self.pods.get(&uid).is_some_and(|worker| worker.listens_on(port, now))
+        u16::try_from(port).is_ok_and(|port| self.may_accept(uid, Port::tcp(port), now))
     }
 
     /// The output of a container up to `now`, or with `previous` that of its previous run. [time, line]

@@ -81,6 +81,8 @@ pub enum AssumptionKind {
     RestoreRestarts,
     /// Two files on a node describe one static pod differently.
     DuplicateManifest,
+    /// A connection comes to a port that its pod does not declare, and the ports of the program are not known.
+    UnknownPort,
 }
 
 /// An assumption that a run has made.

@@ -20,16 +20,12 @@ use protocol::proxy::Tables;
 #[derive(Clone, Debug)]
 pub(super) struct Routed {
     pub resolved: Resolved,
-    tables: Arc<Tables>,
-    service: Key,
-    /// The name of the Service's port, which may be empty.
-    port: String,
 }
 
 impl Routed {
     /// The port of an endpoint.
     pub fn target_port(&self, address: Ipv4Addr) -> Option<u16> {
-        target_port(&self.tables, &self.service, &self.port, address)
+        self.resolved.target_port(address).map(|port| port.number)
     }
 }
 
@@ -44,7 +40,7 @@ impl Cluster<'_> {
     ) -> Routed {
         let name = tables.services.get(service).and_then(|object| port_name(object, port, protocol)).map(str::to_owned);
         let resolved = match name.as_deref() {
-            None => Resolved { route: Route::Drop, affinity: None, everywhere: true },
+            None => Resolved::UNKNOWN,
             Some(name) => {
                 let spec = self.setup.nodes.get(node as usize);
                 let place = Place { node: spec.map_or("", |spec| &spec.name), zone: self.zone_of(node) };
@@ -52,7 +48,7 @@ impl Cluster<'_> {
                 route::resolve(&tables, service, Door { port: Some(name).filter(|it| !it.is_empty()), outside }, place)
             }
         };
-        Routed { resolved, tables, service: service.clone(), port: name.unwrap_or_default() }
+        Routed { resolved }
     }
 
     /// The rules that a connection of a program meets on a node; without `own`, rules that are up to date.

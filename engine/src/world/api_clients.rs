@@ -17,7 +17,7 @@ use container::Protocol;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use objects::selector::FieldSelector;
-use objects::{Key, Kind, Name, Object, Uid};
+use objects::{Key, Kind, Name, Object, Pod, Uid};
 use protocol::api_clients::{ApiClientsEvent, ApiClientsSpec, counted_error};
 use protocol::client::Agent;
 use protocol::client::informer::Reflector;
@@ -33,6 +33,8 @@ const MAX_GROUPS: usize = 100;
 const LOOK: Duration = Duration::from_secs(1);
 /// Time after which the first packet of a connection is sent again; it doubles.
 const RESEND: Duration = Duration::from_secs(1);
+/// Where client-go's InClusterConfig reads the token.
+const TOKEN_FILE: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 /// Marks the numbers of their requests. Below it are the group, and 24 bits each for the client and its request.
 const MARK: u64 = 1 << 62;
 const LOW: u64 = (1 << 24) - 1;
@@ -256,8 +258,45 @@ impl World {
         pods
     }
 
+    /// Whether a pod or its ServiceAccount has turned the token off, and the pod mounts none itself. A missing mount
+    /// alone is no evidence, since saved pods may be shortened.
+    fn lacks_token(&self, pod: &Pod) -> bool {
+        let spec = &pod.spec.api;
+        let mut mounts = spec.containers.iter().flat_map(|container| container.volume_mounts.iter().flatten());
+        let projected = spec.volumes.iter().flatten().filter_map(|volume| volume.projected.as_ref()?.sources.as_ref());
+        if mounts.any(|mount| mount.mount_path.contains("/secrets/kubernetes.io/serviceaccount"))
+            || projected.flatten().any(|source| source.service_account_token.is_some())
+        {
+            return false;
+        }
+
+        let of_account = || {
+            let key = Key::new(&pod.meta.namespace, spec.service_account_name.as_deref().unwrap_or("default"));
+            let account = self.object(Kind::ServiceAccount, &key)?;
+            objects::json::to_json(&account)["automountServiceAccountToken"].as_bool()
+        };
+        spec.automount_service_account_token.or_else(of_account) == Some(false)
+    }
+
+    /// Whether a client can read its token. If not, its request fails.
+    fn client_reads_token(&mut self, group: u8, own: u32, out: &mut Effects) -> bool {
+        let client = self.api_clients.get(usize::from(group)).and_then(|all| all.clients.get(&own));
+        let Some(&Client { node, pod, number, .. }) = client else { return false };
+        let pod = self.kubelets[node as usize].pod(pod);
+        if !pod.as_deref().and_then(Object::as_pod).is_some_and(|pod| self.lacks_token(pod)) {
+            return true;
+        }
+
+        if let Some(client) = self.api_clients[usize::from(group)].clients.get_mut(&own) {
+            client.sent = self.now;
+        }
+        let message = format!("open {TOKEN_FILE}: no such file or directory");
+        self.client_failed(number, Some(Status { code: 401, message: message.into(), ..Status::lost() }), out);
+        false
+    }
+
     fn client_asks(&mut self, group: u8, number: u32, out: &mut Effects) {
-        if !self.client_connects(group, number, out) {
+        if !self.client_reads_token(group, number, out) || !self.client_connects(group, number, out) {
             return;
         }
         let Some(all) = self.api_clients.get_mut(usize::from(group)) else { return };

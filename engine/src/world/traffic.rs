@@ -5,11 +5,18 @@ use std::sync::Arc;
 use super::{Clients, World};
 use crate::packet_path::{PacketPath, nodes_are_cut};
 use addons::proxy::{Proxy, ProxyEvent};
+use addons::traffic::ports::PodPort;
+use addons::traffic::results::LossCause;
 use addons::traffic::{Context, FlowSpec, Path, Traffic, TrafficEvent};
+use container::Protocol;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Network};
+use kubelet::inside::sockets::Port;
+use kubelet::serving::TrafficPort;
+use objects::pod_terms;
 use protocol::curve::Curve;
 use protocol::event::{Effects, Event, Queued};
+use protocol::inside::InsideEvent;
 use protocol::process::Process;
 use protocol::setup::Setup;
 
@@ -49,6 +56,7 @@ impl World {
         spec.nodes.iter().for_each(|node| self.ensure_proxy(*node));
         let now = self.now;
         let traffic = self.traffic.get_or_insert_default();
+        traffic.check_ports();
         let flow = traffic.begin(spec, RecordId(0), now);
         let event = Event::Traffic(TrafficEvent::Next(flow));
         self.push(now, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
@@ -155,8 +163,36 @@ impl World {
         self.prepare_work(&event);
         let is_second = matches!(event, TrafficEvent::Second);
         self.send_traffic(event, out);
+        if let Some(port) = self.traffic.as_ref().and_then(|traffic| traffic.port_to_check()) {
+            let refusal = self.check_port(port, out);
+            let again = self.traffic.get_or_insert_default().port_checked(port, refusal);
+            self.send_traffic(again, out);
+        }
         if is_second {
             self.check_traffic();
+        }
+    }
+
+    /// Why a pod refuses requests at a port, if it does.
+    fn check_port(&mut self, PodPort { node, pod, port, .. }: PodPort, out: &mut Effects) -> Option<LossCause> {
+        let protocol = match port.protocol {
+            pod_terms::Protocol::Tcp => Protocol::Tcp,
+            pod_terms::Protocol::Udp => Protocol::Udp,
+            pod_terms::Protocol::Sctp => return Some(LossCause::ClosedPort(port.number)),
+        };
+        let port = Port { protocol, number: port.number, local: false };
+
+        for place in self.kubelets[node as usize].containers_to_open(pod, port, &self.setup, self.now) {
+            self.inside_event(InsideEvent::Open(place), out);
+        }
+
+        match self.kubelets[node as usize].traffic_port(pod, port, &self.setup, self.now) {
+            TrafficPort::Open(assumed) => {
+                assumed.into_iter().for_each(|report| self.report_assumption(report));
+                None
+            }
+            TrafficPort::Closed => Some(LossCause::ClosedPort(port.number)),
+            TrafficPort::NotListening => Some(LossCause::NotListening),
         }
     }
 

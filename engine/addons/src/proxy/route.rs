@@ -18,6 +18,7 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 
 use kernel::Duration;
 use objects::labels::SERVICE_NAME;
+use objects::pod_terms::Protocol;
 use objects::{Key, Object, Resource};
 
 /// Default timeout of session affinity. – Kubernetes: DefaultClientIPServiceAffinitySeconds.
@@ -43,6 +44,29 @@ pub struct Resolved {
     pub affinity: Option<Duration>,
     /// Whether the route is the same on every node.
     pub everywhere: bool,
+    /// The ports of the endpoints, each from its address up to the next one. Mostly all have the same.
+    #[doc(hidden)]
+    pub ports: Vec<(Ipv4Addr, TargetPort)>,
+}
+
+/// The port of an endpoint.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TargetPort {
+    pub protocol: Protocol,
+    pub number: u16,
+}
+
+impl Resolved {
+    /// The rules for a Service or a port that a node does not know.
+    #[doc(hidden)]
+    pub const UNKNOWN: Resolved = Resolved { route: Route::Drop, affinity: None, everywhere: true, ports: Vec::new() };
+
+    /// The port of one of the route's endpoints.
+    #[doc(hidden)]
+    pub fn target_port(&self, address: Ipv4Addr) -> Option<TargetPort> {
+        let after = self.ports.partition_point(|(first, _)| *first <= address);
+        self.ports[..after].last().map(|(_, port)| *port)
+    }
 }
 
 /// The internal or external traffic policy.
@@ -58,6 +82,8 @@ pub enum Policy {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Backend {
     pub address: Option<Ipv4Addr>,
+    #[doc(hidden)]
+    pub port: Option<TargetPort>,
     pub node: String,
     pub ready: bool,
     pub serving: bool,
@@ -185,7 +211,7 @@ pub fn port_of<'a>(service: &'a Resource<Service>, port: Option<&str>) -> Option
 
 /// The rules for a Service on a node, as built from these tables.
 pub fn resolve(tables: &Tables, service: &Key, door: Door<'_>, place: Place<'_>) -> Resolved {
-    let unknown = Resolved { route: Route::Drop, affinity: None, everywhere: true };
+    let unknown = Resolved::UNKNOWN;
     let Some(object) = tables.services.get(service) else { return unknown };
     let Some(found) = object.as_resource::<Service>() else { return unknown };
     let (Some(port), Some(spec)) = (port_of(found, door.port), found.api.spec.as_ref()) else { return unknown };
@@ -204,21 +230,33 @@ pub fn resolve(tables: &Tables, service: &Key, door: Door<'_>, place: Place<'_>)
         let seconds = config.and_then(|client| client.timeout_seconds).and_then(|seconds| u64::try_from(seconds).ok());
         seconds.map_or(AFFINITY, Duration::from_secs)
     });
-    Resolved { route: route(&backends, policy, place), affinity, everywhere: policy == Policy::Cluster && !hinted }
+
+    let mut ports: Vec<_> = backends.iter().filter_map(|backend| backend.address.zip(backend.port)).collect();
+    ports.sort_by_key(|(address, _)| *address);
+    ports.dedup_by_key(|(_, port)| *port);
+
+    let everywhere = policy == Policy::Cluster && !hinted;
+    Resolved { route: route(&backends, policy, place), affinity, everywhere, ports }
 }
 
 fn backends_of(object: &Arc<Object>, port: &str, backends: &mut Vec<Backend>) {
     let Some(slice) = object.as_resource::<EndpointSlice>() else { return };
-    let named = slice.api.ports.iter().flatten().any(|one| one.name.as_deref().unwrap_or_default() == port);
-    if !named || slice.api.address_type != "IPv4" {
-        return;
-    }
+    let named = slice.api.ports.iter().flatten().find(|one| one.name.as_deref().unwrap_or_default() == port);
+    let Some(named) = named.filter(|_| slice.api.address_type == "IPv4") else { return };
+    let protocol = match named.protocol.as_deref() {
+        Some("UDP") => Protocol::Udp,
+        Some("SCTP") => Protocol::Sctp,
+        _ => Protocol::Tcp,
+    };
+    let port = named.port.and_then(|number| Some(TargetPort { protocol, number: number.try_into().ok()? }));
+
     for endpoint in slice.api.endpoints.iter().flatten() {
         let conditions = endpoint.conditions.as_ref();
         let ready = conditions.and_then(|it| it.ready).unwrap_or(true);
         let hints = endpoint.hints.as_ref();
         backends.push(Backend {
             address: endpoint.addresses.first().and_then(|address| address.parse().ok()),
+            port,
             node: endpoint.node_name.clone().unwrap_or_default(),
             ready,
             serving: conditions.and_then(|it| it.serving).unwrap_or(ready),

@@ -7,7 +7,7 @@ use super::history::History;
 use super::losses::Window;
 use super::pace::Pace;
 use super::results::Results;
-use crate::proxy::route::Resolved;
+use crate::proxy::route::{Resolved, TargetPort};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Latency, Spread, hash_bytes};
 use objects::{Key, Name};
@@ -76,10 +76,10 @@ impl Tally {
     }
 }
 
-/// The longest time without a response, between two responses.
+/// The longest time without a response: up to the next one, or to the latest lost request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Gap {
-    /// Time of the response before it.
+    /// Time of the response before it, or else of the first request.
     pub from: Instant,
     pub lasted: Duration,
 }
@@ -116,7 +116,7 @@ pub struct Flow {
     pub(super) last_served: Option<Instant>,
     pub(super) losing: Option<Window>,
     /// The server of each kept connection, by node and index.
-    pub(super) connections: Vec<Option<super::server::Peer>>,
+    pub(super) connections: Vec<Option<(super::server::Peer, Option<TargetPort>)>>,
     /// Rules that are the same on all nodes, with the version of their tables.
     pub(super) shared: Option<((u64, u64), Arc<Resolved>)>,
     /// Time at which the stream was requested.
@@ -163,13 +163,19 @@ impl Flow {
         let bucket = self.history.at(at);
         bucket.served += 1;
         bucket.latency.observe(took);
-        if let Some(from) = self.last_served {
-            let lasted = at.since(from);
-            if self.gap.is_none_or(|gap| gap.lasted < lasted) {
-                self.gap = Some(Gap { from, lasted });
-            }
+        if self.last_served.is_some() || self.gap.is_some() {
+            self.extend_gap(at);
         }
         self.last_served = Some(at);
+    }
+
+    /// There has been no further response until `at`.
+    fn extend_gap(&mut self, at: Instant) {
+        let Some(from) = self.last_served.or(self.begun) else { return };
+        let lasted = at.since(from);
+        if self.gap.is_none_or(|gap| gap.lasted < lasted) {
+            self.gap = Some(Gap { from, lasted });
+        }
     }
 
     /// Counts a lost request.
@@ -178,5 +184,6 @@ impl Flow {
             *count += 1;
         }
         self.history.at(at).lost += 1;
+        self.extend_gap(at);
     }
 }

@@ -3,7 +3,7 @@
 //! Reading order: `flow` (configuration and counters), `requests` (the path of a request: rules of the client's node, a
 //! pod, a response), `node` (the rules of a node), `server` (the program in a pod), `losses` (what the trace contains),
 //! `history` (counters over time), `pace` (a rate that changes), `path` (what else is on the way).
-//! In the pod: `serving` (the course of a request), `usage` (its CPU), `calls` (to other Services).
+//! In the pod: `ports`, `serving` (the course of a request), `usage` (its CPU), `calls` (to other Services).
 //!
 //! A request takes two events: its start, and its arrival at a pod. It depends on the state at these times: stale
 //! rules, a container that has ended, a machine without power. Kubelets report their containers and kube-proxies the
@@ -20,6 +20,7 @@ mod losses;
 mod node;
 mod pace;
 mod path;
+pub mod ports;
 mod requests;
 pub mod results;
 mod server;
@@ -87,6 +88,7 @@ pub struct Traffic {
     returned: Vec<calls::Returned>,
     /// Instants that no batch of results spans.
     cuts: Vec<Instant>,
+    port_check: ports::PortCheck,
 }
 
 /// Maximum time for which a stream waits until its nodes have rules.
@@ -157,7 +159,7 @@ impl Traffic {
             server.changed = record;
         }
         for ticket in open {
-            self.fail_late(ticket, (Loss::TimedOut, record), out);
+            self.lose_with_node(ticket, record, out);
         }
     }
 
@@ -167,12 +169,17 @@ impl Traffic {
         if powerless {
             for server in self.servers.values_mut().filter(|server| server.node == node) {
                 (server.container, server.listening) = (None, false);
+                server.ports.clear();
             }
         }
         powerless
     }
 
     pub fn handle(&mut self, event: TrafficEvent, ctx: &Context<'_>, out: &mut Effects) {
+        if matches!(&event, TrafficEvent::Pod(report) if self.forget_ports(report)) {
+            return;
+        }
+
         self.settle(out.now(), Some(out));
         match event {
             TrafficEvent::Next(flow) => self.next(flow, ctx, out),

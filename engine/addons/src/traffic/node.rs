@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use crate::proxy::route::{self, Door, Place, Resolved, Route};
+use crate::proxy::route::{self, Door, Place, Resolved, Route, TargetPort};
 use kernel::out::RecordId;
 use kernel::{Instant, Rng};
 use protocol::proxy::Tables;
@@ -31,7 +31,7 @@ pub(super) struct NodeRules {
 /// The routing of a new connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Routing {
-    To(Ipv4Addr),
+    To(Ipv4Addr, Option<TargetPort>),
     Reject,
     Drop,
 }
@@ -78,7 +78,7 @@ impl NodeRules {
                 self.stays.insert(number, (address, now));
             }
         }
-        chosen.map_or(Routing::Drop, Routing::To)
+        chosen.map_or(Routing::Drop, |address| Routing::To(address, resolved.target_port(address)))
     }
 
     fn resolve(&mut self, number: u32, flow: &mut Flow, node: u32, setup: &Setup) -> Option<Arc<Resolved>> {

@@ -10,6 +10,7 @@ use super::node::Routing;
 use super::results::LossCause;
 use super::server::{Peer, Ticket};
 use super::{Context, STREAM, Traffic, serving};
+use crate::proxy::route::TargetPort;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Rng};
 use protocol::event::{Effects, Event};
@@ -39,6 +40,7 @@ pub(super) struct Request {
     pub takes: Duration,
     pub link: Duration,
     pub to: Option<Ipv4Addr>,
+    pub port: Option<TargetPort>,
     /// Why it will be lost, with the causing record; `None`: it will succeed.
     pub loss: Option<(Loss, RecordId)>,
     /// What is known of the loss of its last try.
@@ -59,6 +61,7 @@ impl Request {
             takes,
             link,
             to: None,
+            port: None,
             loss: None,
             cause: None,
             caller: None,
@@ -108,7 +111,7 @@ impl Traffic {
             written = rules.written;
             routing = rules.pick(origin.flow, flow, origin.node, ctx.setup, now, rng);
             let kept = kept(spec.keep_alive, origin).and_then(|place| flow.connections.get(place).copied()).flatten();
-            reused = kept.filter(|peer| {
+            reused = kept.filter(|(peer, _)| {
                 // A program that ends closes its connections; a machine without power does not.
                 let server = self.servers.get(&peer.address);
                 server.is_some_and(|server| {
@@ -119,13 +122,14 @@ impl Traffic {
         }
         let lost = (spec.outside && self.powerless.contains_key(&origin.node)).then_some(Routing::Drop);
         let unrouted = if lost.is_some() { LossCause::NodeDown } else { LossCause::NoEndpoints };
-        let routing = lost.unwrap_or(reused.map_or(routing, |peer| Routing::To(peer.address)));
-        let to = if let Routing::To(address) = routing { Some(address) } else { None };
+        let routing = lost.unwrap_or(reused.map_or(routing, |(peer, port)| Routing::To(peer.address, port)));
+        let (to, port) = if let Routing::To(address, port) = routing { (Some(address), port) } else { (None, None) };
         let travel = self.travel((origin, tries, caller), (to, reused.is_none()), ctx);
         let delays = travel.unwrap_or_default();
         let link = link + delays.link;
         let Some(request) = self.request(ticket) else { return };
         (request.sent, request.takes, request.link, request.to) = (now, takes, link, to);
+        request.port = port;
         request.cause = to.is_none().then_some(unrouted);
         if let Err((after, loss, obstacle)) = travel {
             request.cause = Some(LossCause::Path(obstacle));
@@ -133,7 +137,9 @@ impl Traffic {
         }
         let reason = self.powerless.get(&origin.node).copied().unwrap_or(written);
         match routing {
-            Routing::To(_) => out.after(delays.lookup + link, Event::Traffic(TrafficEvent::Arrive(ticket.0, ticket.1))),
+            Routing::To(..) => {
+                out.after(delays.lookup + link, Event::Traffic(TrafficEvent::Arrive(ticket.0, ticket.1)))
+            }
             Routing::Reject => self.fail(ticket, now + delays.lookup, (Loss::Refused, reason), out),
             Routing::Drop => self.fail(ticket, now + spec.timeout, (Loss::TimedOut, reason), out),
         }
@@ -152,7 +158,7 @@ impl Traffic {
             && let Some(place) = kept(flow.spec.keep_alive, origin)
             && let Some(connection) = flow.connections.get_mut(place)
         {
-            *connection = peer;
+            *connection = peer.map(|peer| (peer, self.requests[ticket.0 as usize].port));
         }
         self.conclude(ticket, at, out);
     }
@@ -182,6 +188,21 @@ impl Traffic {
         self.conclude(ticket, at, out);
     }
 
+    /// The same with a known cause.
+    pub(super) fn fail_for(
+        &mut self,
+        cause: LossCause,
+        ticket: Ticket,
+        at: Instant,
+        loss: (Loss, RecordId),
+        out: &mut Effects,
+    ) {
+        if let Some(request) = self.request(ticket) {
+            request.cause = Some(cause);
+        }
+        self.fail(ticket, at, loss, out);
+    }
+
     /// The result of a request that a pod has accepted changes. The slot gets a new stamp, so that events scheduled for
     /// it are ignored.
     fn restamp(&mut self, ticket: Ticket) -> Option<(Ticket, Instant, Duration)> {
@@ -201,14 +222,20 @@ impl Traffic {
     /// The container that processed the request has ended.
     pub(super) fn reset(&mut self, ticket: Ticket, record: RecordId, out: &mut Effects) {
         if let Some((ticket, deadline, link)) = self.restamp(ticket) {
-            self.fail(ticket, (out.now() + link).min(deadline), (Loss::Reset, record), out);
+            self.fail_for(
+                LossCause::NotListening,
+                ticket,
+                (out.now() + link).min(deadline),
+                (Loss::Reset, record),
+                out,
+            );
         }
     }
 
-    /// A request will get no response.
-    pub(super) fn fail_late(&mut self, ticket: Ticket, loss: (Loss, RecordId), out: &mut Effects) {
+    /// The node that processed the request has lost power.
+    pub(super) fn lose_with_node(&mut self, ticket: Ticket, record: RecordId, out: &mut Effects) {
         if let Some((ticket, deadline, _)) = self.restamp(ticket) {
-            self.fail(ticket, deadline, loss, out);
+            self.fail_for(LossCause::NodeDown, ticket, deadline, (Loss::TimedOut, record), out);
         }
     }
 

@@ -14,6 +14,9 @@ use kernel::{Duration, Instant};
 use objects::{Key, Uid};
 use protocol::work::Backlog;
 
+use super::results::LossCause;
+use crate::proxy::route::TargetPort;
+
 /// The server at the end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Peer {
@@ -32,6 +35,8 @@ pub(super) struct Server {
     pub key: Key,
     pub container: Option<u64>,
     pub listening: bool,
+    /// The ports that have been checked since its last report, each with the cause if it refuses requests.
+    pub ports: Vec<(TargetPort, Option<LossCause>)>,
     /// The trace record of its last change.
     pub changed: RecordId,
     pub usage: Usage,
@@ -94,6 +99,7 @@ impl Server {
             key: report.key.clone(),
             container: report.container,
             listening: report.listening,
+            ports: Vec::new(),
             changed,
             usage: Usage::default(),
             free: Vec::new(),

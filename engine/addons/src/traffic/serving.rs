@@ -5,10 +5,12 @@
 
 use std::net::Ipv4Addr;
 
+use super::ports::Arrival;
 use super::requests::Request;
+use super::results::LossCause;
 use super::server::{Job, Peer, Taken, Ticket};
 use super::usage::NodeUsage;
-use super::{Context, Traffic};
+use super::{Context, Obstacle, Traffic};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Latency};
 use protocol::event::{Effects, Event};
@@ -64,7 +66,7 @@ impl Traffic {
     /// A request arrives at its pod.
     pub(super) fn arrive(&mut self, ticket: Ticket, ctx: &Context<'_>, out: &mut Effects) {
         let now = out.now();
-        let Some(&mut Request { origin, sent, takes, link, tries, to: Some(address), .. }) = self.request(ticket)
+        let Some(&mut Request { origin, sent, takes, link, tries, to: Some(address), port, .. }) = self.request(ticket)
         else {
             return;
         };
@@ -75,17 +77,27 @@ impl Traffic {
         // If no kubelet has reported this pod since the traffic started, its node may be off.
         let node = server.as_ref().map_or_else(|| node_of_address(address), |server| server.node);
         if let Some(record) = self.powerless.get(&node).copied() {
-            return self.fail(ticket, deadline, (Loss::TimedOut, record), out);
+            return self.fail_for(LossCause::NodeDown, ticket, deadline, (Loss::TimedOut, record), out);
         }
         let Some(server) = server else {
-            return self.fail(ticket, now + link, (Loss::Refused, RecordId::default()), out);
+            return self.fail_for(
+                LossCause::NotListening,
+                ticket,
+                now + link,
+                (Loss::Refused, RecordId::default()),
+                out,
+            );
         };
         if origin.node != node && (ctx.cut)(origin.node, node) {
-            return self.fail(ticket, deadline, (Loss::TimedOut, ctx.fault), out);
+            return self.fail_for(LossCause::Path(Obstacle::Link), ticket, deadline, (Loss::TimedOut, ctx.fault), out);
         }
-        if server.container.is_none() || !server.listening {
-            let changed = server.changed;
-            return self.fail(ticket, now + link, (Loss::Refused, changed), out);
+        match self.port_check.arrival(server, address, port, ticket) {
+            Arrival::Accepted => {}
+            Arrival::Unchecked => return,
+            Arrival::Refused(cause) => {
+                let changed = server.changed;
+                return self.fail_for(cause, ticket, now + link, (Loss::Refused, changed), out);
+            }
         }
         let is_assumed = cpu.is_none();
         let cpu = match cpu {

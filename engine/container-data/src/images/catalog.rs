@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use super::programs::Program;
-use super::{Creation, Image, Outline, Start};
+use super::{Creation, Image, Outline, Service, Start};
 use crate::pattern::Pattern;
 use kernel::{Duration, hash_bytes, hash_words};
 
@@ -18,6 +18,8 @@ pub struct Images {
     /// What programs have done in the cluster that was saved, by [`program_key`].
     observed: Arc<BTreeMap<u64, Observed>>,
     creations: Arc<[Creation]>,
+    /// The entries of users with the servers that they describe, and these servers in the same order.
+    described: Arc<(Table, Vec<Option<Arc<Service>>>)>,
 }
 
 /// What a container's program did when it ran last.
@@ -103,15 +105,39 @@ impl Images {
             // It may have more programs than the image that it is like.
             outline.complete = false;
             outline.probes_apart = image.probes_apart;
+            if let Some(starts) = image.starts {
+                image.services.values_mut().for_each(|service| service.ready = starts);
+                outline.listens_after = Duration::from_millis_f64(starts * 1e3);
+            }
             if outline.start != Start::Serves {
                 continue;
             }
             outline.start = Start::Runs;
             let ready = image.services.values().map(|service| service.ready).fold(0.0, f64::max);
-            outline.listens_after = Duration::from_millis_f64(ready * 1e3);
+            outline.listens_after = Duration::from_millis_f64(image.starts.unwrap_or(ready) * 1e3);
         }
         self.own = Arc::new(table);
         Ok(())
+    }
+
+    /// Says which server, if any, each entry of a user describes. Their images stay as known or unknown as they are.
+    #[doc(hidden)]
+    pub fn set_described_servers(&mut self, entries: Vec<(Image, Option<Service>)>) {
+        let named = |image: Image| Image { names: image.names, tags: image.tags, ..Image::default() };
+        let (images, servers) = entries.into_iter().map(|(image, server)| (named(image), server.map(Arc::new))).unzip();
+        self.described = Arc::new((Table::of(images, None).expect("no entry is like another"), servers));
+    }
+
+    /// The server of an image as a user describes it.
+    #[doc(hidden)]
+    pub fn described_server(&self, image: &str) -> Option<&Arc<Service>> {
+        let (table, servers) = &*self.described;
+        if servers.is_empty() {
+            return None;
+        }
+
+        let (name, tag) = parts(image);
+        servers[table.position(name, tag)?].as_ref()
     }
 
     /// Says what commands create. Their images stay as known or unknown as they are.

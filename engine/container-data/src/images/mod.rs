@@ -64,6 +64,9 @@ pub struct Image {
     /// `NAME=value`
     pub env: Vec<String>,
     pub ports: Vec<u16>,
+    /// Time from the start until it listens, if that differs from the entry that it is like. [s]
+    #[doc(hidden)]
+    pub starts: Option<f64>,
     /// Whether its server answers probes apart from the queue of its requests.
     pub probes_apart: bool,
     /// Signal that ends the container, if not SIGTERM.
@@ -109,6 +112,7 @@ impl Image {
             folder: or(self.folder, &base.folder),
             env: or(self.env, &base.env),
             ports: or(self.ports, &base.ports),
+            starts: self.starts.or(base.starts),
             probes_apart: self.probes_apart || base.probes_apart,
             stop: or(self.stop, &base.stop),
             users: or(self.users, &base.users),

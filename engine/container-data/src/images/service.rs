@@ -72,6 +72,17 @@ pub struct Needs {
 }
 
 impl Service {
+    /// Status and text of the reply at a path, for a server that is not run. Rules of pages do not count.
+    #[doc(hidden)]
+    pub fn reply_at(&self, path: &str) -> (u16, &str) {
+        let path = path.split('?').next().unwrap_or(path);
+        match self.pages.iter().find(|page| page.path.is_empty() || crate::pattern::fits(&page.path, path)) {
+            Some(page) if page.status == 0 => (200, &page.text),
+            Some(page) => (page.status, &page.text),
+            None => (404, "404 page not found\n"),
+        }
+    }
+
     pub(super) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
         let log = self.log.iter_mut().map(|line| &mut line.text);
         let pages = self.pages.iter_mut().flat_map(|page| [&mut page.text].into_iter().chain(&mut page.headers));

@@ -24,6 +24,12 @@ impl Container {
         self.listener(protocol, port).is_some() && (local || !self.streams.sockets.loopback.contains(&(protocol, port)))
     }
 
+    /// The numbers of its open ports, of TCP and of UDP.
+    #[doc(hidden)]
+    pub fn open_ports(&self) -> impl Iterator<Item = u16> {
+        self.ports.keys().chain(self.streams.sockets.datagram_ports.keys()).copied()
+    }
+
     fn listener(&self, protocol: Protocol, port: u16) -> Option<Pid> {
         match protocol {
             Protocol::Tcp => self.ports.get(&port).copied(),

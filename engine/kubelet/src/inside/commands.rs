@@ -10,7 +10,9 @@ use protocol::setup::Setup;
 
 use super::Materials;
 use super::own_commands::Own;
+use super::sockets::Port;
 use crate::Kubelet;
+use crate::ports::PortState;
 use crate::state::{Inside, OpenCommand, PodWorker};
 use kernel::{Duration, Instant};
 
@@ -79,19 +81,17 @@ impl Kubelet {
     /// Delivers an HTTP request to a pod whose containers are open.
     pub fn serve(&mut self, pod: Uid, port: u16, request: HttpRequest, from: Caller, setup: &Setup, out: &mut Effects) {
         self.with_worker(pod, setup, out, |worker, ctx| {
-            let served = worker.server_at(port).and_then(|n| {
-                let inside = worker.inside_mut(n)?;
-                let id = inside.container.serve(port, request)?;
-                inside.served.insert(id, from);
-                inside.is_only_observed = false;
-                Some(n)
-            });
-            if let Some(n) = served {
-                return worker.take_turn(n, ctx);
-            }
-            let reply = match worker.listens_on(port.into(), ctx.out.now()) && !worker.all_simulated() {
-                true => Reply::Http(unknown_content(worker)),
-                false => Reply::Failed(NetError::Refused),
+            // Requests that may not use the loopback address have been stopped on their way.
+            let reply = match worker.connect(Port { local: true, ..Port::tcp(port) }, ctx) {
+                PortState::Socket(n) => {
+                    let inside = worker.inside_mut(n).expect("a container with a socket is open");
+                    let id = inside.container.serve(port, request).expect("a socket takes requests");
+                    inside.served.insert(id, from);
+                    inside.is_only_observed = false;
+                    return worker.take_turn(n, ctx);
+                }
+                PortState::Described(n) | PortState::Assumed(n) => Reply::Http(worker.assumed_reply(n, &request.path)),
+                PortState::Closed | PortState::NotListening => Reply::Failed(NetError::Refused),
             };
             ctx.out.after(Duration::ZERO, Event::Inside(Box::new(InsideEvent::Answer(from, reply))));
         });
@@ -117,23 +117,14 @@ impl Kubelet {
     }
 }
 
-/// What a server answers whose program is not simulated.
-fn unknown_content(worker: &PodWorker) -> HttpReply {
-    let image = worker.containers().next().map_or("", |container| &container.image);
-    let body = format!("{image} is not simulated; it answers with status 200\n");
-    HttpReply { status: 200, body: body.into_bytes(), ..HttpReply::default() }
-}
-
 impl PodWorker {
-    /// The container with a simulated program that listens at a port.
-    pub(crate) fn server_at(&self, port: u16) -> Option<usize> {
-        self.containers().position(|container| {
-            container.program.inside.as_deref().is_some_and(|inside| inside.container.listens(port))
-        })
-    }
-
-    pub(super) fn all_simulated(&self) -> bool {
-        self.containers.iter().all(|container| container.program.inside.as_deref().is_some_and(Inside::is_complete))
+    /// What the server of the n-th container answers if its program is not simulated.
+    pub(crate) fn assumed_reply(&self, n: usize, path: &str) -> HttpReply {
+        let (status, body) = match self.described(n).map(|server| server.reply_at(path)) {
+            Some((status, text)) => (status, text.to_owned()),
+            None => (200, format!("{} is not simulated; it answers with status 200\n", self.locate(n).1.image)),
+        };
+        HttpReply { status, body: body.into_bytes(), ..HttpReply::default() }
     }
 }
 

@@ -11,6 +11,7 @@ use protocol::event::{Effects, Event};
 use protocol::inside::{InsideEvent, Place};
 use protocol::setup::Setup;
 
+use crate::ports::{PortState, declares};
 use crate::state::PodWorker;
 use crate::{Context, Kubelet};
 use kernel::{Duration, Instant};
@@ -25,7 +26,7 @@ pub struct Port {
 }
 
 impl Port {
-    fn tcp(number: u16) -> Port {
+    pub(crate) fn tcp(number: u16) -> Port {
         Port { protocol: Protocol::Tcp, number, local: false }
     }
 }
@@ -44,9 +45,8 @@ impl Kubelet {
     /// Whether a pod may accept what is sent to a port. Closed containers are opened when it arrives, and then decide.
     pub fn may_accept(&self, pod: Uid, port: Port, now: Instant) -> bool {
         self.pods.get(&pod).is_some_and(|worker| {
-            let is_open = || self.closed_containers(pod).is_empty();
-            worker.listener(port).is_some()
-                || (!worker.all_simulated() || !is_open()) && worker.listens_on(port.number.into(), now)
+            let may_open = || worker.containers().any(|it| it.program.inside.is_none() && it.listens(now));
+            worker.port_state(port, &self.precedents, now).is_open() || port.protocol == Protocol::Tcp && may_open()
         })
     }
 
@@ -99,10 +99,9 @@ impl Kubelet {
     ) -> Admission {
         let mut admission = Admission::Refused;
         self.with_worker(pod, setup, out, |worker, ctx| {
-            let Some(n) = worker.listener(port) else {
-                // Most servers take no datagrams.
-                let has_port = port.protocol == Protocol::Tcp || worker.declares(port);
-                if has_port && !worker.all_simulated() && worker.listens_on(port.number.into(), ctx.out.now()) {
+            let state = worker.connect(port, ctx);
+            let PortState::Socket(n) = state else {
+                if state.is_open() {
                     admission = Admission::NotSimulated;
                 }
                 return;
@@ -133,7 +132,7 @@ impl PodWorker {
     }
 
     fn declares(&self, port: Port) -> bool {
-        self.declared(port.protocol).any(|it| it.container_port == i32::from(port.number))
+        self.pod().spec.api.containers.iter().any(|spec| declares(spec, port))
     }
 
     /// Closes the connections of the n-th container, whose run with this number has ended.

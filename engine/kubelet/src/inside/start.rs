@@ -100,6 +100,7 @@ impl PodWorker {
         inside.container.confine(self.enforced_memory(n));
         inside.container.allow(program::unlisted(&container, &ctx.setup.kubelet.images));
         inside.is_partly_known = program::is_partly_known(&container, &ctx.setup.kubelet.images);
+        inside.is_namesake = program::is_namesake(&container, &recipe.image, &ctx.setup.kubelet.images);
         inside.is_only_observed = is_only_observed;
         let mut around = self.neighbours(n);
         inside.container.join(&mut around.lent);
@@ -342,6 +343,7 @@ impl Inside {
             stopped_at: None,
             line: Vec::new(),
             known: recipe.answers,
+            is_namesake: false,
             served: BTreeMap::new(),
             asked: BTreeMap::new(),
             past: VecDeque::new(),

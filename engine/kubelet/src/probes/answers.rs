@@ -112,6 +112,13 @@ pub(crate) fn port(port: &IntOrString, container: &api::Container) -> String {
     }
 }
 
+/// The error of a probe whose container has no port of the name. Upstream: ResolveContainerPort.
+pub(super) fn port_error(probe: &api::Probe, container: &api::Container) -> Option<String> {
+    let asked = probe.http_get.as_ref().map(|get| &get.port).or_else(|| Some(&probe.tcp_socket.as_ref()?.port))?;
+    let IntOrString::String(name) = asked else { return None };
+    port(asked, container).parse::<u16>().is_err().then(|| format!("strconv.Atoi: parsing {name:?}: invalid syntax"))
+}
+
 fn join(host: &str, port: &str) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

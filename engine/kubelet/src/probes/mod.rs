@@ -11,13 +11,16 @@ pub use protocol::kubelet::ProbeKind;
 use protocol::kubelet::{Outcome, PodEvent};
 
 pub(crate) use self::answers::{limit, port};
-pub(crate) use self::network::request_of;
+pub(crate) use self::network::{port_of, request_of};
 use super::inside::own_commands::{self, Own};
 use super::state::{PodWorker, Prober, Probes, Run, Stage};
 use super::{Context, second};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use protocol::trace::note::PodStep;
+
+/// What an Event says of a probe that could not be carried out.
+const ERRORED: &str = "errored and resulted in unknown state";
 
 impl PodWorker {
     fn probes(&mut self, n: usize) -> Option<&mut Probes> {
@@ -181,6 +184,12 @@ impl PodWorker {
         if !matches!(container.run, Run::Running { .. }) || container.program.over {
             return;
         }
+        if let Some(error) = answers::port_error(probe, spec).filter(|_| due <= now) {
+            // The result is dropped: the container gets neither ready nor killed.
+            let next = prober.after(tick, now);
+            self.event(EventType::Warning, "Unhealthy", format!("{} probe {ERRORED}: {error}", which.name()), n, ctx);
+            return self.plan(n, which, next, true, ctx);
+        }
         let (limit, asks) = (answers::limit(probe), probe.exec.is_none());
         let outcome = if self.is_run(n, which, tick) || self.is_under_way(n, which) {
             match self.run_probe(n, which, (tick, due), limit, ctx) {
@@ -271,7 +280,7 @@ impl PodWorker {
         let ip = self.ip.map_or(String::new(), |ip| ip.to_string());
         let why = answers::text(probe, outcome, &ip, spec);
         let errored = probe.exec.is_some() && why.starts_with(own_commands::ERROR);
-        let how = if errored { "errored and resulted in unknown state" } else { "failed" };
+        let how = if errored { ERRORED } else { "failed" };
         self.event(EventType::Warning, "Unhealthy", format!("{} probe {how}: {why}", which.name()), n, ctx);
     }
 

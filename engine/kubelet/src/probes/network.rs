@@ -1,7 +1,7 @@
 //! HTTP, TCP and gRPC probes of containers whose programs are simulated: the server answers them as it answers `curl`.
 //!
 //! If the program of an image is known to answer with success, its container stays closed, and its probes cost no
-//! events. Pods whose annotations describe their programs are not asked.
+//! events. Where annotations describe the answers of a program, it is asked only if its image is described, too.
 //!
 //! Models: kubernetes v1.36.2 pkg/probe/http/{http,request}.go, pkg/probe/tcp/tcp.go, pkg/probe/grpc/grpc.go. Left out:
 //! redirects to other hosts, TLS, hosts other than the pod.
@@ -20,21 +20,20 @@ use protocol::kubelet::{Outcome, PodEvent, ProbeKind};
 use super::answers;
 use crate::Context;
 use crate::health::describes_answers;
+use crate::inside::sockets::Port;
 use crate::logs::MAX_LINES;
+use crate::ports::{NOTICED, PortState};
 use crate::program;
-use crate::state::{Inside, PodWorker, ProbeRequest, Run};
+use crate::state::{Inside, PodWorker, ProbeRequest};
 use kernel::{Duration, Instant};
 
 /// Most redirects that a probe follows.
 const REDIRECTS: u8 = 9;
-/// Time until which a container's start is noticed, so that the first check does not come before a quick server. –
-/// Kubernetes: genericPlegRelistPeriod.
-const NOTICED: Duration = Duration::from_secs(1);
 /// The probe's `User-Agent`.
 const AGENT: &str = "kube-probe/1.36";
 
 /// The port of a probe that asks a server in the pod.
-fn port_of(probe: &api::Probe, container: &api::Container) -> Option<u16> {
+pub(crate) fn port_of(probe: &api::Probe, container: &api::Container) -> Option<u16> {
     if let Some(check) = &probe.grpc {
         return check.port.try_into().ok();
     }
@@ -128,29 +127,32 @@ impl PodWorker {
         if self.locate(n).1.probes.is_none() || describes_answers(meta, &spec.name) || self.repeats(n, ctx) {
             return false;
         }
-        let mut asking = ProbeKind::ALL.into_iter().filter_map(|which| {
-            let probe = which.of(spec)?;
-            Some((which, probe, port_of(probe, spec)?))
-        });
-        asking.any(|(which, probe, port)| {
-            let path = probe.http_get.as_ref().map(path_of);
-            let asks = match (&path, &probe.grpc) {
-                (Some(path), _) => Asks::Path(path),
-                (None, Some(check)) => Asks::Health(check.service.as_deref().unwrap_or_default()),
-                (None, None) => Asks::Open,
-            };
-            let after = self.first_check(n, which).since(self.locate(n).1.program.begun);
-            let custom = probe.http_get.as_ref().is_some_and(|get| get.http_headers.is_some());
-            let question = Question { port, asks, after: after + NOTICED };
-            program::is_answered(spec, meta, images) && (custom || !program::images::succeeds(spec, images, question))
-        })
+        let mut asking = ProbeKind::ALL.into_iter();
+        asking.any(|which| self.may_fail(n, which, ctx)) && program::is_answered(spec, meta, images)
     }
 
-    /// Whether simulated programs answer a probe. Otherwise its result is predicted.
-    pub(super) fn asks(&self, n: usize, which: ProbeKind) -> bool {
+    /// Whether a probe asks a server in the pod that is not known to answer with success.
+    pub(crate) fn may_fail(&self, n: usize, which: ProbeKind, ctx: &Context<'_, '_>) -> bool {
+        let Some((spec, probe)) = self.spec_of(n).and_then(|spec| Some((spec, which.of(spec)?))) else { return false };
+        let Some(port) = port_of(probe, spec) else { return false };
+        let path = probe.http_get.as_ref().map(path_of);
+        let asks = match (&path, &probe.grpc) {
+            (Some(path), _) => Asks::Path(path),
+            (None, Some(check)) => Asks::Health(check.service.as_deref().unwrap_or_default()),
+            (None, None) => Asks::Open,
+        };
+
+        let run = &self.locate(n).1.program;
+        let after = self.first_check(n, which).max(run.listens).since(run.begun) + NOTICED;
+        let custom = probe.http_get.as_ref().is_some_and(|get| get.http_headers.is_some());
+        custom || !program::images::succeeds(spec, &ctx.setup.kubelet.images, Question { port, asks, after })
+    }
+
+    /// Whether simulated programs or a description answer a probe. Otherwise its result is predicted.
+    pub(crate) fn asks(&self, n: usize, which: ProbeKind) -> bool {
         let program = &self.locate(n).1.program;
         let open = program.opening || program.inside.as_deref().is_some_and(|inside| inside.answers());
-        open && !describes_answers(self.meta_of(n), &self.locate(n).1.name)
+        (program.described.is_some() || open && !describes_answers(self.meta_of(n), &self.locate(n).1.name))
             && self.spec_of(n).is_some_and(|spec| which.of(spec).is_some_and(|probe| port_of(probe, spec).is_some()))
     }
 
@@ -178,7 +180,7 @@ impl PodWorker {
             all.extend(
                 latest
                     .map(|n| (first + Duration::from_nanos(period.as_nanos() * n), request.clone()))
-                    .filter(|(at, _)| *at < now),
+                    .filter(|(at, _)| (container.program.listens..now).contains(at)),
             );
         }
         all.sort_by_key(|(at, _)| *at);
@@ -202,16 +204,16 @@ impl PodWorker {
             (None, None) => None,
         };
         let connects_again = probe.grpc.is_some();
-        if self.server_at(port).is_none() {
+        if self.socket_at(port, ctx).is_none() {
             let (closed, now) = (self.closed_servers(ctx), ctx.out.now());
             if closed.is_empty() {
-                let outcome = self.without_server(port, now);
-                if outcome != Outcome::Refused {
-                    return Some(outcome);
+                if let PortState::Described(server) | PortState::Assumed(server) = self.connect(Port::tcp(port), ctx) {
+                    let reply = probe.http_get.as_ref().map(|get| self.assumed_reply(server, &path_of(get)));
+                    return Some(reply.map_or(Outcome::Ok, |reply| Outcome::Status(reply.status)));
                 }
                 let Some((next, server)) = self.next_turn(n, ctx) else {
                     self.probes(n)?.get(which)?.waits = connects_again;
-                    return Some(outcome).filter(|_| !connects_again);
+                    return (!connects_again).then_some(Outcome::Refused);
                 };
                 // The timer of that turn may have another source, whose events come after all of the kubelet's in this
                 // instant. The probe would then wait for ever. Of two timers only the first has an effect.
@@ -239,7 +241,7 @@ impl PodWorker {
     }
 
     fn send(&mut self, asked: ProbeRequest, ctx: &mut Context<'_, '_>) {
-        let server = self.server_at(asked.request.port);
+        let server = self.socket_at(asked.request.port, ctx);
         let sent = server.and_then(|server| self.inside_mut(server)?.ask_server(asked.clone()));
         match server.filter(|_| sent.is_some()) {
             Some(server) => self.take_turn(server, ctx),
@@ -313,17 +315,10 @@ impl PodWorker {
         closed.filter_map(|n| self.place(n, ctx.index)).collect()
     }
 
-    /// The answer at a port at which no simulated program listens: a program that is not simulated may have it.
-    fn without_server(&self, port: u16, now: Instant) -> Outcome {
-        let unknown = |n: usize| {
-            let container = self.locate(n).1;
-            let simulated = container.program.inside.as_deref().is_some_and(|inside| inside.answers());
-            matches!(container.run, Run::Running { .. }) && !simulated && container.listens(now)
-        };
-        let owners = self.owners(port.into());
-        let regular = self.init_containers.len()..self.count();
-        let found = if owners.is_empty() { regular.into_iter().any(unknown) } else { owners.into_iter().any(unknown) };
-        if found { Outcome::Ok } else { Outcome::Refused }
+    /// The container whose simulated program gets the connections to a port.
+    fn socket_at(&self, port: u16, ctx: &Context<'_, '_>) -> Option<usize> {
+        let state = self.port_state(Port::tcp(port), ctx.precedents, ctx.out.now());
+        if let PortState::Socket(n) = state { Some(n) } else { None }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use container::images::{Arguments, Images, Outline, Start};
+use container::images::{Arguments, Image, Images, Outline, Start};
 use container::shell::{Survey, base, is_shell};
 use container::{Unlisted, tools};
 use k8s_openapi::api::core::v1::{Container, PodSpec};
@@ -83,6 +83,13 @@ fn complete_outline<'a>(container: &Container, images: &'a Images) -> Option<&'a
 /// Whether an image only has the name of a known server, as `bitnami/redis` has. Distributions are mirrored unchanged.
 fn is_rebuilt(container: &Container, outline: &Outline) -> bool {
     outline.start == Start::Serves && !crate::images::is_from_its_makers(image(container))
+}
+
+/// Whether a container has another publisher's build of a server, and its entry of the table is not for that build.
+pub(crate) fn is_namesake(container: &Container, entry: &Image, images: &Images) -> bool {
+    let name = image(container);
+    images.outline(name).is_some_and(|outline| outline.complete && is_rebuilt(container, outline))
+        && !entry.names.iter().any(|known| known.contains('/') && name.contains(known.as_str()))
 }
 
 /// The programs that a container may have besides those in the table of images.

@@ -17,8 +17,8 @@ use protocol::kubelet::KubeletConfiguration;
 use protocol::kubelet::schedule::seconds;
 
 pub(super) use self::commands::{
-    has_known_commands, is_partly_known, looks_at_script, may_have_path, missing, needs_unknown_file, runs_later,
-    unlisted,
+    has_known_commands, is_namesake, is_partly_known, looks_at_script, may_have_path, missing, needs_unknown_file,
+    runs_later, unlisted,
 };
 use self::commands::{has_simulated_commands, is_subcommand, lacks_others, survey};
 
@@ -189,7 +189,12 @@ pub(super) fn is_described(pod: &ObjectMeta, container: &str) -> bool {
 /// Whether a simulated program answers at the ports of a container as the real one does.
 pub(super) fn is_answered(container: &Container, pod: &ObjectMeta, images: &Images) -> bool {
     let sketched = images.outline(container.image.as_deref().unwrap_or_default()).is_some_and(|it| it.sketched);
-    !sketched && is_simulated(container, pod, images)
+    !sketched && shows_ports(container, pod, images)
+}
+
+/// Whether opening a container shows the ports of its program.
+pub(super) fn shows_ports(container: &Container, pod: &ObjectMeta, images: &Images) -> bool {
+    annotation_of(pod, ANNOTATION, &container.name).is_none() && is_known(container, images)
 }
 
 /// Whether a container's program can be simulated.
@@ -200,13 +205,16 @@ pub(super) fn is_simulated(container: &Container, pod: &ObjectMeta, images: &Ima
         Some(first) if is_shell(first) => annotation_of(pod, ANNOTATION, &container.name).is_some(),
         _ => is_described(pod, &container.name),
     };
+    !described && is_known(container, images)
+}
+
+fn is_known(container: &Container, images: &Images) -> bool {
+    let words = words(container);
     let known = || images.outline(container.image.as_deref().unwrap_or_default()).is_some();
-    !described
-        && if words.is_empty() {
-            known()
-        } else {
-            (has_known_commands(&words) || known()) && !is_partly_known(container, images)
-        }
+    if words.is_empty() {
+        return known();
+    }
+    (has_known_commands(&words) || known()) && !is_partly_known(container, images)
 }
 
 /// The command of a container. Arguments alone are one, too, unless they begin with an option: then the image has an

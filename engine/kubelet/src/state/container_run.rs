@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Inside, LogFile};
-use container::images::Hog;
+use container::images::{Hog, Service};
 use kernel::Instant;
 use objects::{ContainerState, Object, Text};
 use protocol::inside::CommandResult;
@@ -23,6 +23,8 @@ pub(crate) struct ContainerRun {
     pub(crate) number: u32,
     /// Time from which it accepts connections.
     pub(crate) listens: Instant,
+    /// The server of its image, if the user describes it.
+    pub(crate) described: Option<Arc<Service>>,
     /// Time at which it got SIGTERM.
     pub(crate) signalled: Option<Instant>,
     /// Whether it accepts connections until its end, even after SIGTERM.

@@ -35,6 +35,8 @@ pub(crate) struct Inside {
     pub(crate) line: Vec<u8>,
     /// Whether its servers answer as the real ones do, if it is simulated.
     pub(crate) known: bool,
+    /// Whether its image only has the name of a known server, and may have other ports.
+    pub(crate) is_namesake: bool,
     /// Requests from outside that are being answered.
     pub(crate) served: BTreeMap<u64, Caller>,
     /// Those of probes.

@@ -286,9 +286,11 @@ pub(crate) struct ReportedServer {
 pub(crate) struct Service {
     pub(crate) address: Option<Ipv4Addr>,
     /// The container that handles requests, if it runs.
-    pub(crate) container: Option<u64>,
+    pub(crate) container: Option<u32>,
     /// Whether it accepts new connections.
     pub(crate) listening: bool,
+    /// Changes with the pod's open ports.
+    pub(crate) ports_version: u32,
 }
 
 impl ReportedServer {

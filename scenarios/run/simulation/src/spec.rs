@@ -224,7 +224,9 @@ fn known(place: &str, map: &Map<String, Value>, keys: &[Key]) -> Result<(), Stri
     match map.keys().find(|key| !keys.contains(&key.as_str())) {
         None => Ok(()),
         Some(key) => {
-            let hint = hints::did_you_mean(key, keys.iter().copied()).unwrap_or_default();
+            let is_rate = key == "rate" && keys.contains(&"rps");
+            let hint = is_rate.then(|| "did you mean `rps`?".to_owned());
+            let hint = hint.or_else(|| hints::did_you_mean(key, keys.iter().copied())).unwrap_or_default();
             Err(format!("{place} has no key `{key}`; the keys are {}\n{hint}", keys.join(", ")))
         }
     }

@@ -22,8 +22,8 @@ const API_CLIENTS: Function = Function {
     group: Group::Faults,
     signatures: &["api_clients(target, #{ … })"],
     summary: "Makes each running pod of a [target](#targets) a client of the API, also later ones, until `.end()`. \
-        It sends its requests as its ServiceAccount, which needs a role for them, and retries as client-go does. \
-        See [An overloaded API server](../guides/api-capacity.md). It returns a handle:\n\n\
+        It sends its requests as its ServiceAccount, which needs a role and a mounted token, and retries as \
+        client-go does. See [An overloaded API server](../guides/api-capacity.md). It returns a handle:\n\n\
         | field | value |\n\
         |---|---|\n\
         | `running`, `watching` | numbers of pods that run, and of those whose watch is open |\n\

@@ -18,13 +18,13 @@ pub(super) fn row(kind: AssumptionKind) -> &'static Row {
 }
 
 /// In the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::DuplicateManifest as usize + 1] = [
+pub(super) const ROWS: [Row; AssumptionKind::UnknownPort as usize + 1] = [
     Row {
         kind: AssumptionKind::UnknownImage,
         id: "unknown-image",
         manual: (
             "a container starts with an image that is not [known](images.md)",
-            "it exists; its program does nothing and passes all probes",
+            "it exists; its program does nothing, listens at the declared ports and passes all probes",
         ),
         what: "the image {subject} of {object} is not known",
         assumed: "it is assumed to exist{detail}",
@@ -400,6 +400,18 @@ pub(super) const ROWS: [Row; AssumptionKind::DuplicateManifest as usize + 1] = [
         what: "{object} describes the same static pod as {detail}",
         assumed: "the last by name is assumed to count at once",
         setting: None,
+    },
+    Row {
+        kind: AssumptionKind::UnknownPort,
+        id: "unknown-port",
+        manual: (
+            "a request or probe comes to a [port](../guides/containers.md#ports) that its pod does not declare, and \
+                the program is not simulated",
+            "the port is open",
+        ),
+        what: "{object} does not declare port {detail}, and the ports of its program are not known",
+        assumed: "it is assumed to listen there",
+        setting: Some("`ports` in `images` of `cluster`, or a `containerPort`"),
     },
 ];
 

@@ -1,5 +1,6 @@
 //! Reads what users' images run: a file, or a text or a map in a script.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
@@ -66,29 +67,55 @@ impl ImageError {
     }
 }
 
+/// An entry of `images`.
+struct Entry {
+    image: Image,
+    /// The server that its own keys describe.
+    server: Option<Service>,
+    /// Whether the rest of the image stays as known or unknown as it is.
+    is_partial: bool,
+}
+
 fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
-    let (mut entries, mut all_creations) = (Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut all_creations = Vec::new();
     for (name, value) in map {
-        let image = entry(name, value)?;
+        let entry = entry(name, value)?;
         if let Some(creates) = value.get("creates") {
             let wrong = |text| ImageError { image: name.clone(), key: "creates".to_owned(), text };
-            all_creations.extend(creations(&image, creates).map_err(wrong)?);
+            all_creations.extend(creations(&entry.image, creates).map_err(wrong)?);
         }
         // What one command creates says nothing of the image's other programs.
         if value.as_object().is_some_and(|keys| keys.len() != 1 || !keys.contains_key("creates")) {
-            entries.push(image);
+            entries.push(entry);
         }
     }
+    // The first entry that fits holds, so the most specific ones come first.
+    entries.shared_sort_by_key(|Entry { image, .. }| (image.tags.is_empty(), Reverse(image.names.concat().len())));
+
     let mut images = Images::default();
     images.set_creations(all_creations);
-    images.add(entries).map_err(|(image, text)| ImageError { image, key: "like".to_owned(), text })?;
+    let whole = entries.iter().filter(|entry| !entry.is_partial).map(|entry| entry.image.clone());
+    images.add(whole.collect()).map_err(|(image, text)| ImageError { image, key: "like".to_owned(), text })?;
+    images.set_described_servers(entries.iter().map(|it| (it.image.clone(), server_of(it, &entries))).collect());
     Ok(images)
+}
+
+/// The server that an entry describes, itself or by `like`.
+fn server_of(entry: &Entry, all: &[Entry]) -> Option<Service> {
+    let alike = std::iter::successors(Some(entry), |entry| {
+        all.iter().find(|it| !it.is_partial && it.image.tags.is_empty() && it.image.names.contains(&entry.image.like))
+    });
+    let server = alike.take(all.len()).find_map(|entry| entry.server.clone())?;
+    Some(Service { ready: entry.image.starts.unwrap_or(server.ready), ..server })
 }
 
 /// Keys that describe a server of the image's own.
 const SERVER: [&str; 4] = ["pages", "log", "starts", "stop"];
+/// Keys of a partial entry.
+const PARTIAL: [&str; 6] = ["partial", "ports", "pages", "starts", "stop", "creates"];
 
-fn entry(name: &str, value: &Value) -> Result<Image, ImageError> {
+fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
     let wrong = |key: &str, text: String| ImageError { image: name.to_owned(), key: key.to_owned(), text };
     let Value::Object(map) = value else {
         return Err(wrong("", format!("`{name}` is a map like #{{ ports: [8080] }}, not {value}")));
@@ -98,7 +125,13 @@ fn entry(name: &str, value: &Value) -> Result<Image, ImageError> {
         let hint = hints::did_you_mean(key, all.iter().copied()).unwrap_or_default();
         return Err(wrong(key, format!("image `{name}` has no key `{key}`; the keys are {}\n{hint}", all.join(", "))));
     }
-    if let Some(key) = SERVER.iter().find(|key| map.contains_key("like") && map.contains_key(**key)) {
+    let is_partial = super::flag(map, "partial").map_err(|text| wrong("partial", text))?;
+    if let Some(key) = map.keys().find(|key| is_partial && !PARTIAL.contains(&key.as_str())) {
+        return Err(wrong(key, format!("`partial` leaves `{key}` of an image unknown: leave out one of them")));
+    }
+    if let Some(key) =
+        SERVER.iter().find(|key| **key != "starts" && map.contains_key("like") && map.contains_key(**key))
+    {
         let text =
             format!("`{key}` describes a program, and `like` takes that of another image: leave out one of them");
         return Err(wrong(key, text));
@@ -124,7 +157,7 @@ fn entry(name: &str, value: &Value) -> Result<Image, ImageError> {
             "pages" => service.pages = pages(value)?,
             "log" => service.log = lines(value)?,
             "starts" => service.ready = seconds(key, value)?,
-            "creates" => {}
+            "creates" | "partial" => {}
             "probes" => {
                 image.probes_apart = match value.as_str() {
                     Some("apart") => true,
@@ -140,21 +173,31 @@ fn entry(name: &str, value: &Value) -> Result<Image, ImageError> {
     for key in keys::IMAGE_PROGRAM {
         read(key.name, &mut image, &mut service).map_err(|text| wrong(key.name, text))?;
     }
+
+    service.ports.clone_from(&image.ports);
+    if !map.contains_key("pages") {
+        service.pages.push(Page { text: format!("{name} answers with status 200\n"), ..Page::default() });
+    }
+
+    if !image.like.is_empty() {
+        image.starts = map.contains_key("starts").then_some(service.ready);
+        // The program of the other image opens only its own ports.
+        let known = Images::default().find(&image.like).map(|other| other.ports).unwrap_or_default();
+        service.ports.retain(|port| !known.contains(port));
+        return Ok(Entry { image, server: Some(service).filter(|it| !it.ports.is_empty()), is_partial });
+    }
+
     // A shell or a tool of the distribution needs no description.
     let described = SERVER.iter().any(|key| map.contains_key(*key)) || image.base == Base::None;
-    if image.like.is_empty() && described {
+    if described {
         if image.entrypoint.is_empty() && image.command.is_empty() {
             image.entrypoint.push("/entrypoint".to_owned());
         }
         let first = image.entrypoint.first().or(image.command.first()).cloned().unwrap_or_default();
         let path = if first.starts_with('/') { first } else { format!("/usr/local/bin/{first}") };
-        service.ports.clone_from(&image.ports);
-        if !map.contains_key("pages") {
-            service.pages.push(Page { text: format!("{name} answers with status 200\n"), ..Page::default() });
-        }
-        image.services.insert(path, service);
+        image.services.insert(path, service.clone());
     }
-    Ok(image)
+    Ok(Entry { image, server: described.then_some(service), is_partial })
 }
 
 /// Objects by the words of the commands that create them.
@@ -239,7 +282,7 @@ fn pages(value: &Value) -> Result<Vec<Page>, String> {
     };
     let Value::Object(map) = value else { return Ok(vec![page("", value)?]) };
     let mut all: Vec<Page> = map.iter().map(|(path, value)| page(path, value)).collect::<Result<_, _>>()?;
-    all.shared_sort_by_key(|page| std::cmp::Reverse(page.path.len()));
+    all.shared_sort_by_key(|page| Reverse(page.path.len()));
     Ok(all)
 }
 
@@ -316,7 +359,8 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
         assert!(wrong("[8080]", "[http]").starts_with("`images`: line 4: `ports` is a list of numbers"));
         assert!(wrong("2s exit 143", "soon").starts_with("`images`: line 8: `stop` is a text like"));
         assert!(wrong("like: nginx", "like: ngnix").starts_with("`images`: line 9: there is no image `ngnix`"));
-        assert!(wrong("like: nginx", "like: nginx, starts: 1s").contains("leave out one of them"));
+        assert!(wrong("like: nginx", "like: nginx, stop: 1s").contains("leave out one of them"));
+        assert!(wrong("like: nginx", "partial: true").contains("`partial` leaves `env` of an image unknown"));
         assert!(of(json!({"a": {"prots": [1]}})).is_err_and(|text| text.contains("did you mean `ports`?")));
         let nameless = json!({"a": {"creates": {"init": [{"apiVersion": "v1", "kind": "Secret"}]}}});
         assert!(of(nameless).is_err_and(|text| text.contains("`creates` has objects by words of a command")));

@@ -394,7 +394,12 @@ pub const IMAGE_PROGRAM: &[Key] = &[
     key("entrypoint", "[\"/app/server\"]", "what is started; `args` of a container follow"),
     key("command", "[\"--port=8080\"]", "what follows if the container has no `args`"),
     key("user", "\"1000\"", "name or number, also with a group: `\"1000:1000\"` (default root)"),
-    key("ports", "[8080]", "ports at which it listens"),
+    key("ports", "[8080]", "TCP ports at which it listens; all others are closed"),
+    key(
+        "partial",
+        "true",
+        "only `ports`, `pages`, `starts` and `stop` are described: its commands, files and user stay unknown",
+    ),
     key("env", "#{ THEME: \"dark\" }", "environment variables"),
     key("files", "#{ \"/etc/motd\": \"hi\" }", "files with their text"),
     key(

@@ -1,0 +1,208 @@
+//! The one check of ports: what a connection meets at a port of a pod. `traffic`, probes, hooks and programs all ask it.
+//!
+//! The evidence is, in this order: the socket of a simulated program, the user's description of the image, and a program
+//! that is simulated completely and has no such socket. Without any, the port is assumed to be open. A closed container
+//! gives no evidence, so callers open those whose programs can be simulated.
+//!
+//! Models: nothing of Kubernetes; it stands for the kernel and the programs.
+
+use container::Protocol;
+use container::images::Service;
+use k8s_openapi::api::core::v1 as api;
+use kernel::{Duration, Instant};
+use protocol::assumption::{AssumptionKind, AssumptionReport};
+use protocol::kubelet::ProbeKind;
+
+use super::health::describes_answers;
+use super::inside::sockets::Port;
+use super::listening::LISTENS_AFTER;
+use super::precedents::Precedents;
+use super::program::{self, STOP, annotation_of};
+use super::state::{Inside, PodWorker, Run};
+use super::{Context, probes};
+
+/// Time until which a container's start is noticed, so that nothing comes before a quick server. – Kubernetes:
+/// genericPlegRelistPeriod.
+pub(crate) const NOTICED: Duration = Duration::from_secs(1);
+
+/// What is at a port, with the number of its container. Of the states of several containers the least counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum PortState {
+    /// A simulated program has the port.
+    Socket(usize),
+    /// The description of the image has it.
+    Described(usize),
+    /// A program whose ports are not known may have it.
+    Assumed(usize),
+    /// The program has other ports.
+    Closed,
+    /// The program has not opened its ports yet, or has closed them.
+    NotListening,
+}
+
+impl PortState {
+    pub(crate) fn is_open(self) -> bool {
+        self < PortState::Closed
+    }
+}
+
+impl PodWorker {
+    /// A connection arrives at a port. What is assumed about it is reported.
+    pub(crate) fn connect(&self, port: Port, ctx: &mut Context<'_, '_>) -> PortState {
+        let state = self.port_state(port, ctx.precedents, ctx.out.now());
+        if let PortState::Assumed(n) = state
+            && let Some(report) = self.port_assumption(n, port).filter(|_| ctx.setup.kubelet.image_programs)
+        {
+            report.report(ctx.out);
+        }
+        state
+    }
+
+    pub(crate) fn port_state(&self, port: Port, precedents: &Precedents, now: Instant) -> PortState {
+        let owners = self.owners(port.number.into());
+        let is_regular = |n: usize| (self.init_containers.len()..self.first_ephemeral()).contains(&n);
+        let image = |n: usize| &self.locate(n).1.image;
+
+        let states = self.containers().enumerate().filter_map(|(n, container)| {
+            let is_expected = if owners.is_empty() { is_regular(n) } else { owners.contains(&n) };
+            let state = self.state_in_container(n, port, precedents, now);
+            let counts = match state {
+                PortState::Socket(_) => true,
+                // Of two containers with one image, the one that declares the port runs the server.
+                PortState::Described(_) => {
+                    (is_regular(n) || container.sidecar) && owners.iter().all(|owner| image(*owner) != image(n))
+                }
+                PortState::Assumed(_) | PortState::Closed | PortState::NotListening => false,
+            };
+            (is_expected || counts).then_some(state)
+        });
+        states.min().unwrap_or(PortState::NotListening)
+    }
+
+    fn state_in_container(&self, n: usize, port: Port, precedents: &Precedents, now: Instant) -> PortState {
+        let container = self.locate(n).1;
+        let Some(spec) = self.spec_of(n) else { return PortState::NotListening };
+        let inside = container.program.inside.as_deref();
+        let once_listening = |state| if container.listens(now) { state } else { PortState::NotListening };
+
+        if inside.is_some_and(|it| it.container.accepts(port.protocol, port.number, port.local)) {
+            let socket = PortState::Socket(n);
+            return if self.closes_own_ports(n, now) { socket } else { once_listening(socket) };
+        }
+
+        // Most servers take no datagrams.
+        let is_udp = port.protocol == Protocol::Udp;
+        let declares_tcp = declares(spec, Port::tcp(port.number));
+        if is_udp && declares_tcp && !declares(spec, port) {
+            return PortState::Closed;
+        }
+
+        if let Some(server) = container.program.described.as_deref() {
+            let is_listed = server.ports.contains(&port.number);
+            // A description lists no ports of UDP.
+            if server.ports.is_empty() || is_udp && declares(spec, port) && (declares_tcp || !is_listed) {
+                return once_listening(PortState::Assumed(n));
+            }
+            if is_udp || !is_listed {
+                return PortState::Closed;
+            }
+            if self.runs_other_program(n, spec) {
+                return PortState::NotListening;
+            }
+            return once_listening(PortState::Described(n));
+        }
+
+        let knows_port = |inside: &&Inside| inside.is_complete() && (inside.known || !may_add_port(spec, port));
+        match inside.filter(knows_port).filter(|_| !precedents.was_ready(self.pod(), spec)) {
+            Some(inside) if inside.container.open_ports().next().is_some() => {
+                let may_differ = inside.is_namesake && (spec.ports.is_none() || declares(spec, port));
+                if may_differ { once_listening(PortState::Assumed(n)) } else { PortState::Closed }
+            }
+            Some(_) if !self.is_said_to_listen(n, now) => PortState::NotListening,
+            _ => once_listening(PortState::Assumed(n)),
+        }
+    }
+
+    /// Whether SIGTERM goes to a simulated program, and neither an annotation nor a description says what follows.
+    fn closes_own_ports(&self, n: usize, now: Instant) -> bool {
+        let container = self.locate(n).1;
+        let run = &container.program;
+        matches!(container.run, Run::Running { .. })
+            && !run.over
+            && now >= run.listens
+            && run.described.is_none()
+            && run.inside.as_deref().is_some_and(|inside| inside.decides)
+            && annotation_of(self.meta_of(n), STOP, &container.name).is_none()
+    }
+
+    /// Whether the command of a container with a described image is not, or not yet, at the image's server.
+    fn runs_other_program(&self, n: usize, spec: &api::Container) -> bool {
+        let run = &self.locate(n).1.program;
+        let words = program::words(spec);
+        let is_in_script = run.signalled.is_none() && run.inside.as_deref().is_some_and(|inside| inside.decides);
+        !words.is_empty() && (is_in_script || program::is_certain(&words))
+    }
+
+    /// Whether annotations make a server of a simulated program that has no port, such as `sleep`.
+    fn is_said_to_listen(&self, n: usize, now: Instant) -> bool {
+        let container = self.locate(n).1;
+        let meta = self.meta_of(n);
+        let is_annotated =
+            annotation_of(meta, LISTENS_AFTER, &container.name).is_some() || describes_answers(meta, &container.name);
+        is_annotated && now >= container.program.begun + NOTICED
+            || container.program.drains && container.program.signalled.is_some()
+    }
+
+    /// The user's description of the n-th container's server.
+    pub(crate) fn described(&self, n: usize) -> Option<&Service> {
+        self.locate(n).1.program.described.as_deref()
+    }
+
+    /// What is reported if the n-th container is assumed to have a port. A declared port is the user's own statement,
+    /// and so are annotations of a container that declares none.
+    pub(crate) fn port_assumption(&self, n: usize, port: Port) -> Option<AssumptionReport> {
+        let container = self.locate(n).1;
+        let is_stand_in = self.is_annotated(n) && self.spec_of(n)?.ports.as_ref().is_none_or(Vec::is_empty);
+        if is_stand_in || container.program.signalled.is_some() || !self.owners(port.number.into()).is_empty() {
+            return None;
+        }
+
+        let name = format!("{}/{}", port.number, port.protocol.name());
+        let subject = format!("{} {name}", container.image);
+        Some(self.assumption(n, AssumptionKind::UnknownPort).subject(subject).detail(name))
+    }
+
+    /// A number that changes when the state of some port may have.
+    pub(crate) fn ports_version(&self, now: Instant) -> u32 {
+        let mut version = 0;
+        let mut add = |word: u64| version = kernel::hash_words(&[version, word]);
+        for container in self.containers() {
+            add(container.listens(now).into());
+            if let Some(inside) = container.program.inside.as_deref() {
+                add(u64::from(inside.is_complete()) << 1 | u64::from(inside.decides));
+                inside.container.open_ports().for_each(|port| add(port.into()));
+            }
+        }
+        version as u32
+    }
+
+    /// The containers that declare a port.
+    pub(crate) fn owners(&self, port: i32) -> Vec<usize> {
+        let spec = &self.pod().spec.api;
+        let specs = spec.init_containers.iter().flatten().chain(&spec.containers).enumerate();
+        let declares = |spec: &api::Container| spec.ports.iter().flatten().any(|it| it.container_port == port);
+        specs.filter(|(_, spec)| declares(spec)).map(|(n, _)| n).collect()
+    }
+}
+
+pub(crate) fn declares(spec: &api::Container, port: Port) -> bool {
+    let mut ports = spec.ports.iter().flatten();
+    ports.any(|it| it.container_port == i32::from(port.number) && port.protocol.is(it.protocol.as_deref()))
+}
+
+/// Whether a server of which only the first port is known may have another: its container names or configures it.
+fn may_add_port(spec: &api::Container, port: Port) -> bool {
+    let mut checks = ProbeKind::ALL.into_iter().filter_map(|which| which.of(spec));
+    let is_configured = spec.command.is_some() || spec.args.is_some() || spec.env.is_some() || spec.env_from.is_some();
+    is_configured || declares(spec, port) || checks.any(|probe| probes::port_of(probe, spec) == Some(port.number))
+}
