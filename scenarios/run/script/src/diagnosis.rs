@@ -37,8 +37,15 @@ pub(super) fn explain(error: &EvalAltResult, main: &str, sources: &Sources, name
         }
     }
     trail.reverse();
-    let place = Place::new(&file, innermost.position());
-    let mut report = Report::at(problem_of(innermost, names), place, sources);
+    let (problem, position) = match (innermost, &names.locked) {
+        // Rhai names neither the variable nor its place.
+        (EvalAltResult::ErrorDataRace(_, at), Some((name, position))) if at.is_none() && file == main => {
+            let problem = Problem::new(format!("a closure cannot use `{name}` within a call on `{name}`"));
+            (problem.hint(format!("make the call on a copy: let copy = {name};")), *position)
+        }
+        _ => (problem_of(innermost, names), innermost.position()),
+    };
+    let mut report = Report::at(problem, Place::new(&file, position), sources);
     report.hint = report.hint.take().or_else(|| single_equals(&report));
     report.trail = shortened(trail.into_iter().map(|(step, place)| format!("{step} at {place}")).collect());
     report

@@ -35,7 +35,7 @@ impl Problem {
     /// A problem from a text whose first line is the message and whose other lines are the hint.
     pub(super) fn with_lines(text: &str) -> Self {
         let (message, hint) = text.split_once('\n').unwrap_or((text, ""));
-        let hint = crate::words::one_line(hint);
+        let hint = crate::words::one_line(hint.strip_prefix("help: ").unwrap_or(hint));
         Problem { message: message.to_string(), hint: Some(hint).filter(|hint| !hint.is_empty()) }
     }
 

@@ -37,6 +37,8 @@ pub(super) struct Names {
     pub(super) open_settings: bool,
     /// Positions of the keys in the map given to `cluster`.
     pub(super) cluster_keys: BTreeMap<String, Position>,
+    /// The first variable that a closure uses within a chain of calls on that variable, which Rhai has locked then.
+    pub(super) locked: Option<(String, Position)>,
 }
 
 /// kubectl's verbs, for hints.
@@ -97,6 +99,7 @@ impl Names {
             defaults: BTreeMap::new(),
             open_settings: false,
             cluster_keys: BTreeMap::new(),
+            locked: None,
         }
     }
 
@@ -108,6 +111,7 @@ impl Names {
             names.variables.extend(function.params.iter().map(|name| name.to_string()));
         }
         ast.walk(&mut |path| {
+            names.locked = names.locked.take().or_else(|| locked_variable(path));
             match path.last() {
                 Some(ASTNode::Stmt(statement)) => names.statement(statement),
                 Some(ASTNode::Expr(expression)) => names.expression(expression),
@@ -247,10 +251,24 @@ pub(super) fn unknown_function(name: &str, names: &Names) -> Problem {
     if KUBECTL_VERBS.contains(&name) {
         return problem.hint(format!("`{name}` is a verb of kubectl: kubectl(\"{name} …\")"));
     }
+    if name == "sleep" {
+        return problem.hint("`run_for` lets virtual time pass: run_for(\"5s\")");
+    }
     match did_you_mean(name, names.functions()) {
         Some(hint) => problem.hint(hint),
         None => problem.hint("`wavetank reference` lists every function"),
     }
+}
+
+/// A variable that the closure at the end of a path captures, and with which a chain of calls around it begins.
+fn locked_variable(path: &[ASTNode<'_>]) -> Option<(String, Position)> {
+    let ASTNode::Stmt(Stmt::Share(captured)) = path.last()? else { return None };
+    path.iter().find_map(|node| {
+        let ASTNode::Expr(Expr::Dot(chain, ..) | Expr::Index(chain, ..)) = node else { return None };
+        let Expr::Variable(first, ..) = &chain.lhs else { return None };
+        let (variable, _) = captured.iter().find(|(variable, _)| variable.name == first.1)?;
+        Some((variable.name.to_string(), variable.pos))
+    })
 }
 
 /// A literal as the script's author wrote it.

@@ -225,6 +225,8 @@ impl State {
             }
             State::Created => true,
             State::Deleted => false,
+            // A Job has no phase, but the condition `Failed`.
+            State::Phase(name) if !has_phase(object) => State::Condition(name.clone(), "True".into()).holds(object),
             State::Phase(phase) => object.json()["status"]["phase"] == phase.as_str(),
             State::Condition(name, status) => object.condition(name).is_some_and(|condition| {
                 let same = condition["status"].as_str().is_some_and(|found| found.eq_ignore_ascii_case(status));
@@ -250,12 +252,16 @@ impl State {
         let name = object.name();
         match self {
             State::Created | State::Deleted => format!("{name} is still there"),
-            State::Phase(_) => {
+            State::Phase(_) if has_phase(object) => {
                 format!("{others}{name} is in phase {}", object.json()["status"]["phase"].as_str().unwrap_or("none"))
             }
-            State::Condition(kind, _) => format!("{others}{name} has {}", described(object, kind)),
+            State::Phase(kind) | State::Condition(kind, _) => format!("{others}{name} has {}", described(object, kind)),
         }
     }
+}
+
+fn has_phase(object: &Object) -> bool {
+    object.json()["status"]["phase"].is_string()
 }
 
 /// `Available=False (MinimumReplicasUnavailable: Deployment does not have minimum availability.)`

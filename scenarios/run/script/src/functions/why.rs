@@ -1,14 +1,18 @@
 //! `why`: when and why an object reached a state, from the trace.
 
 use rhai::{Array, Dynamic, Map};
+use simulation::session::{Nanos, Session};
 use simulation::transcript::Kind;
-use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::trace::packed::Wanted;
+use wavetank_engine::trace::{Record, TraceLevel, What};
 use wavetank_reports::story::{self, Log, Question, Step, Story};
 
 use super::{Call, Function, Group, Receiver};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
+
+/// Longest time that an API server is given to record a write of etcd. [ns]
+const RECORD_DELAY: Nanos = 1_000_000_000;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",
@@ -41,7 +45,7 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(problem.hint("leave `trace: \"fingerprint\"` out of the map given to `cluster`").into());
     }
     let mut log = Log::new(session.world().setup(), session.zero());
-    let read = session.each_record(Wanted::All, |record| log.take(record));
+    let read = each_record_of_stored(session, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
     let (object, namespace) = (&target.object, target.namespace.as_deref());
     let question = Question { object, namespace, state: state.as_deref(), ..Question::default() };
@@ -53,6 +57,34 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
     let map = to_map(&story);
     host.say(Kind::Output, story::text(&story).trim_end_matches('\n'))?;
     Ok(map.into())
+}
+
+/// The records up to the latest stored write. Scripts see a write in etcd a moment before an API server records it; a
+/// copy of the cluster runs ahead for that record, so that asking changes no run.
+fn each_record_of_stored(session: &Session, mut take: impl FnMut(&Record)) -> std::io::Result<()> {
+    let stored = session.world().revision();
+    let mut recorded = None;
+    session.each_record(Wanted::All, |record| {
+        recorded = recorded.max(revision(record));
+        take(record);
+    })?;
+    if recorded >= Some(stored) {
+        return Ok(());
+    }
+
+    let next = session.world().trace().next_id();
+    let mut copy = session.clone();
+    copy.run_until(session.now().saturating_add(RECORD_DELAY));
+    let mut ahead = Vec::new();
+    copy.each_record(Wanted::All, |record| ahead.extend((record.id >= next).then(|| record.clone())))?;
+
+    let last = ahead.iter().rposition(|record| revision(record).is_some_and(|revision| revision <= stored));
+    ahead.iter().take(last.map_or(0, |last| last + 1)).for_each(take);
+    Ok(())
+}
+
+fn revision(record: &Record) -> Option<u64> {
+    if let What::Committed { revision, .. } = record.note.what { Some(revision) } else { None }
 }
 
 fn to_map(story: &Story) -> Map {
