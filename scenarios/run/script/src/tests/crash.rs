@@ -23,7 +23,10 @@ fn the_report_has_the_call_the_seed_and_the_time() {
         try { kubectl(\"apply -f bad.yaml\"); } catch { print(\"caught\"); }\nprint(\"after\");";
     let run = crashed("a.rhai", text);
     let report = run.crash().unwrap().render(false);
-    assert!(report.starts_with("error: internal error in wavetank: bad sector (script/src/tests/disk.rs:"), "{report}");
+    assert!(
+        report.starts_with("error: internal error in wavetank: bad sector (scenarios/run/script/src/tests/disk.rs:"),
+        "{report}"
+    );
     for part in ["a.rhai:4:7", "with seed 8 at virtual time 20", "a bug in wavetank, not an error in your input"] {
         assert!(report.contains(part), "{part}: {report}");
     }
