@@ -393,7 +393,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
     if !reports.is_empty() {
         warnings.clear();
     }
-    // The signal has ended the script. Whoever gets the session may still let time pass in it.
+    // The signal has ended the script. The caller may still let time pass in the session.
     host.session.iter_mut().for_each(|session| session.set_interrupt(Interrupt::default()));
     Run {
         transcript: std::mem::take(&mut host.transcript),
