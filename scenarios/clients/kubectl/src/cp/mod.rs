@@ -6,7 +6,7 @@
 //! links and devices among local files; interrupted transfers, so that `--retries` never has to try again.
 
 mod archive;
-pub(crate) mod paths;
+mod paths;
 
 use api::resources::Resource;
 use serde_json::Value;

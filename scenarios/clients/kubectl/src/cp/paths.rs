@@ -1,9 +1,10 @@
 //! The paths of `kubectl cp`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cp/{cp,filespec}.go (extractFileSpec,
-//! stripPathShortcuts, isRelative), Go's path.Clean.
+//! stripPathShortcuts, isRelative).
 
 use super::super::errors::Failure;
+pub(super) use crate::go_path::clean;
 
 /// `[[NAMESPACE/]POD:]PATH`
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,25 +33,6 @@ impl FileSpec {
 
 fn without_slash(path: &str) -> String {
     if path == "/" { path.to_owned() } else { path.strip_suffix('/').unwrap_or(path).to_owned() }
-}
-
-/// The shortest path that means the same: `a/./b/../c` is `a/c`.
-pub fn clean(path: &str) -> String {
-    let rooted = path.starts_with('/');
-    let mut parts: Vec<&str> = Vec::new();
-    for part in path.split('/') {
-        match (part, parts.last()) {
-            ("" | ".", _) => {}
-            ("..", Some(last)) if *last != ".." => drop(parts.pop()),
-            ("..", None) if rooted => {}
-            _ => parts.push(part),
-        }
-    }
-    match (rooted, parts.join("/")) {
-        (true, path) => format!("/{path}"),
-        (false, path) if path.is_empty() => ".".to_owned(),
-        (false, path) => path,
-    }
 }
 
 pub(super) fn join(path: &str, more: &str) -> String {

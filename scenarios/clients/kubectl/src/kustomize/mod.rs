@@ -19,10 +19,10 @@ use api::size::{self, Allowance};
 use api::{yaml, yaml_out};
 use serde_json::Value;
 
-use super::cp::paths::clean as clean_path;
 use super::errors::Failure;
 use super::files::{Files, SavedFile};
 use super::flags::{Args, Flag, Takes};
+use super::go_path::clean as clean_path;
 use super::replay::{Session, Step};
 
 pub(crate) const FLAGS: &[Flag] = &[
