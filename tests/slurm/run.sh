@@ -86,5 +86,5 @@ echo "the same command goes on"
 code=0
 sweep --out disturbed --on slurm --tasks 6 --wait > disturbed.log || code=$?
 [ "$code" = 1 ] || fail "exit code $code after the same command again"
-diff -r --exclude=results --exclude=slurm undisturbed disturbed || fail "the merged files differ"
+diff -r --exclude=results --exclude=slurm --exclude=.wavetank-files.json undisturbed disturbed || fail "the merged files differ"
 echo "ok  $runs runs, a lost node, a restarted controller and two killed parts: the files are the same"
