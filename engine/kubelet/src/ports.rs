@@ -1,6 +1,6 @@
-//! The one check of ports: what a connection meets at a port of a pod. `traffic`, probes, hooks and programs all ask it.
+//! The one check of ports: what a connection meets at a port of a pod. `traffic`, probes, hooks and programs ask it.
 //!
-//! The evidence is, in this order: the socket of a simulated program, the user's description of the image, and a program
+//! The evidence is, in order: the socket of a simulated program, the user's description of the image, and a program
 //! that is simulated completely and has no such socket. Without any, the port is assumed to be open. A closed container
 //! gives no evidence, so callers open those whose programs can be simulated.
 //!

@@ -146,8 +146,15 @@ fn check_snapshot(account: &Account, period: &Range<u64>, compared: &mut Compare
 
         let lost = traffic.lost_in(period.clone()).unwrap().at_most;
         let served = traffic.served_in(period.clone()).unwrap().at_most;
-        let said = ["no request lost", "some requests lost", "all requests lost"].map(|words| step.contains(words));
-        assert_eq!(said, [lost == 0 && served > 0, lost > 0 && served > 0, lost > 0 && served == 0], "{step}");
+        assert!(!step.contains("all requests lost") || served == 0, "{text}");
+        assert!(!step.contains("some requests lost") || served > 0, "{text}");
+
+        // Losses count for the step that caused them, which may be an earlier one.
+        let has_losses = |text: &str| text.contains("requests lost") || text.contains("after the first moment");
+        let lost_from_here = traffic.lost_in(period.start..account.end).unwrap().at_most;
+        assert!(!step.contains("no request lost") || has_losses(step) || lost == 0 && served > 0, "{text}");
+        assert!(!has_losses(step) || lost_from_here > 0, "{text}");
+        assert!(lost == 0 || has_losses(&text), "{text}");
         compared.extend((lost + served > 0).then_some("a snapshot of requests"));
     }
 }

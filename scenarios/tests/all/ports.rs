@@ -135,7 +135,7 @@ fn probes_fail_at_a_wrong_port_or_path_whatever_the_timing() {
         }
 
         let script = r#"run_for("1m");
-            for pod in pods() { expect(pod.ready == (pod.name.starts_with("ok") || pod.name == "client"), pod.name); }"#;
+            for it in pods() { expect(it.ready == (it.name.starts_with("ok") || it.name == "client"), it.name); }"#;
         play("probes", &pods, script);
     }
 }

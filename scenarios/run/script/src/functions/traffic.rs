@@ -76,14 +76,15 @@ const TRAFFIC_REPORT: Function = Function {
         | `stopped_by` | attempts that reached no pod: a map of `dns`, `balancer`, `conntrack`, `link`, `pod_network`, \
         `policy` |\n\
         | `p50`, `p90`, `p99` | seconds from the first attempt to the answer, or `()` |\n\
-        | `worst_gap`, `worst_gap_at` | the longest time between two answers and when it began, in seconds |\n\
-        | `windows` | the periods in which requests were lost; they come from the trace, so there are none with \
-        `trace: \"fingerprint\"` |\n\n\
+        | `worst_gap`, `worst_gap_at` | the longest time without an answer, also if it still lasts, and when it \
+        began, in seconds |\n\
+        | `windows` | the periods in which requests were lost; two seconds without a loss end one |\n\n\
         | field of a window | value |\n\
         |---|---|\n\
         | `at`, `lasted` | its start and length in seconds; `lasted` is `()` if it has not ended |\n\
         | `lost`, `by_cause` | its lost requests, as above |\n\
-        | `why`, `pod`, `because` | of the first lost request: its cause, its pod, and the chain of causes |",
+        | `why`, `pod`, `because` | of the first lost request: its cause; from a full trace, its pod and the chain \
+        of causes |",
     example: "let users = traffic(\"service/web\");\n\
         run_for(\"10s\");\n\
         let seen = traffic_report(users);\n\

@@ -17,6 +17,8 @@ const IN_FLIGHT: Nanos = 7 * SECOND / 10;
 const LASTING: Nanos = 25 * SECOND;
 
 const NONE_LOST: &str = "no request lost";
+/// Its time has losses, but they count for the earlier step that caused them.
+const NO_FURTHER: &str = "no further request lost";
 const SOME_LOST: &str = "some requests lost";
 const AT_STOP: &str = "a pod starts or stops";
 const AT_START: &str = " after the first moment";
@@ -28,7 +30,9 @@ const NO_PROBE: &str = " (no readinessProbe)";
 /// The text of a fact without what is chance, for the comparison.
 pub(in crate::snapshot) fn without_chance(text: &str) -> String {
     let lucky = format!("{NONE_LOST}{NO_HOOK}");
-    text.replace(AT_START, "").replace(&format!("{SOME_LOST}: {AT_STOP}{NO_HOOK}"), &lucky)
+    text.replace(NO_FURTHER, NONE_LOST)
+        .replace(AT_START, "")
+        .replace(&format!("{SOME_LOST}: {AT_STOP}{NO_HOOK}"), &lucky)
 }
 
 impl Outcome<'_> {
@@ -60,7 +64,8 @@ impl Outcome<'_> {
         let counted = losses.counts.iter().filter(|((occasion, _), _)| *occasion != Occasion::Start || served == 0);
         let main = counted.max_by_key(|((occasion, reason), count)| (*occasion, !is_of_pod(*reason), **count));
         let main = main.map(|(key, _)| *key);
-        fact.text = format!("{NONE_LOST}{}", if lost > 0 { AT_START } else { "" });
+        let has_earlier = traffic.lost_in(period.clone()).is_some_and(|all| all.at_most > lost);
+        fact.text = if has_earlier { NO_FURTHER } else { NONE_LOST }.to_owned() + if lost > 0 { AT_START } else { "" };
         if let Some((occasion, reason)) = main {
             let cause = reason.cause.map(|cause| format!(": {cause}")).unwrap_or_default();
             let sum = format!("{lost} of {} requests are lost ({}){cause}", lost + served, reason.error);
