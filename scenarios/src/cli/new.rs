@@ -1,4 +1,4 @@
-//! `wavetank new`: a script to start from, a short one or one of those that come with the program.
+//! `wavetank new`: a script to start from, a short one or one that comes with the program; or tests for manifests.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use artifacts::writer::{self, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
-use go::shellescape;
 use simulation::files::PROJECT_FILE;
 use simulation::hints::closest;
 use wavetank_scripts::{ALL, EXERCISES, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
 
+use super::shell_words::path_word;
 use super::{ERROR, FINE, print, write_stderr};
 
-/// Write a script to start from
+/// Write a script to start from, or tests for your manifests
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -22,10 +22,11 @@ Examples:
   wavetank new my-lab --template lab/01-controller-loop
   wavetank new my-page --template lab/2-controllers.md
   wavetank new shop --template sample-cluster
+  wavetank new --tests-for deploy/                  snapshot tests for these manifests, in tests/
   wavetank new --project                            settings for all scripts below this folder")]
 pub(super) struct NewArgs {
     /// Name of the new file; `.rhai` is added, `.md` for a page, `.yaml` for a cluster. Nothing is overwritten
-    #[arg(value_name = "NAME", required_unless_present_any = ["list", "project"])]
+    #[arg(value_name = "NAME", required_unless_present_any = ["list", "project", "tests_for"])]
     name: Option<PathBuf>,
     /// Copy a script, page or saved cluster that comes with wavetank; --list names them
     #[arg(long = "template", alias = "from", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
@@ -36,6 +37,10 @@ pub(super) struct NewArgs {
     /// Write a wavetank.toml instead, into the folder NAME or the current one
     #[arg(long, conflicts_with = "from")]
     project: bool,
+    /// Write snapshot tests for these files, folders or kustomizations instead, into the folder NAME or tests/, and
+    /// describe their images in wavetank.toml
+    #[arg(long, value_name = "PATH", num_args = 1.., conflicts_with_all = ["from", "project"])]
+    tests_for: Vec<PathBuf>,
 }
 
 /// Parses the name of a script that comes with the program, and offers all of them to shells for completion.
@@ -98,11 +103,15 @@ c.kubectl("get pods -o wide");
 
 /// Runs the command; returns the exit code.
 pub(super) fn new(args: &NewArgs) -> u8 {
+    if !args.tests_for.is_empty() {
+        return create_tests(&args.tests_for, args.name.as_deref().unwrap_or(Path::new("tests")));
+    }
+
     let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.display());
     let done = match args.name.as_deref() {
         folder if args.project => create_project(folder.unwrap_or(Path::new("")))
             .map(|path| wrote(&path, "see its keys with: wavetank reference project\n")),
-        Some(name) => create(name, args.from).map(|path| wrote(&path, &next_steps(args.from, &shell_word(&path)))),
+        Some(name) => create(name, args.from).map(|path| wrote(&path, &next_steps(args.from, &path_word(&path)))),
         None => Ok(list()),
     };
     match done {
@@ -115,6 +124,32 @@ pub(super) fn new(args: &NewArgs) -> u8 {
             ERROR
         }
     }
+}
+
+/// Writes tests for manifests; returns the exit code.
+fn create_tests(manifests: &[PathBuf], folder: &Path) -> u8 {
+    let generated = match test_generator::generate(manifests, folder) {
+        Ok(generated) => generated,
+        Err(error) => {
+            write_stderr(&format!("error: {error}"));
+            return ERROR;
+        }
+    };
+    generated.written.iter().for_each(|path| print(&format!("wrote {}\n", path.display())));
+    generated.notes.iter().for_each(|note| print(&format!("note: {note}\n")));
+
+    let update = format!("wavetank test {} --update", path_word(folder));
+    if generated.problems.is_empty() {
+        print(&format!("The application comes up. Write the snapshots, and read them: {update}\n"));
+    } else {
+        write_stderr(&format!(
+            "warning: the application does not come up, and snapshots would keep that as the expected result:\n  {}\n\
+             help: fix the manifests, or add what your cluster provides in {}; then run: {update}",
+            generated.problems.join("\n").replace('\n', "\n  "),
+            folder.join("lib").display(),
+        ));
+    }
+    FINE
 }
 
 /// What to try with the new `file`.
@@ -162,7 +197,7 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
         return Err(format!("cannot write {}: its folder does not exist", path.display()));
     }
 
-    let text = text(from, &shell_word(Path::new(&format!("{stem}.{ending}"))));
+    let text = text(from, &path_word(Path::new(&format!("{stem}.{ending}"))));
     writer::create(&path, text, Readers::Usual)?;
     Ok(path)
 }
@@ -175,13 +210,6 @@ fn create_project(folder: &Path) -> Result<PathBuf, String> {
     }
     writer::create(&path, simulation::project::STARTER, Readers::Usual)?;
     Ok(path)
-}
-
-/// A path as it is typed at a shell after the name of a command.
-fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
-    let text = if text.starts_with('-') { format!("./{text}") } else { text };
-    shellescape::quote_unless(&text, |c| c.is_alphanumeric() || "-_./\\:+,@%=".contains(c))
 }
 
 #[cfg(test)]
@@ -242,7 +270,7 @@ mod tests {
     #[test]
     fn a_name_is_shown_as_it_is_typed() {
         let typed =
-            ["lab.rhai", "-x.rhai", "my lab.rhai", "it's.rhai", "größe.rhai"].map(|name| shell_word(Path::new(name)));
+            ["lab.rhai", "-x.rhai", "my lab.rhai", "it's.rhai", "größe.rhai"].map(|name| path_word(Path::new(name)));
         assert_eq!(typed, ["lab.rhai", "./-x.rhai", "'my lab.rhai'", r"'it'\''s.rhai'", "größe.rhai"]);
     }
 }

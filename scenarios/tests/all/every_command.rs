@@ -32,6 +32,7 @@ const LINES: &[&str] = &[
     "sweep saved.rhai --seeds 1..2 --on slurm --dry-run",
     "merge part --out merged",
     "new fresh",
+    "new --tests-for dump.json cache.yaml",
     "serve saved.rhai --record recorded.rhai -- true",
     "serve saved.rhai -- WAVETANK ctl save served.yaml",
     "test saved.rhai --update --report junit -o named.xml",
@@ -107,6 +108,7 @@ fn inputs() -> Files {
         "cluster(#{ from: \"dump.json\" }); shell(\"cat dump.json; kubectl get secrets -o yaml\");\n\
          expect(setting(\"n\", 1) < 3, \"n is small\");",
     );
+    folder.write("cache.yaml", include_str!("../applications/shop/deploy/cache.yaml"));
     book::live::BUILT.iter().for_each(|name| folder.write(&format!("browser/{name}"), ""));
 
     run(&folder, "run lab.md --format transcript,trace,svg", &Files::new());

@@ -36,7 +36,7 @@ use collection::{Collected, Collection};
 pub use collection::{built_in, is_custom_group};
 pub use dump::{Dump, DumpError, may_have_objects};
 use facts::Facts;
-pub use infer::manifests::unmet_references;
+pub use infer::manifests::{missing_secrets, unmet_references};
 pub use left_out::LeftOut;
 pub use ranges::Range;
 pub use secrets::SecretValues;

@@ -60,6 +60,18 @@ pub fn unmet_references(manifests: &[Value]) -> Vec<String> {
     missing(manifests).into_keys().map(named).collect()
 }
 
+/// Manifests of the Secrets among these, with the keys that are asked for and made-up values.
+pub fn missing_secrets(manifests: &[Value]) -> Vec<Value> {
+    let secrets = missing(manifests).into_iter().filter(|((kind, ..), _)| *kind == Kind::Secret);
+    let secrets = secrets.map(|((kind, namespace, name), want)| {
+        let mut secret = object(kind, namespace, name, &want);
+        secret["apiVersion"] = kind.api_version().into();
+        secret["kind"] = kind.name().into();
+        secret
+    });
+    secrets.collect()
+}
+
 fn missing(manifests: &[Value]) -> BTreeMap<Id<'_>, Want> {
     let present: BTreeSet<_> = manifests.iter().map(|it| (kind(it), place_of(it), name(it))).collect();
     let mut missing: BTreeMap<Id<'_>, Want> = BTreeMap::new();

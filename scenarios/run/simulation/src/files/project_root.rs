@@ -30,7 +30,9 @@ impl UserFiles {
         self.resolved(folder).ancestors().filter(|above| above.has_root()).find(has_file).map(Path::to_owned)
     }
 
-    fn why_no_project(&self, root: &Path, folder: &Path) -> Option<&'static str> {
+    /// Why a project file in `root` does not count for `folder`, if it does not.
+    #[doc(hidden)]
+    pub fn why_no_project(&self, root: &Path, folder: &Path) -> Option<&'static str> {
         if self.disk.is_shared(root) {
             return Some("any user can put files there");
         }

@@ -1,0 +1,63 @@
+//! Why no tests are written.
+
+use std::path::PathBuf;
+
+use artifacts::writer::WriteError;
+use simulation::project::ProjectError;
+
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    #[error("cannot read {path}: {why}")]
+    Unreadable { path: String, why: String },
+    #[error("tests cannot read standard input\nhelp: save the manifests in a file, and name that")]
+    StandardInput,
+    #[error(
+        "{0} belongs to a Helm chart that is not rendered\n\
+         help: run `helm template NAME CHART --skip-tests > rendered.yaml`, now and before each test, and name that file"
+    )]
+    Chart(String),
+    #[error("{folder} has kustomizations in its subfolders\nhelp: name the one to test: {}", .found.join(", "))]
+    Kustomizations { folder: String, found: Vec<String> },
+    #[error(
+        "cannot build {folder}: {why}\n\
+         help: if `kubectl kustomize` can, save its output in a file, now and before each test, and name that file"
+    )]
+    Unbuilt { folder: String, why: String },
+    #[error("{0} has no Kubernetes manifests")]
+    NoManifests(String),
+    #[error(
+        "the manifests have no Deployment, StatefulSet, DaemonSet, Job, CronJob or Pod, so there is nothing to test"
+    )]
+    NoWorkloads,
+    #[error("the manifests have {0} twice, with different content\nhelp: name the files of one environment")]
+    Duplicate(String),
+    #[error("the manifests have a {kind} with the invalid name or namespace {name:?}\nhelp: render templates first")]
+    InvalidName { kind: String, name: String },
+    #[error(
+        "{} is outside of the project in {}\n\
+         help: run this command, or `wavetank new --project`, in a folder that contains both manifests and tests",
+        .path.display(), .root.display()
+    )]
+    Outside { path: PathBuf, root: PathBuf },
+    #[error("a wavetank.toml in {} would be ignored, because {why}\nhelp: give the project a folder of its own", .root.display())]
+    IgnoredProject { root: PathBuf, why: &'static str },
+    #[error(
+        "{} exists already, so nothing was written\n\
+         help: delete the old tests, or choose another folder: wavetank new FOLDER --tests-for PATH",
+        .0.display()
+    )]
+    Exists(PathBuf),
+    #[error("{0}")]
+    Unwritable(String),
+    #[error(transparent)]
+    Project(#[from] ProjectError),
+    #[error(transparent)]
+    Write(#[from] WriteError),
+}
+
+impl Error {
+    pub(crate) fn unreadable(path: impl ToString, why: impl ToString) -> Self {
+        Error::Unreadable { path: path.to_string(), why: why.to_string() }
+    }
+}

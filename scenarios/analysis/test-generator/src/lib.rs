@@ -1,0 +1,74 @@
+//! `wavetank new --tests-for`: writes snapshot tests for the manifests of an application.
+//!
+//! The tests apply the manifests by their paths, so they test later edits. What the manifests show today of the
+//! programs, their clients and the cluster is written down beside them: a later edit that contradicts it changes the
+//! outcome.
+//!
+//! * `sources` reads the manifests, and `application` finds the workloads and Services in them.
+//! * `images`, `nodes`, `stand_ins`, `connections`, `timing` and `usage` infer what the manifests expect.
+//! * `scripts` fills the templates, `project` adds to `wavetank.toml`, and `trial` tries the result.
+
+mod application;
+mod connections;
+mod error;
+mod images;
+mod nodes;
+mod project;
+mod scripts;
+mod sources;
+mod stand_ins;
+mod text;
+mod timing;
+mod trial;
+mod usage;
+
+use std::path::{Path, PathBuf};
+
+use artifacts::writer::{self, Readers};
+use simulation::files::UserFiles;
+
+use crate::application::Application;
+pub use crate::error::Error;
+use crate::project::Project;
+use crate::scripts::Suite;
+use crate::sources::Sources;
+
+/// What [`generate`] has done.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Generated {
+    pub written: Vec<PathBuf>,
+    /// What was assumed or left out.
+    pub notes: Vec<String>,
+    /// Why the application does not come up in the first test; empty if it does.
+    pub problems: Vec<String>,
+}
+
+/// Writes tests for files, folders and kustomizations into `folder`, and runs the first.
+///
+/// # Errors
+/// The manifests cannot be tested, or a file is in the way. Nothing is written then.
+pub fn generate(manifests: &[PathBuf], folder: &Path) -> Result<Generated, Error> {
+    let project = Project::around(&UserFiles::real(), folder)?;
+    let sources = Sources::read(&project, manifests)?;
+    let application = Application::of(&sources.objects)?;
+
+    let mut notes = sources.notes.clone();
+    let images = images::describe(&application, &project, &mut notes);
+    let stand_ins = stand_ins::for_cluster(&application, &project, &mut notes);
+    let suite = Suite { application: &application, project: &project, sources: &sources, images: &images, stand_ins };
+    let files: Vec<(PathBuf, String)> =
+        suite.files().into_iter().map(|(name, text)| (folder.join(name), text)).collect();
+
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+        return Err(Error::Exists(path.clone()));
+    }
+    writer::check_folder(&folder.join("lib")).map_err(Error::Unwritable)?;
+
+    let mut written = Vec::from_iter(project.write(&images::toml(&images))?);
+    for (path, text) in files {
+        writer::create(&path, text, Readers::Usual)?;
+        written.push(path);
+    }
+    Ok(Generated { written, notes, problems: trial::problems(&folder.join(scripts::START))? })
+}

@@ -1,0 +1,177 @@
+//! Reads the manifests as the tests will, and finds the commands that apply them.
+
+use std::path::{Path, PathBuf};
+
+use api::json::{list, text};
+use artifacts::writer::relative;
+use kubectl::KUSTOMIZATIONS;
+use serde_json::Value;
+use simulation::files::{Folder, MISSING};
+use simulation::saved_cluster::is_standard_input;
+
+use crate::error::Error;
+use crate::project::Project;
+use crate::text::joined;
+
+/// What kubectl reads of a folder.
+const ENDINGS: [&str; 3] = [".json", ".yaml", ".yml"];
+/// Folders that programs fill.
+const SKIPPED: [&str; 3] = ["node_modules", "out", "target"];
+const CHART: &str = "Chart.yaml";
+
+#[derive(Default)]
+pub(crate) struct Sources {
+    pub objects: Vec<Value>,
+    /// For kubectl, in the folder of the tests.
+    pub commands: Vec<String>,
+    pub notes: Vec<String>,
+}
+
+impl Sources {
+    pub fn read(project: &Project, paths: &[PathBuf]) -> Result<Sources, Error> {
+        let mut sources = Sources::default();
+        let mut plain = Vec::new();
+        for path in paths {
+            let path = within(project, path)?;
+            let whole = project.root.path.join(&path);
+            let files = &project.root.files;
+
+            if KUSTOMIZATIONS.contains(&file_name(&path)) {
+                sources.kustomization(project, parent(&path))?;
+            } else if KUSTOMIZATIONS.iter().any(|name| files.has_file(&whole.join(name))) {
+                sources.kustomization(project, &path)?;
+            } else if files.has_folder(&whole) {
+                plain.extend(sources.folder(project, &path)?);
+            } else {
+                let objects = objects_in(project, &path)?.filter(|objects| !objects.is_empty());
+                sources.objects.extend(objects.ok_or_else(|| Error::NoManifests(path.clone()))?);
+                plain.push(path);
+            }
+        }
+
+        if !plain.is_empty() {
+            let flags = plain.iter().map(|path| format!("-f {}", argument(project, path)));
+            sources.commands.insert(0, format!("apply -R {}", joined(flags, " ")));
+        }
+        Ok(sources)
+    }
+
+    fn kustomization(&mut self, project: &Project, folder: &str) -> Result<(), Error> {
+        let built = kubectl::kustomized(&Layers(&project.root), folder);
+        self.objects.extend(built.map_err(|why| Error::Unbuilt { folder: folder.to_owned(), why })?);
+        self.commands.push(format!("apply -k {}", argument(project, folder)));
+        Ok(())
+    }
+
+    /// Returns what to apply: the folder, or its manifests one by one if kubectl would stumble over other files.
+    fn folder(&mut self, project: &Project, folder: &str) -> Result<Vec<String>, Error> {
+        let has_tests = project.tests.starts_with(project.root.path.join(folder));
+        let is_skipped = |name: &str| has_tests && (name.starts_with('.') || SKIPPED.contains(&name));
+        let found = project.root.below(Path::new(folder), &is_skipped);
+        let mut paths: Vec<&str> = found.iter().map(|(path, _)| path.trim_start_matches("./")).collect();
+        paths.sort_unstable();
+
+        if let Some(chart) = paths.iter().find(|path| file_name(path) == CHART) {
+            return Err(Error::Chart(chart.to_string()));
+        }
+        let layers = paths.iter().filter(|path| KUSTOMIZATIONS.contains(&file_name(path)));
+        let layers: Vec<String> = layers.map(|path| parent(path).to_owned()).collect();
+        if !layers.is_empty() {
+            return Err(Error::Kustomizations { folder: folder.to_owned(), found: layers });
+        }
+
+        paths.retain(|path| ENDINGS.iter().any(|ending| path.ends_with(ending)));
+        let mut manifests = Vec::new();
+        for path in &paths {
+            if let Some(objects) = objects_in(project, path)? {
+                self.objects.extend(objects);
+                manifests.push(path.to_string());
+            }
+        }
+
+        if manifests.is_empty() {
+            return Err(Error::NoManifests(folder.to_owned()));
+        }
+        if manifests.len() == paths.len() && !has_tests {
+            return Ok(vec![folder.to_owned()]);
+        }
+        self.notes
+            .push(format!("{folder}/ also has other files, so lib/app.rhai names each manifest; add new ones there"));
+        Ok(manifests)
+    }
+}
+
+/// The path from the root of the project.
+fn within(project: &Project, path: &Path) -> Result<String, Error> {
+    let root = &project.root;
+    if is_standard_input(path) {
+        return Err(Error::StandardInput);
+    }
+    if !root.files.has(path) {
+        return Err(Error::unreadable(path.display(), MISSING));
+    }
+
+    let real = root.files.resolved(path);
+    if !real.starts_with(&root.path) {
+        return Err(Error::Outside { path: real, root: root.path.clone() });
+    }
+    Ok(if real == root.path { ".".to_owned() } else { relative(&root.path, &real) })
+}
+
+/// The objects of a file; `None` if it is no manifest.
+fn objects_in(project: &Project, path: &str) -> Result<Option<Vec<Value>>, Error> {
+    let root = &project.root;
+    let is_templates = |folder: &Path| folder.ends_with("templates") && root.files.has(&folder.with_file_name(CHART));
+    if file_name(path) == CHART || path.ends_with(".tgz") || root.path.join(path).ancestors().any(is_templates) {
+        return Err(Error::Chart(path.to_owned()));
+    }
+
+    let content = root.read_manifest(path).map_err(|why| Error::unreadable(path, why))?;
+    let documents = match api::yaml_documents(&content) {
+        Ok(documents) => documents,
+        Err(_) if content.contains("{{") && content.contains(".Values") => return Err(Error::Chart(path.to_owned())),
+        Err(why) => return Err(Error::unreadable(path, why)),
+    };
+    if !documents.is_empty() && !documents.iter().any(is_manifest) {
+        return Ok(None);
+    }
+
+    let items = |document: Value| {
+        if text(&document, "/kind").ends_with("List") { list(&document, "/items").to_vec() } else { vec![document] }
+    };
+    Ok(Some(documents.into_iter().flat_map(items).collect()))
+}
+
+/// The settings of tools such as Skaffold and kind have a `kind` too.
+fn is_manifest(document: &Value) -> bool {
+    let has_content = document["metadata"].is_object() || document["items"].is_array();
+    document["kind"].is_string() && has_content && !text(document, "/apiVersion").starts_with("skaffold/")
+}
+
+/// A path of the project as a word of a command in the tests.
+fn argument(project: &Project, path: &str) -> String {
+    let path = relative(&project.tests, &project.root.path.join(path));
+    command_line::quoted(if path.is_empty() { "." } else { &path })
+}
+
+fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map_or(".", |(folder, _)| folder)
+}
+
+/// The files of the project, for kustomize.
+struct Layers<'a>(&'a Folder);
+
+impl kubectl::Files for Layers<'_> {
+    fn read(&self, path: &str) -> Result<String, String> {
+        self.0.read_manifest(path)
+    }
+
+    fn list(&self, path: &str) -> Option<Vec<String>> {
+        let entries = self.0.list(Path::new(path)).ok()?;
+        Some(entries.iter().map(|entry| entry.name.to_string_lossy().into_owned()).collect())
+    }
+}

@@ -1,0 +1,85 @@
+//! `wavetank new --tests-for`: what it reads, writes and refuses. `mutations` measures the tests that it writes.
+
+use crate::folder::Folder;
+
+const WEB: &str = include_str!("../applications/shop/deploy/web.yaml");
+const GENERATE: &str = "new --tests-for deploy";
+const COMES_UP: &str = "The application comes up";
+
+fn with_files(files: &[(&str, &str)]) -> Folder {
+    let folder = Folder::outside_of_repositories();
+    files.iter().for_each(|(name, text)| folder.write(name, text));
+    folder
+}
+
+#[test]
+fn a_project_file_keeps_its_text_and_its_images() {
+    let old = "\u{feff}# Ours.\r\n[cluster]\r\nnodes = 2\r\n[images.\"shop/web\"]\r\nports = [8080] # no line end";
+    let other = WEB.replace("web", "blog");
+    let folder = with_files(&[("deploy/web.yaml", WEB), ("deploy/more/blog.yml", &other), ("wavetank.toml", old)]);
+    folder.run(GENERATE).ends(0).says(COMES_UP);
+
+    let text = folder.read("wavetank.toml");
+    let added = text.strip_prefix(old).unwrap();
+    assert!(added.contains("[images.\"images.acme.io/shop/blog\"]\r\n") && !added.contains("shop/web"), "{added}");
+    assert!(!folder.read("tests/lib/app.rhai").contains("nodes:"));
+}
+
+#[test]
+fn images_go_beside_the_tests_if_the_project_file_cannot_take_them() {
+    let old = "images = { other = { ports = [1] } }\n";
+    let folder = with_files(&[("deploy/web.yaml", WEB), ("wavetank.toml", old)]);
+    folder.run(GENERATE).ends(0).says(COMES_UP);
+
+    assert_eq!(folder.read("wavetank.toml"), old);
+    assert!(folder.read("tests/lib/images.yaml").contains("shop/web"));
+}
+
+#[test]
+fn names_stay_text() {
+    let odd = WEB.replace("/ready", r#"'/a"b\n${c}«images»'"#);
+    let folder = with_files(&[("it's `${my}` app/web.yaml", &odd)]);
+    folder.run_words(&["new", "checks/web", "--tests-for", "it's `${my}` app"]).ends(0).says(COMES_UP);
+
+    assert!(folder.read("wavetank.toml").contains(r#""/a\"b\\\\n${c}«images»" = 200"#));
+}
+
+#[test]
+fn other_files_among_the_manifests_are_not_applied() {
+    let folder = with_files(&[("web.yaml", WEB), ("compose.yaml", "services: {}\n")]);
+    folder.run("new --tests-for .").ends(0).says("names each manifest").says(COMES_UP);
+}
+
+#[test]
+fn an_application_that_does_not_come_up_is_reported() {
+    for (old, new, cause) in [
+        ("Ref: {name: web-settings}", "Ref: {name: gone}", "configmap \"gone\" not found"),
+        ("selector: {app: web}", "selector: {app: wbe}", "service/web loses requests"),
+        ("replicas", "replica", "unknown field"),
+    ] {
+        let folder = with_files(&[("deploy/web.yaml", &WEB.replace(old, new))]);
+        let outcome = folder.run(GENERATE).ends(0).prints_error("does not come up").prints_error(cause);
+        assert!(!outcome.stdout.contains(COMES_UP));
+    }
+}
+
+#[test]
+fn a_refusal_names_its_cause_and_writes_nothing() {
+    for (name, text, cause) in [
+        ("tests/4-drain.rhai", "// mine", "drain.rhai exists already"),
+        ("deploy/Chart.yaml", "name: web", "helm template"),
+        ("deploy/prod/kustomization.yaml", "resources: []", "name the one to test: deploy/prod"),
+        ("deploy/copy.yaml", &WEB.replace("1.4.0", "2"), "deployment/web twice"),
+        ("deploy/web.yaml", &WEB.replace("{name: web}", "{name: '${APP}'}"), "invalid name"),
+        ("deploy/web.yaml", "a: b\n c: d", "cannot read deploy/web.yaml"),
+        ("deploy/web.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", "nothing to test"),
+        ("wavetank.toml", "sed = 1", "unknown key"),
+        ("tests/wavetank.toml", "", "outside of the project"),
+    ] {
+        let folder = with_files(&[("deploy/web.yaml", WEB), (name, text)]);
+        let before = folder.files();
+
+        folder.run(GENERATE).ends(2).prints_error(cause);
+        assert_eq!((folder.files(), folder.read(name)), (before, text.to_owned()));
+    }
+}

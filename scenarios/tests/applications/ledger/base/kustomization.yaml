@@ -1,0 +1,1 @@
+resources: [api.yaml, db.yaml, jobs.yaml]
