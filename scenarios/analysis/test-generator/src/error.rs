@@ -14,7 +14,8 @@ pub enum Error {
     StandardInput,
     #[error(
         "{0} belongs to a Helm chart that is not rendered\n\
-         help: run `helm template NAME CHART --skip-tests > rendered.yaml`, now and before each test, and name that file"
+         help: run `helm template NAME CHART --skip-tests > rendered.yaml`, now and before each test, \
+         and name that file"
     )]
     Chart(String),
     #[error("{folder} has kustomizations in its subfolders\nhelp: name the one to test: {}", .found.join(", "))]
@@ -40,7 +41,10 @@ pub enum Error {
         .path.display(), .root.display()
     )]
     Outside { path: PathBuf, root: PathBuf },
-    #[error("a wavetank.toml in {} would be ignored, because {why}\nhelp: give the project a folder of its own", .root.display())]
+    #[error(
+        "a wavetank.toml in {} would be ignored, because {why}\nhelp: give the project a folder of its own",
+        .root.display()
+    )]
     IgnoredProject { root: PathBuf, why: &'static str },
     #[error(
         "{} exists already, so nothing was written\n\

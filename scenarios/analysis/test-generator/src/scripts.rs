@@ -17,7 +17,10 @@ pub(crate) const START: &str = "1-start.rhai";
 /// The text of a file in `templates`, with the values of its placeholders.
 macro_rules! template {
     ($file:literal $(, $name:ident = $value:expr)* $(,)?) => {
-        fill(include_str!(concat!("../templates/", $file, ".in")), &[$((stringify!($name), $value.to_string().as_str())),*])
+        fill(
+            include_str!(concat!("../templates/", $file, ".in")),
+            &[$((stringify!($name), $value.to_string().as_str())),*],
+        )
     };
 }
 

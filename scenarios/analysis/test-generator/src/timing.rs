@@ -1,4 +1,6 @@
-//! How long programs take to start and how long the tests wait, from probes and grace periods. All times are in seconds.
+//! How long programs take to start and how long the tests wait, from probes and grace periods.
+//!
+//! All times are in seconds.
 
 use api::json::integer;
 use serde_json::Value;
