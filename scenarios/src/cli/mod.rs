@@ -193,7 +193,9 @@ pub fn main() -> ExitCode {
 
 /// An author who has saved a Secret for a lesson would otherwise wonder where its values are.
 fn note_removed_secrets(read: &InputRecord) {
-    for (path, _) in read.inputs().iter().filter(|(_, input)| input.roles.contains(&Role::StoredSecrets)) {
+    let mut inputs = read.inputs();
+    inputs.retain(|_, input| input.roles.contains(&Role::StoredSecrets) && !input.roles.contains(&Role::SavedCluster));
+    for path in inputs.keys() {
         write_stderr(&format!(
             "note: {} was read without the values of its Secrets, because it was saved from a cluster; to keep them, \
              remove their uid and creationTimestamp",
