@@ -234,6 +234,7 @@ pub(crate) fn seconds(nanos: Nanos) -> f64 {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+    use wavetank_engine::faults::Fault;
 
     use super::*;
     use crate::session::Overrides;
