@@ -9,42 +9,18 @@
 use container::Protocol;
 use container::images::Service;
 use k8s_openapi::api::core::v1 as api;
-use kernel::{Duration, Instant};
+use kernel::Instant;
 use protocol::assumption::{AssumptionKind, AssumptionReport};
 use protocol::kubelet::ProbeKind;
 
 use super::health::describes_answers;
+use super::inside::port_state::{NOTICED, PortState, declares};
 use super::inside::sockets::Port;
 use super::listening::LISTENS_AFTER;
 use super::precedents::Precedents;
 use super::program::{self, STOP, annotation_of};
 use super::state::{Inside, PodWorker, Run};
 use super::{Context, probes};
-
-/// Time until which a container's start is noticed, so that nothing comes before a quick server. – Kubernetes:
-/// genericPlegRelistPeriod.
-pub(crate) const NOTICED: Duration = Duration::from_secs(1);
-
-/// What is at a port, with the number of its container. Of the states of several containers the least counts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum PortState {
-    /// A simulated program has the port.
-    Socket(usize),
-    /// The description of the image has it.
-    Described(usize),
-    /// A program whose ports are not known may have it.
-    Assumed(usize),
-    /// The program has other ports.
-    Closed,
-    /// The program has not opened its ports yet, or has closed them.
-    NotListening,
-}
-
-impl PortState {
-    pub(crate) fn is_open(self) -> bool {
-        self < PortState::Closed
-    }
-}
 
 impl PodWorker {
     /// A connection arrives at a port. What is assumed about it is reported.
@@ -193,11 +169,6 @@ impl PodWorker {
         let declares = |spec: &api::Container| spec.ports.iter().flatten().any(|it| it.container_port == port);
         specs.filter(|(_, spec)| declares(spec)).map(|(n, _)| n).collect()
     }
-}
-
-pub(crate) fn declares(spec: &api::Container, port: Port) -> bool {
-    let mut ports = spec.ports.iter().flatten();
-    ports.any(|it| it.container_port == i32::from(port.number) && port.protocol.is(it.protocol.as_deref()))
 }
 
 /// Whether a server of which only the first port is known may have another: its container names or configures it.

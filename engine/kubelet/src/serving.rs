@@ -6,8 +6,8 @@ use container::Protocol;
 use container::images::{Asks, Question};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
+use super::inside::port_state::{NOTICED, PortState};
 use super::inside::sockets::Port;
-use super::ports::{NOTICED, PortState};
 use super::precedents::Precedents;
 use super::state::{PodWorker, Run, Service};
 use super::{Kubelet, program};

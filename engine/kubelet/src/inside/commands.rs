@@ -10,9 +10,9 @@ use protocol::setup::Setup;
 
 use super::Materials;
 use super::own_commands::Own;
+use super::port_state::PortState;
 use super::sockets::Port;
 use crate::Kubelet;
-use crate::ports::PortState;
 use crate::state::{Inside, OpenCommand, PodWorker};
 use kernel::{Duration, Instant};
 

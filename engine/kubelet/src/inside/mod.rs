@@ -17,6 +17,7 @@ mod environment;
 mod overruns;
 pub(crate) mod own_commands;
 pub mod ownership;
+pub(crate) mod port_state;
 mod processes;
 pub mod resolver;
 mod root;

@@ -11,7 +11,7 @@ use protocol::event::{Effects, Event};
 use protocol::inside::{InsideEvent, Place};
 use protocol::setup::Setup;
 
-use crate::ports::{PortState, declares};
+use super::port_state::{PortState, declares};
 use crate::state::PodWorker;
 use crate::{Context, Kubelet};
 use kernel::{Duration, Instant};
