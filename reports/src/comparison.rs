@@ -98,7 +98,7 @@ const FIGURES: [Figure; 12] = [
 ];
 
 /// Shown if a run knows them.
-const OUTCOMES: [Figure; 3] = [
+const OUTCOMES: [Figure; 4] = [
     Figure {
         key: "downtime",
         title: "time without pods",
@@ -107,6 +107,12 @@ const OUTCOMES: [Figure; 3] = [
     },
     Figure { key: "restarts", title: "container restarts", unit: "", of: |v| v.known_mean(|m| m.totals.restarts) },
     Figure { key: "requests_lost", title: "requests lost", unit: "", of: |v| v.known_mean(|m| m.totals.requests_lost) },
+    Figure {
+        key: "requests_unanswered",
+        title: "requests unanswered",
+        unit: "",
+        of: |v| v.known_mean(|m| m.totals.requests_unanswered),
+    },
 ];
 
 impl Measures {
@@ -181,7 +187,7 @@ impl Comparison {
     pub fn csv(&self) -> String {
         let mut out = "variant,seed,pods,pending,nodes,used_nodes,node_deviation,node_skew,zone_skew,cpu_used_percent,\
             memory_used_percent,cpu_stranded_percent,memory_stranded_percent,pending_p50_ns,pending_p95_ns,pending_p99_ns,\
-            downtime_ns,restarts,requests_served,requests_lost\n"
+            downtime_ns,restarts,requests_served,requests_lost,requests_unanswered\n"
             .to_owned();
         for variant in &self.variants {
             for (seed, m) in &variant.runs {
@@ -192,8 +198,9 @@ impl Comparison {
                 let shares = shares.map(|share| format!("{share:.3}")).join(",");
                 let waits = [50, 95, 99].map(|percent| maybe(m.wait(percent))).join(",");
                 let (deviation, skew, zones) = (m.node_deviation, m.node_skew, maybe(m.zone_skew));
-                let Totals { downtime, restarts, requests_served, requests_lost } = m.totals;
-                let totals = [downtime, restarts, requests_served, requests_lost].map(maybe).join(",");
+                let Totals { downtime, restarts, requests_served, requests_lost, requests_unanswered } = m.totals;
+                let totals =
+                    [downtime, restarts, requests_served, requests_lost, requests_unanswered].map(maybe).join(",");
                 out += &format!("{name},{seed},{whole},{deviation:.3},{skew},{zones},{shares},{waits},{totals}\n");
             }
         }
@@ -294,7 +301,7 @@ mod tests {
         assert!(
             comparison
                 .csv()
-                .contains("\"a\",1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000,,,,\n")
+                .contains("\"a\",1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000,,,,,\n")
         );
     }
 

@@ -22,7 +22,7 @@ pub use self::reason::Reason;
 pub use self::steps::Steps;
 pub use self::subject::Subject;
 pub use self::totals::Totals;
-pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic};
+pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic, Unanswered};
 pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
 
 /// An instant since the start of the script, or a duration. [ns]

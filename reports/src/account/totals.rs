@@ -10,6 +10,8 @@ use super::{Account, Count, Nanos, Workload};
 pub struct Totals {
     pub requests_served: Option<u64>,
     pub requests_lost: Option<u64>,
+    /// Those whose clients still wait for a timeout at the end.
+    pub requests_unanswered: Option<u64>,
     /// The longest [`Workload::downtime`].
     #[serde(rename = "downtime_ns")]
     pub downtime: Option<Nanos>,
@@ -22,10 +24,12 @@ impl Account {
         let lost: Option<Count> = self.traffic.iter().map(|traffic| traffic.lost_in(self.whole())).sum();
         let has_traffic = self.traffic.iter().any(|traffic| traffic.sent != Some(0));
 
+        let unanswered = self.traffic.iter().filter_map(|traffic| traffic.unanswered).map(|all| all.count).sum();
         let restarts = self.workloads.iter().map(|workload| workload.restarts_in(self.whole()) as u64);
         Totals {
             requests_served: served.and_then(Count::exact).filter(|_| has_traffic),
             requests_lost: lost.and_then(Count::exact).filter(|_| has_traffic),
+            requests_unanswered: (has_traffic && !self.is_partial).then_some(unanswered),
             downtime: self.workloads.iter().filter_map(|workload| workload.downtime(self.end)).max(),
             restarts: restarts.reduce(|sum, more| sum + more),
         }

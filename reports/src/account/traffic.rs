@@ -41,6 +41,19 @@ pub struct Traffic {
     pub lost: BTreeMap<LossReason, Batches>,
     /// From this instant on requests were lost that `lost` lacks. Only in a partial account.
     pub uncounted_since: Option<Nanos>,
+    /// How long a client waits for an answer.
+    pub timeout: Option<Nanos>,
+    pub unanswered: Option<Unanswered>,
+}
+
+/// Requests that get no answer, and whose clients still wait at the end of the run. They are not yet lost.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Unanswered {
+    pub count: u64,
+    /// When the oldest was sent.
+    pub since: Nanos,
+    pub cause: Option<LossCause>,
 }
 
 /// Requests in order of time: the instants of the first and of the last of a batch, and their number.
@@ -105,6 +118,14 @@ impl Traffic {
         let is_counted = self.uncounted_since.is_none_or(|since| period.end < since);
         let count = if self.served.is_some() { Batches::count } else { Batches::count_from_trace };
         is_counted.then(|| self.lost.values().map(|lost| count(lost, period.clone())).sum())
+    }
+
+    /// Whether clients wait at an instant for answers that will not come.
+    pub fn hangs_at(&self, at: Nanos) -> bool {
+        let soon = at..at.saturating_add(self.timeout.unwrap_or(0));
+        let mut timeouts = self.lost.iter().filter(|(reason, _)| reason.error == LossError::Timeout);
+        self.unanswered.is_some_and(|all| all.since <= at)
+            || timeouts.any(|(_, lost)| lost.count(soon.clone()).at_least > 0)
     }
 
     /// The periods of losses, each from its first lost request to its last. Two seconds without a loss end one.

@@ -35,7 +35,7 @@ pub struct Differences {
     pub delay: Option<String>,
     /// Figures of both runs.
     pub rows: Vec<Row>,
-    /// How their accounts differ, as sentences, the most harmful first.
+    /// How their accounts differ, as sentences.
     pub outcomes: Vec<String>,
     /// Whether a trace lacks the objects, so that their states were not compared.
     pub lacks_trace: bool,
@@ -247,6 +247,8 @@ fn first_difference(one: &Side<'_>, two: &Side<'_>) -> Option<String> {
     for names in unmatched(one, two).values() {
         for place in 0..names[0].len().max(names[1].len()) {
             let names = [names[0].get(place), names[1].get(place)];
+            // An object whose partner was matched with a later one is compared with its namesake.
+            let names = [names[0].or(names[1]), names[1].or(names[0])];
             let courses = [course(one, names[0]), course(two, names[1])];
             let same = courses[0].iter().zip(&courses[1]).take_while(|(a, b)| a.0 == b.0).count();
             let next = [courses[0].get(same).copied(), courses[1].get(same).copied()];

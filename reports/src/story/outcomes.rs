@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use go::humanize::with_commas;
 
 use crate::account::{Account, Count, NodeState, RolloutState, Traffic, Workload};
-use crate::duration::short;
+use crate::duration::{SECOND, short};
 
 /// Maximum number of sentences.
 const MAX_SENTENCES: usize = 5;
@@ -18,21 +18,27 @@ struct Fact {
     reason: Option<String>,
 }
 
-/// What a fact is about, the most harmful first.
+/// What a fact is about, in the order of the report.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
+    FailedCommands,
     LostRequests,
+    Unanswered,
     Downtime,
     Endpoints,
     Rollout,
     Restarts,
     FewestPods,
+    Length,
 }
 
 impl Topic {
     fn heading(self) -> &'static str {
         match self {
             Topic::LostRequests => "Lost requests of",
+            Topic::FailedCommands => "Failed commands of",
+            Topic::Unanswered => "Unanswered requests of",
+            Topic::Length => "Length of",
             Topic::Downtime => "Time without pods of",
             Topic::Endpoints => "Final ready endpoints of",
             Topic::Rollout => "Rollout of",
@@ -43,8 +49,13 @@ impl Topic {
 
     /// Other seeds give other counts and times, so those matter from a factor of two on.
     fn matters(self, one: u64, two: u64) -> bool {
-        let is_chance = matches!(self, Topic::LostRequests | Topic::Downtime | Topic::Restarts);
-        one != two && (!is_chance || one.max(two) / 2 >= one.min(two))
+        match self {
+            Topic::LostRequests | Topic::Unanswered | Topic::Downtime | Topic::Restarts => {
+                one != two && one.max(two) / 2 >= one.min(two)
+            }
+            Topic::Length => one.abs_diff(two) > (one.max(two) / 4).max(10 * SECOND),
+            _ => one != two,
+        }
     }
 }
 
@@ -88,7 +99,13 @@ pub(super) fn figures(account: &Account) -> [(&'static str, Option<String>); 6] 
 
 fn facts(account: &Account) -> BTreeMap<(Topic, String), Fact> {
     let mut facts = BTreeMap::new();
+    facts.insert(
+        (Topic::Length, "the run".to_owned()),
+        Fact { amount: account.end, text: short(account.end), reason: None },
+    );
+    facts.extend(failed_commands(account).map(|fact| ((Topic::FailedCommands, "the run".to_owned()), fact)));
     for traffic in &account.traffic {
+        facts.extend(unanswered(traffic).map(|fact| ((Topic::Unanswered, format!("traffic {}", traffic.name)), fact)));
         facts.insert((Topic::LostRequests, format!("traffic {}", traffic.name)), lost(traffic, account));
     }
     for service in &account.services {
@@ -123,6 +140,20 @@ fn lost(traffic: &Traffic, account: &Account) -> Fact {
     let main = traffic.lost.iter().max_by_key(|(_, batches)| batches.count(account.whole()).at_least);
     let reason = main.map(|(why, _)| why.cause.map_or(why.error.to_string(), |cause| cause.to_string()));
     Fact { reason, ..Fact::count(lost) }
+}
+
+/// Beside losses, these are only the last of many.
+fn unanswered(traffic: &Traffic) -> Option<Fact> {
+    let all = traffic.unanswered.unwrap_or_default();
+    let fact = Fact { reason: all.cause.map(|cause| cause.to_string()), ..Fact::count(all.count) };
+    let has_timed_out = traffic.lost_in(all.since..u64::MAX)?.at_least > 0 && all.count > 0;
+    (traffic.sent.is_some() && !has_timed_out).then_some(fact)
+}
+
+fn failed_commands(account: &Account) -> Option<Fact> {
+    let failed = &account.failed_commands;
+    let reason = failed.first().and_then(|first| first.line.lines().next()).map(|line| format!("`{line}`"));
+    (!account.is_partial || !failed.is_empty()).then(|| Fact { reason, ..Fact::count(failed.len() as u64) })
 }
 
 fn downtime(workload: &Workload, account: &Account) -> Option<Fact> {

@@ -136,3 +136,27 @@ fn scripts_diff_and_compare_state_an_outage_at_every_level_of_tracing() {
     }
     folder.run("diff b b").says("Single objects are not compared").says("unknown");
 }
+
+#[test]
+fn requests_that_wait_for_a_long_timeout_are_no_good_news() {
+    let folder = Folder::new("account-unanswered");
+    let script = r#"
+        cluster(#{ nodes: 1 });
+        kubectl("run web --image=nginx:1.27 --port=80 --expose");
+        kubectl("run client --image=nginx:1.27");
+        run_for("15s");
+        traffic("service/web", #{ from: "pod/client", timeout: "5m" });
+        run_for("5s");
+        apply(`{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web},
+            spec: {podSelector: {}, ingress: [{ports: [{port: ${setting("port", 80)}}]}]}}`);
+        run_for("10s");
+    "#;
+    folder.write("t.rhai", script);
+    folder.run("run t.rhai --format trace --out a").says("none lost");
+    folder.run("run t.rhai --format trace,svg --out b --set port=81").says("without an answer");
+    assert!(folder.read("b/timeline.svg").contains("Requests get no answer"));
+    folder.run("diff a b").says("Unanswered requests of traffic web: none in a");
+
+    folder.run("test t.rhai --update").ends(0);
+    folder.run("test t.rhai --set port=81").ends(1).says("requests get no answer: a NetworkPolicy drops them");
+}

@@ -256,3 +256,17 @@ fn a_file_that_cannot_be_read_says_why() {
         folder.run("test t.rhai").ends(2).says(why);
     }
 }
+
+#[test]
+fn trouble_that_another_placement_excuses_is_named() {
+    let script = r#"
+        cluster(#{ nodes: 2 });
+        kubectl("create deployment web --image=nginx:1.27");
+        run_for("15s");
+        for node in nodes() {
+            if (node.name == pods()[0].node) == setting("hit", false) { crash(`node/${node.name}`); }
+        }
+    "#;
+    let passed = kept(script, "").run("test t.rhai --set hit=true").ends(0);
+    passed.prints_error("not compared, because other pods were on the node: deployment/web: 0 of 1 available");
+}

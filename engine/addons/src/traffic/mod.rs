@@ -113,6 +113,7 @@ impl Traffic {
         let mut traffic = self.clone();
         traffic.settle(now, None);
         traffic.close_second(now);
+        traffic.count_unanswered();
         traffic
     }
 

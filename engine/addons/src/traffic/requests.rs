@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::calls::Caller;
 use super::node::Routing;
-use super::results::LossCause;
+use super::results::{LossCause, Unanswered};
 use super::server::{Peer, Ticket};
 use super::{Context, STREAM, Traffic, serving};
 use crate::proxy::route::TargetPort;
@@ -295,10 +295,23 @@ impl Traffic {
         }
     }
 
+    pub(super) fn count_unanswered(&mut self) {
+        self.flows.iter_mut().for_each(|flow| flow.results.unanswered = None);
+        for request in self.requests.iter().filter(|request| matches!(request.loss, Some((Loss::TimedOut, _)))) {
+            let all = &mut self.flows[request.origin.flow as usize].results.unanswered;
+            let count = all.map_or(1, |all| all.count + 1);
+            *all = Some(match *all {
+                Some(older) if older.since <= request.first => Unanswered { count, ..older },
+                _ => Unanswered { since: request.first, cause: request.cause, count },
+            });
+        }
+    }
+
     fn leave(&mut self, (place, _): Ticket) {
         if let Some(request) = self.requests.get_mut(place as usize) {
             // Invalidates tickets that still refer to this slot.
             request.stamp = request.stamp.wrapping_add(1);
+            request.loss = None;
             self.vacant.push(place);
         }
     }

@@ -29,6 +29,16 @@ pub enum LossCause {
 pub struct Results {
     pub served: Batches,
     pub lost: BTreeMap<(Loss, Option<LossCause>), Batches>,
+    /// Only in a copy from `Traffic::settled`.
+    pub unanswered: Option<Unanswered>,
+}
+
+/// Requests whose clients wait for a timeout. The instant and the cause are those of the oldest.
+#[derive(Clone, Copy, Debug)]
+pub struct Unanswered {
+    pub since: Instant,
+    pub cause: Option<LossCause>,
+    pub count: u64,
 }
 
 #[derive(Clone, Debug, Default)]

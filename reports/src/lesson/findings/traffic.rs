@@ -17,10 +17,16 @@ const MAX_NAMED: usize = 4;
 
 pub(super) fn finding(facts: &Facts, period: Period) -> Option<Finding> {
     let mut streams = facts.streams();
-    streams.retain(|stream| facts.served(stream, period).is_some() || !losses::periods(stream, period).is_empty());
+    streams.retain(|stream| {
+        facts.served(stream, period).is_some()
+            || stream.hangs_at(period.1)
+            || !losses::periods(stream, period).is_empty()
+    });
     streams.shared_sort_by_key(|stream| Reverse(facts.lost(stream, period).map(|lost| lost.at_most)));
 
-    let finding = some_lost(facts, &streams, period).or_else(|| none_lost(facts, &streams, period))?;
+    let finding = some_lost(facts, &streams, period)
+        .or_else(|| unanswered(facts, &streams, period))
+        .or_else(|| none_lost(facts, &streams, period))?;
     Some(finding.about(streams.iter().flat_map(|stream| facts.workloads_behind(&stream.service))))
 }
 
@@ -52,7 +58,18 @@ fn by_stream(streams: &[&Traffic], lost: &[Count]) -> String {
     named.chain((others.at_most > 0).then(|| format!("others {others}"))).collect::<Vec<_>>().join(", ")
 }
 
+fn unanswered(facts: &Facts, streams: &[&Traffic], period: Period) -> Option<Finding> {
+    let oldest = streams.iter().filter_map(|stream| stream.unanswered).map(|all| all.since).min();
+    let first = oldest.filter(|since| *since < period.1)?.max(period.0);
+    let (after, at) = cause(facts, (period.0, first), Some(first));
+    Some(Finding::new(format!("Requests get no answer{after}"), 95, Topic::Traffic, (at.unwrap_or(first), period.1)))
+}
+
 fn none_lost(facts: &Facts, streams: &[&Traffic], period: Period) -> Option<Finding> {
+    if streams.iter().any(|stream| stream.hangs_at(period.1)) {
+        return None;
+    }
+
     let (first, last) = streams.iter().filter_map(|stream| facts.served(stream, period)).reduce(span)?;
     // A command after the last request was not put to the test.
     let (after, at) = cause(facts, (first.saturating_sub(SECOND / 2).max(period.0), last), None);

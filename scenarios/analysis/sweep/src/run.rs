@@ -124,6 +124,7 @@ fn standard(session: &Session) -> Vec<RunFigure> {
         ("cpu_stranded", "%", Some(measures.cpu_stranded), None),
         ("memory_stranded", "%", Some(measures.memory_stranded), None),
         ("downtime", "s", totals.downtime.map(|time| time as f64 / 1e9), lower),
+        ("requests_unanswered", "", totals.requests_unanswered.and_then(count), None),
         ("restarts", "", totals.restarts.and_then(count), None),
     ];
     let figures = all.into_iter().filter_map(|(name, unit, value, higher_is_better)| {

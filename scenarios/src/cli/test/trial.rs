@@ -107,6 +107,9 @@ impl Check<'_> {
             return Err(Failure::new(Kind::Failed, format!("there is no snapshot {} yet", file.display())));
         };
         let Some(difference) = snapshot::difference(&stored.snapshot, &new) else {
+            let path = self.test.path.display();
+            let warning = |line| format!("{path}: not compared, because other pods were on the node: {line}");
+            self.trial.warnings.extend(snapshot::excused(&stored.snapshot, &new).into_iter().map(warning));
             return Ok(if stored.version < snapshot::VERSION { Verdict::PassedOld } else { Verdict::Passed });
         };
 

@@ -8,7 +8,7 @@ use wavetank_reports::account::Reason;
 use super::command_line::{self, Effect};
 use super::report::{Difference, changed_exit, changed_lines, error_of, quoted, shortened};
 use super::step::{Entry, Fact, Severity, Step};
-use super::{Command, Exit, braces, outcome, output};
+use super::{Command, Exit, Snapshot, braces, outcome, output};
 
 struct Change {
     rank: Rank,
@@ -46,6 +46,24 @@ pub(super) fn steps(before: &[Step], now: &[Step]) -> Difference {
 
     changes.sort_by_key(|(step, change)| (change.rank == Rank::Output, *step, change.rank));
     report(changes.into_iter().map(|(_, change)| change).collect())
+}
+
+/// For a run that passes: its lines with trouble that the snapshot lacks, and that another placement excuses.
+pub fn excused(before: &Snapshot, now: &Snapshot) -> Vec<String> {
+    let mut lines = Vec::new();
+    let Some((before, now)) = before.steps.as_ref().zip(now.steps.as_ref()) else { return lines };
+    for (old, new) in paired(before, now, |step| main_action(step).map(title)) {
+        let Some((old, new)) = old.zip(new) else { continue };
+        let known =
+            BTreeSet::from_iter(old.facts.iter().map(|fact| (&fact.subject, outcome::without_chance(&fact.text))));
+        let troubles = new.facts.iter().filter(|fact| fact.displaced > 0 && fact.severity != Severity::Normal);
+        lines.extend(
+            troubles
+                .filter(|fact| !known.contains(&(&fact.subject, outcome::without_chance(&fact.text))))
+                .map(Fact::line),
+        );
+    }
+    lines
 }
 
 /// Sentences for the first change, and for the first later one with a cause if that has none; a diff of all.
@@ -227,7 +245,10 @@ fn outcomes(before: Option<&Step>, now: Option<&Step>, known: &BTreeSet<String>)
 
 fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry>) -> Option<Change> {
     let displaced = |facts: &[&Fact]| facts.iter().map(|fact| fact.displaced).max().unwrap_or(0);
-    if displaced(&before) != displaced(&now) && !now.iter().any(|fact| fact.is_outage) {
+    // Whether a stopping pod loses requests does not depend on how many stop.
+    let is_traffic = now.iter().any(|fact| fact.subject.starts_with("traffic/"));
+    let is_alike = displaced(&before) == displaced(&now) || is_traffic && displaced(&before).min(displaced(&now)) > 0;
+    if !is_alike && !now.iter().any(|fact| fact.is_outage) {
         before.retain(|fact| outcome::is_obstacle(fact));
         now.retain(|fact| outcome::is_obstacle(fact));
     }
@@ -264,5 +285,5 @@ fn remark(before: &[&Fact], now: &[&Fact]) -> Option<String> {
     let remarks = now.iter().flat_map(|fact| &fact.remarks).filter(|(words, _)| has(before, words) != has(now, words));
     let mut remarks = Vec::from_iter(remarks.map(|(_, remark)| remark.as_str()));
     remarks.dedup();
-    (!remarks.is_empty()).then(|| remarks.join("; "))
+    (!remarks.is_empty() && !before.is_empty()).then(|| remarks.join("; "))
 }

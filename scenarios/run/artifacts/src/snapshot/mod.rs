@@ -31,6 +31,7 @@ pub use simulation::history::{History, ObjectHistories, Recorder, SETTLING, Subj
 use simulation::session::Session;
 
 pub use self::causes::causes;
+pub use self::compare::excused;
 pub use self::outcome::outcome_text;
 pub use self::report::Difference;
 use self::step::Step;

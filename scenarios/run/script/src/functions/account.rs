@@ -30,6 +30,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         | `traffic[\"web\"]` | `served`, `lost` | numbers of requests, if they are \
         [exact](account.md#requests-in-a-period) |\n\
         | | `lost_at_least`, `lost_at_most`, `reasons` | always known |\n\
+        | | `hangs` | whether clients wait at the end for answers that will not come |\n\
         | `nodes[\"worker-1\"]` | `state`, `cordoned`, `has_power` | at the end |\n\
         | `leaders[\"etcd\"]` | | the leader at the end; also of each Lease in `kube-system` |\n\n\
         Outside of the namespace `default`, a name is like `deployment/web (shop)`. The lists `faults` (`label`, \
@@ -137,6 +138,7 @@ fn traffic(traffic: &Traffic, period: &Period) -> Value {
     json!({
         "served": traffic.served_in(period.time()).and_then(Count::exact),
         "lost": lost.exact(),
+        "hangs": traffic.hangs_at(period.to),
         "lost_at_least": lost.at_least,
         "lost_at_most": lost.at_most,
         "reasons": BTreeSet::from_iter(reasons),

@@ -243,9 +243,10 @@ pub fn summary(flow: &Flow) -> String {
         .filter(|(_, count)| *count > 0)
         .map(|(why, count)| format!("{} {count}", why.as_str()))
         .collect();
-    text += &match by_cause.is_empty() {
-        true => ", none lost".to_owned(),
-        false => format!(", {} lost ({})", tally.lost(), by_cause.join(", ")),
+    text += &match (tally.lost(), flow.results.unanswered) {
+        (0, None) => ", none lost".to_owned(),
+        (0, Some(unanswered)) => format!(", {} without an answer", unanswered.count),
+        (lost, _) => format!(", {lost} lost ({})", by_cause.join(", ")),
     };
     for (by, count) in Obstacle::ALL.into_iter().zip(flow.stopped_by).filter(|(_, count)| *count > 0) {
         text += &format!(", {count} stopped by {}", by.as_str());

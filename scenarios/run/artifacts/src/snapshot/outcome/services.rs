@@ -94,6 +94,9 @@ impl Outcome<'_> {
     }
 
     pub(super) fn cause_of_no_endpoints(&self, service: &Service, at: Nanos) -> String {
+        if service.ready_endpoints.at(at) == Some(&None) {
+            return "the Service is deleted".to_owned();
+        }
         if service.endpoints_without_port.at(at).is_some_and(|count| *count > 0) {
             return "no container has a port with the name and protocol of the Service's targetPort".to_owned();
         }

@@ -15,6 +15,8 @@ use crate::snapshot::step::{Fact, Severity};
 const IN_FLIGHT: Nanos = 7 * SECOND / 10;
 /// A stream that has lost everything for so long at its end has not recovered.
 const LASTING: Nanos = 25 * SECOND;
+/// Requests with a shorter timeout show as lost ones.
+const HANGING: Nanos = 7 * SECOND;
 
 const NONE_LOST: &str = "no request lost";
 /// Its time has losses, but they count for the earlier step that caused them.
@@ -46,14 +48,33 @@ impl Outcome<'_> {
 
             let losses = self.losses(traffic, service, first, last);
             let of_step = |step: usize| Some((step, self.requests_in(traffic, service, step, &losses[step])?));
-            facts.extend((first..=last).filter_map(of_step));
+            let hanging = self.unanswered(traffic, service);
+            let is_true = |(step, fact): &(usize, Fact)| {
+                fact.severity == Severity::LostRequests || hanging.as_ref().is_none_or(|(since, _)| step < since)
+            };
+            facts.extend((first..=last).filter_map(of_step).filter(is_true));
+            facts.extend(hanging);
         }
         facts
     }
 
+    /// Requests whose timeout is longer than the rest of the run.
+    fn unanswered(&self, traffic: &Traffic, service: Option<&Service>) -> Option<(usize, Fact)> {
+        let has_waited = |since: Nanos| since + HANGING < self.account.end || traffic.lost.is_empty();
+        let all = traffic.unanswered.filter(|all| has_waited(all.since))?;
+        let step = self.step_at(all.since);
+        let cause = all.cause.map(|cause| format!(": {cause}")).unwrap_or_default();
+
+        let mut fact = Fact::new(subject(traffic), format!("requests get no answer{cause}"));
+        fact.severity = Severity::LostRequests;
+        fact.is_outage = all.cause == Some(LossCause::Policy);
+        fact.displaced = service.map_or(0, |service| self.displaced_behind(service, step));
+        fact.cause = Some(format!("{} requests still wait for their timeout{cause}", all.count));
+        Some((step, fact))
+    }
+
     fn requests_in(&self, traffic: &Traffic, service: Option<&Service>, step: usize, losses: &Losses) -> Option<Fact> {
-        let name = traffic.name.replace(|c: char| c.is_whitespace() || c.is_control() || "{}".contains(c), "-");
-        let mut fact = Fact::new(format!("traffic/{name}"), "unknown");
+        let mut fact = Fact::new(subject(traffic), "unknown");
         let period = &self.steps[step];
         let Some(served) = traffic.served_in(period.clone()).map(|served| served.at_most) else { return Some(fact) };
         let lost: u64 = losses.counts.values().sum();
@@ -122,6 +143,11 @@ impl Outcome<'_> {
             _ => None,
         }
     }
+}
+
+fn subject(traffic: &Traffic) -> String {
+    let name = traffic.name.replace(|c: char| c.is_whitespace() || c.is_control() || "{}".contains(c), "-");
+    format!("traffic/{name}")
 }
 
 fn last_result(batches: &Batches) -> Nanos {

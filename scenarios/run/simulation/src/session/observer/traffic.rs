@@ -3,7 +3,7 @@
 use addons::traffic::results;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::traffic::{Flow, Obstacle};
-use wavetank_reports::account::{Batches, LossCause, LossReason, Subject, Traffic};
+use wavetank_reports::account::{Batches, LossCause, LossReason, Subject, Traffic, Unanswered};
 
 pub(crate) fn of(flow: &Flow, zero: Instant) -> Traffic {
     let nanos = |at: Instant| at.since(zero).as_nanos();
@@ -20,6 +20,15 @@ pub(crate) fn of(flow: &Flow, zero: Instant) -> Traffic {
     for ((loss, why), lost) in &flow.results.lost {
         traffic.lost.insert(LossReason::new(*loss, why.map(cause)), batches(lost));
     }
+
+    traffic.timeout = Some(flow.spec.timeout.as_nanos());
+    traffic.unanswered = flow.results.unanswered.map(|counted| {
+        let mut unanswered = Unanswered::default();
+        unanswered.count = counted.count;
+        unanswered.since = nanos(counted.since);
+        unanswered.cause = counted.cause.map(cause);
+        unanswered
+    });
     traffic
 }
 
