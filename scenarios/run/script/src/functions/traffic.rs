@@ -78,7 +78,7 @@ const TRAFFIC_REPORT: Function = Function {
         | `p50`, `p90`, `p99` | seconds from the first attempt to the answer, or `()` |\n\
         | `worst_gap`, `worst_gap_at` | the longest time without an answer, also if it still lasts, and when it \
         began, in seconds |\n\
-        | `windows` | the periods in which requests were lost; two seconds without a loss end one |\n\n\
+        | `windows` | the periods in which requests were lost; 2 to 3 s without a loss end one |\n\n\
         | field of a window | value |\n\
         |---|---|\n\
         | `at`, `lasted` | its start and length in seconds; `lasted` is `()` if it has not ended |\n\

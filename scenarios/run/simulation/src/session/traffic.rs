@@ -158,25 +158,50 @@ impl Session {
     pub fn losses(&self, flow: usize) -> Vec<LossWindow> {
         let Some(flow) = self.flows().into_iter().nth(flow) else { return Vec::new() };
         let traffic = observer::traffic::of(&flow, self.zero);
-        let mut windows: Vec<LossWindow> =
-            traffic.loss_periods().into_iter().map(|period| window(&traffic, period)).collect();
+        let records = self.first_losses(&flow);
+        let record_in = |(first, last): (Nanos, Nanos)| {
+            let next = records.partition_point(|(at, ..)| *at < first);
+            records.get(next).filter(|(at, ..)| *at < last + Traffic::CALM)
+        };
+
+        // The trace looks for the end of a period once a second, so it may have one record for two that are close.
+        let mut periods = traffic.loss_periods();
+        periods.dedup_by(|next, period| {
+            let continues = !records.is_empty() && record_in(*next).is_none() && next.0 - period.1 < 2 * Traffic::CALM;
+            if continues {
+                period.1 = next.1;
+            }
+            continues
+        });
 
         let is_over = flow.stopped && flow.tally.in_flight() == 0;
-        if let Some(last) = windows.last_mut().filter(|_| !is_over) {
-            last.lasted = last.lasted.filter(|lasted| last.at + lasted + Traffic::CALM <= self.now());
+        let mut windows = Vec::new();
+        for period in periods {
+            let mut window = window(&traffic, period);
+            window.lasted = window.lasted.filter(|_| is_over || period.1 + Traffic::CALM <= self.now());
+            match record_in(period) {
+                Some((_, pod, record)) => {
+                    window.pod.clone_from(pod);
+                    window.because = self.because(record);
+                }
+                None => window.because.push("a cause that the trace does not have".to_owned()),
+            }
+            windows.push(window);
         }
+        windows
+    }
 
+    /// The records with which periods of losses begin, each with its instant and pod.
+    fn first_losses(&self, flow: &Flow) -> Vec<(Nanos, String, Record)> {
+        let mut records = Vec::new();
         // Unreadable records are left out here; `trace_gap` reports them.
         let _ = self.each_record(Wanted::Sort(Sort::Traffic), |record| {
             let What::Traffic(passing) = &record.note.what else { return };
-            let begun = windows.partition_point(|window| window.at <= record.at.since(self.zero).as_nanos());
-            let is_first_loss = passing.flow == flow.spec.name && passing.step == TrafficStep::Loses;
-            if let Some(window) = windows[..begun].last_mut().filter(|_| is_first_loss) {
-                window.pod = passing.at.to_string();
-                window.because = self.because(record);
+            if passing.flow == flow.spec.name && passing.step == TrafficStep::Loses {
+                records.push((record.at.since(self.zero).as_nanos(), passing.at.to_string(), record.clone()));
             }
         });
-        windows
+        records
     }
 
     /// The causes of a record that have a description for users.
