@@ -13,7 +13,7 @@ case ${1:-} in
 esac
 
 folder=${CARGO_TARGET_DIR:-target}/doc
-# The file of a package that no longer exists must not count.
-rm -f "$folder"/*.json
+# The file of a package that no longer exists must not count. And cargo skips a package whose HTML is up to date.
+rm -f "$folder"/*.json "$folder"/wavetank*/index.html
 RUSTDOC=$PWD/tests/public-api/rustdoc.sh .ci/doc
 WAVETANK_RUSTDOC=$(realpath "$folder") cargo test --package wavetank-public-api --features compare
