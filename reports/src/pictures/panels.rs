@@ -126,6 +126,7 @@ fn sum_of_losses(periods: &[LossPeriod], traffic: Option<&Traffic>, (from, to): 
     let served = traffic.and_then(|traffic| traffic.served_in(from..to));
     let reasons: Vec<String> = reasons.into_iter().map(|(why, count)| format!("{count} {why}")).collect();
     match reasons.as_slice() {
+        [] if traffic.is_some_and(|traffic| traffic.hangs_at(to)) => "some get no answer".to_owned(),
         [] if served.is_some_and(|served| served.at_most == 0) => "none in this time".to_owned(),
         [] => "none lost".to_owned(),
         [only] => only.clone(),

@@ -89,6 +89,7 @@ fn stream(choice: &Choice<'_>, stream: &Traffic, height: f64) -> Row {
 
     let (at, label) = match losses.first() {
         Some(first) => (first.start, facts.lost(stream, frame.counted).map(|lost| format!("{} lost", requests(lost)))),
+        None if stream.hangs_at(frame.counted.1) => (frame.own.0, Some("some get no answer".to_owned())),
         None => (frame.own.0, served.map(|_| "none lost".to_owned())),
     };
     plot.notes.extend(label.map(|label| Note { at, value: top, label, failed: !losses.is_empty() }));

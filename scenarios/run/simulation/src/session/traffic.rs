@@ -288,7 +288,8 @@ pub fn summary(flow: &Flow) -> String {
     if let (Some(p50), Some(p99)) = (quantile(500), quantile(990)) {
         text += &format!("; p50 {p50}, p99 {p99}");
     }
-    if let Some(gap) = flow.gap {
+    // Before the first timeout, the gap of unanswered requests is not yet measured.
+    if let Some(gap) = flow.gap.filter(|_| tally.lost() > 0 || flow.results.unanswered.is_none()) {
         text += &format!("; longest gap {}", duration::text(gap.lasted.as_nanos() / 1_000_000 * 1_000_000));
     }
     text
