@@ -130,7 +130,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.delete(kind, key, options)",
         2..=3,
         api_delete,
-        "deletes an object; options are `grace` (seconds), `propagation`, `uid`, `resource_version`",
+        "deletes an object; options are `grace` (seconds), `propagation`, and the preconditions `uid` and `resource_version`",
     ),
     inside(
         On::Api,
@@ -414,8 +414,9 @@ fn api_event(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> {
                 .into());
         }
     };
+    let known = run.kinds();
     run.event(|| {
-        let regarding = values::reference(first)?;
+        let regarding = values::reference(first, &known)?;
         Ok(Said { regarding, kind, reason: reason.clone().into(), message: message.as_str().into() })
     })?;
     Ok(Dynamic::UNIT)

@@ -31,7 +31,7 @@ use simulation::coroutine::{Coroutine, Port};
 use simulation::files::Folder;
 use simulation::number::with_commas;
 use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::Text;
+use wavetank_engine::objects::{Kind, Text};
 use wavetank_engine::scripted::{Again, End, Place as At, Ran, Reconcile, ScriptError, Scripts, SeenNode, SeenPod};
 
 use self::run::{ApiError, Resumed, Run};
@@ -88,6 +88,8 @@ pub(super) struct Closures {
     /// The script's time zero.
     zero: Instant,
     functions: BTreeMap<(Role, String), Registered>,
+    /// The kinds that CustomResourceDefinitions had added when the last function was registered.
+    pub custom_kinds: Arc<[Kind]>,
     /// Unused engines, kept because creating one takes longer than a short reconcile.
     idle: Arc<Mutex<Vec<Runner>>>,
 }
@@ -117,7 +119,7 @@ impl fmt::Debug for Closures {
 
 impl Closures {
     pub fn new(program: Program, zero: Instant) -> Self {
-        Closures { program, zero, functions: BTreeMap::new(), idle: Arc::default() }
+        Closures { program, zero, functions: BTreeMap::new(), custom_kinds: Arc::default(), idle: Arc::default() }
     }
 
     /// Registers a function, with copies of the variables that it captures.
@@ -277,7 +279,9 @@ impl Scripts for Closures {
                 return ran;
             }
         }
-        let (key, memory, started) = (inside::key_text(&run), run.memory.clone(), Run::of(&run));
+        let key = inside::key_text(&run);
+        let memory = run.memory.clone();
+        let started = Run::of(&run, self.custom_kinds.clone());
         if run.log.len() <= SHORT || !simulation::coroutine::IS_AVAILABLE {
             return self.reconciled(controller, key, &memory, started);
         }

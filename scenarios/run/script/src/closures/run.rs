@@ -12,6 +12,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Key, Kind, Object, Text};
 use wavetank_engine::scripted::{Again, Caches, End, Logged, Ran, Reconcile, Said};
 
+use super::values::Kinds;
 use crate::errors::{Fallible, Problem};
 
 /// Requests of one reconcile.
@@ -24,6 +25,7 @@ pub(crate) struct Run {
     pub key: Key,
     pub kind: Kind,
     caches: Caches,
+    custom_kinds: Arc<[Kind]>,
     log: Vec<Logged>,
     cursor: usize,
     new: Vec<Logged>,
@@ -55,6 +57,7 @@ impl Default for Run {
             key: Key::new("", ""),
             kind: Kind::Pod,
             caches: Arc::default(),
+            custom_kinds: Arc::default(),
             log: Vec::new(),
             requests: 0,
             cursor: 0,
@@ -70,12 +73,13 @@ impl Default for Run {
 
 impl Run {
     /// The run of a reconcile.
-    pub fn of(reconcile: &Reconcile<'_>) -> Self {
+    pub fn of(reconcile: &Reconcile<'_>, custom_kinds: Arc<[Kind]>) -> Self {
         Run {
             reconciles: true,
             key: reconcile.key.clone(),
             kind: reconcile.kind,
             caches: reconcile.caches.clone(),
+            custom_kinds,
             log: reconcile.log.to_vec(),
             requests: reconcile.log.iter().filter(|step| matches!(step, Logged::Answer(_))).count(),
             now: reconcile.started,
@@ -130,9 +134,8 @@ impl Run {
         Ok(step)
     }
 
-    /// The kinds of its caches, custom ones included.
-    pub fn kinds(&self) -> Vec<Kind> {
-        self.caches.iter().map(|(kind, _)| *kind).collect()
+    pub fn kinds(&self) -> Kinds {
+        Kinds { cached: self.caches.iter().map(|(kind, _)| *kind).collect(), defined: self.custom_kinds.clone() }
     }
 
     /// Reads the cache, or repeats what an earlier run has read.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rhai::{Dynamic, Map};
 use serde_json::{Value, json};
+use simulation::kinds::kind_of;
 use wavetank_engine::apiserver::request::{Body, DeleteOptions, ListOptions, Patch, Propagation, Subresource, Verb};
 use wavetank_engine::client::connection::Call;
 use wavetank_engine::objects::patch::PatchType;
@@ -14,12 +15,40 @@ use crate::convert::to_json;
 use crate::errors::{Fallible, Problem, readable_type};
 use crate::object::Object;
 
-/// A kind by any of its names: one of those `known` to the caller, or one that every cluster has.
-pub fn kind(value: &Dynamic, known: &[Kind]) -> Fallible<Kind> {
+/// The kinds that a reconcile can name besides those that every cluster has.
+pub struct Kinds {
+    /// Those of its caches. They hide a built-in kind of the same name.
+    pub cached: Vec<Kind>,
+    /// Those that CustomResourceDefinitions had added when the controller was given.
+    pub defined: Arc<[Kind]>,
+}
+
+/// For a custom kind that the controller does not know.
+const DEFINE_FIRST: &str = "a custom kind must be defined before controller(…) is called";
+
+/// A kind by any of its names.
+pub fn kind(value: &Dynamic, known: &Kinds) -> Fallible<Kind> {
     let Ok(name) = value.clone().into_immutable_string() else {
         return Err(wrong("kind", "text such as \"pods\"", value).into());
     };
-    simulation::kinds::kind_of(&name, known).map_err(|text| Problem::with_lines(&text).into())
+    kind_of(&name, &known.cached).or_else(|_| kind_of(&name, &known.defined)).map_err(|text| {
+        let hint = if text.ends_with('\n') { DEFINE_FIRST } else { "" };
+        Problem::with_lines(&(text + hint)).into()
+    })
+}
+
+/// The kind of an object. Its `apiVersion`, if it has one, decides among kinds of the same name.
+fn kind_of_object(json: &Value, known: &Kinds) -> Fallible<Kind> {
+    let Some(name) = json["kind"].as_str().filter(|name| !name.is_empty()) else {
+        return Err(Problem::new("the object has no `kind`")
+            .hint("an object begins with #{ apiVersion: \"v1\", kind: \"ConfigMap\", metadata: … }")
+            .into());
+    };
+    let group = json["apiVersion"].as_str().map(|version| version.split_once('/').map_or("", |(group, _)| group));
+
+    let all = known.cached.iter().chain(&Kind::ALL).chain(&Kind::EXTENSIONS).chain(&*known.defined);
+    let found = all.copied().filter(|kind| kind.name() == name).min_by_key(|kind| Some(kind.group()) != group);
+    found.ok_or_else(|| Problem::new(format!("there is no kind `{name}`")).hint(DEFINE_FIRST).into())
 }
 
 /// The key of an object: `"default/web"`, `"web"` in the namespace of what is reconciled, or the object itself.
@@ -36,7 +65,10 @@ pub fn key(value: &Dynamic, kind: Kind, near: &Key) -> Fallible<Key> {
     }
     let json = content(value)?;
     let text = |field: &str| json["metadata"][field].as_str().unwrap_or_default().to_owned();
-    Ok(Key::new(&text("namespace"), &text("name")))
+    match text("namespace") {
+        namespace if kind.namespaced() && !namespace.is_empty() => Ok(Key::new(&namespace, &text("name"))),
+        _ => key(&text("name").into(), kind, near),
+    }
 }
 
 /// The JSON of an object or a map.
@@ -75,6 +107,7 @@ pub fn which(value: Option<&Dynamic>) -> Fallible<(String, ListOptions)> {
     let (mut namespace, mut options) = (String::new(), ListOptions::default());
     for (name, value) in map.iter() {
         match name.as_str() {
+            "namespace" if value.is_array() || value.is_map() => return Err(wrong("namespace", "text", value).into()),
             "namespace" => namespace = all(value.to_string()),
             "labels" => options.labels = Some(labels(value)?),
             "fields" => {
@@ -93,19 +126,9 @@ pub fn which(value: Option<&Dynamic>) -> Fallible<(String, ListOptions)> {
 }
 
 /// A creation, or an update of an object or of its status.
-pub fn write(verb: Verb, subresource: Subresource, object: &Dynamic, near: &Key, known: &[Kind]) -> Fallible<Call> {
+pub fn write(verb: Verb, subresource: Subresource, object: &Dynamic, near: &Key, known: &Kinds) -> Fallible<Call> {
     let mut json = content(object)?;
-    let name = json["kind"].as_str().unwrap_or_default().to_owned();
-    let own = known.iter().copied().find(|kind| kind.name() == name);
-    let Some(kind) = own.or_else(|| Kind::from_name(&name)) else {
-        let problem = match name.is_empty() {
-            true => Problem::new("the object has no `kind`"),
-            false => Problem::new(format!("there is no kind `{name}`")),
-        };
-        return Err(problem
-            .hint("an object begins with #{ apiVersion: \"v1\", kind: \"ConfigMap\", metadata: … }")
-            .into());
-    };
+    let kind = kind_of_object(&json, known)?;
     if json.get("apiVersion").is_none() {
         json["apiVersion"] = kind.api_version().into();
     }
@@ -162,8 +185,10 @@ pub fn deletion(options: Option<&Dynamic>) -> Fallible<DeleteOptions> {
             ("propagation", "Foreground") => out.propagation = Some(Propagation::Foreground),
             ("propagation", "Background") => out.propagation = Some(Propagation::Background),
             ("propagation", "Orphan") => out.propagation = Some(Propagation::Orphan),
-            ("uid", uid) => out.uid = Uid::parse(uid),
-            ("resource_version", version) => out.resource_version = version.parse().ok(),
+            ("uid" | "resource_version", _) if value.is_unit() => {}
+            // A precondition that cannot be read matches no object.
+            ("uid", uid) => out.uid = Some(Uid::parse(uid).unwrap_or_default()),
+            ("resource_version", version) => out.resource_version = Some(version.parse().unwrap_or_default()),
             (other, value) => {
                 return Err(Problem::new(format!("a deletion has no option `{other}: {value}`"))
                     .hint("it takes `grace`, `propagation` (\"Foreground\", \"Background\", \"Orphan\"), `uid` and `resource_version`")
@@ -175,12 +200,9 @@ pub fn deletion(options: Option<&Dynamic>) -> Fallible<DeleteOptions> {
 }
 
 /// A reference to the object of an event.
-pub fn reference(object: &Dynamic) -> Fallible<ObjectReference> {
+pub fn reference(object: &Dynamic, known: &Kinds) -> Fallible<ObjectReference> {
     let json = content(object)?;
-    let name = json["kind"].as_str().unwrap_or_default();
-    let kind = Kind::from_name(name).ok_or_else(|| {
-        Problem::new("an event is about an object, which this is not").hint("give it what cache.get(…) gave")
-    })?;
+    let kind = kind_of_object(&json, known)?;
     let text = |field: &str| json["metadata"][field].as_str().unwrap_or_default();
     Ok(ObjectReference {
         kind,

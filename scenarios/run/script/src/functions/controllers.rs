@@ -131,6 +131,7 @@ pub(super) fn register(host: &mut Host, call: &Call<'_>, functions: Vec<(Role, F
     for (role, function) in functions {
         closures.add(role, name, &function, call.place())?;
     }
+    closures.custom_kinds = host.session()?.custom_kinds().into();
     host.closures = Some(closures.clone());
     host.session()?.world_mut().set_scripts(Arc::new(closures));
     Ok(())

@@ -163,7 +163,8 @@ fn inside() -> String {
         "\n### Inside a reconcile\n\nA reconcile can call only these functions, those of the language and those the script defines. If the API \
          server rejects a request, the call throws an error: in `try { … } catch (e) { … }` it has `e.code`, `e.reason` and `e.message`. \
          A key is text such as `\"default/web\"`, with `key.name`, `key.namespace` and `key.kind`; the object itself is accepted as a key, \
-         too.\n\n| call | what it does |\n|---|---|\n",
+         too. `api` knows the built-in kinds, and the custom kinds that are defined before `controller(…)` is called.\n\n\
+         | call | what it does |\n|---|---|\n",
     );
     for function in closures::inside::TABLE {
         let _ = writeln!(out, "| `{}` | {} |", function.signature, function.summary);
