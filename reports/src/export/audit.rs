@@ -5,8 +5,9 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/apis/audit/v1/types.go,
 //! staging/src/k8s.io/apiserver/pkg/endpoints/filters/audit.go, staging/src/k8s.io/client-go/rest/config.go (user
-//! agents). Left out: bodies, source addresses, query parameters besides `watch`, the messages of most errors,
-//! impersonation, requests outside of the API (`/healthz`).
+//! agents).
+//! Left out, in the limits as "The exported audit log": bodies, source addresses, query parameters besides `watch`, the
+//! messages of most errors, impersonation, requests outside of the API (`/healthz`).
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};

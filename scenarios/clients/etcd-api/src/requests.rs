@@ -1,6 +1,7 @@
 //! The methods that are simulated, with the message that each takes.
 //!
-//! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto. Left out: authentication, snapshots, downgrades.
+//! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto.
+//! Left out, with an error: authentication, snapshots, downgrades.
 
 use api::Asked;
 use prost::Message;

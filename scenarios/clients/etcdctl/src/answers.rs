@@ -1,7 +1,8 @@
 //! Answers to etcdctl's calls: plain data, in the terms of etcd's API.
 //!
 //! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto.
-//! Left out: authentication, downgrades, fragments.
+//! Left out, with an error: authentication, downgrades.
+//! Left out, not visible in a run: fragments (etcdctl does not ask for them).
 
 use super::calls::{Alarm, Bytes};
 

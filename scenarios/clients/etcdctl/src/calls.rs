@@ -1,7 +1,8 @@
 //! The calls that etcdctl makes: plain data, in the terms of etcd's API. `answers` has the answers.
 //!
 //! Models: etcd v3.6.13 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto.
-//! Left out: authentication, downgrades, fragments.
+//! Left out, with an error: authentication, downgrades.
+//! Left out, not visible in a run: fragments (etcdctl does not ask for them).
 
 /// A key or a value.
 pub type Bytes = Vec<u8>;

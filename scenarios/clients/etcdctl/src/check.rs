@@ -1,7 +1,8 @@
 //! `check perf`: puts at a fixed rate for a minute, and the checks of their latencies.
 //!
-//! Models: etcd v3.6.13 etcdctl/ctlv3/command/check.go. Left out: the progress bar, the loads `l` and `xl`, `check
-//! datascale`.
+//! Models: etcd v3.6.13 etcdctl/ctlv3/command/check.go.
+//! Left out, with an error: the loads `l` and `xl`, `check datascale`.
+//! Left out, in the limits as "etcdctl prints no": the progress bar.
 
 use super::client::client;
 use super::failure::{BAD_FEATURE, ERROR, Failure, INVALID_INPUT};

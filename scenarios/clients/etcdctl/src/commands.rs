@@ -1,7 +1,8 @@
 //! The command line of both tools: finds the command and applies the global flags.
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/ctl.go, etcdutl/ctl.go, etcdctl/ctlv3/command/global.go; github.com/spf13/cobra
-//! command.go (finding, suggestions). Left out: TLS and authentication flags are taken and ignored.
+//! command.go (finding, suggestions).
+//! Left out, in the limits as "flags for TLS and users": TLS and users, whose flags are accepted.
 
 use super::Tool;
 use super::command_table::{Target, group_of};

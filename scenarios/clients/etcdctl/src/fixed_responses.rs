@@ -2,7 +2,7 @@
 //! nevertheless, and fail as the others do if no member responds.
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/auth_command.go, user_command.go, role_command.go, downgrade_command.go.
-//! Left out: turning these things on, formats but `simple`.
+//! Left out, with an error: turning these things on, formats but `simple`.
 
 use super::EtcdCall;
 use super::client::client;

@@ -7,8 +7,10 @@
 //! (snapshots, data directories), which the host stores. This crate does not depend on the engine.
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3, etcdutl, pkg/cobrautl, client/v3 (retries).
-//! Left out: log lines on standard error, TLS, `-w protobuf`, interactive watches, and the commands check datascale,
-//! make-mirror, completion, and those that enable authentication or start a downgrade (they fail with a message).
+//! Left out, with an error: `-w protobuf`, interactive watches, the commands check datascale, make-mirror and
+//! completion, and those that enable authentication or start a downgrade.
+//! Left out, in the limits as "etcdctl prints no": log lines.
+//! Left out, in the limits as "flags for TLS and users": TLS and users, whose flags are accepted.
 
 mod answers;
 mod calls;

@@ -2,7 +2,7 @@
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/{lock,elect}_command.go,
 //! client/v3/concurrency/{session,mutex,election,key}.go.
-//! Left out: signals. The key of a process that is stopped remains until its lease expires, as after SIGKILL.
+//! Left out, with the assumption `kept-lock`: signals.
 
 use super::client::client;
 use super::failure::{DEADLINE, ERROR, Failure};

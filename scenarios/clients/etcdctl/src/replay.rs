@@ -1,7 +1,7 @@
 //! One run of a process: calls with the client's retries, output, and the process's idea of the time.
 //!
 //! Models: etcd v3.6.13 client/v3/retry_interceptor.go, client/v3/options.go, gRPC's connection backoff.
-//! Left out: jitter, keepalive pings.
+//! Left out, in the limits as "no keepalive pings": jitter, keepalive pings.
 
 use super::failure::{DEADLINE, Failure, is_repeatable, status_text};
 use super::settings::Settings;

@@ -1,7 +1,7 @@
 //! Size of an encoded request, which the client limits.
 //!
 //! Models: etcd v3.6.13 client/v3/options.go (defaultMaxCallSendMsgSize), Protocol Buffers' encoding.
-//! Left out: requests without values, which are small; compares of transactions.
+//! Left out, in the limits as "only puts count": requests without values, which are small; compares of transactions.
 
 use super::failure::status_text;
 use super::{Code, EtcdCall, OpCall, PutCall};

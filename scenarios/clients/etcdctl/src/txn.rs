@@ -2,7 +2,8 @@
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/txn_command.go, util.go (Argify), client/v3/compare.go. Comparing leases
 //! panics, as it does in this version.
-//! Left out: the stack trace of a panic, the usage text after an error in an operation's flags.
+//! Left out, in the limits as "etcdctl prints no": the stack trace of a panic, the usage text after an error in an
+//! operation's flags.
 
 use super::client::client;
 use super::failure::{ERROR, Failure, INVALID_INPUT};

@@ -1,7 +1,9 @@
 //! etcdutl: `snapshot status|restore`, `hashkv`, `defrag`.
 //!
 //! Models: etcd v3.6.13 etcdutl/etcdutl/snapshot_command.go, defrag_command.go, hashkv_command.go,
-//! etcdutl/snapshot/v3_snapshot.go, server/config/config.go (VerifyBootstrap). Left out: checks of URLs, `--wal-dir`.
+//! etcdutl/snapshot/v3_snapshot.go, server/config/config.go (VerifyBootstrap).
+//! Left out, with the assumption `ignored-flag`: `--wal-dir`.
+//! Left out, in the limits as "syntax of URLs": checks of URLs.
 
 use super::client::check_output_format;
 use super::failure::{ERROR, Failure};

@@ -1,7 +1,8 @@
 //! `watch`: prints changes until the host kills it.
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3/command/watch_command.go, client/v3/watch.go (resuming after a lost connection).
-//! Left out: interactive mode. `watch -- COMMAND` runs what [`shell`] knows: `sh -c`, `echo` and the text tools.
+//! `watch -- COMMAND` runs what [`shell`] knows: `sh -c`, `echo` and the text tools.
+//! Left out, with an error: interactive mode.
 
 use super::Loop;
 use super::client::client;

@@ -1,7 +1,7 @@
 //! `kubectl api-resources` and `kubectl api-versions`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apiresources/{apiresources,apiversions}.go.
-//! Left out: -o json and yaml.
+//! Left out, with an error: -o json and yaml.
 
 use api::resources::Resource;
 use kernel::sort::SharedSort;
@@ -27,6 +27,9 @@ pub(crate) fn api_resources(session: &mut Session, args: &Args) -> Step<()> {
         return Err(args.usage(format!("unexpected arguments: [{}]", args.words.join(" "))).into());
     }
     let output = args.text("output");
+    if matches!(output, "json" | "yaml") {
+        return Err(Failure::message(format!("api-resources -o {output} is not simulated; use -o wide")).into());
+    }
     if !matches!(output, "" | "wide" | "name") {
         return Err(Failure::message(format!("--output {output} is not available")).into());
     }

@@ -3,7 +3,9 @@
 //! On the client's side, apply keeps the manifest in an annotation; from the last manifest, the new one and the live
 //! object it computes a patch. With `--server-side` the server merges the manifest.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/{apply,patcher}.go, pkg/util/apply.go.
-//! Left out: ApplySets; the migration of managed fields from client-side to server-side apply.
+//! Left out, with an error: ApplySets.
+//! Left out, in the limits as "kubectl sends no": the requests that migrate managed fields to server-side apply; the
+//! server does that.
 
 use api::json::{is_deleting, text};
 use api::yaml_out;
@@ -246,6 +248,9 @@ pub(crate) fn patch_live(
         if patch.as_object().is_none_or(|p| p.is_empty()) {
             return Ok((live, true));
         }
+        if !args.bool_or("overwrite", true) && info.resource.custom.is_none() {
+            check_no_overwrite(info, &patch, &original, &live)?;
+        }
         if dry_run.is_local() {
             let merge = if info.resource.custom.is_some() { EnginePatch::Merge } else { EnginePatch::StrategicMerge };
             let patched = objects::patch::apply(info.resource.plural, merge, &live, &patch);
@@ -272,6 +277,18 @@ pub(crate) fn patch_live(
         live = session.get(&info.resource, info.namespace.as_deref(), &info.name)?.clone();
     }
     Ok((live, true))
+}
+
+/// `--overwrite=false`: refuses a patch of fields that have changed since the last apply. As in the real kubectl, the
+/// annotation with the last manifest is among them, so any changed manifest is refused too.
+fn check_no_overwrite(info: &Info, patch: &Value, original: &Value, live: &Value) -> Result<(), Failure> {
+    let changed = patch::two_way(info.resource.kind, original, live);
+    if !patch::conflict(info.resource.kind, patch, &changed) {
+        return Ok(());
+    }
+    let [patch, changed] = [patch, &changed].map(yaml_out::yaml);
+    let why = format!("patch:\n{patch}\nconflicts with changes made from original to current:\n{changed}");
+    Err(Failure::message(why).with_source("patching", &info.source))
 }
 
 /// Custom resources do not support strategic merge patches.

@@ -3,7 +3,8 @@
 //! A container's output is shown from its start: it is that of `kubectl logs --follow`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/attach/attach.go, pkg/cmd/run/run.go (Run,
-//! handleAttachPod, waitForPod). Left out: the sequence of keys that detaches.
+//! handleAttachPod, waitForPod).
+//! Left out, in the limits as "No key sequence detaches": the keys that detach.
 
 use api::json::{list, name, number, text};
 use api::resources::Resource;

@@ -1,7 +1,7 @@
 //! Resolves command-line arguments or manifests to the objects a command works on.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/{builder,visitor}.go.
-//! Left out: field-selected subsets of several types at once, URLs.
+//! Left out, with an error: URLs other than saved pages.
 
 use api::resources::Resource;
 use api::yaml_out;

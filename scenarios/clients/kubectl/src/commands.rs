@@ -2,13 +2,14 @@
 //!
 //! Models: github.com/spf13/cobra as kubernetes v1.36.2 uses it, staging/src/k8s.io/kubectl/pkg/cmd/cmd.go,
 //! pkg/cmd/util/helpers.go (`DefaultSubCommandRun`).
-//! Left out: kuberc. Plugins are found by the machine that starts kubectl.
+//! Plugins are found by the machine that starts kubectl.
+//! Left out, with an error: kuberc.
 
 use super::command_table::{ALIASES, COMMANDS};
 use super::errors::Failure;
 use super::flags::{Flag, first_word, parse};
 use super::replay::{Session, Step, attempt};
-use super::{config, help};
+use super::{config, help, unsimulated_flags};
 
 /// Commands that are not simulated: the reason and an alternative.
 const ALTERNATIVES: &[(&[&str], &str)] = &[(&["plugin", "completion", "kuberc"], "it does not affect a cluster")];
@@ -40,24 +41,7 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
         }
         _ => {}
     }
-    let (mut names, mut taken) = (vec![verb], vec![at]);
-    // Subcommands, for as long as the next word names one.
-    loop {
-        let from = taken.last().map_or(0, |last| last + 1);
-        let rest = argv.get(from..).unwrap_or_default();
-        let flags: &[&[Flag]] = COMMANDS.iter().find(|c| c.words == names).map_or(&[], |c| c.flags);
-        let Some(next) = first_word(rest, flags) else { break };
-        let word = rest.get(next).map_or("", String::as_str);
-        let word = ALIASES.iter().find(|(of, alias, _)| *of == verb && *alias == word).map_or(word, |(.., name)| name);
-        names.push(word);
-        if !COMMANDS.iter().any(|c| c.words.starts_with(&names)) {
-            names.pop();
-            break;
-        }
-        taken.push(from + next);
-    }
-    let words: Vec<String> =
-        argv.iter().enumerate().filter(|(i, _)| !taken.contains(i)).map(|(_, word)| word.clone()).collect();
+    let (names, words) = split_command(argv, at);
     let Some(command) = COMMANDS.iter().find(|c| c.words == names) else {
         return without_action(session, &names, &words);
     };
@@ -82,8 +66,51 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
     }
     match attempt((command.verb)(session, &args))? {
         Err(Failure::Help) => help::of_command(session, &args.command),
+        Ok(()) if args.bool("warnings-as-errors") => match session.server_warnings() {
+            0 => Ok(()),
+            1 => Err(Failure::message("1 warning received").into()),
+            count => Err(Failure::message(format!("{count} warnings received")).into()),
+        },
         outcome => Ok(outcome?),
     }
+}
+
+/// The flags on a command line that are accepted and have no effect, each as `kubectl proxy --api-prefix`.
+pub fn ignored_flags(argv: &[String]) -> Vec<String> {
+    let argv = arguments(argv);
+    let Some(at) = first_word(argv, &[]) else { return Vec::new() };
+    let (names, words) = split_command(argv, at);
+    let command = COMMANDS.iter().find(|command| command.words == names);
+    let Some(Ok(args)) = command.map(|command| parse(&words, command.words, command.flags)) else { return Vec::new() };
+
+    let mut flags = unsimulated_flags::ignored(&names, |flag| args.text(flag));
+    flags.extend(args.global("client-certificate").map(|_| "client-certificate"));
+    flags.iter().map(|flag| format!("{} --{flag}", args.command)).collect()
+}
+
+/// The verb at `at` with its subcommands, and all other words.
+fn split_command(argv: &[String], at: usize) -> (Vec<&str>, Vec<String>) {
+    let verb = argv[at].as_str();
+    let mut names = vec![verb];
+    let mut taken = vec![at];
+    // Subcommands, for as long as the next word names one.
+    loop {
+        let from = taken.last().map_or(0, |last| last + 1);
+        let rest = argv.get(from..).unwrap_or_default();
+        let flags: &[&[Flag]] = COMMANDS.iter().find(|c| c.words == names).map_or(&[], |c| c.flags);
+        let Some(next) = first_word(rest, flags) else { break };
+        let word = rest.get(next).map_or("", String::as_str);
+        let word = ALIASES.iter().find(|(of, alias, _)| *of == verb && *alias == word).map_or(word, |(.., name)| name);
+        names.push(word);
+        if !COMMANDS.iter().any(|c| c.words.starts_with(&names)) {
+            names.pop();
+            break;
+        }
+        taken.push(from + next);
+    }
+    let words: Vec<String> =
+        argv.iter().enumerate().filter(|(i, _)| !taken.contains(i)).map(|(_, word)| word.clone()).collect();
+    (names, words)
 }
 
 /// A command that only has subcommands, is not simulated, or does not exist.

@@ -2,7 +2,7 @@
 //!
 //! Deletes everything first, one object after the other, then waits for each to be gone.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/delete/delete.go.
-//! Left out: --interactive.
+//! Left out, with an error: --interactive.
 
 use api::json::{self, namespace, text};
 use serde_json::Value;

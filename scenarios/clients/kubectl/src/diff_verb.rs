@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/diff/diff.go; the output of `diff -u -N` on
 //! two folders.
-//! Left out: --server-side, --prune, the environment variable that names another program.
+//! Left out, with an error: --server-side, --prune.
+//! Left out, in the limits as "`KUBECTL_EXTERNAL_DIFF`": other programs than diff.
 
 use api::{duration, yaml_out};
 use kernel::sort::SharedSort;
@@ -91,14 +92,16 @@ fn versions(session: &mut Session, args: &Args, info: &Info) -> Step<(String, St
     let group = if info.resource.group.is_empty() { String::new() } else { format!("{}.", info.resource.group) };
     let namespace = info.namespace.as_deref().unwrap_or("");
     let name = format!("{group}{}.{}.{namespace}.{}", info.resource.version, info.resource.kind, info.name);
-    Ok((name, file(live), file(merged)))
+    Ok((name, file(live, args), file(merged, args)))
 }
 
-fn file(mut object: Value) -> String {
+fn file(mut object: Value, args: &Args) -> String {
     if object.is_null() {
         return String::new();
     }
-    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut)
+        && !args.bool("show-managed-fields")
+    {
         metadata.remove("managedFields");
     }
     yaml_out::yaml(&object)

@@ -1,7 +1,7 @@
 //! `kubectl cluster-info dump`: nodes, the main objects of some namespaces, and the logs of their pods.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/clusterinfo/clusterinfo_dump.go.
-//! Left out: --output-directory.
+//! Left out, with an error: --output-directory.
 
 use api::json::{list, name, text};
 use api::resources::Resource;

@@ -3,7 +3,8 @@
 //! A script names the editor before the command: `KUBE_EDITOR="sed -i s/1.25/1.26/" kubectl edit deployment web`. `sed`
 //! knows `s` and `d`. Without an editor the file is closed as it was opened.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/util/editor/{editor,editoptions}.go.
-//! Left out: `apply edit-last-applied`; opening the editor again after a refusal.
+//! Left out, with an error: `apply edit-last-applied`.
+//! Left out, in the limits as "`edit` has no terminal": opening the editor again after a refusal.
 
 use api::json::text;
 use api::{yaml, yaml_out};

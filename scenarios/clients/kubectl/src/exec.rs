@@ -1,6 +1,7 @@
 //! `kubectl exec`, and the way in which other verbs run commands in containers.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/exec/exec.go. Left out: --filename.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/exec/exec.go.
+//! Left out, with an error: --filename.
 
 use api::json::{name, number, text};
 use api::resources::Resource;

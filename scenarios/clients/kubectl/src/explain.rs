@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/explain, pkg/explain/v2/templates/plaintext.tmpl;
 //! github.com/mitchellh/go-wordwrap.
-//! Left out: other formats.
+//! Left out, with the assumption `ignored-flag`: other formats.
 
 use api::json::{list, text};
 use api::resources::Resource;
@@ -14,7 +14,7 @@ use super::replay::{Session, Step};
 use super::{ApiCall, ApiVerb};
 
 pub(crate) const FLAGS: &[Flag] =
-    &[("recursive", ' ', Takes::Bool), ("api-version", ' ', Takes::Text), ("output", 'o', Takes::Text)];
+    &[("recursive", 'R', Takes::Bool), ("api-version", ' ', Takes::Text), ("output", 'o', Takes::Text)];
 
 pub(crate) fn explain(session: &mut Session, args: &Args) -> Step<()> {
     let path = match args.words.as_slice() {

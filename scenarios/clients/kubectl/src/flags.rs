@@ -2,9 +2,12 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/genericclioptions/{config_flags,record_flags}.go.
 
+use std::cell::Cell;
+
 use go::pflag::{self, Line, Written};
 
 use super::errors::Failure;
+use super::unsimulated_flags;
 
 pub(crate) use go::pflag::Takes;
 
@@ -237,8 +240,20 @@ const SECRET: &[&str] = &["token", "password", "username"];
 /// Parses a verb's command line.
 pub(crate) fn parse(argv: &[String], words: &[&str], flags: &[&[Flag]]) -> Result<Args, Failure> {
     let command = format!("kubectl {}", words.join(" "));
-    let mut line =
-        Line::parse(argv, &|written| find(written, flags)).map_err(|why| Failure::Flag(why, command.clone()))?;
+    let refused = Cell::new(None);
+    let parsed = Line::parse(argv, &|written| {
+        let found = find(written, flags);
+        if found.is_none() {
+            refused.set(unsimulated_flags::refused(words, written));
+        }
+        found
+    });
+    let mut line = parsed.map_err(|why| match refused.get() {
+        Some(letter) if letter.len() == 1 => Failure::message(format!("{command} -{letter} is not simulated")),
+        Some(name) => Failure::message(format!("{command} --{name} is not simulated")),
+        None => Failure::Flag(why, command.clone()),
+    })?;
+
     let mut words = std::mem::take(&mut line.args);
     let after_dash = line.dash.map(|at| words.split_off(at));
     let own = flags.iter().copied().flatten().map(|flag| flag.0);

@@ -1,7 +1,10 @@
 //! `kubectl port-forward` and `kubectl proxy`: processes that listen on local ports until they are stopped.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/portforward/portforward.go, pkg/cmd/proxy/proxy.go,
-//! staging/src/k8s.io/client-go/tools/portforward/portforward.go. Left out: local ports chosen at random, static files.
+//! staging/src/k8s.io/client-go/tools/portforward/portforward.go.
+//! Left out, with an error: the local port 0, static files.
+//! Left out, with the assumption `ignored-flag`: the proxy's filters and prefix.
+//! Left out, in the limits as "`port-forward :80`": a random port if none is named.
 
 use api::json::{list, text};
 use api::resources::Resource;
@@ -25,6 +28,8 @@ pub(crate) const PROXY_FLAGS: &[Flag] = &[
     ("api-prefix", ' ', Takes::Text),
     ("disable-filter", ' ', Takes::Bool),
 ];
+
+const RANDOM_PORT: &str = "a random local port is not simulated; choose one";
 
 /// The port of `kubectl proxy`.
 const PROXY_PORT: i64 = 8001;
@@ -55,7 +60,7 @@ pub(crate) fn port_forward(session: &mut Session, args: &Args) -> Step<()> {
         let local = if local.parse::<u16>().is_ok() { local.to_owned() } else { remote.to_string() };
         let local = local.parse::<u16>().ok().filter(|local| *local > 0);
         let Some(local) = local else {
-            return Err(Failure::message(format!("error parsing local port {port:?}: choose one")).into());
+            return Err(Failure::message(RANDOM_PORT).into());
         };
         listeners.push(Listener {
             local,
@@ -102,7 +107,10 @@ fn remote_port(pod: &Value, service: Option<&Value>, port: &str) -> Result<u16, 
 
 pub(crate) fn proxy(session: &mut Session, args: &Args) -> Step<()> {
     let port = args.int("port").unwrap_or(PROXY_PORT);
-    let Some(local) = u16::try_from(port).ok().filter(|port| *port > 0) else {
+    if port == 0 {
+        return Err(Failure::message(RANDOM_PORT).into());
+    }
+    let Ok(local) = u16::try_from(port) else {
         return Err(Failure::message(format!("invalid port {port}")).into());
     };
     session.print_line(&format!("Starting to serve on 127.0.0.1:{local}"));

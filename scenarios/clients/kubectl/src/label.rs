@@ -1,7 +1,6 @@
 //! `kubectl label` and `kubectl annotate`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/label/label.go, pkg/cmd/annotate/annotate.go.
-//! Left out: validation of keys and values, which the server does as well.
 
 use api::json::pairs;
 use api::resources::Resource;
@@ -90,6 +89,9 @@ fn split(args: &Args, subject: &Subject) -> Result<(Vec<String>, Changes), Failu
     for word in &args.words {
         let started = !changes.set.is_empty() || !changes.remove.is_empty();
         if let Some((key, value)) = word.split_once('=').filter(|(key, _)| !key.is_empty()) {
+            if let Some(why) = invalid_value(value).filter(|_| subject.field == LABELS.field) {
+                return Err(Failure::message(format!("invalid label value: {}: {why}", go::strconv::quote(word))));
+            }
             changes.set.push((key.into(), value.into()));
         } else if let (Some(key), false) = (word.strip_suffix('-').filter(|k| !k.is_empty()), resources.is_empty()) {
             changes.remove.push(key.into());
@@ -194,6 +196,20 @@ fn outcome(subject: &Subject, patch: &serde_json::Map<String, Value>) -> &'stati
         (false, true) => "unlabeled",
         (false, false) => "labeled",
     }
+}
+
+/// Why a text cannot be the value of a label or a taint.
+pub(crate) fn invalid_value(value: &str) -> Option<&'static str> {
+    const INNER: [char; 3] = ['-', '_', '.'];
+    if value.len() > 63 {
+        return Some("must be no more than 63 bytes");
+    }
+    let fits = value.chars().all(|c| c.is_ascii_alphanumeric() || INNER.contains(&c));
+    (!fits || value.trim_matches(INNER) != value).then_some(
+        "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start \
+         and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for \
+         validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')",
+    )
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `kubectl apply view-last-applied`: prints the manifest that the last `apply` stored in the object.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/apply_view_last_applied.go.
-//! Left out: `edit-last-applied` and `set-last-applied`.
+//! Left out, with an error: `edit-last-applied` and `set-last-applied`.
 
 use api::json::pairs;
 use api::yaml_out;

@@ -17,7 +17,8 @@
 //! Calls, resource types, table printers and YAML are in the crate `api`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd, staging/src/k8s.io/cli-runtime.
-//! Left out: discovery and OpenAPI requests (answered from kubectl's own cache), klog lines, plugins.
+//! Left out, in the limits as "kubectl sends no": discovery and OpenAPI requests, klog lines.
+//! Left out, in the limits as "Plugins run only at the terminal": plugins.
 
 mod api_resources;
 mod applied;
@@ -30,6 +31,7 @@ mod certificate;
 mod command_table;
 mod commands;
 mod config;
+mod content_hash;
 mod cordon;
 mod cp;
 mod create;
@@ -80,6 +82,7 @@ mod set;
 mod tabwriter;
 mod taint;
 mod top;
+mod unsimulated_flags;
 mod wait;
 mod wait_deleted;
 mod writing;
@@ -97,6 +100,7 @@ pub use api::schema::descriptions;
 pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_document, yaml_documents, yaml_text};
 
 pub use command_table::{flag_names, verbs};
+pub use commands::ignored_flags;
 pub use drain::Drain;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/logs/logs.go,
 //! pkg/polymorphichelpers/{logsforobject,helpers}.go, pkg/util/podutils.
-//! Left out: --insecure-skip-tls-verify-backend, interleaving of several logs without --follow.
+//! Left out, with an error: --insecure-skip-tls-verify-backend.
 
 use api::json::{boolean, integer, list, name, number, pairs, text};
 use api::resources::Resource;

@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/{visitor,mapper}.go (`StreamVisitor`,
 //! `infoForData`, `RequireNamespace`), staging/src/k8s.io/kubectl/pkg/validation/schema.go.
-//! Left out: schema validation on the client (the server validates strictly).
+//! Left out, not visible in a run: schema validation on the client (kubectl leaves it to a server that validates
+//! fields).
 
 use api::json::{list, text};
 use api::resources::Resource;

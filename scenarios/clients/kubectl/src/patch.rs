@@ -3,7 +3,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/strategicpatch/patch.go
 //! (`CreateTwoWayMergePatch`, `CreateThreeWayMergePatch`).
-//! Left out: patches that already hold directives; conflict detection (`--overwrite=false`).
+//! Left out, in the limits as "Directives such as `$patch`": manifests that already hold directives.
 
 use kernel::sort::SharedSort;
 use objects::patch::PatchType;
@@ -26,6 +26,28 @@ pub(crate) fn three_way(of_kind: &str, original: &Value, modified: &Value, live:
     let delta = diff_values(live, modified, of, Options { additions: true, deletions: false });
     join(&mut patch, delta, of);
     Value::Object(patch)
+}
+
+/// Whether two patches give a field different values.
+pub(crate) fn conflict(of_kind: &str, one: &Value, other: &Value) -> bool {
+    values_conflict(one, other, kind(of_kind))
+}
+
+fn values_conflict(one: &Value, other: &Value, of: Type) -> bool {
+    let (Value::Object(one), Value::Object(other)) = (one, other) else { return one != other };
+    if one.get("$patch") != other.get("$patch") {
+        return true;
+    }
+    one.iter().filter(|(key, _)| !key.starts_with('$')).any(|(key, value)| {
+        let field = field(of, key);
+        match (value, other.get(key), field.merge) {
+            (_, None, _) | (Value::Array(_), Some(Value::Array(_)), Some("")) => false,
+            (Value::Array(items), Some(Value::Array(others)), Some(merge_key)) => items.iter().any(|item| {
+                others.iter().any(|other| item[merge_key] == other[merge_key] && values_conflict(item, other, field.of))
+            }),
+            (_, Some(other), _) => values_conflict(value, other, field.of),
+        }
+    })
 }
 
 /// The object without null fields, as a client-side apply creates it.

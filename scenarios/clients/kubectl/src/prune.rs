@@ -1,7 +1,7 @@
 //! `kubectl apply --prune`: deletes objects that an earlier apply created and that are missing from the manifests now.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/prune.go, pkg/util/prune/prune.go.
-//! Left out: ApplySets.
+//! Left out, with an error: ApplySets.
 
 use api::json::{name, namespace, pairs, text};
 use api::resources::Resource;

@@ -2,9 +2,10 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/auth/reconcile.go,
 //! staging/src/k8s.io/component-helpers/auth/rbac/reconciliation/{reconcile_role,reconcile_rolebindings}.go.
-//! Left out: rules that other rules cover only in part; aggregation rules.
+//! Left out, in the limits as "`auth reconcile` adds": splitting a rule that others cover in part, which grants the
+//! same.
 
-use api::json::{list, strings, text};
+use api::json::{list, pairs, strings, text};
 use api::resources::{RBAC, Resource};
 use serde_json::{Value, json};
 
@@ -16,6 +17,9 @@ use super::{ApiCall, ApiVerb, manifest, writing};
 
 pub(crate) const FLAGS: &[Flag] =
     &[("remove-extra-permissions", ' ', Takes::Bool), ("remove-extra-subjects", ' ', Takes::Bool)];
+
+/// An object with `false` here is left alone.
+const AUTO_UPDATE: &str = "/metadata/annotations/rbac.authorization.kubernetes.io~1autoupdate";
 
 pub(crate) fn reconcile(session: &mut Session, args: &Args) -> Step<()> {
     if !manifest::are_given(args) {
@@ -60,6 +64,13 @@ fn reconcile_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRu
         }
         Err(failure) => return Err(failure.into()),
     };
+    if text(&live, AUTO_UPDATE) == "false" {
+        return Ok((live, String::new()));
+    }
+    if ["kind", "name"].iter().any(|part| live["roleRef"][part] != info.object["roleRef"][part]) {
+        return Ok((recreate(session, info, &live, dry_run)?, "\treconciliation required recreate\n".into()));
+    }
+
     let pointer = format!("/{field}");
     let (wanted, present) = (list(&info.object, &pointer), list(&live, &pointer));
     let covers = |one: &Value, other: &Value| if is_role { covers(one, other) } else { one == other };
@@ -67,8 +78,17 @@ fn reconcile_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRu
         from.iter().filter(|item| !other.iter().any(|candidate| covers(candidate, item))).cloned().collect()
     };
     let (missing, surplus) = (lacks(wanted, present), lacks(present, wanted));
-    let surplus = if args.bool(extra) { surplus } else { Vec::new() };
-    if missing.is_empty() && surplus.is_empty() {
+    // The rules of an aggregated role are its controller's.
+    let is_aggregated = [&live, &info.object].iter().all(|role| role["aggregationRule"].is_object());
+    let surplus = if args.bool(extra) && !is_aggregated { surplus } else { Vec::new() };
+
+    let mut changed = live.clone();
+    if !missing.is_empty() || !surplus.is_empty() {
+        changed[field] = if args.bool(extra) { wanted.into() } else { [present, &missing].concat().into() };
+    }
+    add_metadata(&mut changed, &info.object);
+    merge_aggregation(&mut changed, &info.object, args.bool(extra));
+    if changed == live {
         return Ok((live, String::new()));
     }
     let mut notes = "\treconciliation required update\n".to_string();
@@ -79,13 +99,43 @@ fn reconcile_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRu
             items.iter().for_each(|item| notes.push_str(&format!("\t\t{}\n", api::json::go_text(item))));
         }
     }
-    let mut changed = live.clone();
-    let kept = present.iter().filter(|item| !surplus.contains(item)).cloned();
-    changed[field] = kept.chain(missing).collect();
     if dry_run == DryRun::No {
         changed = session.call(ApiCall { body: Some(changed), ..info.call(ApiVerb::Update) })?.clone();
     }
     Ok((changed, notes))
+}
+
+/// Replaces a binding, because its role cannot be changed.
+fn recreate(session: &mut Session, info: &Info, live: &Value, dry_run: DryRun) -> Step<Value> {
+    if dry_run != DryRun::No {
+        return Ok(info.object.clone());
+    }
+    let options = json!({"preconditions": {"uid": live["metadata"]["uid"]}});
+    session.call(ApiCall { body: Some(options), ..info.call(ApiVerb::Delete) })?;
+    let create = info.resource.call(ApiVerb::Create, info.namespace.as_deref());
+    session.call(ApiCall { body: Some(writing::unversioned(info.object.clone())), ..create }).cloned()
+}
+
+/// Adds the labels and annotations that are missing.
+fn add_metadata(object: &mut Value, wanted: &Value) {
+    for field in ["labels", "annotations"] {
+        for (key, value) in pairs(wanted, &format!("/metadata/{field}")) {
+            if object["metadata"][field][key].is_null() {
+                object["metadata"][field][key] = value.into();
+            }
+        }
+    }
+}
+
+fn merge_aggregation(role: &mut Value, wanted: &Value, remove_extra: bool) {
+    const SELECTORS: &str = "/aggregationRule/clusterRoleSelectors";
+    if wanted["aggregationRule"].is_null() {
+        role.as_object_mut().expect("the server has sent an object").remove("aggregationRule");
+        return;
+    }
+    let kept = if remove_extra { &[] } else { list(role, SELECTORS) };
+    let missing = list(wanted, SELECTORS).iter().filter(|selector| !kept.contains(selector));
+    role["aggregationRule"]["clusterRoleSelectors"] = kept.iter().chain(missing).cloned().collect();
 }
 
 /// The namespace of a missing object is created as well.

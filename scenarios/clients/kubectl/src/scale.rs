@@ -4,7 +4,6 @@
 //! passes on two things: a failure, and a call that has no answer yet. [`attempt`] catches only the first.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/scale/scale.go, pkg/scale/scale.go.
-//! Left out: waiting with --timeout; jobs.
 
 use api::json::{number, text};
 use serde_json::{Value, json};
@@ -25,7 +24,7 @@ pub(crate) const FLAGS: &[Flag] = &[
     ("all", ' ', Takes::Bool),
 ];
 
-/// Wait after a conflict. [ns] – constant; Kubernetes: scale.NewRetryParams interval, 1 s.
+/// Wait between two tries. [ns] – constant; Kubernetes: scale.NewRetryParams interval, 1 s.
 const RETRY_INTERVAL: u64 = 1_000_000_000;
 /// Maximum number of updates that meet a conflict – constant; Kubernetes: scale.NewRetryParams timeout, 5 min.
 const MAX_ATTEMPTS: u32 = 300;
@@ -37,6 +36,8 @@ struct Options {
     current_replicas: Option<i64>,
     /// Precondition: the version of the object before the change.
     resource_version: Option<String>,
+    /// How long to wait for the replicas. [ns]
+    timeout: Option<i64>,
     dry_run: DryRun,
 }
 
@@ -47,8 +48,8 @@ enum ScaleError {
     InvalidReplicas,
     #[error("The --current-replicas must specify an integer of -1 or greater")]
     InvalidCurrentReplicas,
-    #[error("scale --timeout is not simulated; follow with kubectl rollout status")]
-    TimeoutNotSimulated,
+    #[error("timed out waiting for \"{0}\" to be synced")]
+    NotSynced(String),
     #[error("no objects passed to scale")]
     NoObjects,
     #[error("Expected replicas to be {expected}, was {actual}")]
@@ -86,13 +87,29 @@ fn scale_one(session: &mut Session, target: &Info, options: &Options) -> Step<()
         return Ok(());
     }
     if options.has_preconditions() {
-        return check_and_update(session, target, options);
+        check_and_update(session, target, options)?;
+    } else {
+        let patch = scale_call(target, ApiVerb::Patch(PatchType::Merge), options);
+        let body = json!({"spec": {"replicas": options.replicas}});
+        session.call(ApiCall { body: Some(body), ..patch })?;
     }
+    wait_for_replicas(session, target, options)
+}
 
-    let patch = scale_call(target, ApiVerb::Patch(PatchType::Merge), options);
-    let body = json!({"spec": {"replicas": options.replicas}});
-    session.call(ApiCall { body: Some(body), ..patch })?;
-    Ok(())
+/// With `--timeout`, polls until the replicas exist, ready or not, or another client has changed their number.
+fn wait_for_replicas(session: &mut Session, target: &Info, options: &Options) -> Step<()> {
+    let Some(timeout) = options.timeout.filter(|_| options.dry_run == DryRun::No) else { return Ok(()) };
+    let deadline = session.now().saturating_add(timeout);
+    while session.now() < deadline {
+        let scale = session.call(scale_call(target, ApiVerb::Get, options))?;
+        if number(scale, "/status/replicas") == options.replicas || number(scale, "/spec/replicas") != options.replicas
+        {
+            return Ok(());
+        }
+        let left = u64::try_from(deadline - session.now()).unwrap_or(0);
+        session.sleep(left.min(RETRY_INTERVAL))?;
+    }
+    Err(ScaleError::NotSynced(target.name.clone()).into())
 }
 
 /// Reads the Scale, checks it and writes it back. The update has the version that was read, so the server refuses it
@@ -143,14 +160,11 @@ impl Options {
             return Err(ScaleError::InvalidCurrentReplicas.into());
         }
 
-        if args.duration("timeout").is_some_and(|timeout| timeout > 0) {
-            return Err(ScaleError::TimeoutNotSimulated.into());
-        }
-
         Ok(Options {
             replicas,
             current_replicas: current_replicas.filter(|count| *count >= 0),
             resource_version: args.given("resource-version"),
+            timeout: args.duration("timeout").filter(|timeout| *timeout > 0),
             dry_run: args.dry_run()?,
         })
     }

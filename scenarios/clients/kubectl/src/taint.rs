@@ -1,7 +1,6 @@
 //! `kubectl taint`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/taint/{taint,utils}.go.
-//! Left out: the check of a value's syntax.
 
 use api::json::{list, text};
 use api::resources::Resource;
@@ -89,6 +88,9 @@ fn parse(spec: &str) -> Result<Change, String> {
              must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex \
              used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
         ));
+    }
+    if let Some(why) = super::label::invalid_value(value) {
+        return Err(format!("invalid taint spec: {spec}, {why}"));
     }
     if !effect.is_empty() && !EFFECTS.contains(&effect) {
         return Err(format!("invalid taint effect: {effect}, unsupported taint effect"));

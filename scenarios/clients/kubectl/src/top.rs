@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/top/{top_pod,top_node}.go,
 //! pkg/metricsutil/metrics_printer.go.
-//! Left out: swap, `--show-capacity` and `-o wide`, which are accepted and ignored.
+//! Left out, with the assumption `ignored-flag`: `--show-swap`, `--field-selector`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -139,11 +139,12 @@ pub(crate) fn nodes(session: &mut Session, args: &Args) -> Step<()> {
     let found = session.list(call)?;
     let all: Vec<&Value> = found.items().filter(|node| wanted.is_none_or(|wanted| wanted == name(node))).collect();
     let usages: BTreeMap<&str, &Value> = items.iter().map(|item| (name(item), *item)).collect();
+    let whole = if args.bool("show-capacity") { "capacity" } else { "allocatable" };
     let (mut rows, mut unknown) = (Vec::new(), Vec::new());
     for node in all {
         match usages.get(name(node)) {
             Some(item) => {
-                let of = Usage::of(&node["status"]["allocatable"]);
+                let of = Usage::of(&node["status"][whole]);
                 rows.push((Row { place: Vec::new(), name: name(node).into(), usage: Usage::of(&item["usage"]) }, of));
             }
             None => unknown.push(name(node)),

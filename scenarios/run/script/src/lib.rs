@@ -24,7 +24,7 @@
 //! * `values`, [`object`], `json_text`, [`convert`], [`words`] – values and their conversion.
 //! * [`errors`] – error reports; `work` – counters for tests.
 //!
-//! Left out: more than one cluster in a script.
+//! Left out, with an error: more than one cluster in a script.
 
 mod call;
 mod chaos;

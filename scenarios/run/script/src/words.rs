@@ -1,7 +1,7 @@
 //! A command line as the lab writes it, split into words the way a shell would; a here-document becomes standard input.
 //!
-//! Left out on purpose: everything that would start another program or depend on the machine (pipes, redirection,
-//! substitution, variables, globbing). Those are refused with a hint, not passed on as words.
+//! Left out, with an error: everything that would start another program or depend on the machine (pipes, redirection,
+//! substitution, variables, globbing).
 
 use command_line::parse::SplitError;
 pub use command_line::parse::stages;

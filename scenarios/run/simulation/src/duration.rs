@@ -1,6 +1,6 @@
 //! Durations as scripts write them: Go's syntax, `1m30s`, `250ms`, `1.5h`, as kubectl's own flags take it.
 //!
-//! Left out: negative durations, which no function here can use.
+//! Left out, with an error: negative durations, which no function here can use.
 
 pub use go::time::format_duration as text;
 use go::time::{DurationError, parse_duration};

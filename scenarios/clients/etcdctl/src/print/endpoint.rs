@@ -1,7 +1,7 @@
 //! Output of `endpoint status|health|hashkv`.
 //!
-//! Models: etcd v3.6.13 etcdctl/ctlv3/command/printer.go, printer_simple.go, printer_fields.go. Left out: downgrades,
-//! which print as none.
+//! Models: etcd v3.6.13 etcdctl/ctlv3/command/printer.go, printer_simple.go, printer_fields.go.
+//! Left out, not visible in a run: downgrades (none can be started).
 
 use super::bytes::size;
 use super::header_fields;

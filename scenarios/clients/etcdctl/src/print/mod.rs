@@ -1,6 +1,7 @@
 //! Output formats: simple lines, JSON, fields, tables.
 //!
-//! Models: etcd v3.6.13 etcdctl/ctlv3/command/printer*.go. Left out: protobuf.
+//! Models: etcd v3.6.13 etcdctl/ctlv3/command/printer*.go.
+//! Left out, with an error: protobuf.
 
 pub(crate) mod bytes;
 pub(crate) mod cluster;

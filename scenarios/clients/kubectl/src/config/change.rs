@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/config/{use_context,set_context,set_cluster,
 //! set_credentials,delete_context,delete_cluster,delete_user,rename_context,set,unset,navigation_step_parser}.go.
-//! Left out: credential plugins.
+//! Left out, with the assumption `ignored-flag`: credential plugins.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/clientcmd/{client_config,validation,config}.go,
 //! tools/clientcmd/api/helpers.go.
-//! Left out: credential plugins.
+//! Left out, with an error: credential plugins.
 
 pub(crate) mod change;
 pub(crate) mod identity;
@@ -137,7 +137,15 @@ pub(crate) fn select(session: &Session, args: &Args) -> Result<Selected, Failure
         return Err(no_user(user));
     }
     let namespace = Some(text(context, "/namespace").to_string()).filter(|namespace| !namespace.is_empty());
-    Ok(Selected { namespace, user: identity::of(session, args, user, config.users.get(user)) })
+    let entry = config.users.get(user);
+    let recognised = identity::of(session, args, user, entry);
+    let has_plugin = entry.is_some_and(|entry| entry["exec"].is_object() || entry["auth-provider"].is_object());
+    if has_plugin && recognised.as_deref() == Some(api::identity::ANONYMOUS) && !args.dry_run()?.is_local() {
+        return Err(Failure::message(format!(
+            "the credential plugin of user \"{user}\" is not simulated; use --token"
+        )));
+    }
+    Ok(Selected { namespace, user: recognised })
 }
 
 fn no_context(name: &str) -> Failure {

@@ -2,8 +2,9 @@
 //!
 //! Copied files belong to the user with the number 1000, as on most Linux machines. Scripts (`#!`) are executable.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cp/{cp,filespec}.go. Left out: wildcards, symbolic
-//! links and devices among local files; interrupted transfers, so that `--retries` never has to try again.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cp/{cp,filespec}.go.
+//! Left out, in the limits as "copies the targets of links": wildcards, symbolic links and devices among local files.
+//! Left out, not visible in a run: `--retries` (a transfer is never cut short).
 
 mod archive;
 mod paths;

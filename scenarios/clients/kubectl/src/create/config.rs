@@ -2,11 +2,11 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/{create_configmap,create_serviceaccount,
 //! create_token}.go, pkg/cmd/util/env_file.go, pkg/util/hash.
-//! Left out: --append-hash.
 
 use api::json::text;
 use api::resources::Resource;
-use serde_json::{Map, Value, json};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use serde_json::{Value, json};
 
 use super::super::ApiCall;
 use super::super::ApiVerb;
@@ -34,24 +34,41 @@ pub(crate) fn config_map(session: &mut Session, args: &Args) -> Step<()> {
     let name = name_argument(args)?;
     let data = data(session, args)?;
     let mut object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-    if !data.is_empty() {
-        let data: Map<String, Value> = data.into_iter().map(|(key, value)| (key, Value::String(value))).collect();
-        object["data"] = Value::Object(data);
+    for (key, value) in data {
+        match str::from_utf8(&value) {
+            Ok(text) => object["data"][key] = text.into(),
+            Err(_) => object["binaryData"][key] = BASE64_STANDARD.encode(&value).into(),
+        }
     }
+    append_hash(args, &mut object);
     generated(session, args, &Resource::CONFIGMAPS, object, "failed to create configmap:")
 }
 
-/// The keys and values given with flags, in their order.
-pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, String)>, Failure> {
-    if args.bool("append-hash") {
-        return Err(Failure::message(format!("{} --append-hash is not simulated", args.command)));
+/// With `--append-hash`, ends the name of a ConfigMap or Secret with a hash of its content.
+pub(super) fn append_hash(args: &Args, object: &mut Value) {
+    if !args.bool("append-hash") {
+        return;
     }
+    let name = api::json::name(object);
+    let mut content =
+        json!({"kind": text(object, "/kind"), "name": name, "data": object.get("data").unwrap_or(&json!({}))});
+    if let Some(binary) = object.get("binaryData") {
+        content["binaryData"] = binary.clone();
+    }
+    if content["kind"] == "Secret" {
+        content["type"] = text(object, "/type").into();
+    }
+    object["metadata"]["name"] = format!("{name}-{}", crate::content_hash::suffix(&content)).into();
+}
+
+/// The keys and values given with flags, in their order.
+pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, Vec<u8>)>, Failure> {
     if args.has("from-env-file") && (args.has("from-file") || args.has("from-literal")) {
         return Err(Failure::message("from-env-file cannot be combined with from-file or from-literal"));
     }
     let mut data = Vec::new();
     let failed = |path: &str, why: String| Failure::message(format!("error reading {path}: {why}"));
-    let read = |path: &str| session.files.read_unchanged(path).map_err(|why| failed(path, why));
+    let read = |path: &str| session.files.bytes(path).map_err(|why| failed(path, why));
     for path in args.list("from-file") {
         if let Some(names) = session.files.list(&path) {
             for name in names {
@@ -79,13 +96,12 @@ pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, String
         let Some((key, value)) = literal.split_once('=').filter(|(key, _)| !key.is_empty()) else {
             return Err(Failure::message(format!("invalid literal source {literal}, expected key=value")));
         };
-        let value = value.trim_matches(|c| c == '"' || c == '\'').to_string();
-        add(&mut data, key, value)?;
+        add(&mut data, key, value.into())?;
     }
     Ok(data)
 }
 
-fn add(data: &mut Vec<(String, String)>, key: &str, value: String) -> Result<(), Failure> {
+fn add(data: &mut Vec<(String, Vec<u8>)>, key: &str, value: Vec<u8>) -> Result<(), Failure> {
     if data.iter().any(|(known, _)| known == key) {
         return Err(Failure::message(format!(
             "cannot add key \"{key}\", another key by that name already exists in Data"

@@ -1,26 +1,27 @@
 //! `kubectl create secret generic`, `docker-registry` and `tls`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/create/create_secret{,_docker,_tls}.go.
-//! Left out: the check that a certificate matches its key; binary data.
+//! Left out, in the limits as "`create secret tls` compares": the refusal of a certificate or key that cannot be read.
 
 use api::resources::Resource;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use serde_json::{Map, Value, json};
+use certificates::{Certificate, PrivateKey};
+use serde_json::{Value, json};
 
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
 use super::{config, generated, name_argument};
 
-fn secret(session: &mut Session, args: &Args, kind: &str, data: Vec<(String, String)>) -> Step<()> {
+fn secret(session: &mut Session, args: &Args, kind: &str, data: Vec<(String, Vec<u8>)>) -> Step<()> {
     let mut object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name_argument(args)?}});
-    if !data.is_empty() {
-        let coded = |(key, value): (String, String)| (key, Value::String(BASE64_STANDARD.encode(value.as_bytes())));
-        object["data"] = Value::Object(data.into_iter().map(coded).collect::<Map<_, _>>());
+    for (key, value) in data {
+        object["data"][key] = BASE64_STANDARD.encode(value).into();
     }
     if !kind.is_empty() {
         object["type"] = kind.into();
     }
+    config::append_hash(args, &mut object);
     generated(session, args, &Resource::SECRETS, object, "failed to create secret")
 }
 
@@ -68,7 +69,7 @@ pub(crate) fn docker_registry(session: &mut Session, args: &Args) -> Step<()> {
     }
     let auth = BASE64_STANDARD.encode(format!("{user}:{password}").as_bytes());
     let content = format!("{{\"auths\":{{{}:{{{entry},\"auth\":\"{auth}\"}}}}}}", quoted(server));
-    secret(session, args, kind, vec![(KEY.into(), content)])
+    secret(session, args, kind, vec![(KEY.into(), content.into())])
 }
 
 pub(crate) const TLS_FLAGS: &[Flag] =
@@ -84,6 +85,14 @@ pub(crate) fn tls(session: &mut Session, args: &Args) -> Step<()> {
         let path = args.text(flag);
         session.files.read_unchanged(path).map_err(|why| Failure::message(format!("open {path}: {why}")))
     };
-    let data = vec![("tls.crt".to_string(), read("cert")?), ("tls.key".to_string(), read("key")?)];
+    let certificate = read("cert")?;
+    let key = read("key")?;
+    if let Some(certificate) = Certificate::from_pem(&certificate)
+        && PrivateKey::from_pem(&key).is_some_and(|key| key.public() != certificate.public_key())
+    {
+        return Err(Failure::message("tls: private key does not match public key").into());
+    }
+
+    let data = vec![("tls.crt".into(), certificate.into()), ("tls.key".into(), key.into())];
     secret(session, args, "kubernetes.io/tls", data)
 }

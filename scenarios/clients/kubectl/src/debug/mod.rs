@@ -1,7 +1,7 @@
 //! `kubectl debug`: an ephemeral container in a running pod, a changed copy of a pod, or a pod on a node.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/debug/debug.go. Left out: debugging the pods of a file
-//! that differ from those of the server.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/debug/debug.go.
+//! Left out, in the limits as "`debug -f` takes": a pod's spec in a file.
 
 mod generate;
 mod options;

@@ -1,8 +1,8 @@
 //! `kubectl describe`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/describe/describe.go, pkg/describe/describe.go.
-//! Left out: the descriptions of CertificateSigningRequests, CSINodes and VolumeAttributesClasses; their fields are
-//! printed instead.
+//! Left out, in the limits as "`describe` omits": the layouts for CertificateSigningRequests, CSINodes and
+//! VolumeAttributesClasses; their fields are printed instead.
 
 mod batch;
 mod config;

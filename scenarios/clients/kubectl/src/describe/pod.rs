@@ -1,7 +1,6 @@
 //! `kubectl describe pod`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describePod`).
-//! Left out: pod-level resources, resource claims.
 
 use api::duration::{age, rfc1123z};
 use api::json::{integer, is_deleting, list, name, namespace, number, text};
@@ -47,6 +46,10 @@ pub(super) fn describe(pod: &Value, now: i64) -> String {
     }
     line(&mut out, "Controlled By", &controlled_by(pod).unwrap_or_default());
     line(&mut out, "NominatedNodeName", text(pod, "/status/nominatedNodeName"));
+    if pod["spec"]["resources"].is_object() {
+        out.push_str("Resources:\n");
+        template::resources(&mut out, &pod["spec"], "  ");
+    }
     let containers = |spec: &str, status: &str| (list(pod, spec), list(pod, status));
     let (specs, statuses) = containers("/spec/initContainers", "/status/initContainerStatuses");
     if !specs.is_empty() {

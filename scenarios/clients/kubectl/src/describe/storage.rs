@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describePersistentVolume`,
 //! `describePersistentVolumeClaim`, `getPodsForPVC`, `describeStorageClass`).
-//! Left out: volume types beyond hostPath, local, NFS and CSI: their type is not shown.
+//! Left out, in the limits as "`describe` omits": volume types beyond hostPath, local, NFS and CSI.
 
 use api::duration::{age, rfc1123z};
 use api::json::{boolean, is_deleting, list, name, namespace, pairs, present, scalar_at, strings, text};
@@ -117,7 +117,9 @@ pub(super) fn volume_claim(session: &mut Session, object: &Value) -> Step<String
     let pods = session.list(ApiCall { limit: Some(CHUNK), ..call })?;
     let uses = |pod: &&Value| {
         let claims = list(pod, "/spec/volumes");
+        let mut owners = list(object, "/metadata/ownerReferences").iter();
         claims.iter().any(|volume| text(volume, "/persistentVolumeClaim/claimName") == name(object))
+            || owners.any(|owner| owner["uid"] == pod["metadata"]["uid"])
     };
     let mut users: Vec<String> = pods.items().filter(uses).map(|pod| name(pod).to_string()).collect();
     users.sort();

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`DescribePodTemplate`,
 //! `describeContainers`, `DescribeProbe`, `printTolerations`).
-//! Left out: devices, the container's own seccomp profile.
+//! Left out, in the limits as "`describe` omits": devices, the container's own seccomp profile.
 
 use api::duration::rfc1123z;
 use api::json::{integer, list, name, number, pairs, scalar, text};
@@ -69,7 +69,7 @@ pub(super) fn containers(out: &mut String, title: &str, specs: &[Value], pod: Op
         if let Some(status) = status {
             states(out, status);
         }
-        resources(out, spec);
+        resources(out, spec, "    ");
         for (title, field) in
             [("Liveness", "livenessProbe"), ("Readiness", "readinessProbe"), ("Startup", "startupProbe")]
         {
@@ -155,14 +155,14 @@ fn terminated(out: &mut String, title: &str, end: &Value) {
     out.push_str(&format!("      Started:\t{started}\n      Finished:\t{finished}\n"));
 }
 
-fn resources(out: &mut String, spec: &Value) {
+pub(super) fn resources(out: &mut String, spec: &Value, indent: &str) {
     for (title, field) in [("Limits", "/resources/limits"), ("Requests", "/resources/requests")] {
         let Some(map) = spec.pointer(field).and_then(Value::as_object).filter(|m| !m.is_empty()) else { continue };
         let mut entries: Vec<(&String, String)> = map.iter().map(|(name, value)| (name, scalar(value))).collect();
         entries.sort();
-        out.push_str(&format!("    {title}:\n"));
+        out.push_str(&format!("{indent}{title}:\n"));
         for (name, value) in entries {
-            out.push_str(&format!("      {name}:\t{value}\n"));
+            out.push_str(&format!("{indent}  {name}:\t{value}\n"));
         }
     }
 }

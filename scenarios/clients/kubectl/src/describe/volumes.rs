@@ -1,12 +1,13 @@
 //! Volumes as `describe` shows them.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeVolumes`).
-//! Left out: details of the less common volume types: only their names are shown.
+//! Left out, in the limits as "`describe` omits": details of the less common volume types.
 
 use api::json::{list, number, scalar, text};
 use serde_json::Value;
 
 use super::env::optional;
+use super::{annotations, labels, put};
 
 /// The volumes of a pod, or of a template, whose lines begin with `space`.
 pub(super) fn volumes(out: &mut String, volumes: &[Value], space: &str) {
@@ -56,6 +57,9 @@ fn volume_source(out: &mut String, volume: &Value) {
         let read_only = of.get("readOnly") == Some(&Value::Bool(true));
         let kind = "PersistentVolumeClaim (a reference to a PersistentVolumeClaim in the same namespace)";
         lines(kind, &[("ClaimName", field(of, "claimName")), ("ReadOnly", read_only.to_string())]);
+    } else if let Some(template) = volume.pointer("/ephemeral/volumeClaimTemplate") {
+        lines("EphemeralVolume (an inline specification for a volume that gets created and deleted with the pod)", &[]);
+        claim_template(template).lines().for_each(|line| out.push_str(&format!("    {line}\n")));
     } else if let Some(of) = volume.get("projected") {
         lines("Projected (a volume that contains injected data from multiple sources)", &sources(of));
     } else if volume.get("downwardAPI").is_some() {
@@ -63,6 +67,19 @@ fn volume_source(out: &mut String, volume: &Value) {
     } else {
         out.push_str("  <unknown>\n");
     }
+}
+
+fn claim_template(template: &Value) -> String {
+    let mut out = String::new();
+    put(&mut out, "StorageClass", text(template, "/spec/storageClassName"));
+    put(&mut out, "Volume", text(template, "/spec/volumeName"));
+    labels(&mut out, "Labels", template, "/metadata/labels");
+    annotations(&mut out, "Annotations", template, "/metadata/annotations");
+    // These come from the status, which a template lacks.
+    put(&mut out, "Capacity", "");
+    put(&mut out, "Access Modes", "");
+    put(&mut out, "VolumeMode", text(template, "/spec/volumeMode"));
+    out
 }
 
 fn sources(projected: &Value) -> Vec<(&'static str, String)> {

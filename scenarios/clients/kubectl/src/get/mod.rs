@@ -3,7 +3,7 @@
 //! The real server computes the cells of the table; here kubectl does, from the objects (see `printers`).
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/get/get.go,
 //! staging/src/k8s.io/cli-runtime/pkg/printers/tableprinter.go.
-//! Left out: --server-print=false.
+//! Left out, with the assumption `ignored-flag`: --server-print=false.
 
 pub(crate) mod output;
 mod sort;

@@ -3,7 +3,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/printers/{name,yaml,json}.go,
 //! staging/src/k8s.io/cli-runtime/pkg/genericclioptions/{print,template,jsonpath}_flags.go,
 //! staging/src/k8s.io/kubectl/pkg/cmd/get/{customcolumn,customcolumn_flags,get_flags}.go.
-//! Left out: kyaml.
+//! Left out, with an error: kyaml.
 
 use api::json::{go_syntax, go_text, list, name, text};
 use api::jsonpath::{self, Template};

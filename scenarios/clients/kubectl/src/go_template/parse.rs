@@ -174,6 +174,7 @@ fn nodes(rest: &mut &[Piece], depth: usize) -> Result<(Vec<Node>, Option<Vec<Str
             "end" | "else" => return Ok((out, Some(words.clone()))),
             "if" | "with" => out.push(branch(words, rest, deeper(depth)?)?),
             "range" => out.push(range(words.get(1..).unwrap_or_default(), rest, deeper(depth)?)?),
+            action @ ("define" | "template" | "block") => return Err(format!("{action} is not simulated")),
             _ => out.push(Node::Action(pipeline(words, depth)?)),
         }
     }

@@ -1,7 +1,7 @@
 //! The help texts of all commands, in the layout of kubectl's.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/util/templates/{templater,templates,command_groups}.go.
-//! Left out: kubectl's long descriptions and most of its examples.
+//! Left out, in the limits as "shorter descriptions": kubectl's long descriptions and most of its examples.
 
 use kernel::sort::SharedSort;
 

@@ -4,10 +4,8 @@
 //! api/hasher/hasher.go, api/types/generatoroptions.go.
 
 use api::json::{boolean, list, name, strings, text};
-use api::yaml_out;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};
-use sha2::{Digest, Sha256};
 
 use super::super::Files;
 use super::super::errors::Failure;
@@ -118,16 +116,5 @@ pub(super) fn hash(object: &Value) -> String {
     for more in more.iter().filter(|more| object.get(**more).is_some()) {
         content[*more] = object[*more].clone();
     }
-    let digest = Sha256::digest(yaml_out::compact(&content));
-    let digits: String = digest.iter().take(5).map(|byte| format!("{byte:02x}")).collect();
-    // Vowels and digits that look like them are avoided.
-    let letter = |digit: char| match digit {
-        '0' => 'g',
-        '1' => 'h',
-        '3' => 'k',
-        'a' => 'm',
-        'e' => 't',
-        digit => digit,
-    };
-    digits.chars().map(letter).collect()
+    crate::content_hash::suffix(&content)
 }

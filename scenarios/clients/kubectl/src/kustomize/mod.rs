@@ -5,7 +5,8 @@
 //! Models: sigs.k8s.io/kustomize v5.8.1 api/internal/target/{kusttarget,kusttarget_configplugin}.go,
 //! api/internal/builtins/{SortOrderTransformer,HashTransformer}.go, api/types/kustomization.go;
 //! kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/kustomizevisitor.go.
-//! Left out: remote resources, `replacements`, `vars`, Helm charts, plugins.
+//! Left out, with an error: remote resources, `replacements`, `vars`, Helm charts, plugins.
+//! Left out, in the limits as "`sortOptions` and `buildMetadata`": these two fields.
 
 mod generate;
 mod patches;
@@ -215,7 +216,7 @@ fn objects(files: &dyn Files, folder: &str, warnings: &mut Vec<String>) -> Resul
         let hashed = format!("{}-{}", name(&item.object), generate::hash(&item.object));
         item.rename(hashed);
     }
-    references::follow(&mut items);
+    references::follow(&mut items)?;
     items.retain(|item| text(&item.object, "/metadata/annotations/config.kubernetes.io~1local-config") != "true");
     items.sort_by_cached_key(|item| order(&item.object));
     Ok(items.into_iter().map(|item| item.object).collect())
@@ -279,7 +280,7 @@ impl Build<'_> {
         transform::replicas(&kustomization, &mut items)?;
         transform::images(&kustomization, &mut items);
         self.count(folder, size_of_all(&items).saturating_sub(before))?;
-        references::follow(&mut items);
+        references::follow(&mut items)?;
         Ok(items)
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Models: sigs.k8s.io/kustomize v5.8.1 api/internal/builtins/{PatchStrategicMerge,Patch,PatchJson6902}Transformer.go,
 //! api/types/{patch,selector}.go.
-//! Left out: the options `allowNameChange` and `allowKindChange`.
+//! Left out, with an error: `allowNameChange`, keeping the target's kind, selectors with `!` or sets.
 
 use api::json::{list, name, namespace, pairs, text};
 use api::resources::Resource;
@@ -32,7 +32,7 @@ pub(super) fn patches(files: &dyn Files, folder: &str, of: &Value, items: &mut V
         let content = content(files, folder, spec)?;
         match spec.get("target").filter(|target| target.is_object()) {
             None => merge_documents(&content, items)?,
-            Some(target) => apply_to(&content, target, items)?,
+            Some(_) => apply_to(&content, spec, items)?,
         }
     }
     Ok(())
@@ -41,7 +41,7 @@ pub(super) fn patches(files: &dyn Files, folder: &str, of: &Value, items: &mut V
 /// `patchesJson6902`
 pub(super) fn json(files: &dyn Files, folder: &str, of: &Value, items: &mut Vec<Item>) -> Result<(), Failure> {
     for spec in list(of, "/patchesJson6902") {
-        apply_to(&content(files, folder, spec)?, &spec["target"], items)?;
+        apply_to(&content(files, folder, spec)?, spec, items)?;
     }
     Ok(())
 }
@@ -101,19 +101,36 @@ fn merge(items: &mut Vec<Item>, at: usize, document: &Value) -> Result<(), Failu
 }
 
 /// Applies a patch of either sort to all objects that match.
-fn apply_to(content: &str, target: &Value, items: &mut Vec<Item>) -> Result<(), Failure> {
+fn apply_to(content: &str, spec: &Value, items: &mut Vec<Item>) -> Result<(), Failure> {
     let documents = parsed(content)?;
-    let selector = Selector::new(target)?;
+    let selector = Selector::new(&spec["target"])?;
     let found: Vec<usize> =
         items.iter().enumerate().filter(|(_, item)| selector.matches(item)).map(|(at, _)| at).collect();
     for at in found.into_iter().rev() {
         for document in &documents {
             if !document.is_array() {
+                items.get(at).map_or(Ok(()), |item| check_identity(item, document, &spec["options"]))?;
                 merge(items, at, document)?;
             } else if let Some(item) = items.get_mut(at) {
                 item.object = patch::apply("", PatchType::Json, &item.object, document).map_err(Failure::Message)?;
             }
         }
+    }
+    Ok(())
+}
+
+/// Refuses a patch for which [`merge`], which keeps the name and takes the kind, would give another object.
+fn check_identity(item: &Item, patch: &Value, options: &Value) -> Result<(), Failure> {
+    let differs =
+        |field| text(patch, "/$patch") != "delete" && !["", text(&item.object, field)].contains(&text(patch, field));
+    if options["allowNameChange"] == true && differs("/metadata/name") {
+        return Err(Failure::message("allowNameChange is not simulated; use a JSON patch"));
+    }
+    if options["allowKindChange"] != true && differs("/kind") {
+        return Err(Failure::message(format!(
+            "a patch of another kind than its target, {}, is not simulated",
+            item.kind()
+        )));
     }
     Ok(())
 }
@@ -126,6 +143,14 @@ struct Selector<'a> {
 
 impl Selector<'_> {
     fn new(target: &Value) -> Result<Selector<'_>, Failure> {
+        for selector in ["/labelSelector", "/annotationSelector"].map(|field| text(target, field)) {
+            if selector.contains(['!', '(']) {
+                return Err(Failure::message(format!(
+                    "the selector \"{selector}\" of a patch is not simulated; use key=value"
+                )));
+            }
+        }
+
         let mut patterns = Vec::new();
         for field in ["group", "version", "kind", "name", "namespace"] {
             let wanted = text(target, &format!("/{field}"));

@@ -2,12 +2,14 @@
 //!
 //! Models: sigs.k8s.io/kustomize v5.8.1 api/internal/konfig/builtinpluginconsts/namereference.go,
 //! api/filters/nameref/nameref.go.
-//! Left out: references in annotations; a choice among several objects that had the same name.
+//! Left out, with an error: references in annotations; a choice among objects that had the same name in several
+//! namespaces.
 
 use api::json::{name, namespace, text};
 use serde_json::Value;
 
 use super::Item;
+use crate::errors::Failure;
 
 /// Fields of a pod's spec, with the kind they refer to.
 const OF_PODS: &[(&str, &str)] = &[
@@ -64,7 +66,7 @@ struct Target {
 }
 
 /// Makes all references name the objects as they are called now.
-pub(super) fn follow(items: &mut [Item]) {
+pub(super) fn follow(items: &mut [Item]) -> Result<(), Failure> {
     let targets: Vec<Target> = items
         .iter()
         .map(|item| Target {
@@ -82,13 +84,56 @@ pub(super) fn follow(items: &mut [Item]) {
             "CronJob" => "spec/jobTemplate/spec/template/spec",
             _ => "spec/template/spec",
         };
-        for (path, target) in OF_PODS {
-            visit(&mut item.object, &format!("{pods}/{path}"), &mut |value| update(value, target, &targets));
+        check_annotations(item, &targets)?;
+
+        let place = namespace(&item.object).to_owned();
+        let of_pods = OF_PODS.iter().map(|(path, target)| (format!("{pods}/{path}"), target));
+        let own = OF_KINDS.iter().filter(|(of, ..)| *of == kind).map(|(_, path, target)| (path.to_string(), target));
+        let mut ambiguous = None;
+        for (path, target) in of_pods.chain(own) {
+            visit(&mut item.object, &path, &mut |value| {
+                if value.as_str().is_some_and(|called| is_ambiguous(target, called, &place, &targets)) {
+                    ambiguous = Some(format!("{target} {value}"));
+                }
+                update(value, target, &targets);
+            });
         }
-        for (_, path, target) in OF_KINDS.iter().filter(|(of, ..)| *of == kind) {
-            visit(&mut item.object, path, &mut |value| update(value, target, &targets));
+        if let Some(object) = ambiguous {
+            return Err(Failure::message(format!(
+                "a reference to {object}, which several namespaces have, is not simulated"
+            )));
         }
     }
+    Ok(())
+}
+
+/// Whether [`find`] misses the object in the namespace of the reference for one with another name.
+fn is_ambiguous(kind: &str, called: &str, place: &str, targets: &[Target]) -> bool {
+    let mut near = targets.iter().filter(|target| target.namespace == place);
+    let meant = near.find_map(|target| find(kind, called, std::slice::from_ref(target)));
+    meant
+        .zip(find(kind, called, targets))
+        .is_some_and(|(meant, found)| found.namespace != place && found.name != meant.name)
+}
+
+/// Refuses an annotation of an Ingress that kustomize would change with the name of its object.
+fn check_annotations(item: &Item, targets: &[Target]) -> Result<(), Failure> {
+    for (annotation, kind) in [
+        ("ingress.kubernetes.io/auth-secret", "Secret"),
+        ("nginx.ingress.kubernetes.io/auth-secret", "Secret"),
+        ("nginx.ingress.kubernetes.io/auth-tls-secret", "Secret"),
+        ("nginx.ingress.kubernetes.io/fastcgi-params-configmap", "ConfigMap"),
+    ] {
+        if let Some(called) = item.object["metadata"]["annotations"][annotation].as_str()
+            && item.kind() == "Ingress"
+            && find(kind, called, targets).is_some_and(|target| target.name != called)
+        {
+            return Err(Failure::message(format!(
+                "renaming the {kind} in the annotation {annotation} is not simulated"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Calls `change` with each value at a path; lists stand for all their elements.

@@ -4,7 +4,7 @@
 //! program.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/rest/with_retry.go (retry on 429 and 5xx that carry
 //! Retry-After), staging/src/k8s.io/cli-runtime/pkg/resource/visitor.go (`Info.Get`).
-//! Left out: client-side rate limit (kubectl: 50 requests/s, burst 300).
+//! Left out, in the limits as "no rate limit of its own": the client-side rate limit.
 
 use std::sync::Arc;
 
@@ -116,6 +116,11 @@ impl<'a, 'f> Session<'a, 'f> {
 
     pub fn warn(&mut self, text: &str) {
         self.error_line(&format!("Warning: {text}"));
+    }
+
+    /// How many different warnings the server has sent.
+    pub fn server_warnings(&self) -> usize {
+        self.warned.len()
     }
 
     fn take(&mut self, call: impl FnOnce() -> Call) -> Step<&'a Answer> {

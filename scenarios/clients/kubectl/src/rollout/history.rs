@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/rollout/rollout_history.go,
 //! pkg/polymorphichelpers/history.go.
-//! Left out: -o.
+//! Left out, with an error: -o.
 
 use api::json::{number, text};
 use kernel::sort::SharedSort;

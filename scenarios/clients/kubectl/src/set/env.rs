@@ -1,7 +1,7 @@
 //! `kubectl set env`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/set/set_env.go, env/{env_parse,env_resolve}.go.
-//! Left out: --resolve.
+//! Left out, with an error: --resolve.
 
 use api::json::{list, name, pairs, present, text};
 use serde_json::{Value, json};

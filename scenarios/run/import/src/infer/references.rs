@@ -4,7 +4,8 @@
 //! because it does not exist goes on waiting.
 //!
 //! Models: kubernetes v1.36.2 pkg/api/v1/pod/util.go (VisitPodConfigmapNames, VisitPodSecretNames),
-//! pkg/kubelet/volumemanager. Left out: `imagePullSecrets`, without which the kubelet goes on; Secrets of CSI volumes.
+//! pkg/kubelet/volumemanager.
+//! Left out, not visible in a run: Secrets for image pulls and CSI volumes (no simulated component reads them).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! The index of a Killercoda or Katacoda scenario.
 //!
-//! Models: github.com/killercoda/scenario-examples. Left out: the editor, and assets for other hosts than the first:
-//! all nodes share their files.
+//! Models: github.com/killercoda/scenario-examples.
+//! Left out, in the limits as "A Killercoda scenario": the editor; separate assets for each host.
 
 use std::path::Path;
 

@@ -1,7 +1,8 @@
 //! `wait`: letting virtual time pass until objects are in a state, like `kubectl wait` but without any request.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/wait/condition.go, for when a condition is met: it has
-//! the wanted status, and its observed generation is not behind the object's. Left out: JSONPath conditions.
+//! the wanted status, and its observed generation is not behind the object's.
+//! Left out, with an error: JSONPath conditions.
 
 use std::collections::BTreeSet;
 
@@ -198,6 +199,7 @@ impl State {
         let phase = PHASES.iter().find(|phase| phase.eq_ignore_ascii_case(name));
         match name.to_lowercase().as_str() {
             "" => Err("`wait` needs a state: \"Available\", \"Ready\", \"deleted\" …".into()),
+            "jsonpath" => Err("`wait` has no JSONPath conditions; use kubectl(\"wait --for=jsonpath=…\")".into()),
             "delete" | "deleted" | "gone" => Ok(State::Deleted),
             "create" | "created" | "exists" => Ok(State::Created),
             _ => Ok(match phase {

@@ -1,6 +1,7 @@
 //! etcd's administration: etcdctl and etcdutl, the virtual machine they run on, starting and stopping members, metrics.
 
 use etcdctl::{FileCall, Tool};
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::etcd::{EtcdEvent, Gauges, Metrics};
 use wavetank_engine::kernel::Duration;
@@ -31,6 +32,10 @@ impl Session {
         let number = self.processes.len() as u32 + 1;
         let name = if tool == Tool::Etcdctl { "etcdctl" } else { "etcdutl" };
         let line = format!("{name} {}", argv.join(" "));
+        if tool == Tool::Etcdutl && argv.iter().any(|word| word.starts_with("--wal-dir")) {
+            self.world
+                .report_assumption(AssumptionKind::IgnoredFlag.about(name.to_owned()).subject("etcdutl --wal-dir"));
+        }
         let process = {
             let mut process = etcdctl::process(tool, argv, stdin, unix(self.world.now()));
             process.program.env = env;

@@ -1,6 +1,8 @@
 //! What an etcd member answers by HTTP: metrics, health and its version.
 //!
-//! Models: etcd v3.6 server/etcdserver/api/etcdhttp. Left out: TLS, and the gateway to gRPC.
+//! Models: etcd v3.6 server/etcdserver/api/etcdhttp.
+//! Left out, with the assumption `etcd-tls`: TLS.
+//! Left out, with an error: the gateway to gRPC.
 
 use kubectl::Listener;
 use wavetank_engine::World;
@@ -43,6 +45,7 @@ pub(super) fn get(world: &mut World, member: u8, path: &str) -> Option<HttpReply
             (503, checks.to_owned())
         }
         "version" => (200, "{\"etcdserver\":\"3.6.13\",\"etcdcluster\":\"3.6.0\",\"storage\":\"3.6.0\"}".to_owned()),
+        path if path.starts_with("v3/") => (501, "etcd's gRPC gateway is not simulated; use etcdctl\n".to_owned()),
         _ => (404, "404 page not found\n".to_owned()),
     };
     let headers = vec![("Content-Type".to_owned(), "text/plain; charset=utf-8".to_owned())];

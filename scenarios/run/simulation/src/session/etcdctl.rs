@@ -70,6 +70,14 @@ impl Etcdctl {
         }
     }
 
+    /// Whether it is `lock`, or `elect` with a proposal.
+    pub(super) fn competes_for_lock(&self) -> bool {
+        let argv = &self.program.process.argv;
+        // Of the commands that keep running, `watch` can have a key with such a name.
+        let command = argv.iter().find(|word| matches!(word.as_str(), "lock" | "elect" | "watch"));
+        command.is_some_and(|command| command != "watch") && !argv.iter().any(|word| word == "-l" || word == "--listen")
+    }
+
     pub(super) fn begin(&mut self, now: i64) {
         self.program.process.started = now;
     }

@@ -56,6 +56,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::apiserver::request::Delivery;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::custom::ScriptMessage;
 use wavetank_engine::kernel::out::RecordId;
@@ -303,6 +304,10 @@ impl Session {
 
     /// The same with the files that it finds besides those of the script's folder.
     fn start_kubectl_with(&mut self, argv: Vec<String>, stdin: Option<String>, saved: SavedFiles) -> ProcessId {
+        for flag in ::kubectl::ignored_flags(&argv) {
+            self.world.report_assumption(AssumptionKind::IgnoredFlag.about("kubectl".to_owned()).subject(flag));
+        }
+
         let number = self.processes.len() as u32 + 1;
         let setup = self.world.setup();
         let mut wait = setup.draw(&setup.profile.kubectl_start, "kubectl", "start", "", number.into());
@@ -360,6 +365,9 @@ impl Session {
         if let Some(running) = self.processes.get_mut(&process)
             && running.exit.is_none()
         {
+            if matches!(&running.program, Program::Etcdctl(etcdctl) if etcdctl.competes_for_lock()) {
+                self.world.report_assumption(AssumptionKind::KeptLock.about(running.line.to_string()));
+            }
             running.interrupt();
             self.ended(process);
         }

@@ -1,7 +1,7 @@
 //! AsciiDoc as Markdown.
 //!
-//! Models: Asciidoctor 2.0, its extension for tabs, and Antora's names of files. Left out: nested tables, cells that
-//! span others, `leveloffset`, and counters.
+//! Models: Asciidoctor 2.0, its extension for tabs, and Antora's names of files.
+//! Left out, in the limits as "Of AsciiDoc": nested tables, cells that span others, `leveloffset`, counters.
 //!
 //! * `directives` – includes and conditions; `blocks` – the structure; `inline` – markup within a line.
 

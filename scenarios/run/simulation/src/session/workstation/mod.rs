@@ -82,6 +82,8 @@ pub(super) struct Workstation {
     default_node: u32,
     /// Whether a program has reported the installation of the cluster.
     initialised: bool,
+    /// The cluster that `kind`, `k3d` or `minikube` has created last.
+    created: Option<String>,
     /// The name that `kind create cluster` was given.
     cluster: String,
     /// The requests of programs that wait until the API server answers.
@@ -126,6 +128,7 @@ impl Workstation {
             node: 0,
             default_node: 0,
             initialised: false,
+            created: None,
             cluster: "kind".to_owned(),
             starting: Vec::new(),
             nodes: Nodes::default(),

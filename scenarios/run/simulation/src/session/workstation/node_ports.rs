@@ -1,7 +1,8 @@
 //! What kubelet and kube-proxy serve on a node itself: pages query it at `localhost`.
 //!
 //! Models: kubernetes v1.36.2 pkg/proxy/healthcheck/{service_health,proxy_health}.go, cmd/kube-proxy/app/server.go
-//! (/proxyMode), pkg/kubelet/server/server.go (/healthz). Left out: metrics, the kubelet's API at port 10250.
+//! (/proxyMode), pkg/kubelet/server/server.go (/healthz).
+//! Left out, with an error: metrics.
 
 use serde_json::{Value, json};
 use wavetank_engine::container::{HttpReply, HttpRequest};
@@ -23,6 +24,7 @@ impl Hosts<'_> {
             (KUBELET, "/healthz") | (PROXY, "/healthz") => Some(text(200, "ok")),
             (PROXY, "/proxyMode") => Some(text(200, "iptables")),
             (PROXY_HEALTH, "/healthz" | "/livez") => Some(text(200, "{\"status\":\"healthy\"}\n")),
+            (PROXY, "/metrics") => Some(text(501, "the metrics of kube-proxy are not simulated\n")),
             (port, _) => self.service_health(port),
         }
     }

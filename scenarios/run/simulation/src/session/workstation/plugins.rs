@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/cmd.go (HandlePluginCommand),
 //! pkg/cmd/plugin/plugin.go.
-//! Left out: plugins for subcommands of `create`, the warning about a plugin with the name of a command.
+//! Left out, in the limits as "`plugin list` does not warn": the warning about a plugin with the name of a command.
 
 use wavetank_engine::container::Reply;
 use wavetank_engine::container::files::{FileKind, Files};
@@ -20,11 +20,14 @@ pub(super) fn call(files: &Files, env: &[(String, String)], args: &[String]) -> 
         return Some(list(files, folders(), args.iter().any(|arg| arg == "--name-only")));
     }
     let verb = *words.first()?;
-    if OTHER_COMMANDS.contains(&verb) || kubectl::verbs().contains_key(verb) {
-        return None;
-    }
+    // `create` is the only command to which plugins can add subcommands.
+    let shortest = match (kubectl::verbs().get(verb), words.get(1)) {
+        (Some(own), Some(word)) if verb == "create" && !own.iter().any(|it| it.split(' ').next() == Some(word)) => 2,
+        (None, _) if !OTHER_COMMANDS.contains(&verb) => 1,
+        _ => return None,
+    };
     // The longest name wins.
-    (1..=words.len()).rev().find_map(|count| {
+    (shortest..=words.len()).rev().find_map(|count| {
         let name = words[..count].iter().map(|word| word.replace('-', "_")).collect::<Vec<_>>().join("-");
         let found = folders().map(|folder| format!("{folder}/{PREFIX}{name}")).find(|it| is_executable(files, it))?;
         Some(Reply::Becomes { argv: [&[found], &args[count..]].concat(), env: Vec::new() })

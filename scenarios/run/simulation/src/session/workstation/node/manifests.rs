@@ -1,7 +1,8 @@
 //! The folder of static pods: what commands write there, the node's kubelet runs.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir). Left out: of two files for one pod, the one
-//! that was just written counts until the next listing of the folder.
+//! Models: kubernetes v1.36.2 pkg/kubelet/config/file.go (extractFromDir).
+//! Left out, with the assumption `duplicate-manifest`: of two files for one pod, the one that was just written counts
+//! until the next listing of the folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

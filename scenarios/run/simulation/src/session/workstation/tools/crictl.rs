@@ -1,7 +1,9 @@
 //! `crictl` on a node: the containers, pods and images that its runtime has, also while the API server is down.
 //!
 //! Models: kubernetes-sigs/cri-tools cmd/crictl/{container,sandbox,image,display}.go, docker/go-units duration.go
-//! (HumanDuration). Left out: output as JSON or YAML, statistics, creating pods and containers by hand.
+//! (HumanDuration).
+//! Left out, with the assumption `missing-program`: output as JSON or YAML, statistics, creating pods and containers by
+//! hand.
 
 use regex::Regex;
 use serde_json::Value;

@@ -1,6 +1,7 @@
 //! The flags of `k3d`, `kind`, `kubeadm`, `kustomize` and `minikube`, which are built on cobra.
 //!
-//! Models: github.com/spf13/cobra command.go (Find, ParseFlags). Left out: help texts.
+//! Models: github.com/spf13/cobra command.go (Find, ParseFlags).
+//! Left out, with the assumption `missing-program`: help texts.
 
 use go::pflag::{self, Flag, Takes};
 

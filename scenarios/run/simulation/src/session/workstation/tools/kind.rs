@@ -1,8 +1,10 @@
 //! `kind`: the simulated cluster under the name that it is given.
 //!
-//! Models: kind v0.32 pkg/cluster/internal/create, pkg/cmd/kind. Left out: configuration files, several clusters,
-//! logs of nodes other than those of containers.
-//! A deleted cluster is without power; one that is created after it has its objects.
+//! Models: kind v0.32 pkg/cluster/internal/create, pkg/cmd/kind.
+//! Left out, with the assumption `ignored-flag`: configuration files.
+//! Left out, with the assumption `second-cluster`: several clusters. A deleted one is without power, and the next has
+//! its objects.
+//! Left out, in the limits as "`kind export logs` writes": logs of nodes other than those of containers.
 
 use k8s_openapi::jiff::Timestamp;
 use wavetank_engine::kernel::Instant;
@@ -25,6 +27,8 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
     let nodes: Vec<String> = hosts.world.setup().nodes.iter().map(|node| node.name.to_string()).collect();
     match (line.operand(0), line.operand(1)) {
         ("create", "cluster") => {
+            hosts.note_ignored("kind create cluster", &line, &["config"]);
+            hosts.note_created(name);
             name.clone_into(&mut hosts.station.cluster);
             hosts.power(true).then(create(name, nodes.len()))
         }

@@ -2,8 +2,10 @@
 //!
 //! `init` reports the installation of this cluster, once; `join` that of its next worker. The version is always that of
 //! the simulation, whatever `--kubernetes-version` asks for.
-//! Models: kubernetes v1.36.2 cmd/kubeadm/app/cmd, cmd/kubeadm/app/phases. Left out: configuration files, dry runs,
-//! single phases, `reset`.
+//! Models: kubernetes v1.36.2 cmd/kubeadm/app/cmd, cmd/kubeadm/app/phases.
+//! Left out, with the assumption `ignored-flag`: configuration files.
+//! Left out, with the assumption `missing-program`: single phases, `reset`.
+//! Left out, in the limits as "`kubeadm --dry-run`": the output of dry runs.
 
 mod upgrade;
 
@@ -37,6 +39,21 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         Ok(line) => line,
         Err(done) => return done,
     };
+    hosts.note_ignored("kubeadm", &line, &["config", "feature-gates", "patches", "skip-phases"]);
+    if !line.has(&["dry-run"]) {
+        return run_command(hosts, &line);
+    }
+
+    let initialised = hosts.station.initialised;
+    let done = run_command(hosts, &line);
+    hosts.station.initialised = initialised;
+    match done {
+        Done::After(rest) => Done::printed(rest.stdout),
+        done => done,
+    }
+}
+
+fn run_command(hosts: &mut Hosts<'_>, line: &Line) -> Done {
     let output = line.value(&["output"]).unwrap_or_default();
     match (line.operand(0), line.operand(1)) {
         ("version", _) if output == "short" => Done::printed(format!("{VERSION}\n")),
@@ -48,11 +65,11 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         )),
         ("init", "") => init(hosts, line.value(&["token-ttl"])),
         ("join", _) if line.operands.len() > 1 => join(),
-        ("token", "create") => create_token(hosts, &line),
+        ("token", "create") => create_token(hosts, line),
         ("token", "generate") => Done::printed(new_token(hosts) + "\n"),
         ("token", "list") => Done::printed(tokens(hosts)),
         ("token", "delete") if line.operands.len() > 2 => delete_tokens(&line.operands[2..]),
-        ("config", "images") => images(&line),
+        ("config", "images") => images(line),
         ("certs", "check-expiration") => Done::printed(expirations(hosts)),
         ("certs", "renew") => renew(hosts, line.operand(2)),
         ("upgrade", "plan") => Done::printed(upgrade::plan()),

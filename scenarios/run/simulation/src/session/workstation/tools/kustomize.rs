@@ -1,7 +1,8 @@
 //! `kustomize`: `build` is `kubectl kustomize`; `create` and `edit` write the kustomization.
 //!
-//! Models: sigs.k8s.io/kustomize v5.8.1 kustomize/commands/{create,edit}. Left out: patterns in the names of
-//! resources, `edit fix`, `cfg`, `fn`, `localize`.
+//! Models: sigs.k8s.io/kustomize v5.8.1 kustomize/commands/{create,edit}.
+//! Left out, with the assumption `missing-program`: patterns in the names of resources, `edit fix`, `cfg`, `fn`,
+//! `localize`.
 
 use kubectl::{KUSTOMIZATIONS, yaml_documents, yaml_text};
 use serde_json::{Map, Value, json};
@@ -114,7 +115,10 @@ fn edit(files: &Files, line: &Line) -> Result<(String, String), Done> {
             add_paths(&mut fields, "resources", &values, Some(files).filter(|_| !line.has(&["no-verify"])))?;
         }
         ("add", "component") => add_paths(&mut fields, "components", &values, Some(files))?,
-        ("remove", "resource") => list(&mut fields, "resources").retain(|path| !values.iter().any(|it| path == it)),
+        ("remove", "resource") => {
+            values.iter().try_for_each(|path| refuse_pattern(path))?;
+            list(&mut fields, "resources").retain(|path| !values.iter().any(|it| path == it));
+        }
         ("add", "patch") => add_patch(&mut fields, line)?,
         ("add", what @ ("configmap" | "secret")) => {
             let [name] = &values[..] else { return Err(error("name must be specified once")) };
@@ -145,10 +149,18 @@ fn named<'a>(fields: &'a mut Fields, field: &str, name: &str) -> &'a mut Value {
     &mut entries[at]
 }
 
+fn refuse_pattern(path: &str) -> Result<(), Done> {
+    if path.contains(['*', '?', '[']) && !path.contains("://") {
+        return Err(Done::Missing(format!("kustomize with the pattern {path}")));
+    }
+    Ok(())
+}
+
 /// `files`: where the paths must exist.
 fn add_paths(fields: &mut Fields, field: &str, paths: &[String], files: Option<&Files>) -> Result<(), Done> {
     for path in paths {
         if files.is_some_and(|files| !files.exists(path) && !path.contains("://")) {
+            refuse_pattern(path)?;
             return Err(error(format!("{path} has no match")));
         }
         let known = list(fields, field);

@@ -1,8 +1,10 @@
 //! `minikube`: the simulated cluster as its only profile.
 //!
 //! Models: minikube v1.38 cmd/minikube/cmd/{start,status,service,ip,stop,delete}.go, cmd/minikube/cmd/config/enable.go,
-//! pkg/minikube/{service,style,node}. Left out: add-ons other than `ingress` and `metrics-server`, further profiles and
-//! nodes, mounts, tunnels.
+//! pkg/minikube/{service,style,node}.
+//! Left out, with the assumption `missing-program`: add-ons other than `ingress` and `metrics-server`, further nodes,
+//! mounts, tunnels.
+//! Left out, with the assumption `second-cluster`: further profiles.
 
 mod add_ons;
 mod service;
@@ -33,7 +35,7 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         {
             Done::Missing(format!("minikube {verb} -o {}", line.value(&["output"]).unwrap_or_default()))
         }
-        ("start", _) => start(hosts, &profile),
+        ("start", _) => start(hosts, &profile, &line),
         ("status", _) => match line.value(&["format"]) {
             Some(format) => formatted_status(hosts, &profile, format, line.value(&["node"])),
             None => status(hosts, &profile),
@@ -94,8 +96,20 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
 }
 
 /// The first start reports the creation of the cluster, later ones find it.
-fn start(hosts: &mut Hosts<'_>, profile: &str) -> Done {
+fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
+    hosts.note_ignored(
+        "minikube start",
+        line,
+        &["addons", "extra-config", "feature-gates", "ha", "mount", "mount-string"],
+    );
+    if line.value(&["nodes"]).and_then(|count| count.parse().ok()) != Some(hosts.world.setup().nodes.len()) {
+        hosts.note_ignored("minikube start", line, &["nodes"]);
+    }
+
     let new = !std::mem::replace(&mut hosts.station.initialised, true);
+    if new || line.has(&["profile"]) && hosts.station.created.as_deref() != Some(profile) {
+        hosts.note_created(profile);
+    }
     let profile = profile.to_owned();
     Done::Switches(hosts.power(true), Box::new(move |hosts| report_start(hosts, &profile, new)))
 }

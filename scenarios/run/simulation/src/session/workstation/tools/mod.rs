@@ -19,13 +19,14 @@ mod table;
 use std::collections::VecDeque;
 
 use serde_json::Value;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::Reply;
 use wavetank_engine::objects::Kind;
 use wavetank_engine::process::Process;
 
-use super::NODE_SHELL;
 use super::hosts::Hosts;
 use super::node::Unit;
+use super::{NODE_SHELL, TERMINAL};
 
 /// What becomes of a call.
 pub(super) enum Done {
@@ -231,6 +232,21 @@ impl Hosts<'_> {
             || servers.any(|(number, server)| {
                 self.world.is_running(Process::ApiServer(number)) && server.cache().known(Kind::Node)
             })
+    }
+
+    /// Reports those of `flags` that a command was given: they would make another cluster than the simulated one.
+    fn note_ignored(&mut self, command: &str, line: &Line, flags: &[&str]) {
+        for flag in flags.iter().filter(|flag| line.has(&[flag])) {
+            let ignored = AssumptionKind::IgnoredFlag.about(TERMINAL.to_owned());
+            self.world.report_assumption(ignored.subject(format!("{command} --{flag}")));
+        }
+    }
+
+    /// Notes that a tool creates a cluster. Only the first one is new.
+    fn note_created(&mut self, name: &str) {
+        if self.station.created.replace(name.to_owned()).is_some() {
+            self.world.report_assumption(AssumptionKind::SecondCluster.about(format!("cluster {name}")));
+        }
     }
 
     /// Whether all nodes are without power.
