@@ -4,8 +4,9 @@
 //! when that server has lost its last ready pod, or when its namespace gets a NetworkPolicy.
 //!
 //! Models: kubernetes v1.36.2
-//! staging/src/k8s.io/kube-aggregator/pkg/controllers/status/remote/remote_available_controller.go. Left out: the
-//! response with the server's discovery document; the check fails only if its connection is lost on the way.
+//! staging/src/k8s.io/kube-aggregator/pkg/controllers/status/remote/remote_available_controller.go.
+//! Left out, with the assumption `kind`: the response with the server's discovery document; the check fails only if its
+//! connection is lost on the way.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

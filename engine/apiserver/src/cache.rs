@@ -4,7 +4,7 @@
 //! nothing.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/cacher/{cacher,watch_cache,cache_watcher}.go.
-//! Left out: time budgets of slow watchers.
+//! Left out, in the limits as "a slow watcher": time budgets of slow watchers.
 //!
 //! An informer's watch ends after 5 to 10 minutes and is resumed at once over the same connection. Nothing else
 //! happens, so these watches are counted instead of simulated ([`WatchCache::reopened`]).

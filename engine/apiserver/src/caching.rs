@@ -5,8 +5,9 @@
 //! compacted revision), the cache is initialized again: all watches of clients for this kind end, and new ones are
 //! rejected with 429 until then.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/cacher/{cacher,delegator,ready}.go. Left out:
-//! falling back to etcd when a cache does not catch up within three seconds.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/cacher/{cacher,delegator,ready}.go.
+//! Left out, in the limits as "a list waits for its cache": falling back to etcd when a cache does not catch up within
+//! three seconds.
 
 use std::collections::BTreeMap;
 

@@ -4,8 +4,9 @@
 //! objects. Between versions without a conversion webhook, the fields that the target does not have are dropped.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go
-//! (schemaCoercingDecoder, schemaCoercingConverter). Left out: after the initial ones, the events of a watch have the
-//! objects as they are stored.
+//! (schemaCoercingDecoder, schemaCoercingConverter).
+//! Left out, in the limits as "a watch shows objects as they are stored": pruning and defaults for the events after the
+//! initial ones.
 
 use std::sync::Arc;
 

@@ -3,13 +3,14 @@
 //! One timer serves all requests: it is set for the earliest deadline, and most requests have ended when it fires.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/rest.go (requestTimeoutUpperBound),
-//! server/config.go (RequestTimeout), server/filters/timeout.go. Left out: a shorter timeout set by the client
-//! (`?timeout=`).
+//! server/config.go (RequestTimeout), server/filters/timeout.go.
+//! Left out, in the limits as "its wait for seats": a request with `?timeout=` may wait for all of that time, not only
+//! a quarter.
 
 use super::{ApiServer, ApiServerEvent, InFlight, flow_control};
-use kernel::{Duration, Instant};
+use kernel::{Duration, Endpoint, Instant};
 use protocol::event::{Effects, Event};
-use protocol::request::Verb;
+use protocol::request::{Request, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
 
@@ -52,6 +53,30 @@ impl ApiServer {
         }
     }
 
+    /// The timer of one request from outside the cluster: that of a watch, or the timeout that the client has named.
+    pub(super) fn time_is_over(&mut self, number: u64, setup: &Setup, out: &mut Effects) {
+        let is_meant = |it: &Request| it.from == Endpoint::Outside && it.number == number && it.verb != Verb::Watch;
+        match self.in_flight.iter().find(|(_, flight)| is_meant(&flight.request)) {
+            Some((id, _)) => self.time_out(*id, setup, out),
+            None => self.end_watch(number, out),
+        }
+    }
+
+    fn time_out(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
+        let Some(flight) = self.in_flight.get(&id) else { return };
+        if flight.waits {
+            return self.reject(id, setup, out);
+        }
+
+        let request = &flight.request;
+        let status = if request.verb.mutating() {
+            Status::timeout("request did not complete within requested timeout - context deadline exceeded")
+        } else {
+            Status::no_answer("get", request.kind, &request.key.name)
+        };
+        self.give_up(id, status, out);
+    }
+
     /// Ends the requests whose deadline has passed.
     pub(super) fn deadline(&mut self, setup: &Setup, out: &mut Effects) {
         if self.deadlines.set.is_none_or(|set| set > out.now()) {
@@ -59,20 +84,9 @@ impl ApiServer {
         }
         let now = out.now();
         let over = self.in_flight.iter().filter(|(_, flight)| flight.deadline().is_some_and(|at| at <= now));
-        let over: Vec<(u64, bool)> = over.map(|(id, flight)| (*id, flight.request.verb.mutating())).collect();
-        for (id, write) in over {
-            let Some(flight) = self.in_flight.get(&id) else { continue };
-            let request = &flight.request;
-            if flight.waits {
-                self.reject(id, setup, out);
-                continue;
-            }
-            let status = if write {
-                Status::timeout("request did not complete within requested timeout - context deadline exceeded")
-            } else {
-                Status::no_answer("get", request.kind, &request.key.name)
-            };
-            self.give_up(id, status, out);
+        let over: Vec<u64> = over.map(|(id, _)| *id).collect();
+        for id in over {
+            self.time_out(id, setup, out);
         }
         let next = self.in_flight.values().filter_map(|flight| flight.deadline()).min();
         let next = next.map(|next| if self.in_flight.len() > MANY { next.max(now + COARSE) } else { next });

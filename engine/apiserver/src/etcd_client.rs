@@ -9,7 +9,7 @@
 //!
 //! Models: etcd v3.6 client/v3/{client,retry,retry_interceptor,watch}.go; kubernetes v1.36.2
 //! staging/src/k8s.io/apiserver/pkg/storage/storagebackend/factory/etcd3.go.
-//! Left out: a client uses one member at a time instead of all of them in turn.
+//! Left out, in the limits as "one etcd member at a time": using all members in turn.
 
 mod reconnecting;
 

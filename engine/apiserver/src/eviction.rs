@@ -4,8 +4,8 @@
 //! and deletes it: four requests to etcd within one request. After a conflict on the budget's status it waits half a
 //! second and retries.
 //!
-//! Models: kubernetes v1.36.2 pkg/registry/core/pod/storage/eviction.go, pkg/apis/policy (Eviction). Left out: the time
-//! the API server's own request for the budgets takes besides etcd's read.
+//! Models: kubernetes v1.36.2 pkg/registry/core/pod/storage/eviction.go, pkg/apis/policy (Eviction).
+//! Left out, in the limits as "its request for the budgets": the time that this request takes besides etcd's read.
 
 use std::sync::Arc;
 

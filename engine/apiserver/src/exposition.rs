@@ -3,31 +3,34 @@
 //! Names, labels and buckets are those of the real server, for what is simulated.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/metrics/metrics.go,
-//! storage/etcd3/metrics/metrics.go, component-base/metrics/version.go. Left out: requests for other paths than
-//! resources, sizes of responses, flow control, the metrics of Go's runtime.
+//! storage/etcd3/metrics/metrics.go, component-base/metrics/version.go.
+//! Left out, in the limits as "`/metrics` has": requests for other paths than resources, sizes of responses, the
+//! counters and histograms of flow control, the metrics of Go's runtime.
 
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
 use super::ApiServer;
 use super::metrics::{BUCKETS, Scope, Series};
+use kernel::Instant;
 use objects::{Kind, json as api_json};
 use protocol::request::{Subresource, Verb};
+use protocol::setup::Setup;
 
 /// A text under construction.
 #[derive(Default)]
-struct Text(String);
+pub(super) struct Text(String);
 
 type Label<'a> = (&'a str, &'a str);
 
 impl Text {
     /// Begins a metric.
-    fn metric(&mut self, name: &str, kind: &str, help: &str) {
+    pub fn metric(&mut self, name: &str, kind: &str, help: &str) {
         // A String accepts everything.
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
     }
 
-    fn sample(&mut self, name: &str, labels: &[Label<'_>], value: impl Display) {
+    pub fn sample(&mut self, name: &str, labels: &[Label<'_>], value: impl Display) {
         let labels: Vec<String> = labels.iter().map(|(name, value)| format!("{name}=\"{}\"", escaped(value))).collect();
         let labels = if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
         let _ = writeln!(self.0, "{name}{labels} {value}");
@@ -40,10 +43,11 @@ fn escaped(value: &str) -> String {
 
 impl ApiServer {
     /// The text of `/metrics`.
-    pub(super) fn exposition(&self) -> String {
+    pub(super) fn exposition(&self, setup: &Setup, now: Instant) -> String {
         let mut text = Text::default();
         self.expose_requests(&mut text);
         self.expose_load(&mut text);
+        self.expose_seats(&mut text, setup, now);
         self.expose_objects(&mut text);
         text.metric("kubernetes_build_info", "gauge", "The version of the server, as labels.");
         let version = [("git_version", "v1.36.2"), ("major", "1"), ("minor", "36"), ("platform", "linux/amd64")];
@@ -125,9 +129,7 @@ impl ApiServer {
 
     /// The kinds that the server caches.
     fn served(&self) -> impl Iterator<Item = Kind> {
-        let custom = self.custom_kinds().map(|defined| defined.kind);
-        let all = Kind::ALL.into_iter().chain(Kind::EXTENSIONS).chain(custom);
-        all.filter(|kind| kind.definition().is_none() || self.storage.client.has(*kind))
+        self.all_kinds().filter(|kind| kind.definition().is_none() || self.storage.client.has(*kind))
     }
 }
 
@@ -172,7 +174,8 @@ mod tests {
         text.metric("a", "gauge", "A number.");
         text.sample("a", &[("b", "c\"\\\n")], 1.5);
         assert_eq!(text.0, "# HELP a A number.\n# TYPE a gauge\na{b=\"c\\\"\\\\\\n\"} 1.5\n");
-        let all = ApiServer::default().exposition();
+        let setup = Setup::new(1, 2, 1, protocol::profiles::laptop());
+        let all = ApiServer::default().exposition(&setup, Instant::START);
         assert!(all.contains("apiserver_storage_objects{resource=\"deployments.apps\"} 0\n"), "{all}");
         let names = |start: &str| all.lines().filter(|line| line.starts_with(start)).count();
         assert_eq!(names("# HELP"), names("# TYPE"));

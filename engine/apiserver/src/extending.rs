@@ -8,8 +8,9 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/controller/{status/naming_controller,
 //! establish/establishing_controller,finalizer/crd_finalizer}.go, pkg/apiserver/customresource_handler.go (5 s before a
-//! definition is established where there are several API servers). Left out: API approval, non-structural schemas,
-//! OpenAPI.
+//! definition is established where there are several API servers).
+//! Left out, in the limits as "`KubernetesAPIApprovalPolicyConformant`": that condition.
+//! Left out, not visible in a run: the condition `NonStructuralSchema` (such a definition is refused).
 
 use std::sync::Arc;
 
@@ -17,11 +18,15 @@ use serde_json::{Value, json};
 
 use super::{ApiServer, ApiServerEvent, registry};
 use kernel::{Duration, Endpoint};
-use objects::custom::{self, Custom};
+use manifests::expressions::checker;
+use objects::custom::{self, Additional, Custom, Schema};
 use objects::{Key, Kind, Object};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::client::Agent;
 use protocol::event::{Effects, Event};
-use protocol::request::{Body, DeleteOptions, Delivery, ListOptions, Patch, Request, Subresource, Verb, WriteOptions};
+use protocol::request::{
+    Answer, Body, DeleteOptions, Delivery, ListOptions, Patch, Request, Subresource, Verb, WriteOptions,
+};
 use protocol::setup::Setup;
 use protocol::status::Status;
 
@@ -67,6 +72,11 @@ impl ApiServer {
     pub fn custom_kinds(&self) -> impl Iterator<Item = &Arc<custom::Defined>> {
         let all = self.cache.all(Kind::CRD).filter_map(|object| object.as_custom());
         all.filter(|one| custom::accepted(&one.content)).filter_map(Custom::defined).filter(|defined| defined.served)
+    }
+
+    /// The built-in kinds, and those custom ones.
+    pub(super) fn all_kinds(&self) -> impl Iterator<Item = Kind> {
+        Kind::ALL.into_iter().chain(Kind::EXTENSIONS).chain(self.custom_kinds().map(|defined| defined.kind))
     }
 
     /// Replies at once if the path of a request is not served; returns whether it did. The first use of a kind of
@@ -295,7 +305,11 @@ impl ApiServer {
         self.extending.sent += 1;
         let sequence = u64::from(self.life) << 32 | self.extending.sent;
         let me = Endpoint::ApiServer(self.me);
-        let manager = (kind == Kind::FLOW_SCHEMA).then(|| super::dangling::MANAGER.into());
+        let manager = match kind {
+            Kind::FLOW_SCHEMA => Some(super::dangling::MANAGER.into()),
+            Kind::VALIDATING_POLICY => Some(super::policies::type_checking::MANAGER.into()),
+            _ => None,
+        };
         let request = Request {
             from: me,
             number: sequence,
@@ -314,6 +328,25 @@ impl ApiServer {
     /// A definition with all its versions, as stored.
     pub fn definition(&self, kind: Kind) -> Option<&Arc<Object>> {
         self.cache.get(Kind::CRD, &definition_key(kind))
+    }
+}
+
+/// Reports the rules of a definition that a client has written, if their cost could not be estimated.
+pub(super) fn report_unestimated(request: &Request, answer: &Answer, out: &mut Effects) {
+    let writes = matches!(request.verb, Verb::Create | Verb::Update | Verb::Patch) && request.from == Endpoint::Outside;
+    let defined = answer.object().filter(|_| writes).and_then(|object| object.as_custom()?.defined());
+    let Some(defined) = defined else { return };
+
+    let mut schemas: Vec<&Schema> = defined.versions.iter().map(|it| defined.schema_of(it.api_version)).collect();
+    while let Some(schema) = schemas.pop() {
+        let sources = schema.rules.iter().flat_map(|rule| [&rule.rule, &rule.message_expression]);
+        for source in sources.filter(|source| !source.is_empty() && checker::lacks_estimate(source)) {
+            AssumptionKind::RuleCost.about(object_name(Kind::CRD, &request.key)).detail(source.trim()).report(out);
+        }
+
+        let values = if let Additional::Of(values) = &schema.additional { Some(&**values) } else { None };
+        let below = schema.properties.values().chain(schema.items.as_deref()).chain(values);
+        schemas.extend(below.filter(|inner| inner.has_rules));
     }
 }
 

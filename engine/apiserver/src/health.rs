@@ -4,8 +4,8 @@
 //! with a timeout of two seconds each.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/healthz/healthz.go, server/options/etcd.go,
-//! storage/storagebackend/config.go (DefaultHealthcheckTimeout, DefaultReadinessTimeout). Left out: the shutdown's own
-//! check.
+//! storage/storagebackend/config.go (DefaultHealthcheckTimeout, DefaultReadinessTimeout).
+//! Left out, in the limits as "the check `shutdown`": its failure while the server stops.
 
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use etcd::{KeyRange, RangeRequest, Request};
 use kernel::{Duration, Endpoint};
 use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Delivery, Reply};
+use protocol::setup::Setup;
 use protocol::status::Status;
 
 use super::etcd_client::{HEALTH, READINESS};
@@ -39,7 +40,7 @@ pub(super) struct Checking {
 
 impl ApiServer {
     /// Starts a health check.
-    pub(super) fn health(&mut self, to: Endpoint, number: u64, path: Arc<str>, out: &mut Effects) {
+    pub(super) fn health(&mut self, to: Endpoint, number: u64, path: Arc<str>, setup: &Setup, out: &mut Effects) {
         let plain = path.split('?').next().unwrap_or_default().trim_end_matches('/');
         if plain.is_empty() {
             return answer(to, number, Ok(Answer::Json(Arc::new(paths().into()))), out);
@@ -48,7 +49,7 @@ impl ApiServer {
             return answer(to, number, Ok(Answer::Json(Arc::new(VERSION.into()))), out);
         }
         if plain == "/metrics" {
-            return answer(to, number, Ok(Answer::Json(Arc::new(self.exposition().into()))), out);
+            return answer(to, number, Ok(Answer::Json(Arc::new(self.exposition(setup, out.now()).into()))), out);
         }
         if !paths().iter().any(|known| known == plain) {
             return answer(to, number, Err(Status::no_such_path()), out);

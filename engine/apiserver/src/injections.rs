@@ -2,7 +2,8 @@
 //!
 //! The programs behind the webhooks were not saved. Their effect is the difference between the newest pod of a
 //! workload and its template: containers with their volumes, requests and limits, readiness gates, tolerations and
-//! node selectors. Left out: variables, labels, affinities, and workloads that had no pod.
+//! node selectors.
+//! Left out, with the assumption `webhook`: variables, labels, affinities, and workloads that had no pod.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

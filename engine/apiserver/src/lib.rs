@@ -24,7 +24,8 @@
 //! | the process | `starting`, `connections`, `metrics`, `exposition` |
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/config.go (DefaultBuildHandlerChain),
-//! registry/generic/registry/store.go, storage/etcd3/store.go. Left out: audit.
+//! registry/generic/registry/store.go, storage/etcd3/store.go.
+//! Left out, in the limits as "audit": the audit log.
 
 mod absent;
 mod addresses;
@@ -188,7 +189,7 @@ impl ApiServer {
             ApiServerEvent::Worked => self.worked(setup, out),
             ApiServerEvent::Discover => self.discovered(setup, out),
             ApiServerEvent::Seats => self.seats_due(setup, out),
-            ApiServerEvent::Health { number, path } => self.health(Endpoint::Outside, number, path, out),
+            ApiServerEvent::Health { number, path } => self.health(Endpoint::Outside, number, path, setup, out),
             ApiServerEvent::HealthTimeout(id) => self.checked_health(id, false, out),
             ApiServerEvent::Disconnected { client, before } => self.disconnected(client, before, out),
             ApiServerEvent::Checked(id) => self.checked(id, setup, out),
@@ -200,7 +201,7 @@ impl ApiServer {
             ApiServerEvent::Aggregated { id, value } => self.aggregated(id, value, out),
             ApiServerEvent::Usage { id, pods } => self.usage_arrived(id, pods, out),
             ApiServerEvent::Deadline => self.deadline(setup, out),
-            ApiServerEvent::WatchTimeout(number) => self.end_watch(number, out),
+            ApiServerEvent::WatchTimeout(number) => self.time_is_over(number, setup, out),
             ApiServerEvent::Reconnect { group, timer } => self.storage.client.reconnect(group, timer, setup, out),
             ApiServerEvent::Silent(member) => {
                 let mut heard = Vec::new();
@@ -311,7 +312,7 @@ impl ApiServer {
 
         flight.since = out.now();
         let request = &flight.request;
-        if let Err(status) = check_access(request, &self.cache, out.wall()) {
+        if let Err(status) = check_access(request, &self.cache, setup, out.wall()) {
             return self.reply(id, Err(status), out);
         }
 
@@ -340,6 +341,7 @@ impl ApiServer {
 
         let reads_many = matches!(verb, Verb::List | Verb::Watch);
         self.creates_initial(id, setup, out)
+            || self.refused_by_policy(id, setup, out)
             || self.reviewed_at_once(id, setup, out)
             || (reads_many && self.works_on_objects(id, setup, out))
     }
@@ -390,6 +392,7 @@ impl ApiServer {
 
         flight.warnings = context.warnings;
         flight.creates = true;
+        flight.names_version |= storing::names_version(&flight.request);
         self.carry_out(id, None, outcome, false, setup, out);
     }
 
@@ -445,6 +448,12 @@ impl ApiServer {
         let Some(mut flight) = self.in_flight.remove(&id) else { return };
         self.release_capacity(id, &mut flight, out);
         flight.steps[STORAGE] = out.now().since(flight.since);
+
+        if flight.request.kind == Kind::CRD
+            && let Ok(answer) = &result
+        {
+            extending::report_unestimated(&flight.request, answer, out);
+        }
 
         self.present(&flight.request, &mut result);
         self.note_reply(&flight, &result, out);
@@ -516,13 +525,14 @@ impl ApiServer {
 
 /// Refuses a request for a path that does not exist, by a client that may not make it, or with an unknown field
 /// selector.
-fn check_access(request: &Request, cache: &WatchCache, now: Instant) -> Result<(), Status> {
+fn check_access(request: &Request, cache: &WatchCache, setup: &Setup, now: Instant) -> Result<(), Status> {
     if !request.subresource.of(request.kind) {
         return Err(Status::no_such_path());
     }
 
     let user = authentication::authenticate(request, cache, now)?;
     authorization::authorize(&user, request, cache)?;
+    admission::node_restriction::admit_request(request, cache, setup)?;
 
     let defined = registry::defined(cache, request.kind);
     selectable::check(request, defined.map(|defined| &**defined))

@@ -6,13 +6,11 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/controlplane/controller/{kubernetesservice/controller,
 //! systemnamespaces/system_namespaces_controller}.go, pkg/controller/certificates/signer/signer.go,
-//! pkg/registry/core/componentstatus/rest.go. Left out: the rules of each signer for names and usages. A
-//! request without an RSA key, or one that cannot be read, gets random bytes in the form of a certificate.
+//! pkg/registry/core/componentstatus/rest.go.
 
 use std::sync::{Arc, OnceLock};
 
-use base64::prelude::{BASE64_STANDARD, Engine};
-use certificates::{Authority, Order, Request};
+use certificates::{Authority, Order, Request, Signer, SignerError};
 use k8s_openapi::ByteString;
 use serde_json::{Map, Value, json};
 
@@ -32,14 +30,6 @@ const SERVICE_PERIOD: Duration = Duration::from_secs(10);
 const NAMESPACE_PERIOD: Duration = Duration::from_secs(60);
 /// From the approval of a certificate request to the write of its certificate. – estimate
 const SIGNING: Duration = Duration::from_millis(20);
-
-/// Signers of the controller manager.
-const SIGNERS: [&str; 4] = [
-    "kubernetes.io/kube-apiserver-client",
-    "kubernetes.io/kube-apiserver-client-kubelet",
-    "kubernetes.io/kubelet-serving",
-    "kubernetes.io/legacy-unknown",
-];
 
 /// Whether a change of a typed object concerns a controller; `exists`: it was not a deletion.
 pub(super) fn follows(kind: Kind, key: &Key, exists: bool) -> bool {
@@ -64,6 +54,7 @@ impl ApiServer {
                 self.configure_flows(setup, out);
                 self.mark_dangling(kind, keys, out);
             }
+            Kind::VALIDATING_POLICY => keys.iter().for_each(|key| self.check_types(key, out)),
             Kind::CERTIFICATE_REQUEST => keys.iter().for_each(|key| self.sign(key, out)),
             Kind::VOLUME_ATTRIBUTES_CLASS | Kind::PersistentVolume | Kind::PersistentVolumeClaim => {
                 self.free_classes(out)
@@ -79,12 +70,19 @@ impl ApiServer {
         self.ask_itself(Verb::Create, kind, Subresource::None, key, body, period - since, out);
     }
 
-    /// Issues the certificate of an approved request.
+    /// Issues the certificate of an approved request, or says why its signer refuses.
     fn sign(&mut self, key: &Key, out: &mut Effects) {
         let request = self.cache.get(Kind::CERTIFICATE_REQUEST, key).and_then(|object| object.as_custom());
         let Some(request) = request.filter(|request| approved(request)) else { return };
         let mut status = request.field("status").clone();
-        status["certificate"] = certificate(request, seconds(out.wall()));
+        match certificate(request, seconds(out.wall())) {
+            Ok(issued) => status["certificate"] = issued,
+            Err(error) => {
+                let failed = ["True", "SignerValidationFailure", &error.to_string()];
+                status = objects::custom::condition(&status, "Failed", failed, out.wall().whole_second());
+            }
+        }
+
         let mut next = json!({
             "apiVersion": Kind::CERTIFICATE_REQUEST.api_version(), "kind": Kind::CERTIFICATE_REQUEST.name(),
             "metadata": api_json::metadata(&request.meta), "status": status,
@@ -146,12 +144,15 @@ fn status_of(name: &str, error: Option<String>) -> Object {
 fn approved(request: &Custom) -> bool {
     let conditions = request.field("status")["conditions"].as_array().into_iter().flatten();
     let is = |kind: &str| conditions.clone().any(|condition| condition["type"] == kind);
-    let signer = request.field("spec")["signerName"].as_str().unwrap_or_default();
     is("Approved")
         && !is("Denied")
         && !is("Failed")
         && request.field("status")["certificate"].is_null()
-        && SIGNERS.contains(&signer)
+        && signer(request).is_some()
+}
+
+fn signer(request: &Custom) -> Option<Signer> {
+    Signer::named(request.field("spec")["signerName"].as_str()?)
 }
 
 /// [s since 1970]
@@ -160,28 +161,29 @@ fn seconds(at: Instant) -> i64 {
 }
 
 /// The certificate for a request as a PEM block, in base64.
-fn certificate(request: &Custom, now: i64) -> Value {
+fn certificate(request: &Custom, now: i64) -> Result<Value, SignerError> {
     static AUTHORITY: OnceLock<Authority> = OnceLock::new();
-    let seed = hash_bytes(request.meta.uid.to_string().as_bytes());
-    let random =
-        |count: u64| -> Vec<u8> { (0..count).flat_map(|word| hash_words(&[seed, word]).to_le_bytes()).collect() };
     let spec = request.field("spec");
-    let text = spec["request"].as_str().and_then(|data| BASE64_STANDARD.decode(data).ok()).unwrap_or_default();
-    let signed = Request::from_pem(&String::from_utf8_lossy(&text)).and_then(|request| {
-        let usages = spec["usages"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        let serial = random(2).try_into().unwrap_or_default();
-        let order = Order { usages, seconds: spec["expirationSeconds"].as_i64(), now, serial };
-        AUTHORITY.get_or_init(|| Authority::of_cluster(seconds(Instant::START))).sign(&request, &order)
-    });
-    let pem = signed.map_or_else(|| certificates::pem("CERTIFICATE", &random(96)), |certificate| certificate.to_pem());
-    serde_json::to_value(ByteString(pem.into_bytes())).unwrap_or_default()
+    let asked = spec["request"].as_str().and_then(Request::from_base64).ok_or(SignerError::Unreadable)?;
+    let usages: Vec<&str> = spec["usages"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+    signer(request).expect("only requests for the cluster's signers are signed").check(&asked, &usages)?;
+
+    let seed = hash_bytes(request.meta.uid.to_string().as_bytes());
+    let serial = (u128::from(hash_words(&[seed, 1])) << 64 | u128::from(hash_words(&[seed, 0]))).to_le_bytes();
+    let order = Order { usages, seconds: spec["expirationSeconds"].as_i64(), now, serial };
+    let authority = AUTHORITY.get_or_init(|| Authority::of_cluster(seconds(Instant::START)));
+    let signed = authority.sign(&asked, &order).ok_or(SignerError::Unreadable)?;
+    Ok(serde_json::to_value(ByteString(signed.to_pem().into_bytes())).unwrap_or_default())
 }
 
 #[cfg(test)]
 mod tests {
+    use base64::prelude::{BASE64_STANDARD, Engine};
     use objects::ObjectMeta;
 
     use super::*;
+
+    const CLIENT: &str = "kubernetes.io/kube-apiserver-client";
 
     #[test]
     fn only_approved_requests_of_known_signers_get_a_certificate() {
@@ -190,13 +192,9 @@ mod tests {
             let Value::Object(content) = content else { panic!("an object") };
             Custom::new(Kind::CERTIFICATE_REQUEST, ObjectMeta::named("", "jane"), content)
         };
-        assert!(approved(&request(SIGNERS[0], "Approved")));
-        assert!(!approved(&request(SIGNERS[0], "Denied")) && !approved(&request("example.com/own", "Approved")));
-        assert!(
-            certificate(&request(SIGNERS[0], "Approved"), 0)
-                .as_str()
-                .is_some_and(|text| text.starts_with("LS0tLS1CRUdJTi"))
-        );
+        assert!(approved(&request(CLIENT, "Approved")));
+        assert!(!approved(&request(CLIENT, "Denied")) && !approved(&request("example.com/own", "Approved")));
+        assert_eq!(certificate(&request(CLIENT, "Approved"), 0), Err(SignerError::Unreadable));
     }
 
     #[test]
@@ -210,11 +208,10 @@ mod tests {
         let key = PrivateKey::generate(512, random).expect("a key");
         let subject = Subject::parse("/CN=jane/O=dev").expect("a name");
         let asked = Request::new(&subject, &Extensions::default(), &key, Hash::Sha256).to_pem();
-        let spec =
-            json!({"request": BASE64_STANDARD.encode(asked), "usages": ["client auth"], "expirationSeconds": 86400});
+        let spec = json!({"request": BASE64_STANDARD.encode(asked), "usages": ["client auth"], "signerName": CLIENT});
         let content = Map::from_iter([("spec".to_owned(), spec)]);
         let request = Custom::new(Kind::CERTIFICATE_REQUEST, ObjectMeta::named("", "jane"), content);
-        let data = certificate(&request, seconds(Instant::START) + 3_600);
+        let data = certificate(&request, seconds(Instant::START) + 3_600).expect("it is signed");
         let text = BASE64_STANDARD.decode(data.as_str().expect("a text")).expect("base64");
         let issued = Certificate::from_pem(&String::from_utf8_lossy(&text)).expect("a certificate");
         assert_eq!((issued.subject(), issued.issuer().to_string()), (subject, "CN = kubernetes".to_owned()));

@@ -1,7 +1,8 @@
 //! Objects that a client has saved from a cluster, with their uids, times and status, for a cluster that starts with
 //! them.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/api/{core,apps}/v1/types.go. Left out: managed fields.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/api/{core,apps}/v1/types.go.
+//! Left out, in the limits as "`managedFields` of objects that no user has written": the saved managed fields.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -2,8 +2,9 @@
 //! meanwhile wait, and are all served at once.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/options/serving.go (`ApplyTo` listens),
-//! server/genericapiserver.go (`NonBlockingRunWithContext` serves). Left out: the first tenth of a second, in which
-//! connections are refused; the clients' timeout for the TLS handshake; `/readyz` failing after the first requests.
+//! server/genericapiserver.go (`NonBlockingRunWithContext` serves).
+//! Left out, in the limits as "opens its port at once": the first tenth of a second, in which connections are refused;
+//! the clients' timeout for the TLS handshake; `/readyz` failing after the first requests.
 
 use std::sync::Arc;
 
@@ -80,7 +81,7 @@ impl ApiServer {
                 self.starting = None;
                 match early {
                     Early::Request(request) => self.receive(request, setup, out),
-                    Early::Health { number, path } => self.health(client, number, path, out),
+                    Early::Health { number, path } => self.health(client, number, path, setup, out),
                 }
             }
         }

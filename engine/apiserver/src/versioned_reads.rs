@@ -2,8 +2,9 @@
 //! until it compacts them, and versions that do not exist yet.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/etcd3/{store,errors}.go (`GetList`,
-//! `validateMinimumResourceVersion`), pkg/storage/errors.go. Left out: the three seconds for which upstream waits for a
-//! version that is too large.
+//! `validateMinimumResourceVersion`), pkg/storage/errors.go.
+//! Left out, in the limits as "a resource version that is too large": the three seconds for which upstream waits for
+//! it.
 
 use std::ops::Range;
 use std::sync::Arc;

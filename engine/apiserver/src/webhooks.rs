@@ -11,8 +11,9 @@
 //! * `conversion` – a call of a conversion webhook; `converted_requests`, `converted_watches` – when it is made.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/webhook/{mutating,validating}/
-//! dispatcher.go, mutating/reinvocationcontext.go. Left out: changes to bindings and to the options of connections
-//! have no effect.
+//! dispatcher.go, mutating/reinvocationcontext.go.
+//! Left out, with the assumption `admission-step`: changes to the scheduler's bindings and to the options of
+//! connections.
 
 mod call;
 mod client;
@@ -30,10 +31,9 @@ use std::sync::Arc;
 use serde_json::Value;
 
 pub(crate) use self::matching::{labels, served_versions};
-use self::objects_of_reviews::of_request;
-pub(crate) use self::objects_of_reviews::{as_sent, of_write, resubmitted};
+pub(crate) use self::objects_of_reviews::{add_defaults, as_sent, of_request, of_write, resubmitted};
 use self::review_request::is_connection;
-pub(crate) use self::review_request::{asked, home_version, operation};
+pub(crate) use self::review_request::{asked, home_version, operation, own_kind};
 use super::in_flight::ADMISSION;
 use super::webhook_state::{Resume, Review, ReviewStage, Round, Then, View, WebhookAnswer};
 use super::write::Outcome;
@@ -41,6 +41,7 @@ use super::{ApiServer, InFlight, registry, warnings};
 use objects::managed_fields::Managers;
 use objects::{Kind, Name, Object, versions};
 pub use protocol::api_server::{WebhookServer, WebhookTrouble};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::event::Effects;
 use protocol::request::{Body, FieldValidation, Subresource};
 use protocol::setup::Setup;
@@ -195,7 +196,7 @@ impl ApiServer {
         }
         let Some(mut view) = views.first().cloned() else { return false };
         // The objects of other subresources have a kind of their own, with one version.
-        let (kind, own) = (flight.request.kind, review_request::own_kind(&flight.request).is_none());
+        let (kind, own) = (flight.request.kind, own_kind(&flight.request).is_none());
         if own && self.has_conversion(kind) {
             let objects = [view.object, view.old].into_iter().filter(|object| !object.is_null());
             self.convert(kind, objects.collect(), version.clone(), Then::Review(id), out);
@@ -228,8 +229,10 @@ impl ApiServer {
     }
 
     fn take_answer(&mut self, id: u64, place: usize, answer: WebhookAnswer, setup: &Setup, out: &mut Effects) {
-        let Some(review) = self.review_mut(id) else { return };
-        let verdict = review.take_in(place, answer, setup);
+        let Some(InFlight { request, review: Some(review), .. }) = self.in_flight.get_mut(&id).map(Box::as_mut) else {
+            return;
+        };
+        let verdict = review.take_in(place, answer, setup, |object| add_defaults(&self.cache, request.kind, object));
         let round = &mut review.round;
         if review.stage == ReviewStage::Mutating {
             round.next += 1;
@@ -258,6 +261,11 @@ impl ApiServer {
             Resume::Request => matches!(request.body, Body::Json(_)) && !is_connection(request),
             _ => true,
         };
+        if review.round.changed && !has_body {
+            let step = format!("a webhook's change to its {}", request.subresource.as_str());
+            let object = object_name(request.kind, &request.key);
+            AssumptionKind::AdmissionStep.about(object).subject(&step).detail(step).report(out);
+        }
         let (home, changed) = (home_version(request), review.round.changed && has_body);
         if changed && !self.has_view(id, &home, out) {
             return;

@@ -1,8 +1,9 @@
 //! What requests take of the server's cores and memory, and the end of a server that has too little memory.
 //!
 //! Models: nothing of Kubernetes; the costs are the profile's, and `tests/calibration` compares them with a real
-//! server. Left out: the memory of past changes in the watch cache, Go's garbage collector, compression, the cost of
-//! admission webhooks and policies.
+//! server.
+//! Left out, in the limits as "Past changes in the watch cache take no memory": that memory, Go's garbage collector,
+//! compression, the cost of admission webhooks and policies.
 
 use std::collections::BTreeMap;
 

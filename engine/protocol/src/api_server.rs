@@ -51,7 +51,7 @@ pub enum ApiServerEvent {
     Seats,
     /// The deadline of some request may have passed.
     Deadline,
-    /// The time of the watch with this number, which a client outside the cluster has opened, is over.
+    /// The time of the watch or other request with this number, which a client outside the cluster has sent, is over.
     WatchTimeout(u64),
     /// Time to reconnect to etcd.
     Reconnect {

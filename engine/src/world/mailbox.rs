@@ -35,6 +35,16 @@ impl World {
         self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, cause));
     }
 
+    /// Ends a request from outside the cluster whose `?timeout=` has passed, at whichever server has it.
+    #[doc(hidden)]
+    pub fn time_out(&mut self, number: u64) {
+        for server in 0..self.apiservers.len() as u8 {
+            let event = Event::ApiServer(server, ApiServerEvent::WatchTimeout(number));
+            let to = Endpoint::ApiServer(server);
+            self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, RecordId(0)));
+        }
+    }
+
     /// Closes a watch of a client outside the cluster.
     pub fn unwatch(&mut self, number: u64) {
         self.apiservers.iter_mut().for_each(|server| server.unwatch(Endpoint::Outside, number, self.now));

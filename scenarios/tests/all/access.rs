@@ -1,4 +1,4 @@
-//! Identities and access at `wavetank serve`: impersonation, tokens of ServiceAccounts, access reviews; metrics, lists.
+//! Identities and access at `wavetank serve`: impersonation, tokens, certificates, access reviews; metrics, lists.
 //! `tests/clients/access.sh` has the same with kubectl.
 
 #![expect(
@@ -10,11 +10,13 @@
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use k8s_openapi::api::authentication::v1::{TokenRequest, TokenReview};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use k8s_openapi::api::authentication::v1::{SelfSubjectReview, TokenRequest, TokenReview};
 use k8s_openapi::api::authorization::v1::{SelfSubjectAccessReview, SubjectAccessReview};
+use k8s_openapi::api::certificates::v1::CertificateSigningRequest;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, ServiceAccount};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
-use kube::api::{Api, ListParams, PostParams, Request};
+use kube::api::{Api, ListParams, Patch, PostParams, Request};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -133,16 +135,86 @@ async fn a_token_is_worth_what_its_service_account_may_do() {
     let gone = Api::<Pod>::default_namespaced(account).list(&ListParams::default()).await.unwrap_err();
     assert_eq!(code(&gone), 401);
 
+    let recording = replayed(&cluster);
+    assert!(!recording.contains(&token) && recording.contains("user: "), "the recording has users, not tokens");
+}
+
+/// The recording so far, after a run of it has given the same fingerprint.
+fn replayed(cluster: &Cluster) -> String {
     let live = cluster.ctl("fingerprint");
     let recording = std::fs::read_to_string(cluster.folder.path().join("session.rhai.part")).unwrap();
-    assert!(!recording.contains(&token) && recording.contains("user: "), "the recording has users, not tokens");
     let again = cluster.folder.path().join("again.rhai");
-    std::fs::write(&again, recording).unwrap();
+    std::fs::write(&again, &recording).unwrap();
     let mut run = program();
     run.arg("run").arg(&again).args(["-q", "--format", "trace", "--out"]).arg(again.with_extension("out"));
     let output = String::from_utf8(run.output().unwrap().stdout).unwrap();
     let line = output.lines().find_map(|line| line.strip_prefix("fingerprint")).expect("a summary");
     assert_eq!(line.trim(), live);
+    recording
+}
+
+/// Has the cluster sign a certificate for `ada` of the group `class`, for ten minutes.
+async fn certified(cluster: &Cluster, key: &rcgen::KeyPair) -> CertificateSigningRequest {
+    let mut wanted = rcgen::CertificateParams::default();
+    wanted.distinguished_name.push(rcgen::DnType::CommonName, "ada");
+    wanted.distinguished_name.push(rcgen::DnType::OrganizationName, "class");
+    let request = BASE64_STANDARD.encode(wanted.serialize_request(key).unwrap().pem().unwrap());
+    let spec = json!({"signerName": "kubernetes.io/kube-apiserver-client", "usages": ["client auth"],
+        "expirationSeconds": 600, "request": request});
+
+    let requests = Api::<CertificateSigningRequest>::all(cluster.admin().await);
+    requests.create(&PostParams::default(), &object(json!({"metadata": {"name": "ada"}, "spec": spec}))).await.unwrap();
+    let approval = json!({"status": {"conditions": [{"type": "Approved", "status": "True"}]}});
+    requests.patch_approval("ada", &Default::default(), &Patch::Merge(approval)).await.unwrap();
+    cluster.ctl("step 1s");
+    requests.get("ada").await.unwrap()
+}
+
+/// The user of the certificate in a request's status, or the code of the refusal.
+async fn logged_in(cluster: &Cluster, request: &Value, key: &rcgen::KeyPair) -> Result<Value, u16> {
+    let client = cluster.client(|config| {
+        config.auth_info.token = None;
+        config.auth_info.client_certificate_data = Some(request["status"]["certificate"].as_str().unwrap().into());
+        config.auth_info.client_key_data = Some(BASE64_STANDARD.encode(key.serialize_pem()).into());
+    });
+    let review = Api::<SelfSubjectReview>::all(client.await).create(&PostParams::default(), &Default::default()).await;
+    review.map(|review| json!(review)["status"]["userInfo"].take()).map_err(|error| code(&error))
+}
+
+#[tokio::test]
+async fn a_signed_certificate_logs_in_until_it_expires() {
+    let cluster = Cluster::start("cluster(#{ nodes: 1 });", &["--record", "session.rhai"]);
+    let key = rcgen::KeyPair::generate().unwrap();
+    let request = json!(certified(&cluster, &key).await);
+
+    let user = logged_in(&cluster, &request, &key).await.unwrap();
+    assert_eq!(user["username"], "ada");
+    assert_eq!(user["groups"], json!(["class", "system:authenticated"]));
+
+    let requests = Api::<CertificateSigningRequest>::all(cluster.admin().await);
+    let written_back = requests.patch_status("ada", &Default::default(), &Patch::Merge(&request)).await.unwrap();
+    assert_eq!(json!(written_back)["status"], request["status"]);
+
+    cluster.ctl("step 11m");
+    assert_eq!(logged_in(&cluster, &request, &key).await, Err(401));
+    assert!(!replayed(&cluster).contains(request["status"]["certificate"].as_str().unwrap()));
+}
+
+#[tokio::test]
+async fn only_a_certificate_that_this_start_has_handed_out_logs_in() {
+    let [cluster, other] = [(); 2].map(|()| Cluster::start("cluster(#{ nodes: 1 });", &[]));
+    let key = rcgen::KeyPair::generate().unwrap();
+    let own = json!(certified(&cluster, &key).await);
+    let foreign = json!(certified(&other, &key).await);
+
+    // The simulation's version follows from the seed.
+    cluster.ctl("save all.json");
+    let saved: Value = serde_json::from_slice(&std::fs::read(cluster.folder.path().join("all.json")).unwrap()).unwrap();
+    let inside = saved["items"].as_array().unwrap().iter().find(|it| it["kind"] == own["kind"]).unwrap();
+
+    assert!(logged_in(&cluster, &own, &key).await.is_ok());
+    assert_eq!(logged_in(&cluster, &foreign, &key).await, Err(401));
+    assert_eq!(logged_in(&cluster, inside, &key).await, Err(401));
 }
 
 #[tokio::test]
@@ -198,6 +270,42 @@ async fn the_server_counts_and_the_metrics_server_measures() {
         "group=\"\",resource=\"pods\",scope=\"resource\",subresource=\"\",verb=\"POST\",version=\"v1\",code=\"201\"} 1";
     assert!(text.contains(posts), "{text}");
     assert!(text.contains("apiserver_storage_objects{resource=\"nodes\"} 1"), "{text}");
+}
+
+#[tokio::test]
+async fn a_response_names_its_priority_level_and_the_metrics_its_seats() {
+    let cluster = Cluster::start("cluster(#{ nodes: 1 });", &[]);
+    let client = cluster.client(|config| config.auth_info.impersonate = Some("ann".to_owned())).await;
+    let admin = cluster.admin().await;
+
+    for (path, level) in [("/api/v1/pods", "global-default"), ("/readyz", "exempt")] {
+        let request = Request::new(path).list(&ListParams::default()).unwrap();
+        let response = client.send(request.map(Into::into)).await.unwrap();
+        let uid = response.headers()["x-kubernetes-pf-prioritylevel-uid"].to_str().unwrap();
+
+        let path = format!("/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/{level}");
+        assert!(raw(&admin, &path).await.unwrap().contains(uid), "{level}");
+    }
+
+    let text = raw(&admin, "/metrics").await.unwrap();
+    assert!(text.contains("apiserver_flowcontrol_nominal_limit_seats{priority_level=\"catch-all\"} 13"), "{text}");
+}
+
+#[tokio::test]
+async fn all_events_of_a_watch_are_tables_and_only_the_first_has_columns() {
+    let cluster = Cluster::start("cluster(#{ nodes: 2 });", &[]);
+    let query = "watch=1&sendInitialEvents=1&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=1&timeoutSeconds=3";
+    let mut request = Request::new("/").list(&ListParams::default()).unwrap();
+    *request.uri_mut() = format!("/api/v1/nodes?{query}").parse().unwrap();
+    request.headers_mut().insert("accept", "application/json;as=Table;v=v1beta1;g=meta.k8s.io".parse().unwrap());
+
+    let text = cluster.admin().await.request_text(request).await.unwrap();
+    assert!(text.contains("k8s.io/initial-events-end"), "{text}");
+    for (place, line) in text.lines().enumerate() {
+        let table = &serde_json::from_str::<Value>(line).unwrap()["object"];
+        assert_eq!(table["rows"][0]["object"]["apiVersion"], "meta.k8s.io/v1beta1", "{line}");
+        assert_eq!(table["columnDefinitions"].is_array(), place == 0, "{line}");
+    }
 }
 
 #[tokio::test]

@@ -2,11 +2,15 @@
 
 mod access;
 mod account;
+mod admission;
 mod architecture;
 mod assumptions;
 mod check;
+mod client_options;
 mod clusters;
 mod command_line;
+mod container_life;
+mod controller_errors;
 #[cfg(unix)]
 mod copies;
 mod documents;
@@ -15,6 +19,8 @@ mod etcd;
 mod every_command;
 mod folder;
 mod generated_tests;
+mod identities;
+mod image_names;
 mod interrupted;
 #[cfg(unix)]
 mod keeping;
@@ -23,6 +29,7 @@ mod library_example;
 mod load;
 mod mutations;
 mod one_account;
+mod pod_values;
 mod ports;
 mod project;
 mod protobuf;
@@ -32,6 +39,7 @@ mod publishing;
 mod reading;
 mod saved_clusters;
 mod saved_sources;
+mod scales;
 mod script_functions;
 mod serve;
 mod shell;
@@ -42,5 +50,7 @@ mod streams;
 mod sweep;
 mod test_pages;
 mod test_workflow;
+mod tools;
 mod verdicts;
+mod volumes;
 mod workloads;

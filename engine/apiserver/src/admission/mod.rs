@@ -2,9 +2,11 @@
 //!
 //! Models: kubernetes v1.36.2 NamespaceLifecycle, LimitRanger, ServiceAccount, TaintNodesByCondition,
 //! DefaultTolerationSeconds, Priority, DefaultStorageClass, StorageObjectInUseProtection, ResourceQuota
-//! (pkg/kubeapiserver/options/plugins.go). Left out: PodSecurity. Webhooks are in `webhooks.rs`.
+//! (pkg/kubeapiserver/options/plugins.go). Webhooks are in `webhooks.rs`.
 
+pub(crate) mod certificate_requests;
 pub mod limit_ranger;
+pub(crate) mod node_restriction;
 pub mod pod_security;
 pub mod priority;
 

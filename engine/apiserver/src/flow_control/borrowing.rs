@@ -18,9 +18,9 @@ const FORGOTTEN: u64 = 500;
 pub(super) struct Seats {
     pub nominal: u64,
     /// What it has after lending all that it may.
-    minimum: u64,
+    pub minimum: u64,
     /// What it has after borrowing all that it may.
-    maximum: u64,
+    pub maximum: u64,
     pub current: u64,
 }
 

@@ -33,6 +33,13 @@ pub(super) struct Schema {
 struct Rule {
     subjects: Vec<Subject>,
     resources: Vec<ResourceRule>,
+    paths: Vec<PathRule>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct PathRule {
+    verbs: Vec<String>,
+    paths: Vec<String>,
 }
 
 /// A name may be `*`.
@@ -77,6 +84,23 @@ pub(super) struct Sender<'a> {
     pub is_in: &'a dyn Fn(&str) -> bool,
 }
 
+/// What a request asks for.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Target<'a> {
+    Objects { group: &'a str, resource: &'a str, subresource: &'a str, namespace: &'a str },
+    Path(&'a str),
+}
+
+impl<'a> Target<'a> {
+    pub fn of(request: &'a Request) -> Self {
+        let (group, subresource) = match request.subresource {
+            Subresource::Metrics => ("metrics.k8s.io", ""),
+            other => (request.kind.group(), other.as_str()),
+        };
+        Target::Objects { group, resource: request.kind.plural(), subresource, namespace: &request.key.namespace }
+    }
+}
+
 static DEFAULT: LazyLock<Arc<Configuration>> = LazyLock::new(|| Arc::new(Configuration::read(&WatchCache::default())));
 
 impl Configuration {
@@ -106,10 +130,11 @@ impl Configuration {
     }
 
     /// The first schema that matches; else the last one, which is `catch-all`.
-    pub fn schema_of(&self, sender: &Sender<'_>, request: &Request) -> Option<&Schema> {
+    pub fn schema_of(&self, sender: &Sender<'_>, verb: &str, target: Target<'_>) -> Option<&Schema> {
         let matches = |rule: &Rule| {
             rule.subjects.iter().any(|subject| subject.matches(sender))
-                && rule.resources.iter().any(|resources| resources.matches(request))
+                && (rule.resources.iter().any(|it| it.matches(verb, target))
+                    || rule.paths.iter().any(|it| it.matches(verb, target)))
         };
         self.schemas.iter().find(|schema| schema.rules.iter().any(matches)).or(self.schemas.last())
     }
@@ -120,6 +145,7 @@ impl Schema {
         let rule = |rule: &Value| Rule {
             subjects: items(&rule["subjects"]).map(Subject::read).collect(),
             resources: items(&rule["resourceRules"]).map(ResourceRule::read).collect(),
+            paths: items(&rule["nonResourceRules"]).map(PathRule::read).collect(),
         };
         Schema {
             name,
@@ -170,19 +196,34 @@ impl ResourceRule {
         ResourceRule { verbs, groups, resources, namespaces, cluster_scope: rule["clusterScope"] == true }
     }
 
-    fn matches(&self, request: &Request) -> bool {
-        let has = |all: &[String], wanted: &str| all.iter().any(|one| one == "*" || one == wanted);
-        let (group, subresource) = match request.subresource {
-            Subresource::Metrics => ("metrics.k8s.io", ""),
-            other => (request.kind.group(), other.as_str()),
-        };
-        let resource = (request.kind.plural(), subresource);
-        let namespace = &*request.key.namespace;
-        has(&self.verbs, request.verb.as_str())
+    fn matches(&self, verb: &str, target: Target<'_>) -> bool {
+        let Target::Objects { group, resource, subresource, namespace } = target else { return false };
+        let resource = (resource, subresource);
+        has(&self.verbs, verb)
             && has(&self.groups, group)
             && self.resources.iter().any(|one| one == "*" || one.split_once('/').unwrap_or((one, "")) == resource)
             && if namespace.is_empty() { self.cluster_scope } else { has(&self.namespaces, namespace) }
     }
+}
+
+impl PathRule {
+    fn read(rule: &Value) -> PathRule {
+        let [verbs, paths] = ["verbs", "nonResourceURLs"].map(|field| items(&rule[field]).map(text).collect());
+        PathRule { verbs, paths }
+    }
+
+    /// A rule also covers what is below its paths.
+    fn matches(&self, verb: &str, target: Target<'_>) -> bool {
+        let Target::Path(path) = target else { return false };
+        let is_below = |own: &String| {
+            path.strip_prefix(own.trim_end_matches(['*', '/'])).is_some_and(|rest| rest.starts_with('/'))
+        };
+        has(&self.verbs, verb) && (has(&self.paths, path) || self.paths.iter().any(is_below))
+    }
+}
+
+fn has(all: &[String], wanted: &str) -> bool {
+    all.iter().any(|one| one == "*" || one == wanted)
 }
 
 impl LevelSpec {

@@ -63,6 +63,10 @@ impl Level {
         self.waiting.0
     }
 
+    pub fn taken(&self) -> u64 {
+        self.taken
+    }
+
     pub fn is_full(&self) -> bool {
         !self.spec.exempt && self.taken > 0 && self.taken >= self.seats.current
     }

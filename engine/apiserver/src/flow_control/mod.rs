@@ -5,19 +5,20 @@
 //! default one: no level could be full.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/filters/priority-and-fairness.go,
-//! util/flowcontrol/request/{list,mutating}_work_estimator.go; client-go/rest/with_retry.go. Left out: paths without
-//! objects, the response's headers that name schema and level.
+//! util/flowcontrol/request/{list,mutating}_work_estimator.go; client-go/rest/with_retry.go.
+//! Left out, in the limits as "paths without objects": their seats.
 
 mod borrowing;
 mod configuration;
 mod level;
+mod shown;
 
 use std::sync::Arc;
 
 use serde_json::json;
 
 use self::borrowing::{PERIOD, Seats};
-use self::configuration::{Configuration, Sender};
+use self::configuration::{Configuration, Sender, Target};
 use self::level::Level;
 use super::in_flight::InFlight;
 use super::seat::{Seat, Width};
@@ -30,6 +31,7 @@ use protocol::event::{Effects, Event};
 use protocol::request::{Body, Request, Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
+use protocol::user::User;
 
 /// Time that a request may wait; Kubernetes: a quarter of --request-timeout, 15 s.
 pub(super) const QUEUE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -78,6 +80,12 @@ impl Gate {
             (self.levels[place].spec, self.levels[place].seats) = (*spec, Seats::of(spec, shares, self.seats.into()));
         }
         self.divide();
+    }
+
+    fn resize(&mut self, seats: u32, now: Instant) {
+        if std::mem::replace(&mut self.seats, seats) != seats {
+            self.configure(now);
+        }
     }
 
     fn divide(&mut self) {
@@ -180,11 +188,9 @@ impl ApiServer {
         let mut gate =
             self.gate.take().unwrap_or_else(|| Box::new(Gate::new(Configuration::of(&self.cache), seats, now)));
         gate.pass(now);
-        if std::mem::replace(&mut gate.seats, seats) != seats {
-            gate.configure(now);
-        }
-        let found = Self::with_sender(request, setup, |sender| {
-            let schema = gate.configuration.schema_of(sender, request)?;
+        gate.resize(seats, now);
+        let found = Self::with_sender(request.options.user.as_deref(), request.agent, setup, |sender| {
+            let schema = gate.configuration.schema_of(sender, request.verb.as_str(), Target::of(request))?;
             Some((gate.levels.iter().position(|level| level.name == schema.level)?, schema.flow(sender, request)))
         });
         if let Some((level, flow)) = found {
@@ -209,11 +215,11 @@ impl ApiServer {
         flight.retry_after == 0
     }
 
-    fn with_sender<T>(request: &Request, setup: &Setup, with: impl FnOnce(&Sender<'_>) -> T) -> T {
-        if let Some(user) = &request.options.user {
+    fn with_sender<T>(user: Option<&User>, agent: Agent, setup: &Setup, with: impl FnOnce(&Sender<'_>) -> T) -> T {
+        if let Some(user) = user {
             return with(&Sender { name: &user.name, is_in: &|group| user.groups.iter().any(|own| own == group) });
         }
-        let (name, groups) = user_info::of_agent(request.agent, setup);
+        let (name, groups) = user_info::of_agent(agent, setup);
         with(&Sender { name: &name, is_in: &|group| groups.contains(&group) })
     }
 

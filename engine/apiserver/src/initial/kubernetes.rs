@@ -1,8 +1,9 @@
 //! The system namespaces and the Service `kubernetes`.
 //!
 //! Models: kubernetes v1.36.2 pkg/controlplane/controller/systemnamespaces/system_namespaces_controller.go,
-//! controller/kubernetesservice/controller.go. Left out: the leases by which several API servers find each other
-//! (`/registry/masterleases`): the address of the first one is used.
+//! controller/kubernetesservice/controller.go.
+//! Left out, in the limits as "leases of API servers": `/registry/masterleases`; the Service has the address of the
+//! first server.
 
 use std::sync::Arc;
 

@@ -7,7 +7,8 @@
 //! pkg/registry/rbac/rest/storage_rbac.go, pkg/registry/scheduling/rest/storage_scheduling.go,
 //! pkg/apis/flowcontrol/bootstrap/default.go, pkg/controlplane/controller/defaultservicecidr; `objects.jsonl` is what
 //! the real server returns, without what all roles and bindings have in common. APIServices are those of
-//! pkg/controlplane/apiserver/aggregator.go. Left out: the APIServices of custom resources.
+//! pkg/controlplane/apiserver/aggregator.go.
+//! Left out, in the limits as "none for custom resources": their APIServices.
 
 mod kubernetes;
 
@@ -169,10 +170,17 @@ fn missing(cache: &WatchCache, kind: Kind, services: ServiceNetwork, rng: &mut R
     let all = all.into_iter().filter_map(|value| object(kind, value));
     let mut new: Vec<Object> = all.filter(|object| cache.get(kind, &object.key()).is_none()).collect();
     for object in &mut new {
-        let meta = object.meta_mut();
-        meta.uid = Uid::random(u128::from(rng.bits()) << 64 | u128::from(rng.bits()));
+        object.meta_mut().uid = next_uid(rng);
     }
     new
+}
+
+fn uid_stream(kind: Kind, setup: &Setup) -> Rng {
+    setup.rng("kube-apiserver", "initial", kind.name(), 0)
+}
+
+fn next_uid(rng: &mut Rng) -> Uid {
+    Uid::random(u128::from(rng.bits()) << 64 | u128::from(rng.bits()))
 }
 
 fn object(kind: Kind, mut value: Value) -> Option<Object> {
@@ -233,6 +241,22 @@ impl ApiServer {
             || recorded(kind).any(|object| object["metadata"]["name"] == name)
     }
 
+    /// The uid of a FlowSchema or a priority level. A default one may not be stored yet: then the uid that it will get.
+    pub(super) fn uid_of(&self, kind: Kind, name: &str, setup: &Setup) -> Option<Uid> {
+        static DEFAULT: LazyLock<Vec<Object>> = LazyLock::new(|| {
+            let kinds = [Kind::FLOW_SCHEMA, Kind::PRIORITY_LEVEL].into_iter();
+            kinds.flat_map(|kind| recorded(kind).filter_map(move |value| object(kind, value))).collect()
+        });
+        if let Some(stored) = self.cache.get(kind, &Key::new("", name)) {
+            return Some(stored.meta().uid);
+        }
+
+        let mut missing = DEFAULT.iter().filter(|it| it.kind() == kind && self.cache.get(kind, &it.key()).is_none());
+        let place = missing.position(|object| *object.meta().name == *name)?;
+        let mut rng = uid_stream(kind, setup);
+        std::iter::repeat_with(|| next_uid(&mut rng)).nth(place)
+    }
+
     /// Writes the server's own objects of a kind before a user's first request for it is handled; true if the request
     /// waits for that.
     pub(super) fn creates_initial(&mut self, id: u64, setup: &Setup, out: &mut Effects) -> bool {
@@ -251,10 +275,14 @@ impl ApiServer {
         if !matches!(kind, Kind::CSI_NODE | Kind::API_SERVICE) {
             self.initial.push(kind);
         }
-        let mut objects =
-            missing(&self.cache, kind, setup.services, &mut setup.rng("kube-apiserver", "initial", kind.name(), 0));
+        let mut objects = missing(&self.cache, kind, setup.services, &mut uid_stream(kind, setup));
         if is_deleted {
             objects.retain(|object| &*object.meta().name != METRICS);
+        }
+        if kind == Kind::CSI_NODE {
+            // The kubelet of a node with limits creates its own, and must not find an empty one.
+            let limited: Vec<_> = setup.nodes.iter().filter(|node| !node.volume_limits.is_empty()).collect();
+            objects.retain(|object| limited.iter().all(|node| node.name != object.meta().name));
         }
         if objects.is_empty() {
             return false;

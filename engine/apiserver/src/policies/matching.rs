@@ -1,8 +1,8 @@
 //! Which admission policies apply to a request, through which bindings, and with which parameters.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/policy/{matching/matching,
-//! generic/policy_dispatcher}.go. Left out: a policy for another version of a custom resource gets the object without
-//! a call of its conversion webhook.
+//! generic/policy_dispatcher}.go.
+//! Left out, with the assumption `admission-step`: the call of a conversion webhook for a policy of another version.
 
 use std::fmt;
 
@@ -97,6 +97,14 @@ pub(super) fn concerns(context: &Context<'_>, kind: Kind, operation: &str) -> bo
     })
 }
 
+/// Whether a policy of this kind has a rule for the request only in another version.
+pub(super) fn needs_conversion(context: &Context<'_>, kind: Kind, operation: &str) -> bool {
+    all(context, kind).any(|policy| {
+        let version = version_for(context, &policy.field("spec")["matchConstraints"], "resourceRules", operation, None);
+        version.is_some_and(|version| *version != *context.request.requested_version())
+    })
+}
+
 /// The policies of a kind that apply, in the order of their names and then of those of their bindings.
 pub(super) fn invocations<'a>(context: &Context<'a>, kind: Kind, view: &View) -> Vec<Invocation<'a>> {
     let bindings =
@@ -143,7 +151,9 @@ fn matches(context: &Context<'_>, resources: &Value, view: &View) -> Option<Name
         Kind::Namespace => own.first(),
         _ => context.cache.get(Kind::Namespace, &Key::new("", &request.key.namespace)).map(|it| &*it.meta().labels),
     };
-    let selected = own.is_empty() || own.iter().any(|labels| of_objects.matches(labels));
+    // The options of a connection have no labels, so only an empty selector matches them.
+    let selected =
+        own.is_empty() && of_objects == selector(&Value::Null) || own.iter().any(|labels| of_objects.matches(labels));
     (selected && namespace.is_none_or(|labels| of_namespaces.matches(labels))).then_some(version)
 }
 

@@ -7,33 +7,88 @@
 //!
 //! * `matching` – which policies apply, with which parameters.
 //! * `mutating`, `validating` – what they do.
+//! * `type_checking` – the warnings in the status of a policy.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/policy. Left out: connections,
-//! evictions, bindings and tokens are not admitted; a scale is not mutated.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/policy.
+//! Left out, with the assumption `admission-step`: mutations of scales, connections, evictions, bindings and tokens.
 
 mod matching;
 mod mutating;
+pub(crate) mod type_checking;
 mod validating;
 
 use std::sync::Arc;
 
+use crate::cache::WatchCache;
 use crate::registry::{self, Context, Write};
-use crate::webhooks::{as_sent, of_write, operation, resubmitted};
+use crate::webhooks::{as_sent, of_request, of_write, operation, own_kind, resubmitted};
 use crate::write::{Outcome, Refused};
 use crate::{ApiServer, warnings};
 use objects::{Kind, Object};
+use protocol::assumption::{AssumptionKind, object_name};
+use protocol::event::Effects;
 use protocol::request::{Body, FieldValidation, Request, Subresource};
+use protocol::setup::Setup;
 use protocol::status::Status;
 
 /// Computes a write with the registry, and admits it. `current` is missing for a creation. `again`: whether the body is
 /// an object that policies and then webhooks have changed.
 #[inline]
 pub(crate) fn written(context: &mut Context<'_>, current: Option<&Arc<Object>>, again: bool) -> Outcome {
-    let cache = context.cache;
-    if cache.len(Kind::VALIDATING_POLICY_BINDING) + cache.len(Kind::MUTATING_POLICY_BINDING) == 0 {
+    if !has_bindings(context.cache) {
         return computed(context, current);
     }
     admitted(context, current, again)
+}
+
+#[inline]
+fn has_bindings(cache: &WatchCache) -> bool {
+    cache.len(Kind::VALIDATING_POLICY_BINDING) + cache.len(Kind::MUTATING_POLICY_BINDING) > 0
+}
+
+impl ApiServer {
+    /// Validates a request that does not store its body: a connection, an eviction, a binding or a token. Returns
+    /// whether it was refused.
+    #[inline]
+    pub(crate) fn refused_by_policy(&mut self, id: u64, setup: &Setup, out: &mut Effects) -> bool {
+        if !has_bindings(&self.cache) {
+            return false;
+        }
+        let request = &self.in_flight.get(&id).expect("only a request in flight gets to admission").request;
+        let mut context = Self::context(&self.cache, request, setup, out.wall());
+
+        let view = of_request(request);
+        if request.verb.mutating() || view.is_some() {
+            self.report_missing_step(&context, out);
+        }
+        let Some(view) = view else { return false };
+
+        let verdict = validating::validate(&mut context, &view);
+        let warnings = context.warnings;
+        self.in_flight.entry(id).and_modify(|flight| flight.warnings = warnings);
+
+        let Err(status) = verdict else { return false };
+        self.reply(id, Err(status), out);
+        true
+    }
+
+    fn report_missing_step(&self, context: &Context<'_>, out: &mut Effects) {
+        let request = context.request;
+        let operation = operation(request, self.cache.get(request.kind, &request.key).is_none());
+        let converts = |kind| self.has_conversion(request.kind) && matching::needs_conversion(context, kind, operation);
+
+        let step = match own_kind(request) {
+            Some((_, kind)) if matching::concerns(context, Kind::MUTATING_POLICY, operation) => {
+                format!("a policy that mutates its {kind}")
+            }
+            None if converts(Kind::MUTATING_POLICY) || converts(Kind::VALIDATING_POLICY) => {
+                "a call of the conversion webhook for a policy".to_owned()
+            }
+            _ => return,
+        };
+        let object = object_name(request.kind, &request.key);
+        AssumptionKind::AdmissionStep.about(object).subject(&step).detail(step).report(out);
+    }
 }
 
 #[inline]

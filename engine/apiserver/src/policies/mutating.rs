@@ -1,8 +1,7 @@
 //! MutatingAdmissionPolicies: expressions that give an object to merge, or a JSON patch.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/policy/{mutating/dispatcher,
-//! mutating/patch/*,generic/policy_dispatcher}.go. Left out: defaults are applied after the last mutation, not after
-//! each.
+//! mutating/patch/*,generic/policy_dispatcher}.go.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,9 +11,10 @@ use serde_json::{Value, json};
 use super::matching::{self, Invocation, ParameterError, converted, in_version};
 use crate::registry::{self, Context};
 use crate::webhook_state::View;
+use crate::webhooks::add_defaults;
 use crate::webhooks::evaluation::{Evaluation, items, text};
-use manifests::expressions::Failure;
 use manifests::expressions::patches::{self, PatchError};
+use manifests::expressions::{Budget, Failure};
 use objects::managed_fields::{self, Type};
 use objects::patch::{self, FailedStep, PatchType};
 use objects::{Kind, decode};
@@ -118,12 +118,13 @@ impl Run<'_, '_> {
             return Ok(false);
         }
         for mutation in items(&spec["mutations"]) {
-            match mutated(context, &view, &Evaluation::new(context, &view, spec, parameter), mutation) {
-                Ok(Some(next)) => {
+            match mutated(context, &view, Evaluation::new(context, &view, spec, parameter), mutation) {
+                Ok(Some(mut next)) if next != view.object => {
+                    add_defaults(context.cache, context.request.kind, &mut next);
                     self.view.object = converted(next.clone(), &view.version, &self.view.version);
                     view.object = next;
                 }
-                Ok(None) => {}
+                Ok(_) => {}
                 Err(MutationError::Decoding(why)) => {
                     return Err(Status::internal(format!("Internal error occurred: {why}")));
                 }
@@ -138,12 +139,14 @@ impl Run<'_, '_> {
 fn mutated(
     context: &Context<'_>,
     view: &View,
-    evaluation: &Evaluation,
+    mut evaluation: Evaluation,
     mutation: &Value,
 ) -> Result<Option<Value>, MutationError> {
     let merges = mutation["patchType"] == "ApplyConfiguration";
     let field = if merges { "applyConfiguration" } else { "jsonPatch" };
-    let result = match evaluation.evaluate(text(&mutation[field]["expression"])) {
+    let mut budget = Budget::VALIDATION;
+    let result = evaluation.evaluate(text(&mutation[field]["expression"]), &mut budget);
+    let result = match result.map_err(|why| MutationError::Expression(why.to_string()))? {
         Ok(result) => patches::to_json(&result, merges.then_some("Object")).map_err(MutationError::Value)?,
         Err(Failure::Error(why)) => return Err(MutationError::Expression(why)),
         // Reported when the policy is applied.

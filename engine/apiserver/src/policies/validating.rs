@@ -2,17 +2,17 @@
 //!
 //! Models: kubernetes v1.36.2
 //! staging/src/k8s.io/apiserver/pkg/admission/plugin/policy/validating/{dispatcher,validator}.go.
-//! Left out: audit annotations; the type check whose warnings the controller manager writes to the status.
+//! Left out, in the limits as "audit": the values of audit annotations.
 
 use std::sync::Arc;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::matching::{self, Invocation, in_version};
 use crate::registry::Context;
 use crate::webhook_state::View;
 use crate::webhooks::evaluation::{Evaluation, items, text};
-use manifests::expressions::Failure;
+use manifests::expressions::{self, Budget, Failure};
 use objects::Kind;
 use protocol::status::Status;
 
@@ -45,7 +45,7 @@ pub(super) fn validate(context: &mut Context<'_>, view: &View) -> Result<(), Sta
 fn failures<'a>(context: &Context<'_>, view: &View, invocation: &'a Invocation<'_>) -> Vec<(String, &'a str)> {
     let error = |why: String| (!invocation.ignores_errors()).then_some((why, "Invalid"));
     let spec = invocation.spec();
-    let evaluation = match &invocation.parameter {
+    let mut evaluation = match &invocation.parameter {
         Ok(parameter) => Evaluation::new(context, &in_version(view, invocation), spec, parameter),
         Err(why) => return error(why.to_string()).into_iter().collect(),
     };
@@ -54,23 +54,48 @@ fn failures<'a>(context: &Context<'_>, view: &View, invocation: &'a Invocation<'
         Err(Failure::Error(why)) => return error(why).into_iter().collect(),
         _ => {}
     }
-    let failures = items(&spec["validations"]).iter().filter_map(|validation| {
-        let expression = text(&validation["expression"]);
-        match evaluation.evaluate(expression) {
-            Ok(cel::Value::Bool(false)) => {
-                let message =
-                    match (evaluation.message(text(&validation["messageExpression"])), text(&validation["message"])) {
-                        (Some(said), _) => said,
-                        (None, "") => format!("failed expression: {}", expression.trim()),
-                        (None, message) => message.trim().to_owned(),
-                    };
-                Some((message, validation["reason"].as_str().unwrap_or("Invalid")))
+
+    let validations = &spec["validations"];
+    let mut budget = Budget::VALIDATION;
+    let results = match evaluation.evaluate_all(validations, "expression", &mut budget) {
+        Ok(results) => results,
+        Err(why) => return error(why.to_string()).into_iter().collect(),
+    };
+    // Messages cost also where their validations hold.
+    let messages = evaluation.evaluate_all(validations, "messageExpression", &mut budget);
+
+    let mut failures = Vec::new();
+    for (place, (validation, result)) in items(validations).iter().zip(results).enumerate() {
+        match (result, &messages) {
+            (Err(Failure::Error(why)), _) => failures.extend(error(why)),
+            (_, Err(why)) => failures.extend(error(format!("failed messageExpression: {why}"))),
+            (Ok(cel::Value::Bool(false)), Ok(messages)) => {
+                let message = expressions::as_message(messages[place].clone());
+                let reason = validation["reason"].as_str().unwrap_or("Invalid");
+                failures.push((message.unwrap_or_else(|| fixed_message(validation)), reason));
             }
-            Err(Failure::Error(why)) => error(why),
-            _ => None,
+            _ => {}
         }
-    });
-    failures.collect()
+    }
+
+    failures.extend(annotation_error(&mut evaluation, spec).and_then(error));
+    failures
+}
+
+fn fixed_message(validation: &Value) -> String {
+    match text(&validation["message"]) {
+        "" => format!("failed expression: {}", text(&validation["expression"]).trim()),
+        message => message.trim().to_owned(),
+    }
+}
+
+/// There is no audit log for the values of annotations, but an error in one fails the policy.
+fn annotation_error(evaluation: &mut Evaluation, spec: &Value) -> Option<String> {
+    let mut budget = Budget::VALIDATION;
+    match evaluation.evaluate_all(&spec["auditAnnotations"], "valueExpression", &mut budget) {
+        Ok(all) => all.into_iter().find_map(|it| if let Err(Failure::Error(why)) = it { Some(why) } else { None }),
+        Err(why) => Some(why.to_string()),
+    }
 }
 
 fn denied(kind: Kind, name: &str, why: &str, reason: &str) -> Status {

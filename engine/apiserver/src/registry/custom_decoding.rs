@@ -1,7 +1,8 @@
 //! Decodes the body of a write to a kind that is stored as JSON: drops unknown fields and applies defaults.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go
-//! (unstructuredSchemaCoercer), staging/src/k8s.io/apiserver/pkg/endpoints/handlers/create.go. Left out: CBOR.
+//! (unstructuredSchemaCoercer), staging/src/k8s.io/apiserver/pkg/endpoints/handlers/create.go.
+//! Left out, with an error: CBOR.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value};

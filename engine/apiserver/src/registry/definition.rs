@@ -1,8 +1,8 @@
 //! What is special about writes of CustomResourceDefinitions: their stored versions, and their finalizer.
 //!
 //! Models: kubernetes v1.36.2
-//! staging/src/k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition/{strategy,etcd}.go. Left out:
-//! `observedGeneration` of the status and its conditions.
+//! staging/src/k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition/{strategy,etcd}.go.
+//! Left out, in the limits as "`observedGeneration` in the status": that field, also in the conditions.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};

@@ -3,8 +3,7 @@
 //! Models: kubernetes v1.36.2 registry/rest/delete.go (BeforeDelete), registry/generic/registry/store.go (Delete,
 //! updateForGracefulDeletionAndFinalizers, deletionFinalizersForGarbageCollection), pkg/registry/core/pod/strategy.go
 //! (CheckGracefulDelete), pkg/registry/core/namespace/storage/storage.go (Delete), pkg/registry/batch/job/strategy.go
-//! and pkg/registry/core/replicationcontroller/strategy.go (DefaultGarbageCollectionPolicy). Left out:
-//! `orphanDependents`.
+//! and pkg/registry/core/replicationcontroller/strategy.go (DefaultGarbageCollectionPolicy).
 
 use std::sync::Arc;
 

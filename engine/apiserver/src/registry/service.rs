@@ -3,8 +3,10 @@
 //! Models: kubernetes v1.36.2 pkg/registry/core/service/storage/{alloc,storage}.go, service/ipallocator/ipallocator.go,
 //! service/portallocator/{allocator.go}, pkg/registry/core/service/strategy.go (patchAllocatedValues). A random free
 //! address is taken from the upper, dynamic band of the range; the lower band is for addresses that clients choose,
-//! until the upper one is full. Left out: IPv6, the bitmap of node ports in etcd (`/registry/ranges/servicenodeports`):
-//! the used ports are those of the existing Services.
+//! until the upper one is full.
+//! Left out, with the assumption `field`: IPv6.
+//! Left out, in the limits as "the bitmap of node ports": that key in etcd; the used ports are those of the existing
+//! Services.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

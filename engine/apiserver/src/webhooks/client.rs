@@ -1,8 +1,9 @@
 //! The way of a review to an admission or conversion webhook, and of its response back.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/util/{webhook/client,proxy/proxy}.go (ResolveCluster),
-//! staging/src/k8s.io/client-go/rest/request.go (transformResponse). Left out: connections that are kept open,
-//! redirects, retries after `Retry-After`.
+//! staging/src/k8s.io/client-go/rest/request.go (transformResponse).
+//! Left out, in the limits as "Each call has a new connection": connections that are kept open.
+//! Left out, with an error: redirects, retries after `Retry-After` (the call fails).
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -141,7 +142,12 @@ pub(super) fn decoded(url: &str, result: Posted) -> Result<Value, String> {
     }
     let is_text = media.is_empty() || media.starts_with("text/");
     let said: String = if is_text { body.trim().chars().take(SHOWN).collect() } else { "unknown".to_owned() };
-    Err(objects::status::generic_message(status, &said))
+    let missing = match status {
+        301..=303 | 307 | 308 => " (following a redirect is not simulated)",
+        429 => " (a retry after Retry-After is not simulated)",
+        _ => "",
+    };
+    Err(objects::status::generic_message(status, &said) + missing)
 }
 
 /// The error for a response that is not a review of this kind in `v1`.

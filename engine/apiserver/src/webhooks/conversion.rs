@@ -3,7 +3,7 @@
 //! If its program is not simulated, the call has to reach a ready pod, and then only the apiVersion changes.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/conversion/webhook_converter.go.
-//! Left out: upstream converts each stored object once for the cache of each version; here each read does.
+//! Left out, in the limits as "Each read calls a conversion webhook": a cache for each version.
 
 use std::sync::Arc;
 

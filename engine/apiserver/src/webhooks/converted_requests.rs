@@ -5,7 +5,8 @@
 //! objects.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go (the
-//! codecs of a version's storage). Left out: the fields of managers are not converted.
+//! codecs of a version's storage).
+//! Left out, with the assumption `apply-versions`: the conversion of the fields of managers.
 
 use std::sync::Arc;
 

@@ -3,6 +3,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/cel/{activation,composition,
 //! condition}.go, webhook/matchconditions/matcher.go.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -11,15 +12,21 @@ use super::asked;
 use crate::rbac;
 use crate::registry::Context;
 use crate::webhook_state::View;
-use manifests::expressions::{self, Failure};
+use manifests::expressions::{self, Budget, Failure, Metered, OutOfBudget, Typing};
 use objects::{Key, Kind, json as api_json};
 
 /// The variables for one invocation of a policy.
+#[derive(Default)]
 pub(crate) struct Evaluation {
     values: Vec<(&'static str, cel::Value)>,
     /// The policy's variables that have no value, and why. That is an error only where they are used.
     failed: Vec<(String, Failure)>,
+    /// The cost of each variable that nothing has read yet, and the variables that it reads. Upstream evaluates one at
+    /// its first use.
+    unpaid: BTreeMap<String, (u64, BTreeSet<String>)>,
 }
+
+type Evaluated = Result<cel::Value, Failure>;
 
 pub(crate) fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
@@ -45,7 +52,7 @@ impl Evaluation {
         if spec.to_string().contains("authorizer") {
             values.extend(authorizers(context));
         }
-        let mut evaluation = Evaluation { values, failed: Vec::new() };
+        let mut evaluation = Evaluation { values, ..Evaluation::default() };
         evaluation.add_variables(items(&spec["variables"]));
         evaluation
     }
@@ -56,7 +63,8 @@ impl Evaluation {
         for variable in all {
             let name = text(&variable["name"]);
             self.values.push(("variables", cel::Value::Map(known.clone())));
-            let result = self.result(text(&variable["expression"]));
+            let Metered { result, cost, variables } = self.metered(text(&variable["expression"]));
+            self.unpaid.insert(name.to_owned(), (cost, variables));
             self.values.pop();
             match result {
                 Ok(value) => drop(Arc::make_mut(&mut known.map).insert(name.into(), value)),
@@ -70,8 +78,9 @@ impl Evaluation {
         self.values.iter().map(|(name, value)| (*name, value)).collect()
     }
 
-    fn result(&self, expression: &str) -> Result<cel::Value, Failure> {
-        expressions::evaluate(expression, &self.borrowed()).map_err(|failure| {
+    fn metered(&self, expression: &str) -> Metered {
+        let mut metered = expressions::metered(expression, &self.borrowed(), Typing::Dynamic);
+        metered.result = metered.result.map_err(|failure| {
             let Failure::Error(error) = &failure else { return failure };
             let is_missing = |name: &str| {
                 error.strip_prefix("no such key: ") == Some(name) && expression.contains(&format!("variables.{name}"))
@@ -83,26 +92,49 @@ impl Evaluation {
                 Some((_, unsupported)) => unsupported.clone(),
                 None => failure,
             }
-        })
+        });
+        metered
     }
 
-    /// The result of an expression; an error names the expression.
-    pub fn evaluate(&self, expression: &str) -> Result<cel::Value, Failure> {
-        self.result(expression).map_err(|failure| match failure {
+    /// The result of an expression, whose cost is taken from the budget; an error names the expression.
+    pub fn evaluate(&mut self, expression: &str, budget: &mut Budget) -> Result<Evaluated, OutOfBudget> {
+        let Metered { result, cost, mut variables } = self.metered(expression);
+
+        budget.spend(cost)?;
+        while let Some(name) = variables.pop_first() {
+            let (cost, others) = self.unpaid.remove(&name).unwrap_or_default();
+            budget.spend(cost)?;
+            variables.extend(others);
+        }
+
+        Ok(result.map_err(|failure| match failure {
             Failure::Error(why) => Failure::Error(format!("expression '{expression}' resulted in error: {why}")),
             unsupported => unsupported,
-        })
+        }))
     }
 
-    pub fn message(&self, expression: &str) -> Option<String> {
-        expressions::message(expression, &self.borrowed())
+    /// The results of the expressions in a field of each item; null where that is empty.
+    pub fn evaluate_all(
+        &mut self,
+        all: &Value,
+        field: &str,
+        budget: &mut Budget,
+    ) -> Result<Vec<Evaluated>, OutOfBudget> {
+        let each = items(all).iter().map(|item| match text(&item[field]) {
+            "" => Ok(Ok(cel::Value::Null)),
+            expression => self.evaluate(expression, budget),
+        });
+        each.collect()
     }
 
     /// Whether all match conditions of a policy hold. One that is false decides, whatever errors the others have.
-    pub fn conditions_hold(&self, spec: &Value) -> Result<bool, Failure> {
+    pub fn conditions_hold(&mut self, spec: &Value) -> Result<bool, Failure> {
+        let mut budget = Budget::CONDITIONS;
+        let results = self.evaluate_all(&spec["matchConditions"], "expression", &mut budget);
+
         let mut errors = Vec::new();
-        for condition in items(&spec["matchConditions"]) {
-            match self.evaluate(text(&condition["expression"])) {
+        for result in results.map_err(|error| Failure::Error(error.to_string()))? {
+            match result {
                 Ok(cel::Value::Bool(false)) => return Ok(false),
                 Err(Failure::Error(error)) => errors.push(error),
                 _ => {}
@@ -136,17 +168,18 @@ mod tests {
     #[test]
     fn a_variable_without_a_value_is_an_error_only_where_it_is_used() {
         let object = expressions::value(&json!({"size": 2}), None);
-        let mut evaluation = Evaluation { values: vec![("object", object)], failed: Vec::new() };
+        let mut evaluation = Evaluation { values: vec![("object", object)], ..Evaluation::default() };
+        let mut budget = Budget::VALIDATION;
         let variable = |name: &str, expression: &str| json!({"name": name, "expression": expression});
         evaluation.add_variables(&[
             variable("a", "object.size"),
             variable("b", "variables.a * 2"),
             variable("c", "object.x"),
         ]);
-        assert_eq!(evaluation.evaluate("variables.b"), Ok(cel::Value::Int(4)));
+        assert_eq!(evaluation.evaluate("variables.b", &mut budget), Ok(Ok(cel::Value::Int(4))));
         let why =
             "expression 'variables.c' resulted in error: composited variable \"c\" fails to evaluate: no such key: x";
-        assert_eq!(evaluation.evaluate("variables.c"), Err(Failure::Error(why.to_owned())));
+        assert_eq!(evaluation.evaluate("variables.c", &mut budget), Ok(Err(Failure::Error(why.to_owned()))));
         let conditions = json!({"matchConditions": [variable("broken", "object.x == 1"), variable("no", "false")]});
         assert_eq!(evaluation.conditions_hold(&conditions), Ok(false));
     }

@@ -12,7 +12,8 @@ use crate::cache::WatchCache;
 use crate::registry::{self, Write, without_token};
 use crate::webhook_state::View;
 use crate::write::Outcome;
-use objects::{Kind, Object, json as api_json};
+use manifests::defaulting;
+use objects::{Kind, Object, decode, json as api_json};
 use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
 
 /// The objects of a write. The new one is what would be stored, or what a check has refused.
@@ -50,7 +51,7 @@ pub(crate) fn of_write(
 }
 
 /// The object of a request that does not store its body; `None` for other requests.
-pub(super) fn of_request(request: &Request) -> Option<View> {
+pub(crate) fn of_request(request: &Request) -> Option<View> {
     let (api_version, kind) = own_kind(request).filter(|_| request.subresource != Subresource::Scale)?;
     let metadata = json!({"name": *request.key.name, "namespace": *request.key.namespace});
     let mut object = match &request.body {
@@ -100,6 +101,25 @@ pub(crate) fn resubmitted(request: &Request, operation: &str, object: Value) -> 
         without_token(&mut object);
     }
     object
+}
+
+/// Gives a mutated object its defaults, which the next webhook or policy sees. One that cannot be decoded stays as it
+/// is, for the registry to refuse.
+pub(crate) fn add_defaults(cache: &WatchCache, kind: Kind, object: &mut Value) {
+    if object["kind"] != kind.name() {
+        return;
+    }
+
+    let version = object["apiVersion"].as_str().unwrap_or_default();
+    if let Some(defined) = registry::defined(cache, kind) {
+        defined.schema_of(version).fill(object);
+    } else if kind.definition().is_none()
+        && version == kind.api_version()
+        && let Ok(mut decoded) = decode::decode(kind, object)
+    {
+        defaulting::apply(&mut decoded.object);
+        *object = decoded.object.to_json();
+    }
 }
 
 /// Removes identity, times and versions from an object.

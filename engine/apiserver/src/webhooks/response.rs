@@ -1,8 +1,8 @@
 //! The response of an admission webhook: its checks, and its effect on the review.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/admission/plugin/webhook/{request/admissionreview,
-//! errors/statuserror,mutating/dispatcher}.go. Left out: audit annotations; defaults are applied after the last
-//! mutating webhook, not after each.
+//! errors/statuserror,mutating/dispatcher}.go.
+//! Left out, in the limits as "audit": audit annotations.
 
 use std::sync::Arc;
 
@@ -81,7 +81,13 @@ impl Round {
 
 impl Review {
     /// Applies a result; the error is the reply to the request.
-    pub(super) fn take_in(&mut self, place: usize, answer: WebhookAnswer, setup: &Setup) -> Result<(), Status> {
+    pub(super) fn take_in(
+        &mut self,
+        place: usize,
+        answer: WebhookAnswer,
+        setup: &Setup,
+        add_defaults: impl FnOnce(&mut Value),
+    ) -> Result<(), Status> {
         let round = &mut self.round;
         let Some((webhook, view)) = round.view_of(place) else { return Ok(()) };
         let failure = |why: &str| match webhook.failure {
@@ -118,7 +124,8 @@ impl Review {
             }
         };
         let reinvoke = webhook.reinvoke;
-        if let Some(object) = next.filter(|next| *next != view.object) {
+        if let Some(mut object) = next.filter(|next| *next != view.object) {
+            add_defaults(&mut object);
             round.views = vec![View { object, old: view.old.clone(), version: view.version.clone(), ..*view }];
             round.outdated.extend(round.invoked.drain(..));
             round.changed = true;

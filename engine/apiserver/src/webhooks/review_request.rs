@@ -34,7 +34,7 @@ pub(crate) fn operation(request: &Request, creates: bool) -> &'static str {
 }
 
 /// The apiVersion and kind of a subresource whose object is not that of the resource.
-pub(super) fn own_kind(request: &Request) -> Option<(&'static str, &'static str)> {
+pub(crate) fn own_kind(request: &Request) -> Option<(&'static str, &'static str)> {
     Some(match request.subresource {
         Subresource::Scale => ("autoscaling/v1", "Scale"),
         Subresource::Binding => ("v1", "Binding"),

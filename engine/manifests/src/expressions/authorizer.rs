@@ -1,7 +1,8 @@
 //! Authorization checks: `authorizer.group('apps').resource('deployments').namespace('a').check('create').allowed()`.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/library/authz.go. Left out: field and label
-//! selectors have no influence; the order of the steps is not checked.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/library/authz.go.
+//! Left out, not visible in a run: field and label selectors (roles do not look at them); the order of the steps (the
+//! type check refuses a wrong one).
 
 use std::fmt;
 use std::sync::Arc;

@@ -21,9 +21,9 @@ use super::library::{Outcome, failed, function, list, on_values};
 
 // Names that an expression cannot contain.
 const KEYS: &str = "@keys";
-const PAIRS: &str = "@pairs";
+pub(super) const PAIRS: &str = "@pairs";
 const MERGED: &str = "@merged";
-const PAIR: &str = "@pair";
+pub(super) const PAIR: &str = "@pair";
 const RESULT: &str = "@result";
 
 pub(super) fn add(env: &mut Env) -> Result<(), DeclarationError> {

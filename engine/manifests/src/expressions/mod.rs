@@ -4,7 +4,7 @@
 //! which callers report instead of counting it as true or false.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel (environment/base.go, escaping.go,
-//! common/values.go). Left out: the limit on the cost of an evaluation.
+//! common/values.go).
 
 mod authorizer;
 pub mod checker;
@@ -12,8 +12,10 @@ mod comprehensions;
 mod formats;
 mod library;
 mod lists;
+mod meter;
 mod network;
 pub mod patches;
+mod prices;
 mod quantities;
 mod semver;
 pub(crate) mod text_formats;
@@ -21,7 +23,7 @@ mod url;
 
 pub(crate) use self::url::Url;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -33,6 +35,10 @@ use serde_json::Value;
 pub use self::authorizer::{Authorizer, Permissions};
 use self::checker::CompileErrors;
 pub(crate) use self::library::optional;
+pub(crate) use self::meter::OVER_LIMIT;
+pub use self::meter::{Budget, OutOfBudget};
+use self::meter::{Counter, Meter};
+pub use self::prices::Typing;
 use objects::custom::Schema;
 
 /// Why an expression has no result.
@@ -70,6 +76,7 @@ struct Parsed {
     written: Program,
     /// The form that is evaluated.
     runnable: IdedExpr,
+    counters: Arc<[Counter]>,
 }
 
 /// The maximum length of an expression, as in cel-go. [characters]
@@ -89,7 +96,8 @@ fn parsed(text: &str) -> Compiled {
         Ok(written) => {
             let mut runnable = written.expression().clone();
             comprehensions::iterate_in_order(&mut runnable);
-            Ok(Arc::new(Parsed { written, runnable }))
+            let counters = meter::add_counters(&mut runnable, &ENVIRONMENT);
+            Ok(Arc::new(Parsed { written, runnable, counters }))
         }
         Err(found) => {
             let place = |at: isize| usize::try_from(at).unwrap_or(0);
@@ -109,12 +117,49 @@ pub fn uses(expression: &str, variable: &str) -> bool {
 
 /// Evaluates an expression with these variables.
 pub fn evaluate(expression: &str, variables: &[(&str, &Cel)]) -> Result<Cel, Failure> {
-    let program = parsed(expression).map_err(|errors| Failure::Unsupported(errors.to_string()))?;
+    metered(expression, variables, Typing::Dynamic).result
+}
+
+/// An evaluation with its cost.
+#[derive(Debug)]
+pub struct Metered {
+    pub result: Result<Cel, Failure>,
+    pub cost: u64,
+    /// The fields of `variables` that it has read.
+    pub variables: BTreeSet<String>,
+}
+
+impl Metered {
+    /// Whether it was stopped for its cost.
+    pub fn is_over_limit(&self) -> bool {
+        self.cost > meter::LIMIT
+    }
+}
+
+/// Evaluates an expression, and counts its cost.
+pub fn metered(expression: &str, variables: &[(&str, &Cel)], typing: Typing) -> Metered {
+    let program = match parsed(expression) {
+        Ok(program) => program,
+        Err(errors) => {
+            let result = Err(Failure::Unsupported(errors.to_string()));
+            return Metered { result, cost: 0, variables: BTreeSet::new() };
+        }
+    };
+
     let mut context = Context::with_env(ENVIRONMENT.clone());
     for (name, value) in variables {
         context.add_variable_from_value(*name, (*value).clone());
     }
-    Cel::resolve(&program.runnable, &context).map_err(|error| match error {
+    let meter = Meter::attach(program.counters.clone(), typing, &mut context);
+    let result = Cel::resolve(&program.runnable, &context).map_err(failure);
+
+    let reading = std::mem::take(&mut *meter.reading());
+    let result = if reading.cost > meter::LIMIT { Err(Failure::Error(OVER_LIMIT.to_owned())) } else { result };
+    Metered { result, cost: reading.cost, variables: reading.variables }
+}
+
+fn failure(error: ExecutionError) -> Failure {
+    match error {
         ExecutionError::NoSuchKey(key) => Failure::Error(format!("no such key: {key}")),
         ExecutionError::IndexOutOfBounds(Cel::Int(index)) => Failure::Error(format!("index out of bounds: {index}")),
         ExecutionError::DivisionByZero(_) => Failure::Error("division by zero".to_owned()),
@@ -123,14 +168,19 @@ pub fn evaluate(expression: &str, variables: &[(&str, &Cel)]) -> Result<Cel, Fai
         ExecutionError::FunctionError { message, .. } => Failure::Error(message),
         ExecutionError::UndeclaredReference(name) => Failure::Unsupported(format!("undeclared reference to '{name}'")),
         _ => Failure::Error("no such overload".to_owned()),
-    })
+    }
 }
 
 /// The result of a `messageExpression`, if there is one and it gives a line of text.
 pub fn message(expression: &str, variables: &[(&str, &Cel)]) -> Option<String> {
+    as_message((!expression.is_empty()).then(|| evaluate(expression, variables))?)
+}
+
+/// The line of text that a `messageExpression` has given.
+pub fn as_message(result: Result<Cel, Failure>) -> Option<String> {
     /// [bytes]
     const LONGEST_MESSAGE: usize = 5 * 1024;
-    let Ok(Cel::String(said)) = (!expression.is_empty()).then(|| evaluate(expression, variables))? else { return None };
+    let Ok(Cel::String(said)) = result else { return None };
     Some(said.trim().to_owned()).filter(|said| (1..=LONGEST_MESSAGE).contains(&said.len()) && !said.contains('\n'))
 }
 

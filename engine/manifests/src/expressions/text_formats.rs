@@ -1,7 +1,7 @@
 //! The formats of texts in the schemas of custom resources: `format: ipv4`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/validation/formats.go;
-//! k8s.io/kube-openapi pkg/validation/strfmt. Left out: comments and groups in e-mail addresses.
+//! k8s.io/kube-openapi pkg/validation/strfmt.
 
 use std::net::{IpAddr, Ipv6Addr};
 
@@ -77,6 +77,9 @@ fn is_uuid_of(text: &str, version: &str, variant: &str) -> bool {
 
 fn is_email(text: &str) -> bool {
     let text = text.trim();
+    // A comment may follow, and a group may have one member: `team: ann@example.com; (Ann)`.
+    let text = text.strip_suffix(')').and_then(|text| text.split_once('(')).map_or(text, |(rest, _)| rest.trim());
+    let text = text.strip_suffix(';').and_then(|text| text.split_once(':')).map_or(text, |(_, rest)| rest.trim());
     let text = text.strip_suffix('>').and_then(|text| text.rsplit_once('<')).map_or(text, |(_, address)| address);
     let atom = |word: &str| {
         !word.is_empty() && word.chars().all(|c| !c.is_ascii() || c.is_ascii_graphic() && !"()<>[]:;@\\,\"".contains(c))

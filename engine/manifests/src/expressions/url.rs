@@ -1,7 +1,7 @@
 //! URLs: `url('https://example.com:80/a?b=c').getHost()`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/{url,library/urls}.go; Go's net/url
-//! (ParseRequestURI, Parse, EscapedPath, Query). Left out: zones of IPv6 addresses.
+//! (ParseRequestURI, Parse, EscapedPath, Query).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -80,7 +80,8 @@ impl Url {
                 check_user(user)?;
                 check_host(host)?;
                 url.user = authority.contains('@').then(|| user.to_owned());
-                url.host = host.to_owned();
+                // The zone of an IPv6 address follows an escaped `%`.
+                url.host = host.replace("%25", "%");
                 path
             }
             None => rest,

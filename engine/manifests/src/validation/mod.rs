@@ -5,7 +5,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/*/validation/validation.go,
 //! staging/src/k8s.io/apimachinery/pkg/util/validation/field, staging/src/k8s.io/apiserver/pkg/registry/rest/update.go.
-//! Left out: rules for fields behind feature gates that are off.
+//! Left out, not visible in a run: rules for fields behind feature gates that are off (defaulting drops these fields).
 
 mod addresses;
 mod affinity;
@@ -43,6 +43,7 @@ mod pod_spec;
 mod pod_update;
 mod policies;
 mod policy;
+pub mod policy_types;
 mod print;
 mod quota;
 mod rbac;
@@ -78,10 +79,10 @@ pub use definitions::{approval, definition, definition_status, definition_update
 pub use field::{ErrorType, Errors, FieldError, Path};
 pub use flow_control::mandatory_spec;
 pub use jobs::job_status;
+pub use metadata::written_owners;
 pub use pod::made as made_pod;
 pub use pod_resize::resize;
 pub use policies::{admission_binding, admission_policy};
-pub(super) use resources::{aggregate_requests, is_pod_level};
 pub use stored::{Part, STORED, Stored, stored_create, stored_update, stored_warnings};
 pub use warnings::{deprecation, update_warnings, warnings};
 pub use webhooks::{converted_metadata, webhooks};

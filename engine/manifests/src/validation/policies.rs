@@ -1,7 +1,8 @@
 //! Validates admission policies, their bindings, and match conditions. Their expressions are compiled.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/admissionregistration/validation/validation.go,
-//! staging/src/k8s.io/apiserver/pkg/admission/plugin/cel/{compile,composition}.go. Left out: the status of a policy.
+//! staging/src/k8s.io/apiserver/pkg/admission/plugin/cel/{compile,composition}.go.
+//! Left out, in the limits as "the status of an admission policy": its form.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -98,7 +99,7 @@ pub(super) fn match_conditions(all: &Value, has_params: bool, path: &Path<'_>, e
 }
 
 /// The variables of all expressions in admission.
-fn scope(has_params: bool) -> Scope<'static> {
+pub(super) fn scope(has_params: bool) -> Scope<'static> {
     let all = [
         ("object", "dyn"),
         ("oldObject", "dyn"),
@@ -112,13 +113,13 @@ fn scope(has_params: bool) -> Scope<'static> {
 }
 
 /// Compiles an expression whose result must have one of the types, if any are given; returns its type, if known.
-fn compile(
+fn compile<'s>(
     source: &str,
-    scope: &Scope<'static>,
+    scope: &Scope<'s>,
     results: &[&str],
     path: &Path<'_>,
     errors: &mut Errors,
-) -> Option<Type<'static>> {
+) -> Option<Type<'s>> {
     let why = match checker::check(source, scope).map(|checked| (checked.other_than(results), checked.result)) {
         Err(found) => format!("compilation failed: {found}"),
         Ok((Some(found), _)) if results.len() == 1 => {
@@ -134,7 +135,7 @@ fn compile(
 }
 
 /// Checks the variables of a policy, and adds them to the scope: each may use those before it.
-fn variables(all: &[Value], scope: &mut Scope<'static>, errors: &mut Errors) {
+pub(super) fn variables(all: &[Value], scope: &mut Scope<'_>, errors: &mut Errors) {
     let (mut known, path) = (Arc::new(BTreeMap::new()), SPEC.child("variables"));
     for (place, variable) in all.iter().enumerate() {
         let (here, name) = (path.index(place), text(&variable["name"]));

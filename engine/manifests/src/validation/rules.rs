@@ -1,7 +1,7 @@
 //! `x-kubernetes-validations`: rules of a custom resource's schema.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go. Left
-//! out: the limit on the cost of an evaluation; sets and keyed lists are compared and joined as plain lists.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go.
+//! Left out, in the limits as "Sets and keyed lists": they are compared and joined as plain lists.
 
 use std::fmt;
 
@@ -11,27 +11,28 @@ use serde_json::Value;
 use super::field::{ErrorType, FieldError};
 use super::print::quote;
 use super::schema::shown;
-use crate::expressions::{self, Failure};
+use crate::expressions::{self, Budget, Failure, OVER_LIMIT, OutOfBudget, Typing};
 use objects::custom::{Additional, Schema, ValidationRule};
 
 /// The rules that do not hold.
-#[derive(Default)]
 pub(super) struct Broken {
     pub errors: Vec<FieldError>,
     /// Those that fail for values that have not changed.
     pub tolerated: Vec<FieldError>,
+    /// `None` after a rule has cost too much: no further ones are evaluated.
+    budget: Option<Budget>,
 }
 
 /// Checks a value, which replaces `old` in an update. `path` is empty for the object itself.
 pub(super) fn check(schema: &Schema, value: &Value, old: Option<&Value>, unchanged: bool, path: &str) -> Broken {
-    let mut broken = Broken::default();
+    let mut broken = Broken { errors: Vec::new(), tolerated: Vec::new(), budget: Some(Budget::VALIDATION) };
     broken.level(schema, value, old, unchanged, path);
     broken
 }
 
 impl Broken {
     fn level(&mut self, schema: &Schema, value: &Value, old: Option<&Value>, unchanged: bool, path: &str) {
-        if !schema.has_rules || value.is_null() {
+        if !schema.has_rules || value.is_null() || self.budget.is_none() {
             return;
         }
         if !schema.rules.is_empty() {
@@ -65,12 +66,19 @@ impl Broken {
         let (value, this, old) = values;
         let optional = rule.optional_old_self.then(|| expressions::optional(old.cloned()));
         let (old, compares) = (optional.as_ref().or(old), expressions::uses(&rule.rule, "oldSelf"));
-        if compares && old.is_none() {
+        if compares && old.is_none() || self.budget.is_none() {
             return;
         }
         let variables: Vec<_> = [("self", this)].into_iter().chain(old.map(|old| ("oldSelf", old))).collect();
         let named = if rule.message.is_empty() { rule.rule.trim() } else { rule.message.trim() };
-        match expressions::evaluate(&rule.rule, &variables) {
+        let invalid =
+            |path: &str, detail: &str| FieldError::new(ErrorType::Invalid, path, &quote(&schema.kind), detail);
+
+        let result = match self.evaluate(&rule.rule, &variables) {
+            Ok(result) => result,
+            Err(excess) => return self.errors.push(invalid(path, &excess.of_rule(named))),
+        };
+        match result {
             Ok(Cel::Bool(false)) => {}
             // Unsupported rules are reported when the definition is applied.
             Ok(_) | Err(Failure::Unsupported(_)) => return,
@@ -82,10 +90,21 @@ impl Broken {
                     ),
                     _ => format!("{error} evaluating rule: {named}"),
                 };
-                return self.errors.push(FieldError::new(ErrorType::Invalid, path, &quote(&schema.kind), &detail));
+                return self.errors.push(invalid(path, &detail));
             }
         }
-        let detail = match expressions::message(&rule.message_expression, &variables) {
+
+        let below = field_path(&rule.field_path, schema, true).map(|(below, _)| below).unwrap_or_default();
+        let dot = if path.is_empty() || below.is_empty() { "" } else { "." };
+        let path = format!("{path}{dot}{below}");
+        let is_tolerated = unchanged && !compares;
+
+        let source = &rule.message_expression;
+        let said = match (!source.is_empty()).then(|| self.evaluate(source, &variables)).transpose() {
+            Ok(result) => result.and_then(expressions::as_message),
+            Err(excess) => return self.add(invalid(&path, &excess.of_message(source)), is_tolerated),
+        };
+        let detail = match said {
             Some(said) => said,
             None if rule.message.is_empty() => format!("failed rule: {named}"),
             None => named.to_owned(),
@@ -96,11 +115,50 @@ impl Broken {
             "FieldValueDuplicate" => (ErrorType::Duplicate, String::new()),
             _ => (ErrorType::Invalid, detail),
         };
-        let below = field_path(&rule.field_path, schema, true).map(|(below, _)| below).unwrap_or_default();
-        let dot = if path.is_empty() || below.is_empty() { "" } else { "." };
         let value = if matches!(schema.kind.as_str(), "object" | "array") { String::new() } else { shown(value) };
-        let error = FieldError::new(kind, &format!("{path}{dot}{below}"), &value, &detail);
-        if unchanged && !compares { self.tolerated.push(error) } else { self.errors.push(error) }
+        self.add(FieldError::new(kind, &path, &value, &detail), is_tolerated);
+    }
+
+    fn add(&mut self, error: FieldError, is_tolerated: bool) {
+        if is_tolerated { self.tolerated.push(error) } else { self.errors.push(error) }
+    }
+
+    /// Evaluates an expression, and takes its cost from the budget.
+    fn evaluate(&mut self, source: &str, variables: &[(&str, &Cel)]) -> Result<Result<Cel, Failure>, Excess> {
+        let mut budget = self.budget.take().expect("nothing is evaluated after an excess");
+        let metered = expressions::metered(source, variables, Typing::Static);
+
+        budget.spend(metered.cost).map_err(|OutOfBudget| Excess::Budget)?;
+        if metered.is_over_limit() {
+            return Err(Excess::Limit);
+        }
+
+        self.budget = Some(budget);
+        Ok(metered.result)
+    }
+}
+
+/// What an evaluation has exceeded: the limit for one, or the budget for the whole object.
+enum Excess {
+    Limit,
+    Budget,
+}
+
+impl Excess {
+    const STOPPED: &str = "no further validation rules will be run due to call cost exceeds limit";
+
+    fn of_rule(self, rule: &str) -> String {
+        match self {
+            Excess::Limit => format!("'{OVER_LIMIT}': {} for rule: {rule}", Self::STOPPED),
+            Excess::Budget => OutOfBudget.to_string(),
+        }
+    }
+
+    fn of_message(self, source: &str) -> String {
+        match self {
+            Excess::Limit => format!("{} for messageExpression: {}", Self::STOPPED, quote(source)),
+            Excess::Budget => format!("messageExpression evaluation failed {}", OutOfBudget::REASON),
+        }
     }
 }
 

@@ -35,6 +35,8 @@ pub const EXEC_PROTOCOLS: [&str; 2] = ["v5.channel.k8s.io", "v4.channel.k8s.io"]
 
 /// Longest name of a field manager. – constant; Kubernetes: FieldManagerMaxLength.
 const MANAGER: usize = 128;
+/// [ns] – Kubernetes: --request-timeout, 1 min.
+const SERVER_TIMEOUT: i64 = 60_000_000_000;
 /// Plain text of a health check, of the version or of the metrics.
 const TEXTS: [&str; 5] = ["/livez", "/readyz", "/healthz", "/version", "/metrics"];
 /// Subresources that connect the client to a pod, whatever the method.
@@ -71,6 +73,27 @@ impl Asked {
 
     /// The call for a path with objects or for a health check; `None` for other paths. The error is a `Status`.
     pub fn call(&self) -> Result<Option<ApiCall>, Value> {
+        let call = self.call_of_path()?;
+        if call.as_ref().is_some_and(ApiCall::is_long_running) {
+            return Ok(call);
+        }
+
+        let timeout = self.timeout()?;
+        Ok(call.map(|call| ApiCall { timeout, ..call }))
+    }
+
+    /// `?timeout=`, if it is shorter than the server's own. [ns]
+    fn timeout(&self) -> Result<Option<u64>, Value> {
+        let Some(text) = self.parameters().remove("timeout").filter(|text| !text.is_empty()) else { return Ok(None) };
+        match go::time::parse_duration(&text) {
+            Ok(time) => Ok((1..SERVER_TIMEOUT).contains(&time).then_some(time.unsigned_abs())),
+            Err(why) => {
+                Err(status(400, "BadRequest", &format!("invalid timeout specified in the request URL - {why}")))
+            }
+        }
+    }
+
+    fn call_of_path(&self) -> Result<Option<ApiCall>, Value> {
         let path = self.path();
         let is_below =
             |text: &&str| path.strip_prefix(*text).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
@@ -113,7 +136,7 @@ impl Asked {
             Some("exec" | "attach") => Some(self.exec_options(&parameters)),
             Some("portforward") => Some(json!({
                 "port": text("ports").and_then(|port| port.parse::<u16>().ok()), "uid": text("uid"),
-                "http": http_text::read(&self.content_type, &self.body),
+                "http": http_text::read(&self.content_type, &self.body), "tcp": flag("tcp"),
             })),
             Some("proxy") => {
                 let whole = name.take().unwrap_or_default();

@@ -61,13 +61,22 @@ pub struct ApiCall {
     pub field_manager: Option<String>,
     /// `Strict`, `Warn` or `Ignore`.
     pub field_validation: Option<String>,
-    /// --request-timeout; of a watch, the time after which the client ends it. [ns]
+    /// --request-timeout or `?timeout=`; of a watch, the time after which the client ends it. [ns]
     pub timeout: Option<u64>,
     /// The user, if it is not the administrator; see [`crate::identity`].
     pub user: Option<String>,
     /// A path of the server with its query, such as `/readyz`, in place of the fields that name objects. The body and
     /// the answer are text.
     pub raw: Option<String>,
+}
+
+impl ApiCall {
+    /// Whether it goes on, so that no timeout of the server applies; Kubernetes: BasicLongRunningRequestCheck.
+    #[doc(hidden)]
+    pub fn is_long_running(&self) -> bool {
+        self.verb == ApiVerb::Watch
+            || matches!(self.subresource.as_deref(), Some("log" | "exec" | "attach" | "portforward" | "proxy"))
+    }
 }
 
 /// What strict validation needs of a body's text: a parsed value has lost duplicate keys, and their order.

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/util/jsonpath/{parser,jsonpath}.go,
 //! staging/src/k8s.io/kubectl/pkg/cmd/get/customcolumn.go (`RelaxedJSONPathExpression`).
-//! Left out: regular-expression filters (kubectl has none either).
+//! Left out, with an error: regular-expression filters (kubectl has none either).
 
 use std::fmt;
 

@@ -4,7 +4,8 @@
 //! * `read` – an encoded object as the JSON that the same client would have sent; `write` – the other way.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/runtime/serializer/protobuf/protobuf.go.
-//! Left out: fields that v1.36.2 does not know, messages of alpha and beta versions.
+//! Left out, not visible in a run: fields that v1.36.2 does not know (it drops them too), messages of alpha and beta
+//! versions (they are not served).
 
 mod messages;
 mod read;

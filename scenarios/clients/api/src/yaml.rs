@@ -3,12 +3,13 @@
 //! `yes`, `on` and `y` are booleans, `010` is 8, `1_000` is 1000, a time stays a text, the last of equal keys wins.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/yaml/decoder.go (splitting at `---` lines),
 //! sigs.k8s.io/yaml goyaml.v2 resolve.go (scalars) and yaml.go (keys become texts).
-//! Left out: base-60 numbers (goyaml has none either), `!!binary`; of go-yaml's syntax errors the common ones are
-//! worded as there, others by their kind.
+//! Left out, not visible in a run: base-60 numbers (go-yaml has none either).
+//! Left out, in the limits as "rare syntax errors of YAML": go-yaml's words for them.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use go::strconv;
 use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError, Tag};
 use objects::nesting::{MAX_DEPTH, depth};
@@ -209,6 +210,12 @@ fn key_text(key: &Value) -> Result<String, String> {
 }
 
 fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value, String> {
+    if tag.and_then(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:")).is_some_and(|name| name == "binary") {
+        let bytes = BASE64_STANDARD.decode(text.replace(['\n', '\r'], ""));
+        let bytes = bytes.map_err(|_| "!!binary value contains invalid base64 data")?;
+        return Ok(String::from_utf8_lossy(&bytes).into());
+    }
+
     let tag = tag.and_then(Tag::core_suffix);
     match tag {
         Some("str") => return Ok(Value::String(text.into())),

@@ -10,7 +10,8 @@
 //! * `service` – from a request to its response, with permissions and connections to pods; `feed`, `events` – responses
 //!   that go on: watches and logs.
 //! * `exec` – commands in containers, over `spdy` or a WebSocket (`wire`); `http_text` – requests to programs in pods.
-//! * `identity`, `reviews` – users.
+//! * `identity`, `client_certificates`, `reviews` – users.
+//! * [`flow`] – the headers of priority and fairness.
 //! * `respond` – responses for the HTTP library; `gone` – no response; `contained` – status 500 for a panic.
 //! * [`webhook_client`] – calls of real webhooks; [`loopback`] – the addresses that may be called.
 //! * [`etcd`] – the members of etcd, on a port of their own. `page` – the run so far, in a browser.
@@ -18,12 +19,14 @@
 //!   their limits.
 
 pub mod access;
+mod client_certificates;
 mod contained;
 pub mod control;
 pub mod etcd;
 mod events;
 mod exec;
 mod feed;
+pub mod flow;
 mod gone;
 mod http_text;
 mod identity;

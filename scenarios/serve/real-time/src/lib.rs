@@ -96,6 +96,12 @@ impl Live {
         })
     }
 
+    /// Lets this much virtual time pass as fast as possible, before it follows the clock.
+    #[doc(hidden)]
+    pub fn catch_up(&mut self, lag: Nanos) {
+        self.pace.moved(self.session.now().saturating_add(lag));
+    }
+
     /// Prints a line for each assumption: now for those of the script, later for the others.
     pub fn print_assumptions(&mut self, print: fn(&str)) {
         self.warnings.all.lines().iter().for_each(|line| print(&format!("wavetank: {line}")));
@@ -177,7 +183,10 @@ impl Live {
             Message::Closed(id) => self.close(id),
             Message::Input { id, stream, data } => self.input(id, stream, data),
             Message::Etcd { id, asked, answers } => self.ask_etcd(id, *asked, answers),
-            Message::Show { what, document } => self.show(&what, document),
+            Message::Show { what, document } => match https::flow::request_in(&what) {
+                Some((user, words)) => drop(document.send(Ok(self.session.flow_of(&user, &words).join("\n")))),
+                None => self.show(&what, document),
+            },
             Message::Control { order, answer } => {
                 self.advance();
                 let done = self.contained(|live| live.control(&order)).unwrap_or_else(|crash| Err(crash.to_string()));

@@ -1,12 +1,13 @@
 //! Estimates the maximum cost of a rule from the sizes that its schema allows.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/{library/cost.go,common/schemas.go},
-//! staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/compilation.go; cel-go checker/cost.go. Left
-//! out: the functions of cel-go's extension for lists, with which a rule has no estimate.
+//! staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/compilation.go; cel-go checker/cost.go.
+//! Left out, with the assumption `rule-cost`: `sortBy`, and comprehensions with two variables.
 
 use cel::common::ast::{CallExpr, ComprehensionExpr, EntryExpr, Expr, IdedExpr, LiteralValue, operators};
 
 use super::super::library::qualified_name;
+use super::super::prices::new_list;
 use super::declarations::DECLARED;
 use super::inference::{Inference, text_literal};
 use super::types::{Type, property};
@@ -237,7 +238,6 @@ impl<'a, 's> Estimator<'a, 's, '_> {
                 found.place = self.element(collection.place);
             }
             ("dyn", [inner]) => (found.size, found.entries) = (inner.size, inner.entries),
-            ("slice" | "flatten" | "distinct" | "reverse" | "sort" | "lists.range", _) => return None,
             _ => {
                 let (cost, size) = self.function(name, &written, &given, &types);
                 (found.cost, found.size) = (arguments.saturating_add(cost), size);
@@ -268,6 +268,11 @@ impl<'a, 's> Estimator<'a, 's, '_> {
         };
         let search = traversal(first.saturating_add(1)).saturating_mul(second.div_ceil(4));
         let twice = traversal(first.saturating_mul(2));
+        let number = |at: usize| match &written.get(at)?.expr {
+            Expr::Literal(LiteralValue::Int(number)) => Some(u64::try_from(*number.inner()).unwrap_or(0)),
+            _ => None,
+        };
+        let list = |items: u64, steps_each: u64| (new_list(items.saturating_mul(steps_each)), Some(items));
         match name {
             operators::EQUALS if types.iter().all(|of| of.name().contains('.')) => (1, None),
             operators::EQUALS | operators::NOT_EQUALS => (traversal(first.min(second)), None),
@@ -318,6 +323,12 @@ impl<'a, 's> Estimator<'a, 's, '_> {
                 (parsing.saturating_add(if name == "containsIP" { 4 } else { 7 }), None)
             }
             "validate" => (traversal(second).saturating_mul(32), None),
+            "slice" => list(number(2).unwrap_or(first).saturating_sub(number(1).unwrap_or(0)), 1),
+            "lists.range" => list(number(0).unwrap_or(u64::MAX), 1),
+            "reverse" => list(first, 1),
+            "flatten" => list(first, if written.len() == 1 { 1 } else { number(1).unwrap_or(u64::MAX) }),
+            // Upstream takes the number of comparisons for the size of the result too.
+            "sort" | "distinct" => list(first.saturating_mul(first), 2),
             "sets.contains" | "sets.intersects" => (first.saturating_mul(second).saturating_add(1), None),
             "sets.equivalent" => (first.saturating_mul(second).saturating_mul(2).saturating_add(1), None),
             _ => (1, None),

@@ -1,7 +1,6 @@
 //! Finds the type of each part of an expression, and the errors on the way.
 //!
-//! Models: cel-go checker/{checker,errors}.go, cel/validator.go. Left out: the check of format strings; the types of
-//! the variables of comprehensions with two variables.
+//! Models: cel-go checker/{checker,errors}.go, cel/validator.go.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +8,11 @@ use cel::common::ast::{
     CallExpr, ComprehensionExpr, EntryExpr, Expr, IdedEntryExpr, IdedExpr, LiteralValue, StructExpr, operators,
 };
 
+use super::super::comprehensions::{PAIR, PAIRS};
 use super::super::library::qualified_name;
 use super::Scope;
 use super::declarations::{DECLARED, Overload};
+use super::format_strings;
 use super::types::{Bindings, ERROR, Type, listed, most_general};
 use crate::patterns;
 
@@ -196,6 +197,10 @@ impl<'s, 'e> Inference<'s, 'e> {
         if name == "format" {
             // The values to format may have different types.
             self.uniform.truncate(lists_before);
+            self.check_format(id, call);
+        }
+        if let Some(of) = self.of_pairs(call, &given) {
+            return of;
         }
         if matches!(name, operators::LOGICAL_AND | operators::LOGICAL_OR) {
             let operands = call.args.iter().zip(&given);
@@ -250,6 +255,36 @@ impl<'s, 'e> Inference<'s, 'e> {
             };
             self.error(id, format!("found no matching overload for '{name}' applied to '{shown}'"))
         })
+    }
+
+    /// The type of the pairs through which a comprehension with two variables goes, or of one half of a pair.
+    fn of_pairs(&mut self, call: &CallExpr, given: &[Type<'s>]) -> Option<Type<'s>> {
+        let first = given.first()?;
+        if first.name() == PAIR
+            && let Expr::Literal(LiteralValue::Int(half)) = &call.args.get(1)?.expr
+        {
+            return first.parameters().get(*half.inner() as usize).cloned();
+        }
+
+        let halves = match (call.func_name.as_str(), first.name(), first.parameters()) {
+            (PAIRS, "list", [item]) => vec![Type::named("int"), item.clone()],
+            (PAIRS, "map", halves) => halves.to_vec(),
+            _ => return None,
+        };
+        self.unsure = true;
+        Some(Type::Named("list", vec![Type::Named(PAIR, halves)]))
+    }
+
+    /// A format string must fit its values, if both are written out.
+    fn check_format(&mut self, id: u64, call: &CallExpr) {
+        let Some(text) = call.target.as_deref().and_then(text_literal) else { return };
+        let [IdedExpr { expr: Expr::List(list), .. }] = call.args.as_slice() else { return };
+
+        let values: Vec<Type<'s>> = list.elements.iter().map(|value| self.type_of(value.id)).collect();
+        if let Err(error) = format_strings::check(text, &values) {
+            let id = error.value().map_or(id, |place| list.elements[place].id);
+            self.literal_errors.push((id, error.to_string()));
+        }
     }
 
     /// Durations, timestamps and regular expressions that are written out must be valid.

@@ -5,8 +5,10 @@
 //!
 //! Models: cel-go cel/env.go (Compile), common/{error,errors}.go.
 
+pub mod built_in;
 mod cost;
 mod declarations;
+mod format_strings;
 mod inference;
 mod types;
 
@@ -98,6 +100,13 @@ pub fn check<'s>(text: &str, scope: &Scope<'s>) -> Result<Checked<'s>, CompileEr
         Some(inference.type_of(expression.id)).filter(|of| !inference.unsure || !of.to_string().contains("dyn"));
     let schema = scope.schema.filter(|_| !inference.unsure);
     Ok(Checked { result, cost: schema.and_then(|root| cost::estimate(expression, &inference, root)).unwrap_or(0) })
+}
+
+/// Whether an expression has a part whose cost upstream estimates, and this checker does not.
+pub fn lacks_estimate(text: &str) -> bool {
+    let Ok(parsed) = super::parsed(text) else { return false };
+    let used = parsed.written.references();
+    used.has_function(super::comprehensions::PAIRS) || used.has_function(super::prices::SORT_BY)
 }
 
 #[cfg(test)]

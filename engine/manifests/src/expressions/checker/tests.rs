@@ -35,7 +35,10 @@ fn results_have_the_types_that_follow_from_the_schema() {
         ("self.ports.filter(p, has(p.name)).map(p, p.name)", "list(string)"),
         ("self.?labels.app.orValue('')", "string"),
         ("self.labels.all(key, value, key != value)", "bool"),
-        ("self.labels.transformList(key, value, value)[0]", "unknown"),
+        ("self.labels.transformList(key, value, value)[0]", "string"),
+        ("self.labels.transformMap(key, value, value)['a']", "unknown"),
+        ("self.ports.all(place, port, port.nome == '')", "undefined field 'nome'"),
+        ("'%d%% of %s'.format([1])", "index 1 out of range"),
         ("'%d %s'.format([1, 'a'])", "string"),
         ("cidr(self.namespace).ip().family()", "int"),
         ("[] + [[]]", "list(list(dyn))"),
@@ -70,6 +73,7 @@ fn errors_are_those_of_cel_go() {
 fn the_cost_grows_with_the_sizes_that_the_schema_allows() {
     let cost = |text: &str| checked(text, &schema()).expect("valid").cost;
     assert_eq!(cost("self.size > 1"), 3);
+    assert_eq!(cost("self.ports.distinct()"), 2 + 2 * 5 * 5 + 11);
     assert_eq!(cost("self.ports.all(p, p.name.startsWith('a'))"), 2 + 1 + 5 * (2 + 4));
     assert!(cost("self.names.all(a, self.names.exists(b, a == b))") > 1 << 50);
 }

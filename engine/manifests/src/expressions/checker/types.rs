@@ -45,7 +45,8 @@ impl<'s> Type<'s> {
         Type::at(schema, "selfType".to_owned())
     }
 
-    fn at(schema: &'s Schema, path: String) -> Option<Self> {
+    /// The same under another name.
+    pub(crate) fn at(schema: &'s Schema, path: String) -> Option<Self> {
         Some(match (schema.kind.as_str(), &schema.additional) {
             _ if schema.int_or_string => Type::named("dyn"),
             ("array", _) => Type::Named("list", vec![Type::at(schema.items.as_deref()?, format!("{path}.@idx"))?]),

@@ -29,9 +29,36 @@ pub enum Object {
     Whole,
 }
 
+/// The version of tables and of metadata. Both have the same fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MetaVersion {
+    V1,
+    V1Beta1,
+}
+
+impl MetaVersion {
+    /// Converts what [`Form::show`] has made.
+    pub fn convert(self, shown: &mut Value) {
+        if self == MetaVersion::V1 || shown["apiVersion"] != "meta.k8s.io/v1" {
+            return;
+        }
+
+        shown["apiVersion"] = "meta.k8s.io/v1beta1".into();
+        for (list, inside) in [("items", ""), ("rows", "/object")] {
+            let all = shown.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+            all.filter_map(|item| item.pointer_mut(inside)).for_each(|object| self.convert(object));
+        }
+    }
+}
+
 impl Form {
     /// The first form in an `Accept` header that the server has.
     pub fn of(accept: &str, include: &str) -> Form {
+        Form::with_version(accept, include).0
+    }
+
+    /// The same, and the version of `meta.k8s.io` in which it is wanted.
+    pub(super) fn with_version(accept: &str, include: &str) -> (Form, MetaVersion) {
         let object = match include {
             "None" => Object::None,
             "Object" => Object::Whole,
@@ -40,17 +67,22 @@ impl Form {
         for range in super::accept::ranges(accept) {
             let is_text =
                 matches!(range.media_type(), "application/json" | "application/yaml" | "*/*" | "application/*");
-            let current = range.parameter("v").is_none_or(|version| version == "v1");
-            match range.parameter("as") {
+            let version = match range.parameter("v") {
+                None | Some("v1") => Some(MetaVersion::V1),
+                Some("v1beta1") if is_text => Some(MetaVersion::V1Beta1),
+                Some(_) => None,
+            };
+            match (range.parameter("as"), version) {
                 _ if !is_text && range.media_type() != crate::protobuf::MEDIA_TYPE => {}
-                Some("Table") if !is_text => {}
-                None => return Form::Whole,
-                Some("Table") if current => return Form::Table { object },
-                Some("PartialObjectMetadata" | "PartialObjectMetadataList") if current => return Form::Metadata,
-                Some(_) => {}
+                (None, _) => break,
+                (Some("Table"), Some(version)) if is_text => return (Form::Table { object }, version),
+                (Some("PartialObjectMetadata" | "PartialObjectMetadataList"), Some(version)) => {
+                    return (Form::Metadata, version);
+                }
+                _ => {}
             }
         }
-        Form::Whole
+        (Form::Whole, MetaVersion::V1)
     }
 
     /// An object or a list in this form; `now` is the time from which ages count. [ns since the Unix epoch]
@@ -150,9 +182,11 @@ fn as_stored(object: &Value) -> Cow<'_, Value> {
 fn row(cells: Vec<Value>, object: Value, include: Object) -> Value {
     let mut row = Map::new();
     row.insert("cells".into(), cells.into());
+    // Only its metadata tells a client that the initial events of a watch are over.
+    let ends_list = object["metadata"]["annotations"]["k8s.io/initial-events-end"] == "true";
     match include {
-        Object::None => {}
-        Object::Metadata => drop(row.insert("object".into(), metadata(&object))),
+        Object::None if !ends_list => {}
+        Object::None | Object::Metadata => drop(row.insert("object".into(), metadata(&object))),
         Object::Whole => drop(row.insert("object".into(), object)),
     }
     Value::Object(row)

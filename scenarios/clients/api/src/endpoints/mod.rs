@@ -121,7 +121,7 @@ fn checked(asked: &Asked, call: ApiCall, heading: &Heading, kinds: Arc<Kinds>) -
     let follows = call.subresource.as_deref() == Some("log");
     let include = asked.parameters().get("includeObject").map(ToString::to_string).unwrap_or_default();
     let accept = routes::acceptable(&heading.accept, &call, &DOCUMENTS, &kinds);
-    let form = Form::of(accept.as_deref().unwrap_or_default(), &include);
+    let (form, version) = Form::with_version(accept.as_deref().unwrap_or_default(), &include);
     let encoding = heading.encoding(asked).filter(|encoding| match (encoding, form) {
         _ if accept.is_none() => false,
         (Encoding::Protobuf, Form::Whole) => protobuf::knows(&of.api_version, &of.kind),
@@ -139,7 +139,7 @@ fn checked(asked: &Asked, call: ApiCall, heading: &Heading, kinds: Arc<Kinds>) -
     };
     options::check(asked, &call, form)?;
     options::check_version_of_body(&call, &of)?;
-    Ok(Route::Call(Box::new(Wanted { call, form, encoding, of, kinds })))
+    Ok(Route::Call(Box::new(Wanted { call, form, encoding, of, kinds, version, has_columns: false })))
 }
 
 /// The response for the only answer to a call; `None` if the server has not answered.
@@ -159,7 +159,7 @@ fn answered(wanted: &Wanted, answer: Answer) -> Option<Response> {
         // A watch that starts too far in the past opens, and then says so.
         Answer::Err { status, at } if wanted.call.verb == ApiVerb::Watch && status["code"] == 410 => {
             let event = Answer::Event { at, kind: "ERROR".into(), object: status.into() };
-            Response::new(200, wanted.type_of_events(), wanted.event(event)?)
+            Response::new(200, wanted.type_of_events(), wanted.clone().event(event)?)
         }
         Answer::Err { mut status, .. } => {
             if let Some(page) = wanted.call.page.as_ref().filter(|_| status["code"] == 410) {

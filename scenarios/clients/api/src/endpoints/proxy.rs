@@ -1,7 +1,8 @@
 //! What the subresource `proxy` changes in requests and responses: a page's links lead through the API server again.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/proxy/{transport,upgradeaware}.go. Left out:
-//! compressed pages. Tags stay as they are written, apart from their links.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/proxy/{transport,upgradeaware}.go.
+//! Left out, in the limits as "links in compressed pages": rewriting them; the spelling of tags, which stay as they are
+//! written.
 
 use super::Response;
 use crate::Asked;

@@ -10,7 +10,7 @@ use crate::{Answer, ApiCall, ApiVerb, CREATED, protobuf};
 use serde_json::{Value, json};
 
 use super::documents::Type;
-use super::form::Form;
+use super::form::{Form, MetaVersion};
 use super::{DOCUMENTS, Kinds, accept, deprecation};
 
 /// Kinds whose deletion is answered with the object. – Kubernetes: `ReturnDeletedObject`, as its OpenAPI document
@@ -166,6 +166,9 @@ pub struct Wanted {
     pub encoding: Encoding,
     pub of: Type,
     pub kinds: Arc<Kinds>,
+    pub(super) version: MetaVersion,
+    /// Whether the client of a watch has got the columns of its table, which only the first event has.
+    pub(super) has_columns: bool,
 }
 
 impl Wanted {
@@ -182,12 +185,18 @@ impl Wanted {
             ApiVerb::Delete if self.call.subresource.is_none() => self.deleted(body),
             _ => body,
         };
-        let body = self.form.show(body, &self.of, &DOCUMENTS, &self.kinds, at);
+        let body = self.shown(body, at);
         let mut response = Response::encoded(code, &body, self.encoding);
         for warning in deprecation::warning(&self.call, &self.kinds.definitions).into_iter().chain(warnings) {
             response.warn(&warning);
         }
         response
+    }
+
+    fn shown(&self, body: Value, at: i64) -> Value {
+        let mut shown = self.form.show(body, &self.of, &DOCUMENTS, &self.kinds, at);
+        self.version.convert(&mut shown);
+        shown
     }
 
     /// An object that is gone is mostly answered by a `Status`; one that still ends, by itself.
@@ -216,17 +225,20 @@ impl Wanted {
     }
 
     /// A line of a watch; `None` ends it.
-    pub fn event(&self, answer: Answer) -> Option<Vec<u8>> {
+    pub fn event(&mut self, answer: Answer) -> Option<Vec<u8>> {
         let Answer::Event { at, kind, object } = answer else { return None };
         let mut object = Arc::unwrap_or_clone(object);
         if kind == "BOOKMARK" {
             object["kind"] = self.of.kind.as_str().into();
             object["apiVersion"] = self.of.api_version.as_str().into();
         }
-        let object = match self.form {
-            Form::Table { .. } if kind == "BOOKMARK" => object,
-            form => form.show(object, &self.of, &DOCUMENTS, &self.kinds, at),
-        };
+        let mut object = self.shown(object, at);
+        if self.form != Form::Whole
+            && let Some(columns) = object.get_mut("columnDefinitions")
+            && std::mem::replace(&mut self.has_columns, true)
+        {
+            *columns = Value::Null;
+        }
         match self.encoding {
             Encoding::Protobuf => protobuf::event(&kind, &object),
             _ => Some(event_line(&kind, &object)),

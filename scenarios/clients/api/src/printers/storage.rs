@@ -2,7 +2,6 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/printers/internalversion/printers.go (`printPersistentVolume`,
 //! `printPersistentVolumeClaim`, `printStorageClass`, `printCSINode`), pkg/apis/core/helper (`GetAccessModesAsString`).
-//! Left out: CSIDrivers, VolumeAttachments: they show name and age.
 
 use serde_json::Value;
 

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::protocol::user::User;
 
 use super::Session;
 use crate::{duration, kinds, spec};
@@ -24,6 +25,18 @@ impl Session {
         };
         let group = self.world.start_api_clients(spec).map_err(|error| error.to_string())?;
         Ok((group, format!("each pod of {target} {does}")))
+    }
+
+    /// The uids of the FlowSchema and of the priority level that a request of this user matches.
+    #[doc(hidden)]
+    pub fn flow_of(&self, user: &str, words: &[String]) -> Vec<String> {
+        let user = (!user.is_empty()).then(|| User::parse(user));
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+
+        // A server that is down has an empty cache.
+        let server = self.world.apiservers().iter().find(|server| server.cache().known(Kind::Namespace));
+        let uids = server.and_then(|server| server.flow_of(user.as_ref(), &words, self.world.setup()));
+        uids.iter().flatten().map(ToString::to_string).collect()
     }
 
     /// Changes the size of all API servers at once. Returns a description.

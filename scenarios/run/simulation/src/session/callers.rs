@@ -5,11 +5,13 @@
 //! * `commands` – commands in containers, with input and output as they come.
 //! * `forward` – requests to programs in pods: `port-forward`, `proxy`.
 //! * `http` – requests of programs inside the simulation, which take the same way.
+//! * `kubelet` – requests to the port of a kubelet.
 //! * `shown` – the objects of events.
 
 mod commands;
 mod forward;
 mod http;
+mod kubelet;
 mod shown;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +21,7 @@ use serde_json::{Value, json};
 use wavetank_engine::apiserver::request::{Answer as EngineAnswer, Delivery, WatchKind};
 use wavetank_engine::apiserver::status::Status;
 use wavetank_engine::client::Agent;
+use wavetank_engine::container::Packet;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::{Kind, json as api_json};
@@ -98,6 +101,15 @@ struct Caller {
     command: Option<Box<Running>>,
     /// Input that came before the command had started.
     early: Vec<Option<Vec<u8>>>,
+    /// For a forwarded TCP connection: the node of its pod.
+    tunnel: Option<u32>,
+}
+
+impl Caller {
+    /// The time after which the server is to give up the request.
+    fn timeout(&self) -> Option<Duration> {
+        self.call.timeout.filter(|_| !self.call.is_long_running()).map(Duration::from_nanos)
+    }
 }
 
 impl Session {
@@ -126,8 +138,17 @@ impl Session {
         self.callers.made += 1;
         let number = self.next_request;
         let call = Box::new(call);
-        let mut caller =
-            Caller { id, call, kind: None, opened: false, dial: None, log: None, command: None, early: Vec::new() };
+        let mut caller = Caller {
+            id,
+            call,
+            kind: None,
+            opened: false,
+            dial: None,
+            log: None,
+            command: None,
+            early: Vec::new(),
+            tunnel: None,
+        };
         if let Some(path) = &caller.call.raw {
             let (verb, plain) = (caller.call.verb.method().to_lowercase(), path.split('?').next().unwrap_or(path));
             let user = caller.call.user.as_deref().map(User::parse);
@@ -145,6 +166,9 @@ impl Session {
             Ok(request) => {
                 self.next_request += 1;
                 caller.kind = Some(request.kind);
+                if let Some(timeout) = caller.timeout() {
+                    self.timers.insert((self.world.now() + timeout, CALLERS, number));
+                }
                 self.callers.open.insert(number, caller);
                 self.world.send(request, record, Duration::ZERO);
             }
@@ -177,6 +201,9 @@ impl Session {
             return self.hang_up_etcd(id);
         };
         let caller = self.callers.open.remove(&number);
+        if caller.as_ref().is_some_and(|caller| caller.tunnel.is_some()) {
+            return self.world.send_in_tunnel(number, Packet::Close);
+        }
         match caller.and_then(|caller| caller.command) {
             Some(command) => self.leave_command(*command),
             None => self.world.unwatch(number),
@@ -281,6 +308,12 @@ impl Session {
         let at = wall(&self.world, self.world.now());
         let Some(caller) = self.callers.open.get_mut(&number) else { return };
         let id = caller.id;
+        if let Some(node) = caller.tunnel {
+            return self.look_after_tunnel(number, node);
+        }
+        if caller.timeout().is_some() {
+            return self.world.time_out(number);
+        }
         if caller.command.is_some() {
             return self.look_after_command(number);
         }

@@ -11,6 +11,7 @@ mod feeds;
 mod forward;
 mod permission;
 mod streams;
+mod tunnel;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -29,12 +30,13 @@ use serde_json::Value;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::access::Access;
+use crate::client_certificates::{self, Issued};
 use crate::events::Events;
 use crate::feed::{Content, Feed};
 use crate::gone::Gone;
 use crate::identity::Signer;
 use crate::respond::{failure, response, text_response, whole};
-use crate::{Kinds, Message, contained, control, page, reviews};
+use crate::{Kinds, Message, contained, control, flow, page, reviews};
 
 /// Events that a slow client may be behind before its watch ends.
 const BEHIND: usize = 10_000;
@@ -47,6 +49,7 @@ type Answered = Result<Response<Content>, Gone>;
 pub struct Service {
     access: Access,
     signer: Arc<Signer>,
+    issued: Arc<Issued>,
     endpoints: Endpoints,
     events: Arc<Events>,
     simulation: Sender<Message>,
@@ -60,6 +63,7 @@ impl Service {
         Service {
             access,
             signer: Arc::new(Signer::new()),
+            issued: Arc::default(),
             endpoints: Endpoints::default(),
             events: Arc::default(),
             simulation,
@@ -130,18 +134,31 @@ impl Service {
         if asked.path() == control::PATH && asked.writes() {
             return self.control(asked).await;
         }
+        self.issued.take_back(&mut asked);
         let hidden = reviews::hide(&mut asked, &self.access);
-        match asked.call() {
-            Ok(Some(call)) if call.raw.is_some() => self.path(asked, call, &heading).await,
-            Ok(Some(call)) => self.call(asked, call, heading, hidden).await,
-            Ok(None) if !asked.user.is_empty() => {
+        let call = match asked.call() {
+            Ok(call) => call,
+            Err(refused) => return Ok(failure(&refused)),
+        };
+
+        let (document, uids) = oneshot::channel();
+        let what = flow::question(&asked, call.as_ref());
+        self.simulation.send(Message::Show { what, document }).map_err(|_| Gone)?;
+
+        let mut response = match call {
+            Some(call) if call.raw.is_some() => self.path(asked, call, &heading).await?,
+            Some(call) => self.call(asked, call, heading, hidden).await?,
+            None if !asked.user.is_empty() => {
                 let call = asked.path_call();
-                self.path(asked, call, &heading).await
+                self.path(asked, call, &heading).await?
             }
             // The administrator may read all documents.
-            Ok(None) => Ok(whole(self.endpoints.document(&asked, &heading, &self.kinds().await?))),
-            Err(refused) => Ok(failure(&refused)),
+            None => whole(self.endpoints.document(&asked, &heading, &self.kinds().await?)),
+        };
+        if let Ok(Ok(uids)) = uids.await {
+            flow::add_headers(&uids, response.headers_mut());
         }
+        Ok(response)
     }
 
     async fn kinds(&self) -> Result<Arc<Kinds>, Gone> {
@@ -170,6 +187,8 @@ impl Service {
             reviews::complete(body, call, hidden, &self.signer);
             if call.resource == "secrets" {
                 reviews::sign_secrets(body, &self.signer);
+            } else if client_certificates::are_in(call) {
+                self.issued.hand_out(body);
             }
         }
         endpoints::response(&wanted, first).map(whole).ok_or(Gone)
@@ -180,15 +199,18 @@ impl Service {
         &self,
         id: u64,
         answers: mpsc::Receiver<Answer>,
-        wanted: Wanted,
+        mut wanted: Wanted,
         until: Option<Duration>,
     ) -> Response<Content> {
         let (events, signer) = (self.events.clone(), self.signer.clone());
+        let issued = self.issued.clone();
         let content_type = wanted.type_of_events();
         let line = move |mut answer: Answer| {
             if let Answer::Event { kind, object, .. } = &mut answer {
                 if wanted.of.plural == "secrets" {
                     reviews::sign_secrets(Arc::make_mut(object), &signer);
+                } else if client_certificates::are_in(&wanted.call) {
+                    issued.hand_out(Arc::make_mut(object));
                 } else if wanted.is_plain(kind) {
                     return Some(events.line(kind, object));
                 }

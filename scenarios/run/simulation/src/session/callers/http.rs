@@ -21,7 +21,7 @@ use wavetank_engine::world::ApiRequest;
 
 use super::super::process::Wake;
 use super::super::{ProcessId, Session, wall};
-use super::{CALLERS, CallId};
+use super::{CALLERS, CallId, kubelet};
 
 /// Numbers of these requests begin here, above those that real clients get.
 pub(super) const FIRST: CallId = 1 << 63;
@@ -154,12 +154,13 @@ impl Session {
         }
     }
 
-    /// Sends the requests that have reached the API server's port, and passes on the answers that have arrived.
+    /// Sends the requests that have reached the API server or a kubelet, and passes on the answers that have arrived.
     #[inline]
     pub(in crate::session) fn serve_http(&mut self) {
         for ApiRequest { from, request, address } in self.world.take_api_requests() {
             match distrust(&request).filter(|_| matches!(from, Caller::Program(..))) {
                 Some(error) => self.world.answer_request(from, Reply::Failed(error)),
+                None if request.port == kubelet::PORT => self.ask_kubelet(from, address, &request),
                 None => self.ask_http(HttpClient::Network(from, address), &request, None),
             }
         }
@@ -168,6 +169,19 @@ impl Session {
                 self.take_answer(id, answer);
             }
         }
+    }
+
+    fn ask_kubelet(&mut self, from: Caller, address: std::net::Ipv4Addr, request: &HttpRequest) {
+        let setup = self.world.setup();
+        let node = (0..setup.nodes.len() as u32).find(|node| setup.node_ip(*node) == address);
+        let node = node.expect("only the address of a node leads to a kubelet");
+
+        let mut reply = kubelet::reply(&self.world, node, request, &credentials(request));
+        reply.address = address.to_string();
+        if request.method == "HEAD" {
+            reply.body.clear();
+        }
+        self.world.answer_request(from, Reply::Http(reply));
     }
 
     /// Handles the timer of a request.
@@ -182,7 +196,7 @@ impl Session {
         let Some(Http { endpoints, kinds, open, .. }) = self.callers.http.as_deref_mut() else { return };
         let Some(open) = open.get_mut(&id) else { return };
         let Some(answer) = answer else { return self.respond(id, None) };
-        let (asked, heading, awaited) = (&open.asked, &open.heading, &open.awaited);
+        let (asked, heading, awaited) = (&open.asked, &open.heading, &mut open.awaited);
         if let Answer::Ok { warnings, .. } = &answer {
             open.warnings.clone_from(warnings);
         }
@@ -328,7 +342,9 @@ fn credentials(request: &HttpRequest) -> String {
 /// The error of curl or wget in a container that has not been given the cluster's authority.
 fn distrust(request: &HttpRequest) -> Option<NetError> {
     let checks = header(request, "user-agent").is_some_and(|name| name.starts_with("curl") || name.starts_with("Wget"));
-    let knows = header(request, ":cacert").is_some_and(|text| text.contains("BEGIN CERTIFICATE"));
+    let has_authority = header(request, ":cacert").is_some_and(|text| text.contains("BEGIN CERTIFICATE"));
+    // A kubelet signs its certificate itself.
+    let knows = has_authority && request.port != kubelet::PORT;
     let refuses = request.tls && checks && !knows && header(request, ":insecure").is_none();
     refuses.then(|| NetError::Certificate("unable to get local issuer certificate".to_owned()))
 }
