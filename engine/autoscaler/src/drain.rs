@@ -1,8 +1,9 @@
 //! Which pods keep a node, and which move.
 //!
 //! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/simulator/{drain.go,drainability/rules/rules.go},
-//! utils/drain/drain.go, core/scaledown/pdb/basic.go. Left out: the check that a pod's controller still exists, and
-//! `safe-to-evict: on-completion`, which counts as `false`.
+//! utils/drain/drain.go, core/scaledown/pdb/basic.go.
+//! Left out, in the limits as "does not check that a pod's controller still exists": that check (the garbage collector
+//! deletes such a pod anyway).
 
 use std::sync::Arc;
 

@@ -6,9 +6,11 @@
 //! reconcile. The ConfigMap with the status has a key too (`status`). All state is in `memory`, so a crash loses
 //! what a crash of the real program loses.
 //!
-//! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/static_autoscaler.go. Left out: GPUs, similar
-//! node groups and their balancing, groups that are created on demand, limits of cores and memory, provisioning
-//! requests, metrics. Of the cloud's controllers, it deletes the Node objects of removed machines itself.
+//! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/static_autoscaler.go.
+//! Of the cloud's controllers, it deletes the Node objects of removed machines itself.
+//! Left out, with an error: the options for balancing similar node groups, groups that are created on demand, limits of
+//! cores, memory and GPUs, and provisioning requests, which are all off by default.
+//! Left out, in the limits as "serves no metrics": metrics.
 
 mod caches;
 mod daemons;
@@ -40,6 +42,7 @@ const WORKERS: usize = 16;
 
 /// The process of an autoscaler with these settings.
 pub fn process(settings: Settings) -> CustomProcess {
+    // CSINodes are added when the cluster first has any.
     let reads = vec![
         Kind::Pod,
         Kind::Node,

@@ -278,6 +278,10 @@ impl Turn<'_> {
 
     /// Deletes the Node once it no longer counts as ready.
     fn delete(self, removal: &Removal) -> Ran {
+        if matches!(self.answers.first(), Some(Err(status)) if !status.is_not_found()) {
+            return self.repeat(removal, POLL);
+        }
+
         match self.object.filter(|_| self.answers.is_empty()) {
             None => self.end(Vec::new()),
             Some(node) if node.ready() => self.repeat(removal, POLL),

@@ -45,8 +45,8 @@ pub(crate) fn candidates<'a>(
             && !memory.booting.contains_key(name)
             && memory.unremovable.get(name).is_none_or(|until| Instant::from_nanos(*until) <= now)
             && node.meta.annotation(DISABLED) != Some("true")
-            && utilization(node, caches, settings.wall(now)).highest()
-                <= f64::from(settings.scale_down_utilization_threshold) / 1_000.0
+            && utilization(node, caches, settings.wall(now))
+                .is_low(f64::from(settings.scale_down_utilization_threshold) / 1_000.0)
     };
     let mut found: Vec<&Node> = caches.nodes().filter(is_candidate).collect();
     // Nodes whose time is running come first, so that it goes on.

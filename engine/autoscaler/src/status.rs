@@ -1,7 +1,7 @@
 //! The ConfigMap in which the autoscaler reports its state. It is written when something other than a time changes.
 //!
-//! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/clusterstate/{api/types.go,utils/status.go}. Left
-//! out: times of probes and transitions.
+//! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/clusterstate/{api/types.go,utils/status.go}.
+//! Left out, in the limits as "its status has no times": times of probes and transitions.
 
 use std::fmt::Write;
 use std::sync::Arc;
@@ -102,6 +102,7 @@ pub(crate) fn write(run: &Reconcile<'_>, memory: &Memory) -> Ran {
             let meta = ObjectMeta::named(&run.key.namespace, &run.key.name);
             Call::create(Object::ConfigMap(ConfigMap { meta, data, binary: Arc::default(), immutable: false }))
         }
+        [.., Err(_)] => return Ran { logged: Vec::new(), end: End::Done { again: Again::RateLimited }, memory: None },
         _ => return Ran { logged: Vec::new(), end: End::Done { again: Again::No }, memory: None },
     };
     Ran { logged: Vec::new(), end: End::Waits(Box::new(call)), memory: None }
