@@ -1,15 +1,20 @@
 //! The informer caches of kube-controller-manager: one informer per kind, shared by all controllers.
 //!
 //! Models: kubernetes v1.36.2 cmd/kube-controller-manager/app/controllermanager.go (InformerFactory),
-//! staging/src/k8s.io/client-go/informers/factory.go. Left out: resync.
+//! staging/src/k8s.io/client-go/informers/factory.go.
+//! Left out, in the limits as "resync of informers": resync, except for keys that were given up.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kernel::Duration;
 use objects::resource::Cast;
 use objects::{Deployment, Key, Kind, Name, OwnerReference, ReplicaSet, Resource};
 use protocol::client::{Informer, Store};
 use protocol::request::ListOptions;
+
+/// Time after which a key that was given up is reconciled again; Kubernetes: --min-resync-period, 12 h.
+pub(crate) const RESYNC: Duration = Duration::from_secs(12 * 3_600);
 
 /// The informers of the process.
 #[derive(Clone, Debug)]
@@ -49,6 +54,12 @@ const PLACES: [u8; Kind::COUNT] = {
     }
     places
 };
+
+/// The kind with this name in the group of an apiVersion, whatever the version. `served` are the custom kinds.
+pub fn kind_named(api_version: &str, name: &str, served: &[Kind]) -> Option<Kind> {
+    let group = api_version.split_once('/').map_or("", |(group, _)| group);
+    Kind::ALL.iter().chain(served).find(|kind| kind.name() == name && kind.group() == group).copied()
+}
 
 impl Default for Caches {
     fn default() -> Self {

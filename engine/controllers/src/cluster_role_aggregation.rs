@@ -1,8 +1,8 @@
 //! ClusterRoles with an aggregation rule: they have the rules of all ClusterRoles that their selectors match.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/clusterroleaggregation/clusterroleaggregation_controller.go. Left out:
-//! server-side apply; the rules are written with an update. Upstream looks at every aggregated role after each change
-//! of any role, here only those are looked at that select it.
+//! Models: kubernetes v1.36.2 pkg/controller/clusterroleaggregation/clusterroleaggregation_controller.go.
+//! Upstream looks at every aggregated role after each change of any role, here only those that select it.
+//! Left out, in the limits as "Aggregated ClusterRoles are written with an update": server-side apply.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -12,6 +12,7 @@
 use super::caches::Caches;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
+use objects::event::EventType;
 use objects::{Key, Kind, ObjectReference, Text};
 use protocol::assumption::AssumptionReport;
 use protocol::client::expectations::Expectations;
@@ -29,7 +30,7 @@ pub trait Controller {
     const INFORMERS: &'static [Kind];
     /// Number of keys that are reconciled concurrently.
     const WORKERS: usize;
-    /// Number of retries after which a failing key waits for the next change. `None`: unlimited.
+    /// Number of retries after which a failing key waits for the next change or resync. `None`: unlimited.
     const MAX_RETRIES: Option<u32>;
     /// Longest back-off of a failing key; Kubernetes: DefaultControllerRateLimiter.
     const LONGEST_WAIT: Duration = Duration::from_secs(1000);
@@ -62,6 +63,12 @@ pub trait Controller {
     type Inputs: Clone + std::fmt::Debug;
     /// What a reconcile returns to the controller.
     type Outcome;
+
+    /// Whether [`Controller::concerns`] is called for the changes of a kind.
+    #[doc(hidden)]
+    fn handles(kind: Kind, _caches: &Caches) -> bool {
+        Self::INFORMERS.contains(&kind)
+    }
 
     /// Handles a change of a cache. The caches already include it.
     fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, wake: &mut Wake<'_>);
@@ -116,7 +123,7 @@ pub struct Wake<'a> {
     /// Keys whose back-off and own writes are forgotten.
     pub(super) forgotten: Vec<Key>,
     /// Events to record outside of a reconcile.
-    pub(super) events: Vec<(ObjectReference, &'static str, String)>,
+    pub(super) events: Vec<(ObjectReference, EventType, &'static str, String)>,
 }
 
 impl Wake<'_> {
@@ -153,7 +160,12 @@ impl Wake<'_> {
 
     /// Records a Normal event outside of a reconcile.
     pub fn record_event(&mut self, regarding: ObjectReference, reason: &'static str, message: impl FnOnce() -> String) {
-        self.events.push((regarding, reason, message()));
+        self.events.push((regarding, EventType::Normal, reason, message()));
+    }
+
+    /// Records a Warning event outside of a reconcile.
+    pub(crate) fn warn(&mut self, regarding: ObjectReference, reason: &'static str, message: String) {
+        self.events.push((regarding, EventType::Warning, reason, message));
     }
 
     /// The current monotonic time, for durations.

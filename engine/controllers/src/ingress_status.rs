@@ -1,8 +1,8 @@
-//! The part of ingress-nginx that shows its address in Ingresses. It does so while the controller's Deployment is
-//! available.
+//! The part of ingress-nginx that shows its address in Ingresses. It does so while the controller's Deployment or
+//! DaemonSet is available.
 //!
 //! Models: kubernetes/ingress-nginx internal/ingress/status/status.go (runningAddresses, statusAddressFromService).
-//! Left out: classes, and controllers that run in a DaemonSet.
+//! Left out, with the assumption `field`: classes.
 
 use std::sync::Arc;
 
@@ -45,17 +45,18 @@ fn has(object: &Object, label: &str, value: &str) -> bool {
     object.meta().labels.get(label).is_some_and(|it| **it == *value)
 }
 
-/// Whether a Deployment is that of the controller, and its pods serve.
+/// Whether a Deployment or DaemonSet is that of the controller, and its pods serve.
 fn serves(object: &Object) -> bool {
+    let available = if object.kind() == Kind::DaemonSet { "numberAvailable" } else { "availableReplicas" };
     has(object, NAME, "ingress-nginx")
         && has(object, COMPONENT, "controller")
-        && api_json::to_json(object)["status"]["availableReplicas"].as_i64().unwrap_or(0) > 0
+        && api_json::to_json(object)["status"][available].as_i64().unwrap_or(0) > 0
 }
 
 impl Controller for IngressStatusController {
     const AGENT: Agent = Agent::IngressController;
     const KIND: Kind = Kind::Ingress;
-    const INFORMERS: &'static [Kind] = &[Kind::Ingress, Kind::Deployment, Kind::Service];
+    const INFORMERS: &'static [Kind] = &[Kind::Ingress, Kind::Deployment, Kind::DaemonSet, Kind::Service];
     const WORKERS: usize = 1;
     const MAX_RETRIES: Option<u32> = None;
     const RECORDS_IDLE: bool = false;
@@ -66,7 +67,7 @@ impl Controller for IngressStatusController {
         let Some(object) = &change.new else { return };
         match kind {
             Kind::Ingress if waits(object) => wake.key(object.key()),
-            Kind::Deployment | Kind::Service if has(object, NAME, "ingress-nginx") => {
+            Kind::Deployment | Kind::DaemonSet | Kind::Service if has(object, NAME, "ingress-nginx") => {
                 let waiting = caches.store(Kind::Ingress).iter().filter(|ingress| waits(ingress));
                 waiting.for_each(|ingress| wake.key(ingress.key()));
             }
@@ -76,7 +77,8 @@ impl Controller for IngressStatusController {
 
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Inputs> {
         let ingress = caches.store(Kind::Ingress).get(key).filter(|ingress| waits(ingress))?.clone();
-        let controller = caches.store(Kind::Deployment).iter().find(|object| serves(object))?;
+        let mut workloads = caches.deployments().iter().chain(caches.store(Kind::DaemonSet).iter());
+        let controller = workloads.find(|object| serves(object))?;
         let spec = &api_json::to_json(controller)["spec"]["template"]["spec"]["containers"][0];
         let words = spec["args"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let option = |name: &str| words.clone().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));

@@ -7,8 +7,10 @@
 //! The process first takes part in the leader election. When it becomes leader it starts its informers; each controller
 //! starts to work once the caches it needs are synced. When it loses the lease, it exits and loses its state.
 //!
-//! Models: kubernetes v1.36.2 cmd/kube-controller-manager/app/controllermanager.go. Left out: the other controllers,
-//! waiting for a healthy API server, reading and creating service accounts for the controllers.
+//! Models: kubernetes v1.36.2 cmd/kube-controller-manager/app/controllermanager.go.
+//! Left out, in the limits as "The other controllers of kube-controller-manager": these.
+//! Left out, in the limits as "requests at the controller manager's start": waiting for a healthy API server, reading
+//! and creating service accounts for the controllers.
 
 pub mod attach_detach;
 pub mod caches;
@@ -20,6 +22,7 @@ pub mod daemonset;
 pub mod deployment;
 pub mod disruption;
 pub mod endpoints;
+pub mod ephemeral_volume;
 pub mod garbage_collector;
 pub mod horizontal_pod_autoscaler;
 pub mod ingress_status;
@@ -36,6 +39,7 @@ pub mod resource_quota;
 pub mod revisions;
 pub mod root_ca_cert_publisher;
 pub mod running;
+mod scale;
 pub mod service;
 pub mod service_account;
 pub mod statefulset;
@@ -51,6 +55,7 @@ use self::daemonset::DaemonSetController;
 use self::deployment::DeploymentController;
 use self::disruption::{DisruptionController, StaleConditions};
 use self::endpoints::{EndpointSliceController, EndpointSliceMirroringController, EndpointsController};
+use self::ephemeral_volume::EphemeralVolumeController;
 use self::garbage_collector::GarbageCollector;
 use self::horizontal_pod_autoscaler::HorizontalPodAutoscalerController;
 use self::ingress_status::IngressStatusController;
@@ -172,6 +177,7 @@ controllers! {
     services: Running<ServiceController> = Running::new(ServiceController);
     ingress_status: Running<IngressStatusController> = Running::new(IngressStatusController);
     mirroring: Running<EndpointSliceMirroringController> = Running::new(EndpointSliceMirroringController::default());
+    ephemeral_volume: Running<EphemeralVolumeController> = Running::new(EphemeralVolumeController);
     garbage_collector: GarbageCollector = GarbageCollector::default();
 }
 

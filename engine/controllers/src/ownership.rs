@@ -8,7 +8,10 @@ use std::sync::Arc;
 use objects::{Kind, Labels, Object, ObjectMeta, OwnerReference};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Interrupt, Routine, Step};
-use protocol::request::Patch;
+use protocol::request::{Adoption, Patch};
+
+/// The finalizer of pods that their Job has not counted.
+pub(crate) const JOB_TRACKING: &str = "batch.kubernetes.io/job-tracking";
 
 /// The controller reference to an owner of `kind` with the metadata `owner`. Kubernetes: NewControllerRef.
 pub fn controller_reference(kind: Kind, owner: &ObjectMeta) -> OwnerReference {
@@ -20,6 +23,12 @@ pub fn controller_reference(kind: Kind, owner: &ObjectMeta) -> OwnerReference {
         controller: true,
         block_owner_deletion: true,
     }
+}
+
+/// What makes `owner` the controller of an object.
+pub(crate) fn adoption(kind: Kind, owner: &ObjectMeta) -> Adoption {
+    let finalizer = (kind == Kind::Job).then(|| JOB_TRACKING.into());
+    Adoption { controller: controller_reference(kind, owner), replaces: None, finalizer }
 }
 
 /// The relation of an object to a controller.
@@ -80,9 +89,11 @@ pub fn carry_out<'a>(
                 }
                 let meta = object.meta();
                 let patch = || {
-                    let others = meta.owners.iter().filter(|other| other.uid != owner.uid).cloned();
-                    let adopted = (claim == Claim::Adopt).then(|| controller_reference(kind, owner));
-                    let patch = Patch::Owners { uid: meta.uid, owners: others.chain(adopted).collect() };
+                    let patch = if claim == Claim::Adopt {
+                        Patch::Adopt { uid: meta.uid, adoption: Box::new(adoption(kind, owner)) }
+                    } else {
+                        Patch::DropOwners { uid: meta.uid, owners: Arc::new([owner.uid]) }
+                    };
                     Call::patch(object.kind(), meta.key(), patch)
                 };
                 match routine.call(patch)? {

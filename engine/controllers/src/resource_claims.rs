@@ -1,7 +1,8 @@
 //! The resource claim controller: creates the ResourceClaims that pods request by a template.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/resourceclaim/controller.go (syncPod, handleClaim). Left out:
-//! `resourceClaimStatuses` of pods, reservations, deletion of the claims of finished pods.
+//! Models: kubernetes v1.36.2 pkg/controller/resourceclaim/controller.go (syncPod, handleClaim).
+//! Left out, with the assumption `field`: `resourceClaimStatuses` of pods, reservations, deletion of the claims of
+//! finished pods.
 
 use std::sync::Arc;
 

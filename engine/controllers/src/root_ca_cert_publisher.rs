@@ -1,7 +1,7 @@
 //! The root CA publisher: creates the ConfigMap `kube-root-ca.crt` in every namespace.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/certificates/rootcacertpublisher/publisher.go. Left out: a real
-//! certificate.
+//! Models: kubernetes v1.36.2 pkg/controller/certificates/rootcacertpublisher/publisher.go.
+//! Left out, in the limits as "of pods is a placeholder": a real certificate.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,8 +1,9 @@
 //! The service controller of a cloud: gives Services of type `LoadBalancer` an external address.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cloud-provider/controllers/service/controller.go
-//! (syncLoadBalancerIfNeeded). Left out: the finalizer, the nodes behind a balancer and their health checks; an address
-//! is there at once.
+//! (syncLoadBalancerIfNeeded).
+//! Left out, in the limits as "gets its address at once, and has no finalizer": the time that a cloud needs, the
+//! finalizer.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

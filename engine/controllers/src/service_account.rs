@@ -41,7 +41,9 @@ impl Controller for ServiceAccountController {
     fn reconcile(&self, namespace: &Name, routine: &mut Routine<'_>) -> Step<()> {
         let account = ServiceAccount::new(ObjectMeta::named(namespace, DEFAULT));
         match routine.call(|| Call::create(Object::ServiceAccount(account)))? {
-            Err(status) if !status.is_namespace_terminating() => Err(Interrupt::from(status)),
+            Err(status) if !status.is_namespace_terminating() && !status.is_already_exists() => {
+                Err(Interrupt::from(status))
+            }
             _ => Ok(()),
         }
     }

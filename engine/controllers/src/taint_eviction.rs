@@ -4,8 +4,9 @@
 //! or none. The timers exist only in this process, so a new leader restarts them.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/tainteviction/{taint_eviction,timed_workers}.go,
-//! staging/src/k8s.io/component-helpers/scheduling/corev1 (GetMatchingTolerations). Left out: the 10 ms between the
-//! five attempts to delete a pod, and the queues between an informer's handler and the timers.
+//! staging/src/k8s.io/component-helpers/scheduling/corev1 (GetMatchingTolerations).
+//! Left out, in the limits as "pauses between the attempts": the 10 ms between the five attempts to delete a pod.
+//! Left out, not visible in a run: the queues between an informer's handler and the timers (they wait for no request).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -125,6 +126,10 @@ impl TaintEvictionController {
             return;
         };
         let Some(new) = new.as_pod() else { return };
+        // After a new list, the successor of an evicted pod arrives as a change of it.
+        if change.old.as_ref().is_some_and(|old| old.meta().uid != new.meta.uid) {
+            self.evicted.remove(&new.meta.key());
+        }
         let Some(node) = &new.node else { return };
         let same = change.old.as_deref().and_then(Object::as_pod).is_some_and(|old| {
             let unchanged =

@@ -81,6 +81,10 @@ impl Controller for TokensController {
         let Some(secret) = caches.resource::<api::Secret>(key).filter(|it| is_token(it)) else {
             let account = deleted?;
             let refers = caches.service_accounts().get(&account).is_some_and(|it| refers(it, &key.name));
+            if refers {
+                // For the retry after an error.
+                self.deleted.insert(key.clone(), account.clone());
+            }
             return refers.then(|| Inputs::Forget { account, secret: key.clone() });
         };
         let known = caches.service_accounts().get(&account_of(secret)).map(|object| object.meta().uid);

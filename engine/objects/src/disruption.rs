@@ -4,13 +4,15 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/component-helpers/apps/poddisruptionbudget/helpers.go,
 //! pkg/controller/disruption/disruption.go (failSafe).
 
-use k8s_openapi::api::policy::v1::PodDisruptionBudgetStatus;
+use k8s_openapi::api::policy::v1::{PodDisruptionBudgetSpec, PodDisruptionBudgetStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::moment;
 use kernel::Instant;
 
 const ALLOWED: &str = "DisruptionAllowed";
+const FAILED: &str = "SyncFailed";
 
 /// Sets the condition from the number of allowed disruptions. Kubernetes: UpdateDisruptionAllowedCondition.
 pub fn allowed_condition(status: &mut PodDisruptionBudgetStatus, now: Instant) {
@@ -21,7 +23,17 @@ pub fn allowed_condition(status: &mut PodDisruptionBudgetStatus, now: Instant) {
 /// Sets the status after `error` has prevented its computation.
 pub fn failed(status: &mut PodDisruptionBudgetStatus, error: String, now: Instant) {
     status.disruptions_allowed = Some(0);
-    set(status, "False", "SyncFailed", error, now);
+    set(status, "False", FAILED, error, now);
+}
+
+/// The error that has prevented the computation of a status, if there was one.
+pub fn failure(status: &PodDisruptionBudgetStatus) -> Option<&str> {
+    status.conditions.iter().flatten().find(|it| it.reason == FAILED).map(|it| it.message.as_str())
+}
+
+/// Whether a budget counts from the size of its pods' controllers, so that it fails if one of them has no scale.
+pub fn needs_scale(spec: &PodDisruptionBudgetSpec) -> bool {
+    spec.max_unavailable.is_some() || matches!(spec.min_available, Some(IntOrString::String(_)))
 }
 
 fn status_and_reason(status: &PodDisruptionBudgetStatus) -> (&'static str, &'static str) {

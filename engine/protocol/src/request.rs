@@ -233,7 +233,7 @@ pub enum Patch {
         /// The message, which aggregation changes.
         message: Name,
     },
-    /// Adoption or release: sets the owner references.
+    /// Replaces the owner references.
     Owners {
         uid: Uid,
         owners: Arc<[OwnerReference]>,
@@ -253,6 +253,41 @@ pub enum Patch {
         version: u64,
         finalizers: Arc<[Name]>,
     },
+    /// Adds a controller to the present owners; rejected if the object has another one.
+    #[doc(hidden)]
+    Adopt {
+        uid: Uid,
+        adoption: Box<Adoption>,
+    },
+    /// Replaces the taints; rejected unless they are still those that were read.
+    #[doc(hidden)]
+    SwapTaints {
+        read: Arc<[Taint]>,
+        taints: Arc<[Taint]>,
+    },
+}
+
+/// What a controller writes into an object that it takes over.
+#[derive(Clone, PartialEq, Debug)]
+#[doc(hidden)]
+pub struct Adoption {
+    pub controller: OwnerReference,
+    /// An owner to remove in the same write.
+    pub replaces: Option<Uid>,
+    pub finalizer: Option<Name>,
+}
+
+impl Adoption {
+    pub fn apply(&self, meta: &mut objects::ObjectMeta) {
+        let stays = |owner: &&OwnerReference| owner.uid != self.controller.uid && Some(owner.uid) != self.replaces;
+        if !meta.owners.contains(&self.controller) || self.replaces.is_some() {
+            meta.owners = meta.owners.iter().filter(stays).chain([&self.controller]).cloned().collect();
+        }
+
+        if let Some(finalizer) = self.finalizer.as_ref().filter(|name| !meta.has_finalizer(name)) {
+            meta.finalizers = meta.finalizers.iter().chain([finalizer]).cloned().collect();
+        }
+    }
 }
 
 /// Options of a deletion.

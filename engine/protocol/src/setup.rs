@@ -85,6 +85,10 @@ pub struct Setup {
     pub objects: Arc<[Arc<Object>]>,
     /// Time from the start in which the processes take over these objects. Events about their own start are dropped.
     pub takes_over: Duration,
+    /// Custom resources that these objects refer to but lack, by the name of their kind and their key, with their
+    /// replicas if a budget or an autoscaler shows that they have a scale.
+    #[doc(hidden)]
+    pub unsaved_scales: Arc<BTreeMap<(Name, objects::Key), Option<i32>>>,
     pub services: ServiceNetwork,
     pub network: NetworkSettings,
     /// Whether each step of each lease renewal is an event, even while nothing is in its way.
@@ -325,6 +329,7 @@ impl Setup {
             webhook_servers: Vec::new(),
             objects: Arc::new([]),
             takes_over: Duration::ZERO,
+            unsaved_scales: Arc::default(),
             services: ServiceNetwork::USUAL,
             network: NetworkSettings::default(),
             every_renewal: false,

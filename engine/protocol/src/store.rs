@@ -72,6 +72,12 @@ impl Store {
 
     /// The first PodDisruptionBudget that selects a pod.
     pub fn budget_of(&self, pod: &ObjectMeta) -> Option<&Key> {
+        self.budgets_of(pod).first().copied()
+    }
+
+    /// The PodDisruptionBudgets that select a pod, in key order.
+    #[doc(hidden)]
+    pub fn budgets_of(&self, pod: &ObjectMeta) -> Vec<&Key> {
         let index = self.by_selector.get_or_init(|| {
             let all = self
                 .objects
@@ -83,7 +89,8 @@ impl Store {
         index
             .candidates(&pod.namespace, &pod.labels)
             .into_iter()
-            .find(|key| key.namespace == pod.namespace && selects(key) == Some(true))
+            .filter(|key| key.namespace == pod.namespace && selects(key) == Some(true))
+            .collect()
     }
 
     /// Rises when an object is added or removed, or gets another generation.

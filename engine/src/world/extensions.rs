@@ -19,14 +19,16 @@ pub(super) struct Extensions {
     /// Kinds of extensions that are in use, such as CustomResourceDefinitions.
     begun: Vec<Kind>,
     /// Kinds that definitions add.
-    kinds: Arc<[Kind]>,
+    pub(super) kinds: Arc<[Kind]>,
     /// The groups and versions of APIServices that are not available.
     unavailable: Arc<[Name]>,
+    /// Whether CSINodes were saved with limits, or a client has asked for that kind.
+    pub(super) has_csi_nodes: bool,
 }
 
 impl Default for Extensions {
     fn default() -> Self {
-        Extensions { begun: Vec::new(), kinds: Arc::new([]), unavailable: Arc::new([]) }
+        Extensions { begun: Vec::new(), kinds: Arc::new([]), unavailable: Arc::new([]), has_csi_nodes: false }
     }
 }
 
@@ -41,6 +43,7 @@ impl World {
         }
         if let Some(kind) = begun.filter(|kind| !self.extensions.begun.contains(kind)) {
             self.extensions.begun.push(kind);
+            self.extensions.has_csi_nodes |= kind == Kind::CSI_NODE;
             for other in (0..self.setup.api_servers).filter(|other| *other != server) {
                 self.now_at(Event::ApiServer(other, ApiServerEvent::Extend(kind)), RecordId(0));
             }

@@ -118,32 +118,39 @@ impl World {
     }
 
     /// Measures a pod that runs already when the cluster starts.
-    pub(super) fn measure_adopted(&mut self, node: u32, object: &Arc<Object>) {
+    pub(super) fn measure_adopted(&mut self, node: u32, object: &Arc<Object>, custom_kinds: &[Kind]) {
         let (Some(pod), true) = (object.as_pod(), self.metrics_server.is_some()) else { return };
         let started = pod.status.containers.iter().filter_map(|container| match container.state {
             ContainerState::Running { started } => Some(self.setup.at_wall(started)),
             _ => None,
         });
         let change = PodChange { node, object: object.clone(), started: started.max(), ready: pod.ready() };
-        let (owners, now, setup) = (self.owners(object), self.now, self.setup.clone());
+        let owners = self.owners_among(object, custom_kinds);
         if let Some(server) = &mut self.metrics_server {
-            server.changed(change, owners, now, &setup);
+            server.changed(change, owners, self.now, &self.setup);
         }
     }
 
-    /// The object itself, its controller, and the controller's controller.
+    /// The object itself, its controller, the controller's controller, and a custom resource above that.
     pub(super) fn owners(&self, object: &Object) -> Vec<Target> {
-        let mut owners = vec![(object.kind(), object.key())];
+        self.owners_among(object, &self.extensions.kinds)
+    }
+
+    fn owners_among(&self, object: &Object, custom_kinds: &[Kind]) -> Vec<Target> {
         let controller = |object: &Object| {
             let meta = object.meta();
             let owner = meta.controller()?;
+            let kind = controllers::caches::kind_named(&owner.api_version, &owner.kind, custom_kinds);
             let key = Key { namespace: meta.namespace.clone(), name: owner.name.clone() };
-            Some((Kind::from_name(&owner.kind)?, key))
+            Some((kind.or_else(|| Kind::from_name(&owner.kind))?, key))
         };
+        let above = |(kind, key): &Target| controller(&*self.stored(*kind, key)?);
+
         let first = controller(object);
-        let second = first.as_ref().and_then(|(kind, key)| controller(&*self.stored(*kind, key)?));
-        owners.extend(first.into_iter().chain(second));
-        owners
+        let second = first.as_ref().and_then(above);
+        let third = second.as_ref().filter(|_| !custom_kinds.is_empty()).and_then(above);
+        let third = third.filter(|(kind, _)| kind.definition().is_some());
+        [Some((object.kind(), object.key())), first, second, third].into_iter().flatten().collect()
     }
 
     /// An object as stored in etcd.

@@ -25,6 +25,7 @@ impl World {
             return;
         }
         let setup = self.setup.clone();
+        self.extensions.has_csi_nodes = setup.nodes.iter().any(|node| !node.volume_limits.is_empty());
         let precedents = Arc::new(Precedents::of(&setup.objects));
         self.kubelets.iter_mut().for_each(|kubelet| kubelet.follow(precedents.clone()));
         let numbers: BTreeMap<&Name, u32> = setup.nodes.iter().map(|node| &node.name).zip(0..).collect();
@@ -37,13 +38,17 @@ impl World {
                 self.processes.end(Process::Kubelet(number));
             }
         }
+
+        // No API server has announced them yet.
+        let definitions = setup.objects.iter().filter_map(|object| object.as_custom()?.defined());
+        let custom_kinds: Vec<Kind> = definitions.map(|defined| defined.kind).collect();
         for object in self.objects(Kind::Pod) {
             let node = object.as_pod().and_then(|pod| pod.node.as_ref()).and_then(|node| numbers.get(node));
             let Some(node) = node.copied() else { continue };
             if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
                 kubelet.adopt(&object, &setup);
             }
-            self.measure_adopted(node, &object);
+            self.measure_adopted(node, &object, &custom_kinds);
         }
     }
 }

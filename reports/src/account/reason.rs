@@ -58,7 +58,8 @@ pub enum Reason {
     Terminating { grace_seconds: i64 },
     /// A drain failed for another reason.
     DrainFailed { message: String },
-    /// A PodDisruptionBudget, `shop/db`, refused an eviction. `rule`: `minAvailable: 1`.
+    /// A PodDisruptionBudget, `shop/db`, refused an eviction. `rule`: `minAvailable: 1`, and after a semicolon the
+    /// error of its controller, if there is one.
     Budget { budget: String, rule: String, healthy: i32, needed: i32 },
     /// The API server evicts no pod that several budgets select.
     SeveralBudgets { budgets: Vec<String> },

@@ -45,6 +45,12 @@ pub fn update(context: &mut Context<'_>, current: &Arc<Object>) -> Result<Write,
 
 /// The steps after mutating admission: allocations and the last checks.
 fn complete(context: &mut Context<'_>, current: &Object, next: &mut Object) -> Result<(), Status> {
+    // The writes of components skip validation, but two of them can compete for one object.
+    let meta = next.meta();
+    if meta.owners.len() > 1 && meta.owners != current.meta().owners {
+        manifest::refuse(next.kind(), &meta.name, &manifests::validation::written_owners(&meta.owners))?;
+    }
+
     match (context.request.subresource, &mut *next, current) {
         (Subresource::Status, Object::Job(new), Object::Job(old)) => {
             let status = |job: &Resource<Job>| job.api.status.clone().unwrap_or_default();
@@ -322,6 +328,12 @@ fn patched(current: &Object, patch: &Patch) -> Result<Object, Status> {
         }
         (Object::Node(node), Patch::NodeStatus(status)) => report(node, status),
         (Object::Node(node), Patch::Taints(taints)) => node.taints = taints.clone(),
+        (Object::Node(node), Patch::SwapTaints { read, taints }) => {
+            if node.taints != *read {
+                return Err(Status::modified(Kind::Node, &name));
+            }
+            node.taints = taints.clone();
+        }
         (Object::Event(event), Patch::EventCount { count, last, message }) => {
             event.count = *count;
             event.last = Some(*last);
@@ -332,6 +344,12 @@ fn patched(current: &Object, patch: &Patch) -> Result<Object, Status> {
                 return Err(other(*uid));
             }
             object.meta_mut().owners = owners.clone();
+        }
+        (object, Patch::Adopt { uid, adoption }) => {
+            if object.meta().uid != *uid {
+                return Err(other(*uid));
+            }
+            adoption.apply(object.meta_mut());
         }
         (object, Patch::DropOwners { uid, owners }) => {
             let meta = object.meta_mut();

@@ -1,7 +1,7 @@
 //! The CronJob controller: creates Jobs on a schedule.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/cronjob/{cronjob_controllerv2,utils}.go. Left out: adoption of Jobs by
-//! annotation (`UnexpectedJob` for Jobs that are not in the list of active ones).
+//! Models: kubernetes v1.36.2 pkg/controller/cronjob/{cronjob_controllerv2,utils}.go.
+//! Left out, in the limits as "`UnexpectedJob`": that event, about Jobs that are not in the list of active ones.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::ObjectReference as ApiReference;
 use kernel::sort::SharedSort;
 use serde_json::json;
 
-use super::caches::Caches;
+use super::caches::{Caches, RESYNC};
 use super::contract::{Controller, View, Wake};
 use super::job;
 use super::ownership::controller_reference;
@@ -155,12 +155,13 @@ impl Sync<'_> {
         for reference in lost {
             let name = reference.name.clone().unwrap_or_default();
             let key = || Key { namespace: self.inputs.cron.meta.namespace.clone(), name: name.as_str().into() };
-            let there = routine.call(|| Call::get(Kind::Job, key()))?;
-            if there.is_err_and(|status| status.is_not_found()) {
-                let message = format!("Active job went missing: {name}");
-                self.record_event(EventType::Normal, "MissingJob", message, routine);
-                active.retain(|other| other.uid != reference.uid);
+            let Err(status) = routine.call(|| Call::get(Kind::Job, key()))? else { continue };
+            if !status.is_not_found() {
+                return Err(status.into());
             }
+
+            self.record_event(EventType::Normal, "MissingJob", format!("Active job went missing: {name}"), routine);
+            active.retain(|other| other.uid != reference.uid);
         }
         if active.len() != before {
             self.set_active(active);
@@ -186,13 +187,15 @@ impl Sync<'_> {
             ended.shared_sort_by_key(|job| (start(job).is_none(), start(job), job.meta.name.clone()));
             let surplus = ended.len().saturating_sub(usize::try_from(limit).unwrap_or(0));
             for job in ended.into_iter().take(surplus) {
+                // An old Job that cannot be deleted must not hold up the next one.
                 self.delete(&job.meta.name.clone(), routine)?;
             }
         }
         Ok(())
     }
 
-    fn delete(&mut self, name: &str, routine: &mut Routine<'_>) -> Step<()> {
+    /// Deletes a Job, and returns whether that succeeded.
+    fn delete(&mut self, name: &str, routine: &mut Routine<'_>) -> Step<bool> {
         let options = DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() };
         let key = || Key { namespace: self.inputs.cron.meta.namespace.clone(), name: name.into() };
         match routine.call(|| Call::delete(Kind::Job, key(), options))? {
@@ -204,7 +207,7 @@ impl Sync<'_> {
                     self.set_active(active);
                 }
                 self.record_event(EventType::Normal, "SuccessfulDelete", format!("Deleted job {name}"), routine);
-                Ok(())
+                Ok(true)
             }
             Err(status) => {
                 self.record_event(
@@ -213,7 +216,7 @@ impl Sync<'_> {
                     format!("Deleted job: {}", status.message),
                     routine,
                 );
-                Err(Interrupt::from(status))
+                Ok(false)
             }
         }
     }
@@ -281,19 +284,25 @@ impl Sync<'_> {
             }
             Some("Replace") => {
                 for reference in active {
-                    self.delete(&reference.name.unwrap_or_default(), routine)?;
+                    let job = Key::new(&cron.meta.namespace, &reference.name.unwrap_or_default());
+                    if !self.delete(&job.name, routine)? {
+                        return Err(Interrupt::Failed(format!("could not replace job {job}").into()));
+                    }
                 }
             }
             _ => {}
         }
-        self.start(&name, due, &zone, routine)?;
-        Ok(wait)
+        Ok(if self.start(&name, due, &zone, routine)? { wait } else { Some(RESYNC) })
     }
 
-    fn start(&mut self, name: &str, due: Timestamp, zone: &TimeZone, routine: &mut Routine<'_>) -> Step<()> {
+    /// Creates a Job and lists it as active. Returns false if a Job of someone else has its name.
+    fn start(&mut self, name: &str, due: Timestamp, zone: &TimeZone, routine: &mut Routine<'_>) -> Step<bool> {
         let outcome = routine.call(|| self.creation(name, due, zone))?;
         let answer = match outcome {
-            Ok(answer) => answer,
+            Ok(answer) => {
+                self.record_event(EventType::Normal, "SuccessfulCreate", format!("Created job {name}"), routine);
+                answer
+            }
             Err(status) if status.is_namespace_terminating() => return Err(Interrupt::from(status)),
             Err(status) if &*status.reason == "AlreadyExists" => {
                 let key = || Key { namespace: self.inputs.cron.meta.namespace.clone(), name: name.into() };
@@ -305,9 +314,12 @@ impl Sync<'_> {
                 return Err(Interrupt::from(status));
             }
         };
-        self.record_event(EventType::Normal, "SuccessfulCreate", format!("Created job {name}"), routine);
-        let Some(job) = answer.object() else { return Ok(()) };
-        let meta = job.meta();
+
+        let meta = answer.object().expect("the reply has the Job").meta();
+        if meta.controller().is_none_or(|owner| owner.uid != self.cron.meta.uid) {
+            return Ok(false);
+        }
+
         let mut active = self.active();
         active.push(ApiReference {
             api_version: Some(Kind::Job.api_version().to_owned()),
@@ -321,7 +333,7 @@ impl Sync<'_> {
         self.set_active(active);
         let time = k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(due);
         self.report(|status| status.last_schedule_time = Some(time));
-        Ok(())
+        Ok(true)
     }
 
     /// The request that creates a Job. It is sent as JSON so that the API server sets the defaults.

@@ -8,7 +8,9 @@
 //!
 //! Models: sigs.k8s.io/controller-runtime v0.24 pkg/{controller,client,cache,manager,leaderelection}:
 //! MaxConcurrentReconciles 1, QPS 20 and burst 30, rate limiter 5 ms to 1000 s with 10 per second and a burst of 100,
-//! caches that sync before the election. Left out: priorities in the queue, the start-up time of a program.
+//! caches that sync before the election.
+//! Left out, in the limits as "start at once, and their queues have no priorities": priorities in the queue, the
+//! start-up time of a program.
 //!
 //! [`Scripts::reconcile`]: protocol::scripted::Scripts::reconcile
 
@@ -163,6 +165,16 @@ impl CustomController {
                 self.crash();
                 out.exit();
             }
+        }
+    }
+
+    /// Makes a running process read one more kind, until it ends.
+    #[doc(hidden)]
+    pub fn also_read(&mut self, kind: Kind, out: &mut Effects) {
+        if self.running && self.store(kind).is_none() {
+            let mut added = informer(&self.spec, kind);
+            added.start(self.agent(), &mut self.connection, out);
+            self.informers.push(added);
         }
     }
 

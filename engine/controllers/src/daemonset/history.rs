@@ -10,9 +10,10 @@ use super::{Inputs, live_hashes};
 use crate::ownership::{self, Claim};
 use crate::revisions::{self, Revision};
 use objects::template_hash::pod_template_hash;
-use objects::{Key, Kind, Name, Object};
+use objects::{Key, Kind, Name, Object, Pod, Text};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::client::connection::Call;
-use protocol::client::routine::{Interrupt, Routine, Step};
+use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::DeleteOptions;
 
 /// The annotation with the generation of a DaemonSet's template.
@@ -52,7 +53,24 @@ pub(super) fn find(inputs: &Inputs, routine: &mut Routine<'_>) -> Step<History> 
         let renumbered = || Object::ControllerRevision(revisions::renumbered(&current, number));
         routine.call(|| Call::update(renumbered()))??;
     }
-    Ok(History { hash: hash(&current).unwrap_or_default(), old })
+
+    let history = History { hash: hash(&current).unwrap_or_default(), old };
+    if known.len() > history.old.len() + 1 {
+        for (same, _) in known.iter().filter(|(object, _)| present(object)) {
+            report_duplicate(inputs, same, &history.hash, routine);
+        }
+    }
+    Ok(history)
+}
+
+/// Reports a revision with the current template whose pods count as outdated nevertheless.
+fn report_duplicate(inputs: &Inputs, revision: &Object, current: &str, routine: &mut Routine<'_>) {
+    let hash = revision.meta().labels.get(revisions::OF_REVISION);
+    let is_outdated = |pod: &Pod| revisions::of_pod(&pod.meta) == hash && !inputs.updated(pod, current);
+    if inputs.pods.iter().filter_map(|(_, pod)| pod.as_pod()).any(is_outdated) {
+        let report = AssumptionKind::DuplicateRevision.about(object_name(Kind::DaemonSet, &inputs.set.meta.key()));
+        routine.ask(|| Effect::Assume(Box::new(report.detail(&*revision.meta().name))));
+    }
 }
 
 fn create(inputs: &Inputs, patch: serde_json::Value, number: i64, routine: &mut Routine<'_>) -> Step<Name> {
@@ -91,12 +109,12 @@ fn create(inputs: &Inputs, patch: serde_json::Value, number: i64, routine: &mut 
     }
 }
 
-/// Deletes revisions beyond the history limit: those without pods, oldest first.
-pub(super) fn clean_up(inputs: &Inputs, history: &History, routine: &mut Routine<'_>) -> Step<()> {
+/// Deletes revisions beyond the history limit: those without pods, oldest first. Returns the error.
+pub(super) fn clean_up(inputs: &Inputs, history: &History, routine: &mut Routine<'_>) -> Step<Option<Text>> {
     let limit = usize::try_from(inputs.spec.revision_history_limit.unwrap_or(10)).unwrap_or(0);
     let surplus = history.old.len().saturating_sub(limit);
     if surplus == 0 {
-        return Ok(());
+        return Ok(None);
     }
     let live = live_hashes(inputs);
     let unused = |object: &&Arc<Object>| {
@@ -107,8 +125,8 @@ pub(super) fn clean_up(inputs: &Inputs, history: &History, routine: &mut Routine
         if let Err(status) = routine.call(call)?
             && !status.is_not_found()
         {
-            return Err(Interrupt::from(status));
+            return Ok(Some(status.message));
         }
     }
-    Ok(())
+    Ok(None)
 }

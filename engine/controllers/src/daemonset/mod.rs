@@ -7,8 +7,8 @@
 //! Reading order: this file (which changes concern a DaemonSet, the inputs of a sync), `nodes` (eligible nodes),
 //! `manage`, `rolling`, `history`, `status`.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/daemon/{daemon_controller,update}.go, util/daemonset_util.go. Left out:
-//! clean-up of duplicate revisions.
+//! Models: kubernetes v1.36.2 pkg/controller/daemon/{daemon_controller,update}.go, util/daemonset_util.go.
+//! Left out, with the assumption `duplicate-revision`: clean-up of duplicate revisions.
 
 mod history;
 mod manage;
@@ -186,7 +186,7 @@ impl Controller for DaemonSetController {
             done = rolling::update(inputs, &history.hash, routine)?;
         }
         if done.failure.is_none() {
-            history::clean_up(inputs, &history, routine)?;
+            done.failure = history::clean_up(inputs, &history, routine)?;
         }
         status::report(inputs, &history.hash, Some(&done), routine)?;
         done.failure.map_or(Ok(()), |failure| Err(Interrupt::Failed(failure)))

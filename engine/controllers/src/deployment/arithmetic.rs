@@ -6,7 +6,6 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/deployment/{sync,rolling}.go,
 //! pkg/controller/deployment/util/deployment_util.go and staging/src/k8s.io/apimachinery/pkg/util/intstr/intstr.go.
-//! Left out: waiting for old pods under Recreate, which is no arithmetic.
 
 use std::cmp::Reverse;
 

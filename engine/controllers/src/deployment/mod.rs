@@ -7,8 +7,8 @@
 //! A sync makes the same requests as upstream, including conflicts with its own writes: creating a ReplicaSet updates
 //! the Deployment's status, so the last write of the sync, based on the older version, fails, and the key is retried.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/deployment/{deployment_controller,sync,rolling,recreate,progress}.go. Left
-//! out: the deprecated rollback annotation (kubectl performs rollbacks itself).
+//! Models: kubernetes v1.36.2 pkg/controller/deployment/{deployment_controller,sync,rolling,recreate,progress}.go.
+//! Left out, with the assumption `field`: the deprecated rollback annotation (kubectl performs rollbacks itself).
 
 pub mod arithmetic;
 pub mod progress;

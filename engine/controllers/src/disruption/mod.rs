@@ -3,8 +3,7 @@
 //! Reading order: this file (which changes concern a budget, the inputs of a sync, the sync), `scale` (desired number
 //! of pods), `status` (pure functions), and `stale` (conditions of pods that were not evicted in the end).
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/disruption/disruption.go. Left out: the event
-//! MultiplePodDisruptionBudgets, scales of custom resources.
+//! Models: kubernetes v1.36.2 pkg/controller/disruption/disruption.go.
 
 pub(super) mod scale;
 mod stale;
@@ -12,17 +11,19 @@ pub mod status;
 
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 
+use self::scale::Owners;
 pub use self::stale::StaleConditions;
 use self::status::Disrupted;
 use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use kernel::Instant;
+use objects::disruption::needs_scale;
 use objects::event::EventType;
 use objects::{Key, Kind, Object, ObjectReference, Pod, Resource};
 use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
-use protocol::client::routine::{Effect, Interrupt, Routine, Step};
+use protocol::client::routine::{Effect, Outcome, Routine, Step};
 
 #[derive(Clone, Copy, Debug)]
 pub struct DisruptionController;
@@ -34,10 +35,8 @@ pub struct Inputs {
     about: ObjectReference,
     /// Number of pods that the budget selects.
     pods: usize,
-    /// Whether some of them have no controller although the budget needs their scale.
-    unmanaged: bool,
-    /// Expected and desired healthy number of pods.
-    wanted: Result<(i32, i32), String>,
+    /// Their controllers, if the budget needs their scale.
+    owners: Owners,
     healthy: i32,
     disrupted: Disrupted,
     /// References to the pods in [`Disrupted::overdue`].
@@ -65,11 +64,7 @@ impl Controller for DisruptionController {
     fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, wake: &mut Wake<'_>) {
         match (kind, &**change.object()) {
             (Kind::PodDisruptionBudget, budget) => wake.key(budget.key()),
-            (_, Object::Pod(pod)) => {
-                if let Some(budget) = of_pod(pod, caches) {
-                    wake.key(budget);
-                }
-            }
+            (Kind::Pod, pod) => pod_changed(pod, caches, wake),
             _ => {}
         }
     }
@@ -79,17 +74,14 @@ impl Controller for DisruptionController {
         let budget = object.as_resource::<PodDisruptionBudget>()?;
         let pods = caches.pods().selected(&key.namespace, &budget.compiled.0);
         let known: Vec<&Pod> = pods.iter().filter_map(|pod| pod.as_pod()).collect();
-        let spec = budget.api.spec.clone().unwrap_or_default();
-        let mut unmanaged = false;
-        let wanted = status::wanted(&spec, known.len(), || scale::expected(&known, caches, &mut unmanaged));
+        let scaled = if budget.api.spec.as_ref().is_some_and(needs_scale) { &known[..] } else { &[] };
         let before = budget.api.status.as_ref().and_then(|status| status.disrupted_pods.as_ref());
         let disrupted = status::disrupted(before, &known, view.now);
         Some(Inputs {
             budget: budget.clone(),
             about: object.reference(),
             pods: known.len(),
-            unmanaged,
-            wanted,
+            owners: Owners::of(scaled, caches, view.setup),
             healthy: status::healthy(&known, &disrupted.pods, view.now),
             overdue: disrupted.overdue.iter().filter_map(|place| pods.get(*place)).map(|pod| pod.reference()).collect(),
             disrupted,
@@ -103,20 +95,19 @@ impl Controller for DisruptionController {
         if inputs.pods == 0 {
             routine.event(about, EventType::Normal, "NoPods", || "No matching pods found".to_owned());
         }
-        let (expected, desired) = match &inputs.wanted {
-            Ok(wanted) => *wanted,
+
+        let spec = budget.api.spec.clone().unwrap_or_default();
+        let scale = inputs.owners.expected(&meta.key(), routine)?.map_err(|error| error.to_string());
+        let (expected, desired) = match status::wanted(&spec, inputs.pods, || scale) {
+            Ok(wanted) => wanted,
             Err(error) => {
                 let message = || format!("Failed to calculate the number of expected pods: {error}");
                 routine.event(about, EventType::Warning, "CalculateExpectedPodCountFailed", message);
-                return write(
-                    budget.with_status(|api| {
-                        status::failed(api.status.get_or_insert_default(), error.clone(), inputs.now)
-                    }),
-                    routine,
-                );
+                return fail_safe(inputs, error, routine);
             }
         };
-        if inputs.unmanaged {
+
+        if inputs.owners.unmanaged {
             let selector = &budget.compiled.0;
             routine.event(about, EventType::Warning, "UnmanagedPods", || {
                 format!(
@@ -132,10 +123,15 @@ impl Controller for DisruptionController {
             let message = || format!("Pod was expected by PDB {0}/{0} to be deleted but it wasn't", meta.namespace);
             routine.event(pod, EventType::Warning, "NotDeleted", message);
         }
+
         let before = budget.api.status.clone().unwrap_or_default();
         let counts = (inputs.healthy, desired, expected);
         if let Some(status) = status::updated(&before, meta.generation, counts, &disrupted.pods, inputs.now) {
-            write(budget.with_status(|api| api.status = Some(status)), routine)?;
+            match write(budget.with_status(|api| api.status = Some(status)), routine)? {
+                Ok(_) => {}
+                Err(error) if error.is_conflict() => return Err(error.into()),
+                Err(error) => return fail_safe(inputs, error.message.to_string(), routine),
+            }
         }
         if let Some(recheck) = disrupted.recheck {
             routine.ask(|| Effect::RequeueAfter(recheck.since(inputs.now)));
@@ -144,18 +140,31 @@ impl Controller for DisruptionController {
     }
 }
 
-fn write(budget: Resource<PodDisruptionBudget>, routine: &mut Routine<'_>) -> Step<()> {
-    match routine.call(|| Call::update_status(Object::PodDisruptionBudget(budget)))? {
-        Ok(_) => Ok(()),
-        Err(status) => Err(Interrupt::from(status)),
-    }
+/// Allows no disruption until a later sync succeeds.
+fn fail_safe(inputs: &Inputs, error: String, routine: &mut Routine<'_>) -> Step<()> {
+    let failed = inputs.budget.with_status(|api| status::failed(api.status.get_or_insert_default(), error, inputs.now));
+    write(failed, routine)??;
+    Ok(())
 }
 
-/// The first budget that selects a pod.
-fn of_pod(pod: &Pod, caches: &Caches) -> Option<Key> {
-    let budgets = caches.store(Kind::PodDisruptionBudget);
-    if budgets.is_empty() {
-        return None;
+fn write(budget: Resource<PodDisruptionBudget>, routine: &mut Routine<'_>) -> Step<Outcome> {
+    routine.call(|| Call::update_status(Object::PodDisruptionBudget(budget)))
+}
+
+/// Enqueues the first budget that selects a pod.
+fn pod_changed(pod: &Object, caches: &Caches, wake: &mut Wake<'_>) {
+    let all = caches.store(Kind::PodDisruptionBudget);
+    if all.is_empty() {
+        return;
     }
-    budgets.budget_of(&pod.meta).cloned()
+
+    let budgets = all.budgets_of(pod.meta());
+    let Some(&first) = budgets.first() else { return };
+    if budgets.len() > 1 {
+        let name = format!("\"{}\"/\"{}\"", first.namespace, pod.meta().name);
+        let choice = format!("Chose \"{}\" arbitrarily.", first.name);
+        let message = format!("Pod {name} matches multiple PodDisruptionBudgets.  {choice}");
+        wake.warn(pod.reference(), "MultiplePodDisruptionBudgets", message);
+    }
+    wake.key(first.clone());
 }

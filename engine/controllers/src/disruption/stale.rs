@@ -10,7 +10,7 @@ use objects::{Condition, ConditionStatus, Key, Kind, Object, Pod};
 use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
-use protocol::client::routine::{Interrupt, Routine, Step};
+use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 
 const TARGET: &str = "DisruptionTarget";
 
@@ -37,10 +37,16 @@ impl Controller for StaleConditions {
 
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Pod> {
         let pod = caches.pods().get(key)?.as_pod()?;
-        (waits(pod, view.now)? == Duration::ZERO).then(|| pod.clone())
+        waits(pod, view.now).map(|_| pod.clone())
     }
 
     fn reconcile(&self, pod: &Pod, routine: &mut Routine<'_>) -> Step<()> {
+        // The condition may have been set anew since the key was delayed.
+        if let Some(rest) = waits(pod, routine.started()).filter(|rest| *rest > Duration::ZERO) {
+            routine.ask(|| Effect::RequeueAfter(rest));
+            return Ok(());
+        }
+
         let mut next = pod.clone();
         let second = Instant::from_nanos(routine.started().as_nanos() / 1_000_000_000 * 1_000_000_000);
         for condition in next.status.conditions.iter_mut().filter(|condition| &*condition.kind == TARGET) {

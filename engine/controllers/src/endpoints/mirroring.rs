@@ -1,7 +1,8 @@
 //! The EndpointSlice mirroring controller: copies the Endpoints of a Service without selector to slices, which are all
 //! that kube-proxy and DNS read. It takes no key of a Service that has a selector and never had mirrored slices.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/endpointslicemirroring. Left out: the event about skipped addresses.
+//! Models: kubernetes v1.36.2 pkg/controller/endpointslicemirroring.
+//! Left out, in the limits as "addresses that are not mirrored": the event about them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -4,8 +4,9 @@
 //! to write, pure), `candidates` (the part of a Service that a sync has to look at), `slice_controller`;
 //! then the Endpoints controller in this file, with `subsets`; `mirroring` for Services without selector.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/endpoint/endpoints_controller.go. Left out: clean-up of Endpoints whose
-//! Service was deleted while the controller was not running.
+//! Models: kubernetes v1.36.2 pkg/controller/endpoint/endpoints_controller.go.
+//! Left out, in the limits as "Endpoints without a Service": the deletion of such Endpoints at the start, if a user
+//! wrote them.
 
 mod candidates;
 mod membership;
@@ -39,6 +40,7 @@ use protocol::request::DeleteOptions;
 const TRIGGER: &str = "endpoints.kubernetes.io/last-change-trigger-time";
 const OVER_CAPACITY: &str = "endpoints.kubernetes.io/over-capacity";
 const MANAGED_BY: &str = "endpoints.kubernetes.io/managed-by";
+const CONTROLLER: &str = "endpoint-controller";
 
 #[derive(Clone, Debug, Default)]
 pub struct EndpointsController {
@@ -90,6 +92,9 @@ impl Controller for EndpointsController {
             }
             Kind::Pod => self.members.pod_changed(change).into_iter().for_each(|service| wake.key(service)),
             Kind::Endpoints if change.new.is_none() => wake.key(change.object().key()),
+            Kind::Endpoints if change.old.is_none() && is_left_over(change.object(), caches) => {
+                wake.key(change.object().key());
+            }
             _ => {}
         }
     }
@@ -165,6 +170,13 @@ impl Controller for EndpointsController {
     fn reconciled(&mut self, _key: &Key, _outcome: Option<()>, _now: Instant) {}
 }
 
+/// Whether this controller wrote the Endpoints for a Service that it does not know, such as one that was deleted while
+/// it was not running.
+fn is_left_over(endpoints: &Object, caches: &Caches) -> bool {
+    endpoints.meta().labels.get(MANAGED_BY).is_some_and(|by| &**by == CONTROLLER)
+        && caches.store(Kind::Service).get(&endpoints.key()).is_none()
+}
+
 /// The labels of the Service, plus those that the controller sets.
 fn labels(service: &Resource<Service>) -> Labels {
     let mut labels: Labels = (*service.meta.labels).clone();
@@ -172,7 +184,7 @@ fn labels(service: &Resource<Service>) -> Labels {
     if !pods::has_address(service) {
         labels.insert(slices::HEADLESS.into(), "".into());
     }
-    labels.insert(MANAGED_BY.into(), "endpoint-controller".into());
+    labels.insert(MANAGED_BY.into(), CONTROLLER.into());
     labels
 }
 

@@ -1,7 +1,8 @@
 //! Computes the changes that turn a Service's existing EndpointSlices into the desired ones. Pure functions.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/endpointslice/{reconciler,utils}.go,
-//! trafficdist/trafficdist.go. Left out: IPv6, topology-aware hints (`service.kubernetes.io/topology-mode`).
+//! trafficdist/trafficdist.go.
+//! Left out, with the assumption `field`: IPv6, topology-aware hints (`service.kubernetes.io/topology-mode`).
 
 pub use objects::labels::SERVICE_NAME;
 use std::collections::BTreeMap;

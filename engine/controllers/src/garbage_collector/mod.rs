@@ -7,7 +7,8 @@
 //! known to be absent.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/garbagecollector/{garbagecollector,graph_builder,operations,uid_cache}.go.
-//! Left out: the event OwnerRefInvalidNamespace, delays between the attempts to remove a finalizer.
+//! Left out, in the limits as "`OwnerRefInvalidNamespace`": that event.
+//! Left out, in the limits as "pauses between the attempts": those to remove a finalizer.
 
 mod absent;
 mod attempt;
@@ -19,7 +20,7 @@ use std::sync::Arc;
 use self::absent::AbsentOwners;
 use self::attempt::{Deletion, Outcome, Release};
 use super::ControllerManagerEvent;
-use super::caches::Caches;
+use super::caches::{Caches, kind_named};
 use super::running::{Context, draw, synced};
 use kernel::Instant;
 use kernel::out::RecordId;
@@ -50,8 +51,9 @@ impl Item {
 
     /// The owner that an object of `namespace` refers to. `None` if its kind isn't served.
     fn owner(reference: &OwnerReference, namespace: &Name, served: &[Kind]) -> Option<Self> {
-        let meant = |kind: &Kind| kind.name() == &*reference.kind && kind.api_version() == &*reference.api_version;
-        let kind = Kind::from_name(&reference.kind).filter(meant).or_else(|| served.iter().copied().find(meant))?;
+        // A custom kind may be served in other versions than the stored one.
+        let is_served = |kind: &Kind| kind.definition().is_some() || kind.api_version() == &*reference.api_version;
+        let kind = kind_named(&reference.api_version, &reference.kind, served).filter(is_served)?;
         let namespace = if kind.namespaced() { namespace.clone() } else { "".into() };
         Some(Item { uid: reference.uid, kind, key: Key { namespace, name: reference.name.clone() } })
     }

@@ -13,8 +13,9 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
 use super::metrics::{Failure, Proposal, milli, quantity};
 use super::replicas::{Pod, PodMetric, PodMetrics, Question, Total};
-use super::sync::{Scale, Sync};
+use super::sync::Sync;
 use crate::disruption::scale::go_selector;
+use crate::scale::Scale;
 use kernel::Duration;
 use objects::Phase;
 use objects::quantity::Quantity;
@@ -161,7 +162,7 @@ impl Sync<'_> {
         let total = Total { value, tolerances: self.tolerances() };
         match goal {
             Goal::Value(goal) => {
-                let ready = (!self.inputs.pods.is_empty()).then(|| self.ready_pods().count());
+                let ready = self.selected().next().map(|_| self.ready_pods().count());
                 let current = MetricValueStatus { value: Some(quantity(value)), ..Default::default() };
                 let measured = format!("{name} {} of {}", milli(value), milli(goal));
                 Ok((total.for_value(goal, scale.replicas, ready)?, current, measured))
@@ -175,8 +176,7 @@ impl Sync<'_> {
     }
 
     fn ready_pods(&self) -> impl Iterator<Item = &objects::Pod> {
-        let pods = self.inputs.pods.iter().filter_map(|object| object.as_pod());
-        pods.filter(|pod| pod.status.phase == Phase::Running && pod.ready())
+        self.selected().filter(|pod| pod.status.phase == Phase::Running && pod.ready())
     }
 }
 

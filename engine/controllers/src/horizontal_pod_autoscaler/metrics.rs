@@ -8,9 +8,10 @@ use k8s_openapi::api::autoscaling::v2::{
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
-use super::replicas::{Pod, PodMetric, PodMetrics, Question, Ready, Stage, TOLERANCES, Tolerances};
-use super::sync::{Scale, Sync};
+use super::replicas::{Pod, PodMetric, PodMetrics, Question, Ready, Stage, TOLERANCES, Tolerances, request};
+use super::sync::Sync;
 use crate::deployment::whole_seconds;
+use crate::scale::Scale;
 use kernel::Instant;
 use objects::event::EventType;
 use objects::quantity::Quantity;
@@ -172,8 +173,7 @@ impl Sync<'_> {
 
     /// The pods as input of the calculation.
     pub(super) fn pods<'s>(&'s self, resource: &'s str, container: Option<&'s str>) -> impl Iterator<Item = Pod<'s>> {
-        self.inputs.pods.iter().filter_map(move |object| {
-            let pod = object.as_pod()?;
+        self.selected().map(move |pod| {
             let stage = match pod.status.phase {
                 _ if pod.meta.deleting() => Stage::Leaving,
                 Phase::Failed => Stage::Leaving,
@@ -186,7 +186,7 @@ impl Sync<'_> {
                 since: whole_seconds(condition.transition),
             });
             let (name, started) = (&*pod.meta.name, pod.status.start_time.map(whole_seconds));
-            Some(Pod { name, stage, started, ready, request: request(pod, resource, container) })
+            Pod { name, stage, started, ready, request: request(&pod.spec.api, resource, container) }
         })
     }
 
@@ -247,21 +247,6 @@ fn metrics<'u>(usages: &'u [PodUsage], source: &Source<'_>, namespace: &str) -> 
         metrics.insert(&usage.name, PodMetric { value, at: usage.at, window: usage.window });
     }
     Ok(metrics)
-}
-
-/// The sum of the containers' requests, or the name of a container without a request. Kubernetes: calculatePodRequests.
-fn request<'p>(pod: &'p objects::Pod, resource: &str, only: Option<&str>) -> Result<i64, &'p str> {
-    let spec = &pod.spec.api;
-    let sidecars = spec.init_containers.iter().flatten();
-    let sidecars = sidecars.filter(|container| objects::pod_terms::requests::is_sidecar(container));
-    let mut sum = 0_i64;
-    for container in spec.containers.iter().chain(sidecars).filter(|it| only.is_none_or(|only| it.name == only)) {
-        let requests = container.resources.as_ref().and_then(|resources| resources.requests.as_ref());
-        let request = requests.and_then(|requests| requests.get(resource));
-        let request = request.and_then(|request| Quantity::parse(&request.0).ok()).ok_or(&*container.name)?;
-        sum = sum.saturating_add(request.milli());
-    }
-    Ok(sum)
 }
 
 /// The format of Go's `NewMilliQuantity` in `DecimalSI`.

@@ -7,8 +7,8 @@
 //! A key is delayed by 15 s whenever it is enqueued, and enqueued again after each sync. A new or changed autoscaler is
 //! therefore handled up to 15 s later, and errors need no back-off.
 //!
-//! Models: kubernetes v1.36.2 pkg/controller/podautoscaler/{horizontal,rate_limiters}.go. Left out: scaling to zero,
-//! custom resources as targets.
+//! Models: kubernetes v1.36.2 pkg/controller/podautoscaler/{horizontal,rate_limiters}.go.
+//! Left out, with an error: scaling to zero, whose feature gate is off.
 
 mod custom;
 mod metrics;
@@ -26,8 +26,9 @@ use k8s_openapi::api::core::v1::ReplicationController;
 
 use self::normalize::History;
 use self::sync::Sync;
-use super::caches::Caches;
+use super::caches::{Caches, kind_named};
 use super::contract::{Controller, View, Wake};
+use super::scale::Target;
 use kernel::{Duration, Instant};
 use objects::selector::Selector;
 use objects::{Key, Kind, Name, Object, ObjectReference, Resource, Text, labels};
@@ -47,6 +48,8 @@ pub struct HorizontalPodAutoscalerController {
     pub(crate) custom_metrics: CustomMetrics,
     /// The autoscalers by the selectors of their targets, and the number of changes of workloads that this includes.
     targets: Option<(u64, SelectorIndex<Key>)>,
+    /// The selectors of custom targets, which only their scale shows, by autoscaler and as of its last sync.
+    custom_selectors: BTreeMap<Key, Selector>,
 }
 
 /// The inputs of a sync.
@@ -54,7 +57,8 @@ pub struct HorizontalPodAutoscalerController {
 pub struct Inputs {
     hpa: Resource<HorizontalPodAutoscaler>,
     about: ObjectReference,
-    /// The pods that the target's selector matches.
+    target: Target,
+    /// The pods that the target's selector matches; for a custom target, all of the namespace.
     pods: Vec<Arc<Object>>,
     /// All autoscalers whose targets select these pods, including this one.
     autoscalers: Vec<String>,
@@ -71,6 +75,7 @@ pub struct Outcome {
     history: History,
     /// The error to report; empty if there is none.
     error: Text,
+    custom_selector: Option<Selector>,
     assumptions: Vec<AssumptionReport>,
 }
 
@@ -87,6 +92,7 @@ impl Controller for HorizontalPodAutoscalerController {
     fn concerns(&mut self, _: Kind, change: &Change, _: &Caches, wake: &mut Wake<'_>) {
         if change.old.as_deref().and_then(target) != change.new.as_deref().and_then(target) {
             self.targets = None;
+            self.custom_selectors.remove(&change.object().key());
         }
         if change.new.is_some() {
             wake.later(change.object().key(), PERIOD);
@@ -99,11 +105,20 @@ impl Controller for HorizontalPodAutoscalerController {
             return None;
         };
         let hpa = object.as_resource::<HorizontalPodAutoscaler>()?;
-        let selector = selector(&hpa.api.spec.scale_target_ref, &key.namespace, caches);
-        let pods = selector.map(|selector| caches.pods().selected(&key.namespace, &selector)).unwrap_or_default();
-        let pods: Vec<Arc<Object>> = pods.into_iter().cloned().collect();
         let about = object.reference();
+
+        let named = &hpa.api.spec.scale_target_ref;
+        let api_version = named.api_version.as_deref().unwrap_or_default();
+        let target = Target::find(api_version, &named.kind, Key::new(&key.namespace, &named.name), caches, view.setup);
+
+        let selector = selector(object, &self.custom_selectors, caches);
+        let pods = selector.map(|selector| caches.pods().selected(&key.namespace, &selector)).unwrap_or_default();
+        let mut pods: Vec<Arc<Object>> = pods.into_iter().cloned().collect();
         let autoscalers = self.autoscalers(&key.namespace, &pods, caches);
+        if matches!(&target, Target::Served(workload) if workload.is_custom()) {
+            pods = caches.pods().in_namespace(&key.namespace).cloned().collect();
+        }
+
         let history = self.histories.get(key).cloned().unwrap_or_default();
         let read = |metric| {
             let query = Query::of(&key.namespace, &hpa.api.spec.scale_target_ref, metric)?;
@@ -114,6 +129,7 @@ impl Controller for HorizontalPodAutoscalerController {
         Some(Inputs {
             hpa: hpa.clone(),
             about,
+            target,
             pods,
             autoscalers,
             custom,
@@ -130,7 +146,8 @@ impl Controller for HorizontalPodAutoscalerController {
             Err(Interrupt::Failed(error) | Interrupt::Dropped(error)) => error,
         };
         routine.ask(|| Effect::RequeueAfter(PERIOD));
-        Ok(Outcome { history: sync.history, error, assumptions: sync.assumptions })
+        let Sync { history, custom_selector, assumptions, .. } = sync;
+        Ok(Outcome { history, error, custom_selector, assumptions })
     }
 
     fn complaint(outcome: &Outcome) -> Text {
@@ -142,23 +159,21 @@ impl Controller for HorizontalPodAutoscalerController {
     }
 
     fn reconciled(&mut self, key: &Key, outcome: Option<Outcome>, _: Instant) {
-        if let Some(outcome) = outcome {
-            self.histories.insert(key.clone(), outcome.history);
+        let Some(outcome) = outcome else { return };
+        self.histories.insert(key.clone(), outcome.history);
+
+        if let Some(selector) = outcome.custom_selector.filter(|new| self.custom_selectors.get(key) != Some(new)) {
+            self.custom_selectors.insert(key.clone(), selector);
+            self.targets = None;
         }
     }
 }
 
-/// The kind that a reference means. `None` if it is unknown.
-fn kind_of(target: &CrossVersionObjectReference) -> Option<Kind> {
-    let version = target.api_version.as_deref().unwrap_or_default();
-    let group = version.split_once('/').map_or("", |(group, _)| group);
-    Kind::from_name(&target.kind).filter(|kind| kind.group() == group)
-}
-
-/// The selector of a target's pods, read from the caches.
-fn selector(target: &CrossVersionObjectReference, namespace: &Name, caches: &Caches) -> Option<Selector> {
-    let key = Key { namespace: namespace.clone(), name: target.name.as_str().into() };
-    match kind_of(target)? {
+/// The selector of the pods of an autoscaler's target, as far as it is known without a request.
+fn selector(hpa: &Object, custom: &BTreeMap<Key, Selector>, caches: &Caches) -> Option<Selector> {
+    let target = target(hpa)?;
+    let key = Key { namespace: hpa.meta().namespace.clone(), name: target.name.as_str().into() };
+    match kind_named(target.api_version.as_deref().unwrap_or_default(), &target.kind, caches.served())? {
         Kind::Deployment => Some(caches.deployment(&key)?.spec.selector.compiled.clone()),
         Kind::ReplicaSet => Some(caches.replica_set(&key)?.spec.selector.compiled.clone()),
         Kind::StatefulSet => Some(caches.resource::<StatefulSet>(&key)?.compiled.selector.clone()),
@@ -166,7 +181,7 @@ fn selector(target: &CrossVersionObjectReference, namespace: &Name, caches: &Cac
             let spec = caches.resource::<ReplicationController>(&key)?.api.spec.as_ref()?;
             Some(Selector::from_labels(&labels::from_api(spec.selector.as_ref())))
         }
-        _ => None,
+        _ => custom.get(&hpa.key()).cloned(),
     }
 }
 
@@ -178,7 +193,7 @@ impl HorizontalPodAutoscalerController {
     /// The autoscalers whose targets select one of the pods.
     fn autoscalers(&mut self, namespace: &Name, pods: &[Arc<Object>], caches: &Caches) -> Vec<String> {
         let all = caches.store(Kind::HorizontalPodAutoscaler);
-        let selector_of = |hpa: &Object| selector(target(hpa)?, &hpa.meta().namespace, caches);
+        let selector_of = |hpa: &Object| selector(hpa, &self.custom_selectors, caches);
         let kinds = [Kind::Deployment, Kind::ReplicaSet, Kind::StatefulSet, Kind::ReplicationController];
         let changes = kinds.into_iter().map(|kind| caches.store(kind).spec_changes()).sum::<u64>() + all.spec_changes();
         self.targets.take_if(|(included, _)| *included != changes);

@@ -3,23 +3,19 @@
 //! Models: kubernetes v1.36.2 pkg/controller/podautoscaler/horizontal.go (reconcileAutoscaler,
 //! computeReplicasForMetrics).
 
-use std::sync::Arc;
-
 use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscalerSpec, HorizontalPodAutoscalerStatus, MetricStatus};
-use serde_json::{Value, json};
 
 use super::Inputs;
 use super::metrics::{Failure, Proposal};
 use super::normalize::{Behavior, History, Normalized, Sizes, normalize};
 use super::status::{ABLE, ACTIVE, LIMITED, set_condition};
+use crate::scale::{Scale, Target};
 use objects::event::EventType;
 use objects::selector::Selector;
-use objects::{Key, Kind, Object, Text, moment};
+use objects::{Kind, Object, Pod, Text, moment};
 use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
-use protocol::request::{Answer, Body, Subresource, Verb};
-use protocol::status::Status;
 use protocol::trace::What;
 use protocol::trace::note::Scaling;
 
@@ -29,6 +25,8 @@ pub(super) struct Sync<'a> {
     status: HorizontalPodAutoscalerStatus,
     /// The history, including this sync.
     pub(super) history: History,
+    /// The selector in the scale of a custom target.
+    pub(super) custom_selector: Option<Selector>,
     pub(super) assumptions: Vec<AssumptionReport>,
 }
 
@@ -45,17 +43,16 @@ struct Wanted {
     error: String,
 }
 
-/// The scale subresource of the target.
-pub(super) struct Scale {
-    json: Arc<Value>,
-    /// `spec.replicas`.
-    pub(super) replicas: i32,
-}
-
 impl<'a> Sync<'a> {
     pub(super) fn new(inputs: &'a Inputs) -> Self {
         let status = inputs.hpa.api.status.clone().unwrap_or_default();
-        Sync { inputs, status, history: inputs.history.clone(), assumptions: Vec::new() }
+        Sync { inputs, status, history: inputs.history.clone(), custom_selector: None, assumptions: Vec::new() }
+    }
+
+    /// The pods of the target.
+    pub(super) fn selected(&self) -> impl Iterator<Item = &Pod> {
+        let pods = self.inputs.pods.iter().filter_map(|object| object.as_pod());
+        pods.filter(|pod| self.custom_selector.as_ref().is_none_or(|selector| selector.matches(&pod.meta.labels)))
     }
 
     fn spec(&self) -> &'a HorizontalPodAutoscalerSpec {
@@ -77,21 +74,28 @@ impl<'a> Sync<'a> {
 
     /// Runs the sync. Returns the error to report, or an empty text.
     pub(super) fn run(&mut self, routine: &mut Routine<'_>) -> Step<String> {
-        let target = &self.spec().scale_target_ref;
-        let Some(kind) = super::kind_of(target) else {
-            let group = target.api_version.as_deref().and_then(|version| version.split_once('/')).map_or("", |it| it.0);
-            let error = format!("no matches for kind \"{}\" in group \"{group}\"", target.kind);
-            self.no_scale(&error, routine)?;
-            return Ok(format!("unable to determine resource for scale target reference: {error}"));
+        let inputs = self.inputs;
+        let workload = match &inputs.target {
+            Target::Served(workload) => workload,
+            Target::UnknownKind => return self.unknown_kind(routine),
+            Target::Unsaved(unsaved) => {
+                let name = object_name(Kind::HorizontalPodAutoscaler, &inputs.hpa.meta.key());
+                self.assumptions.push(unsaved.assumed_by(name));
+                return Ok(String::new());
+            }
         };
-        let key = Key { namespace: self.inputs.hpa.meta.namespace.clone(), name: target.name.as_str().into() };
-        let scale = match routine.call(|| Call::get(kind, key.clone()).of(Subresource::Scale))? {
-            Ok(answer) => Scale::of(&answer),
+
+        let scale = match workload.scale(routine)? {
+            Ok(scale) => scale,
             Err(status) => {
                 self.no_scale(&status.message, routine)?;
                 return Ok(format!("failed to query scale subresource for {}: {}", self.reference(), status.message));
             }
         };
+        if workload.is_custom() && !scale.selector().is_empty() {
+            self.custom_selector = scale.selector().parse().ok();
+        }
+
         let able = ("SucceededGetScale", "the HPA controller was able to get the target's current scale");
         self.condition(ABLE, true, able, routine);
         let (spec, current) = (self.spec(), scale.replicas);
@@ -128,7 +132,7 @@ impl<'a> Sync<'a> {
             wanted = Some(found);
         }
         let rescale = desired != current;
-        if rescale && let Err(status) = self.rescale(kind, &key, &scale, desired, routine)? {
+        if rescale && let Err(status) = workload.rescale(&scale, desired, routine)? {
             let message = format!("New size: {desired}; reason: {reason}; error: {}", status.message);
             self.warn("FailedRescale", &message, routine);
             let why = format!("the HPA controller was unable to update the target scale: {}", status.message);
@@ -153,6 +157,14 @@ impl<'a> Sync<'a> {
 
     fn behavior(&self) -> Option<Behavior> {
         self.spec().behavior.as_ref().map(Behavior::of)
+    }
+
+    fn unknown_kind(&mut self, routine: &mut Routine<'_>) -> Step<String> {
+        let target = &self.spec().scale_target_ref;
+        let group = target.api_version.as_deref().and_then(|version| version.split_once('/')).map_or("", |it| it.0);
+        let error = format!("no matches for kind \"{}\" in group \"{group}\"", target.kind);
+        self.no_scale(&error, routine)?;
+        Ok(format!("unable to determine resource for scale target reference: {error}"))
     }
 
     fn no_scale(&mut self, error: &str, routine: &mut Routine<'_>) -> Step<()> {
@@ -222,7 +234,7 @@ impl<'a> Sync<'a> {
     }
 
     fn selector(&mut self, scale: &Scale, routine: &mut Routine<'_>) -> Result<Selector, String> {
-        let text = scale.json["status"]["selector"].as_str().unwrap_or_default();
+        let text = scale.selector();
         if text.is_empty() {
             let error = "selector is required".to_owned();
             self.warn("SelectorRequired", &error, routine);
@@ -286,27 +298,6 @@ impl<'a> Sync<'a> {
         });
     }
 
-    fn rescale(
-        &self,
-        kind: Kind,
-        key: &Key,
-        scale: &Scale,
-        replicas: i32,
-        routine: &mut Routine<'_>,
-    ) -> Step<Result<Answer, Status>> {
-        routine.call(|| {
-            let mut json = (*scale.json).clone();
-            json["spec"] = json!({ "replicas": replicas });
-            Call {
-                verb: Verb::Update,
-                kind,
-                subresource: Subresource::Scale,
-                key: key.clone(),
-                body: Body::Json(Arc::new(json)),
-            }
-        })
-    }
-
     fn report(
         &mut self,
         current: i32,
@@ -338,21 +329,5 @@ impl<'a> Sync<'a> {
                 Ok(format!("failed to update status for {}: {}", hpa.meta.name, status.message))
             }
         }
-    }
-}
-
-impl Scale {
-    /// `status.replicas`.
-    pub(super) fn existing(&self) -> i32 {
-        self.json["status"]["replicas"].as_i64().and_then(|replicas| i32::try_from(replicas).ok()).unwrap_or(0)
-    }
-
-    fn of(answer: &Answer) -> Scale {
-        let json = match answer {
-            Answer::Json(json) => json.clone(),
-            _ => Arc::default(),
-        };
-        let replicas = json["spec"]["replicas"].as_i64().and_then(|replicas| i32::try_from(replicas).ok());
-        Scale { replicas: replicas.unwrap_or(0), json }
     }
 }

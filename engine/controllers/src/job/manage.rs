@@ -102,12 +102,23 @@ fn remove(sync: &mut Sync<'_>, to_delete: Vec<&Pod>, routine: &mut Routine<'_>) 
     if to_delete.is_empty() {
         return Ok((active, None));
     }
-    let keys: Vec<Key> = to_delete.iter().map(|pod| pod.meta.key()).collect();
-    routine.ask(|| Effect::ExpectDeletions(keys.clone()));
-    release(&to_delete, routine)?;
-    let (gone, error) = pod_control::delete(&sync.inputs.about, &keys, routine)?;
-    sync.removed(&to_delete, &gone);
-    Ok((active - gone.iter().filter(|gone| **gone).count() as i32, error))
+    let keys = |pods: &[&Pod]| -> Vec<Key> { pods.iter().map(|pod| pod.meta.key()).collect() };
+    routine.ask(|| Effect::ExpectDeletions(keys(&to_delete)));
+
+    // A pod that is deleted with its finalizer would count as a failure.
+    let (is_released, refusal) = release(&to_delete, routine)?;
+    let mut released = Vec::new();
+    for (pod, is_released) in to_delete.into_iter().zip(is_released) {
+        if is_released {
+            released.push(pod);
+        } else {
+            routine.ask(|| Effect::DeletionFailed(pod.meta.key()));
+        }
+    }
+
+    let (gone, error) = pod_control::delete(&sync.inputs.about, &keys(&released), routine)?;
+    sync.removed(&released, &gone);
+    Ok((active - gone.iter().filter(|gone| **gone).count() as i32, refusal.or(error)))
 }
 
 /// Removes the finalizer from pods. Returns for which of them it succeeded, and the first error.

@@ -9,8 +9,7 @@
 //! finalizer from pods whose Job was deleted.
 //!
 //! Models: kubernetes v1.36.2
-//! pkg/controller/job/{job_controller,backoff_utils,indexed_job_utils,pod_failure_policy,success_policy}.go. Left out:
-//! `managedBy`, the finalizer of adopted pods.
+//! pkg/controller/job/{job_controller,backoff_utils,indexed_job_utils,pod_failure_policy,success_policy}.go.
 
 mod backoff;
 mod indexes;
@@ -38,7 +37,7 @@ use protocol::client::informer::Change;
 use protocol::client::routine::{Routine, Step};
 
 /// The finalizer of pods that have not been counted.
-pub const TRACKING: &str = "batch.kubernetes.io/job-tracking";
+pub const TRACKING: &str = ownership::JOB_TRACKING;
 /// Delay after a change of a pod, to handle several changes in one sync.
 const BATCH_PERIOD: Duration = Duration::from_secs(1);
 
@@ -94,7 +93,13 @@ impl Controller for JobController {
         let store = caches.pods();
         let known = store.controlled_by(job.meta.uid).chain(store.controlled_by(Uid::default()));
         let claimed = known.map(|object| {
-            (object.clone(), ownership::claim(&job.meta, object.meta(), |labels| selector.matches(labels)))
+            let claim = ownership::claim(&job.meta, object.meta(), |labels| selector.matches(labels));
+            let mut object = object.clone();
+            // The sync that adopts a pod counts it already, which it does only with the finalizer.
+            if claim == Claim::Adopt {
+                ownership::adoption(Kind::Job, &job.meta).apply(Arc::make_mut(&mut object).meta_mut());
+            }
+            (object, claim)
         });
         Some(Inputs {
             about: caches.store(Kind::Job).get(key)?.reference(),

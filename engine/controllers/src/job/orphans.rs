@@ -1,4 +1,4 @@
-//! Removes the finalizer from pods whose Job was deleted, as they won't be counted any more.
+//! Removes the finalizer from pods whose Job was deleted or has finished, as they won't be counted any more.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/job/job_controller.go (syncOrphanPod, enqueueOrphanPod).
 
@@ -20,13 +20,15 @@ use protocol::request::Patch;
 #[derive(Clone, Copy, Debug)]
 pub struct JobOrphans;
 
-/// Whether a pod has the finalizer but its Job doesn't exist.
+/// Whether a pod has the finalizer, and no sync of a Job will remove it.
 fn orphan(pod: &Pod, caches: &Caches) -> bool {
-    pod.meta.has_finalizer(TRACKING)
-        && pod
-            .meta
-            .controller()
-            .is_none_or(|owner| &*owner.kind == "Job" && caches.owning::<Job>(&pod.meta.namespace, owner).is_none())
+    if !pod.meta.has_finalizer(TRACKING) {
+        return false;
+    }
+
+    let Some(owner) = pod.meta.controller() else { return true };
+    let is_over = |job| pod.meta.deleting() && super::finished(job) && !super::managed_elsewhere(job);
+    &*owner.kind == "Job" && caches.owning::<Job>(&pod.meta.namespace, owner).is_none_or(is_over)
 }
 
 impl Controller for JobOrphans {

@@ -1,9 +1,10 @@
 //! The namespace controller: deletes the contents of a terminating namespace, pods first, then removes its finalizer.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/namespace/namespace_controller.go,
-//! pkg/controller/namespace/deletion/namespaced_resources_deleter.go (with OrderedNamespaceDeletion). Left out: the
-//! resync every five minutes, resources without `deletecollection`. Only simulated kinds
-//! exist, so the last step takes less time than upstream.
+//! pkg/controller/namespace/deletion/namespaced_resources_deleter.go (with OrderedNamespaceDeletion).
+//! Only simulated kinds exist, so the last step takes less time than upstream.
+//! Left out, not visible in a run: the resync every five minutes (a terminating namespace is always queued), resources
+//! without `deletecollection` (all kinds have it).
 
 mod conditions;
 mod content;

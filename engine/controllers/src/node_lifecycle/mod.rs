@@ -7,9 +7,12 @@
 //! NoSchedule taints to match its conditions (`taints`).
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/nodelifecycle/node_lifecycle_controller.go,
-//! pkg/controller/util/node/controller_utils.go. Left out: synchronised node labels, marking pods that are bound to an
-//! unhealthy node later (they have no condition to change yet), the 20 ms between attempts to write a status. Checks
-//! start every 5 s exactly, as recorded; a check is skipped while requests of the previous one are in flight.
+//! pkg/controller/util/node/controller_utils.go.
+//! Checks start every 5 s exactly, as recorded; a check is skipped while requests of the previous one are in flight.
+//! Left out, not visible in a run: marking pods that are bound to an unhealthy node later (they have no condition to
+//! change yet).
+//! Left out, in the limits as "`beta.kubernetes.io/os`": copying labels to their deprecated names (kubelets set both).
+//! Left out, in the limits as "pauses between the attempts": those to write a status or taints.
 
 mod health;
 mod marking;

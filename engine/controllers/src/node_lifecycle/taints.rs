@@ -4,8 +4,6 @@
 //! pkg/controller/util/node/controller_utils.go (SwapNodeControllerTaint), pkg/controller/controller_utils.go
 //! (AddOrUpdateTaintOnNode, RemoveTaintOffNode).
 
-use std::sync::Arc;
-
 use crate::deployment::whole_seconds;
 use kernel::Instant;
 use objects::node::Taint;
@@ -17,6 +15,8 @@ use protocol::request::Patch;
 
 pub(super) const NO_SCHEDULE: &str = "NoSchedule";
 pub(super) const NO_EXECUTE: &str = "NoExecute";
+/// Maximum number of attempts to write taints; Kubernetes: UpdateTaintBackoff.
+const TRIES: usize = 5;
 
 /// Condition, its status, and the corresponding taint. Kubernetes: nodeConditionToTaintKeyStatusMap.
 const TAINTS: [(&str, ConditionStatus, &str); 6] = [
@@ -69,19 +69,27 @@ pub(super) fn remove<'a>(
     patch(node, routine, |taints, _| taints.retain(|taint| !keys.iter().any(|key| is(taint, effect, key))))
 }
 
-/// Reads the node and writes its taints after applying `change`.
-fn patch(node: &Name, routine: &mut Routine<'_>, change: impl FnOnce(&mut Vec<Taint>, Instant)) -> Step<()> {
+/// Reads the node and writes its taints after applying `change`; again if someone else has written taints in between.
+fn patch(node: &Name, routine: &mut Routine<'_>, change: impl Fn(&mut Vec<Taint>, Instant)) -> Step<()> {
     let key = super::node_key(node);
     let now = routine.now();
-    let answer = routine.call(|| Call::get(Kind::Node, key.clone()))??;
-    let Some(known) = answer.object().and_then(|object| object.as_node()) else { return Ok(()) };
-    let mut taints = known.taints.to_vec();
-    change(&mut taints, now);
-    if taints[..] != known.taints[..] {
-        let taints: Arc<[Taint]> = taints.into();
-        routine.call(|| Call::patch(Kind::Node, key, Patch::Taints(taints)))??;
+    let mut attempts = 1;
+    loop {
+        let answer = routine.call(|| Call::get(Kind::Node, key.clone()))??;
+        let Some(known) = answer.object().and_then(|object| object.as_node()) else { return Ok(()) };
+        let mut taints = known.taints.to_vec();
+        change(&mut taints, now);
+        if taints[..] == known.taints[..] {
+            return Ok(());
+        }
+
+        let patch = Patch::SwapTaints { read: known.taints.clone(), taints: taints.into() };
+        match routine.call(|| Call::patch(Kind::Node, key.clone(), patch))? {
+            Ok(_) => return Ok(()),
+            Err(status) if status.is_conflict() && attempts < TRIES => attempts += 1,
+            Err(status) => return Err(status.into()),
+        }
     }
-    Ok(())
 }
 
 /// The NoSchedule taints that a node should have.

@@ -6,7 +6,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/controller_utils.go (ActivePodsWithRanks),
 //! pkg/controller/replicaset/{replica_set,replica_set_utils}.go (slowStartBatch, getPodsToDelete, calculateStatus) and
-//! pkg/apis/core/helper (deletion cost). Left out: the comparison without LogarithmicScaleDown, which is always on.
+//! pkg/apis/core/helper (deletion cost).
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Context, draw, synced};
 use crate::ControllerManagerEvent;
-use crate::caches::Caches;
+use crate::caches::{Caches, RESYNC};
 use crate::contract::Wake;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
@@ -121,7 +121,7 @@ impl Runtime {
         cause: RecordId,
         later: Vec<(Key, Duration)>,
         forgotten: Vec<Key>,
-        events: Vec<(ObjectReference, &'static str, String)>,
+        events: Vec<(ObjectReference, EventType, &'static str, String)>,
         out: &mut Effects,
     ) {
         for key in forgotten {
@@ -130,8 +130,8 @@ impl Runtime {
         let before = out.cause();
         out.because(cause);
         self.unsent |= !events.is_empty();
-        for (regarding, reason, message) in events {
-            self.recorder.record(self.agent, regarding, EventType::Normal, reason, message.into(), out);
+        for (regarding, kind, reason, message) in events {
+            self.recorder.record(self.agent, regarding, kind, reason, message.into(), out);
         }
         for (key, after) in later {
             self.add_after(key, after, out);
@@ -332,6 +332,10 @@ impl Runtime {
                     self.add_after(key.clone(), delay, out);
                 } else {
                     self.queue.forget(key);
+                    // The keys of controllers that never retry are single orders, which go out of date.
+                    if rules.max_retries != Some(0) {
+                        self.add_after(key.clone(), RESYNC, out);
+                    }
                 }
                 error
             }
@@ -376,6 +380,7 @@ impl Runtime {
                 let (kind, subject) = (rules.subject)(key);
                 ctx.out.note(Note::about(self.agent, kind, subject, what));
             }
+            Effect::Assume(assumption) => assumption.report(ctx.out),
             Effect::RequeueRateLimited => {
                 let delay = self.queue.rate_limit(key, now);
                 self.add_after(key.clone(), delay, ctx.out);

@@ -1,7 +1,7 @@
 //! The PersistentVolumeClaims of a StatefulSet's pods: creation, and owners according to the retention policy.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/statefulset/{stateful_pod_control,stateful_set_utils}.go
-//! (getPersistentVolumeClaims, createMissingPersistentVolumeClaims, claimOwnerMatchesSetAndPod,
+//! (getPersistentVolumeClaims, createMissingPersistentVolumeClaims, isClaimOwnerUpToDate, hasUnexpectedController,
 //! updateClaimOwnerRefForSetAndPod, PodClaimIsStale).
 
 use std::sync::Arc;
@@ -12,12 +12,13 @@ use serde_json::json;
 
 use super::{Inputs, identity};
 use crate::caches::Caches;
-use crate::ownership::controller_reference;
+use crate::ownership::adoption;
 use objects::event::EventType;
-use objects::{Key, Kind, Name, Object, ObjectMeta, OwnerReference, Pod};
+use objects::{Key, Kind, Name, ObjectMeta, OwnerReference, Pod};
 use protocol::client::connection::Call;
-use protocol::client::routine::{Interrupt, Routine, Step};
-use protocol::request::{Body, Patch, Verb};
+use protocol::client::routine::{Effect, Interrupt, Routine, Step};
+use protocol::request::{Adoption, Body, Patch, Verb};
+use protocol::status::Status;
 
 pub(super) fn templates(inputs: &Inputs) -> &[PersistentVolumeClaim] {
     inputs.spec().volume_claim_templates.as_deref().unwrap_or_default()
@@ -65,22 +66,33 @@ pub(super) fn create_missing(inputs: &Inputs, ordinal: i64, routine: &mut Routin
             None => {
                 let pod = format!("{}-{ordinal}", set.name);
                 match routine.call(|| creation(inputs, template, &name))? {
-                    Ok(_) => routine.event(&inputs.about, EventType::Normal, "SuccessfulCreate", || {
-                        format!("Create Claim {name} Pod {pod} in StatefulSet {} success", set.name)
-                    }),
+                    Ok(answer) => {
+                        if let Some(version) = answer.object().map(|claim| claim.meta().resource_version) {
+                            routine.ask(|| Effect::Wrote(Kind::PersistentVolumeClaim, version));
+                        }
+                        routine.event(&inputs.about, EventType::Normal, "SuccessfulCreate", || {
+                            format!("Create Claim {name} Pod {pod} in StatefulSet {} success", set.name)
+                        });
+                    }
+                    Err(status) if status.is_already_exists() => failed = failed.or(Some(not_created(&name, status))),
                     Err(status) => {
                         routine.event(&inputs.about, EventType::Warning, "FailedCreate", || {
                             let why = &status.message;
                             let set = &set.name;
                             format!("Create Claim {name} for Pod {pod} in StatefulSet {set} failed error: {why}")
                         });
-                        failed = failed.or(Some(Interrupt::from(status)));
+                        failed = failed.or(Some(not_created(&name, status)));
                     }
                 }
             }
         }
     }
     failed.map_or(Ok(()), Err)
+}
+
+fn not_created(claim: &str, mut status: Status) -> Interrupt {
+    status.message = format!("failed to create PVC {claim}: {}", status.message).into();
+    status.into()
 }
 
 fn creation(inputs: &Inputs, template: &PersistentVolumeClaim, name: &str) -> Call {
@@ -107,18 +119,22 @@ fn creation(inputs: &Inputs, template: &PersistentVolumeClaim, name: &str) -> Ca
     }
 }
 
-/// Whether a claim still belongs to a deleted pod with the same name.
+/// The cached claims of an ordinal.
+fn existing(inputs: &Inputs, ordinal: i64) -> impl Iterator<Item = &ObjectMeta> {
+    let cached = move |template| inputs.claims.get(&*name(inputs, template, ordinal));
+    templates(inputs).iter().filter_map(cached).map(|claim| claim.meta())
+}
+
+/// Whether a claim of a missing pod still belongs to the earlier pod with that name.
 pub(super) fn stale(inputs: &Inputs, ordinal: i64) -> bool {
-    let (_, scaled) = policy(inputs);
-    let pods: Vec<&ObjectMeta> = inputs.pods.iter().map(|(pod, _)| pod.meta()).collect();
-    scaled
-        && templates(inputs).iter().filter_map(|template| inputs.claims.get(&*name(inputs, template, ordinal))).any(
-            |claim| {
-                let gone =
-                    |owner: &OwnerReference| &*owner.kind == "Pod" && !pods.iter().any(|pod| pod.uid == owner.uid);
-                claim.meta().owners.iter().any(gone)
-            },
-        )
+    let (_, with_pod) = policy(inputs);
+    let is_pod = |owner| names(owner, Kind::Pod, &format!("{}-{ordinal}", inputs.set.meta.name));
+    with_pod && existing(inputs, ordinal).any(|claim| claim.owners.iter().any(is_pod))
+}
+
+/// Whether a reference has this kind and name, whatever its uid.
+fn names(owner: &OwnerReference, kind: Kind, name: &str) -> bool {
+    &*owner.kind == kind.name() && &*owner.api_version == kind.api_version() && &*owner.name == name
 }
 
 /// Whether claims are deleted with the StatefulSet, and when scaling down.
@@ -131,29 +147,64 @@ fn policy(inputs: &Inputs) -> (bool, bool) {
     )
 }
 
+/// For a pending pod: creates its missing claims, and sets the owners of the others.
+pub(super) fn complete(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    create_missing(inputs, ordinal, routine)?;
+
+    let deletes = policy(inputs) != (false, false);
+    let is_foreign = |claim: &&ObjectMeta| has_other_controller(inputs, pod, claim) || has_namesake(inputs, pod, claim);
+    for claim in existing(inputs, ordinal).filter(|claim| deletes && is_foreign(claim)) {
+        // The spelling is upstream's.
+        routine.event(&inputs.about, EventType::Warning, "ConflictingController", || {
+            format!(
+                "PersistentVolumeClaim {} has a conflicting OwnerReference that acts as a manging controller, the \
+                 retention policy is ignored for this claim",
+                claim.name
+            )
+        });
+    }
+
+    set_owners(inputs, pod, ordinal, routine)
+}
+
 /// Sets the owner references of a pod's claims according to the retention policy.
 pub(super) fn set_owners(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
-    for template in templates(inputs) {
-        let Some(claim) = inputs.claims.get(&*name(inputs, template, ordinal)) else { continue };
-        let wanted = owners(inputs, pod, ordinal, claim);
-        if *wanted != *claim.meta().owners {
-            let patch = Patch::Owners { uid: claim.meta().uid, owners: wanted.into() };
+    for claim in existing(inputs, ordinal).filter(|claim| !has_namesake(inputs, pod, claim)) {
+        if let Some(patch) = change_of_owners(inputs, pod, ordinal, claim) {
             routine.call(|| Call::patch(Kind::PersistentVolumeClaim, claim.key(), patch))??;
         }
     }
     Ok(())
 }
 
-fn owners(inputs: &Inputs, pod: &Pod, ordinal: i64, claim: &Object) -> Vec<OwnerReference> {
-    let (with_set, with_pod) = policy(inputs);
+/// Whether an earlier set or pod with the same name owns a claim, which is then left to the garbage collector.
+fn has_namesake(inputs: &Inputs, pod: &Pod, claim: &ObjectMeta) -> bool {
+    let of = |kind, meta: &ObjectMeta| claim.owners.iter().any(|it| it.uid != meta.uid && names(it, kind, &meta.name));
+    of(Kind::StatefulSet, &inputs.set.meta) || of(Kind::Pod, &pod.meta)
+}
+
+fn has_other_controller(inputs: &Inputs, pod: &Pod, claim: &ObjectMeta) -> bool {
+    claim.owners.iter().any(|owner| owner.controller && ![inputs.set.meta.uid, pod.meta.uid].contains(&owner.uid))
+}
+
+/// The patch that leaves the set, the pod or neither as an owner of a claim. `None` if that is so already.
+fn change_of_owners(inputs: &Inputs, pod: &Pod, ordinal: i64, claim: &ObjectMeta) -> Option<Patch> {
     let set = &inputs.set.meta;
-    let ours = |owner: &&OwnerReference| owner.uid == set.uid || owner.uid == pod.meta.uid;
-    let mut owners: Vec<OwnerReference> = claim.meta().owners.iter().filter(|owner| !ours(owner)).cloned().collect();
-    let surplus = !inputs.ordinals().contains(&ordinal);
-    if with_pod && surplus {
-        owners.push(controller_reference(Kind::Pod, &pod.meta));
-    } else if with_set {
-        owners.push(controller_reference(Kind::StatefulSet, set));
+    let (with_set, with_pod) = policy(inputs);
+    let with_pod = with_pod && !inputs.ordinals().contains(&ordinal);
+    let owns = |uid| claim.owners.iter().any(|owner| owner.uid == uid);
+
+    if !(with_set || with_pod) || has_other_controller(inputs, pod, claim) {
+        let ours = [set.uid, pod.meta.uid];
+        return ours.into_iter().any(owns).then(|| Patch::DropOwners { uid: claim.uid, owners: Arc::new(ours) });
     }
-    owners
+
+    let wanted = if with_pod {
+        Adoption { replaces: Some(set.uid), ..adoption(Kind::Pod, &pod.meta) }
+    } else {
+        Adoption { replaces: Some(pod.meta.uid), ..adoption(Kind::StatefulSet, set) }
+    };
+    let controls = claim.controller().is_some_and(|owner| owner.uid == wanted.controller.uid);
+    (!controls || wanted.replaces.is_some_and(owns))
+        .then(|| Patch::Adopt { uid: claim.uid, adoption: Box::new(wanted) })
 }

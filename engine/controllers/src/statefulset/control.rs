@@ -100,7 +100,7 @@ fn replicas(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine
     for (ordinal, pod) in &places.wanted {
         let Some(pod) = pod else {
             if !claims::stale(inputs, *ordinal) {
-                claims::create_missing(inputs, *ordinal, routine)?;
+                prepare(inputs, *ordinal, routine)?;
                 create(inputs, &[*ordinal], revisions, routine)?;
             }
             return Ok(true);
@@ -112,7 +112,7 @@ fn replicas(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine
             return Ok(true);
         }
         if pod.status.phase == objects::Phase::Pending {
-            claims::create_missing(inputs, *ordinal, routine)?;
+            claims::complete(inputs, pod, *ordinal, routine)?;
         }
         if pod.meta.deleting() || !available(pod, min_ready, routine.now()) {
             return Ok(true);
@@ -122,38 +122,90 @@ fn replicas(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine
     Ok(false)
 }
 
-/// Corrects the identity labels of a pod, and the owner references of its claims.
-fn repair(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
-    if !identity::matches(inputs, pod, ordinal) {
-        routine.call(|| Call::update(Object::Pod(identity::labelled(inputs, pod, ordinal))))??;
+/// Creates the claims of a missing pod.
+fn prepare(inputs: &Inputs, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    let result = claims::create_missing(inputs, ordinal, routine);
+    if let Err(Interrupt::Failed(why)) = &result {
+        let set = &inputs.set.meta.name;
+        routine.event(&inputs.about, EventType::Warning, "FailedCreate", || {
+            format!("Create Pod {set}-{ordinal} in StatefulSet {set} failed error: {why}")
+        });
     }
-    claims::set_owners(inputs, pod, ordinal, routine)
+    result
 }
 
-/// Handles all ordinals concurrently, in batches that double in size.
+/// Corrects the identity labels and the volumes of a pod, and the owner references of its claims.
+fn repair(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    claims::set_owners(inputs, pod, ordinal, routine)?;
+
+    let outcome = if !identity::has_volumes(inputs, pod, ordinal) {
+        // The API server refuses this, so the set is stuck until someone deletes the pod.
+        claims::create_missing(inputs, ordinal, routine)?;
+        routine.call(|| Call::patch(Kind::Pod, pod.meta.key(), identity::volume_patch(inputs, ordinal)))?
+    } else if !identity::matches(inputs, pod, ordinal) {
+        routine.call(|| Call::update(Object::Pod(identity::labelled(inputs, pod, ordinal))))?
+    } else {
+        return Ok(());
+    };
+
+    let Err(status) = outcome else { return Ok(()) };
+    if !status.is_conflict() {
+        routine.event(&inputs.about, EventType::Warning, "FailedUpdate", || {
+            let set = &inputs.set.meta.name;
+            format!("Update Pod {} in StatefulSet {set} failed error: {}", pod.meta.name, status.message)
+        });
+    }
+    Err(status.into())
+}
+
+/// Handles all ordinals concurrently, in batches that double in size, until one has an error.
 fn in_batches(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine: &mut Routine<'_>) -> Step<()> {
-    let (mut rest, mut size) = (&places.wanted[..], 1);
+    let mut rest = &places.wanted[..];
+    let mut size = 1;
     while !rest.is_empty() {
-        let (batch, later) = rest.split_at(size.min(rest.len()));
-        let missing: Vec<i64> = batch.iter().filter(|(_, pod)| pod.is_none()).map(|(ordinal, _)| *ordinal).collect();
-        let missing: Vec<i64> = missing.into_iter().filter(|ordinal| !claims::stale(inputs, *ordinal)).collect();
-        for (ordinal, pod) in batch {
-            let pending = pod.is_none_or(|pod| pod.status.phase == objects::Phase::Pending);
-            if pending && (pod.is_some() || missing.contains(ordinal)) {
-                claims::create_missing(inputs, *ordinal, routine)?;
-            }
-        }
-        create(inputs, &missing, revisions, routine)?;
-        let present = || batch.iter().filter_map(|(ordinal, pod)| Some((*ordinal, (*pod)?)));
-        let ended = |pod: &Pod| pod.status.phase.terminal();
-        let to_delete = present().map(|(_, pod)| pod).filter(|pod| ended(pod) && !pod.meta.deleting());
-        delete(inputs, &to_delete.collect::<Vec<_>>(), routine)?;
-        for (ordinal, pod) in present().filter(|(_, pod)| !ended(pod)) {
-            repair(inputs, pod, ordinal, routine)?;
-        }
-        (rest, size) = (later, (2 * size).min(BATCH));
+        let (first, later) = rest.split_at(size.min(rest.len()));
+        batch(inputs, first, revisions, routine)?;
+        rest = later;
+        size = (2 * size).min(BATCH);
     }
     Ok(())
+}
+
+/// Handles some ordinals. An error of one does not hold up the others.
+fn batch(
+    inputs: &Inputs,
+    places: &[(i64, Option<&Pod>)],
+    revisions: &Revisions,
+    routine: &mut Routine<'_>,
+) -> Step<()> {
+    let mut errors = Vec::new();
+    let mut attempt = |step: Step<()>| -> Step<bool> {
+        let Err(error) = step else { return Ok(true) };
+        errors.extend(failed(error)?);
+        Ok(false)
+    };
+
+    let mut missing = Vec::new();
+    let mut ended = Vec::new();
+    let mut running = Vec::new();
+    for &(ordinal, pod) in places {
+        match pod {
+            None if claims::stale(inputs, ordinal) => {}
+            None => missing.extend(attempt(prepare(inputs, ordinal, routine))?.then_some(ordinal)),
+            Some(pod) if pod.status.phase.terminal() => ended.extend((!pod.meta.deleting()).then_some(pod)),
+            Some(pod) if pod.status.phase == objects::Phase::Pending => {
+                attempt(claims::complete(inputs, pod, ordinal, routine))?;
+            }
+            Some(pod) => running.push((ordinal, pod)),
+        }
+    }
+
+    attempt(create(inputs, &missing, revisions, routine))?;
+    attempt(delete(inputs, &ended, routine))?;
+    for (ordinal, pod) in running {
+        attempt(repair(inputs, pod, ordinal, routine))?;
+    }
+    errors.into_iter().next().map_or(Ok(()), Err)
 }
 
 /// Deletes superfluous pods.
@@ -235,9 +287,8 @@ fn create(inputs: &Inputs, ordinals: &[i64], revisions: &Revisions, routine: &mu
         record_outcome(inputs, "Create", &format!("{}-{ordinal}", inputs.set.meta.name), outcome, asked);
     };
     let outcomes = routine.call_all(ordinals.len(), &mut call, &then)?;
-    // The pod exists, so the cache will show it soon.
-    let failed = outcomes.into_iter().filter_map(Result::err).find(|status| &*status.reason != "AlreadyExists");
-    failed.map_or(Ok(()), |status| Err(Interrupt::from(status)))
+    // Also for a name that is taken: the end of another owner's pod does not enqueue this set.
+    outcomes.into_iter().find_map(Result::err).map_or(Ok(()), |status| Err(Interrupt::from(status)))
 }
 
 /// Deletes pods concurrently.
@@ -270,7 +321,10 @@ fn record_outcome(inputs: &Inputs, verb: &str, pod: &str, outcome: &Outcome, ask
             let reason = if verb == "Create" { "SuccessfulCreate" } else { "SuccessfulDelete" };
             asked.ask(|| event(EventType::Normal, reason, format!("{} successful", what())));
         }
-        Err(status) if &*status.reason == "AlreadyExists" => {}
+        Err(status) if status.is_already_exists() => {}
+        Err(status) if status.is_not_found() && verb == "Delete" => {
+            asked.ask(|| event(EventType::Normal, "SuccessfulDelete", format!("{} successful", what())));
+        }
         Err(status) => {
             let reason = if verb == "Create" { "FailedCreate" } else { "FailedDelete" };
             asked.ask(|| event(EventType::Warning, reason, format!("{} failed error: {}", what(), status.message)));

@@ -6,10 +6,13 @@
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaimVolumeSource, Volume};
+use serde_json::json;
 
 use super::{Inputs, claims};
 use crate::{pod_control, revisions};
+use objects::patch::PatchType;
 use objects::{Kind, Labels, Pod, PodSpec, PodTemplate};
+use protocol::request::Patch;
 
 /// The label with the pod's name.
 const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
@@ -49,6 +52,37 @@ pub(super) fn labelled(inputs: &Inputs, pod: &Pod, ordinal: i64) -> Pod {
     pod
 }
 
+/// The volumes for the claims of an ordinal.
+fn volumes(inputs: &Inputs, ordinal: i64) -> impl Iterator<Item = Volume> {
+    claims::templates(inputs).iter().map(move |template| Volume {
+        name: claims::template_name(template).to_owned(),
+        persistent_volume_claim: Some(PersistentVolumeClaimVolumeSource {
+            claim_name: claims::name(inputs, template, ordinal),
+            read_only: None,
+        }),
+        ..Volume::default()
+    })
+}
+
+/// Whether a pod has a volume for each of its claims. An adopted one may lack some.
+pub(super) fn has_volumes(inputs: &Inputs, pod: &Pod, ordinal: i64) -> bool {
+    claims::templates(inputs).iter().all(|template| {
+        let volume = pod.spec.api.volumes.iter().flatten().find(|it| it.name == claims::template_name(template));
+        let source = volume.and_then(|volume| volume.persistent_volume_claim.as_ref());
+        source.is_some_and(|source| source.claim_name == claims::name(inputs, template, ordinal))
+    })
+}
+
+/// The patch that would give a pod these volumes.
+pub(super) fn volume_patch(inputs: &Inputs, ordinal: i64) -> Patch {
+    let entry = |volume: Volume| {
+        let source = json!({"claimName": volume.persistent_volume_claim.map(|source| source.claim_name)});
+        json!({"name": volume.name, "persistentVolumeClaim": source, "$retainKeys": ["name", "persistentVolumeClaim"]})
+    };
+    let volumes: Vec<_> = volumes(inputs, ordinal).map(entry).collect();
+    Patch::Json(PatchType::StrategicMerge, Arc::new(json!({"spec": {"volumes": volumes}})))
+}
+
 /// The pod for an ordinal, with a revision's template.
 pub(super) fn pod(inputs: &Inputs, template: &PodTemplate, revision: &str, ordinal: i64) -> Pod {
     let set = &inputs.set;
@@ -58,17 +92,9 @@ pub(super) fn pod(inputs: &Inputs, template: &PodTemplate, revision: &str, ordin
     spec.subdomain = inputs.spec().service_name.clone().filter(|service| !service.is_empty());
     let templates = claims::templates(inputs);
     if !templates.is_empty() {
-        let claimed = templates.iter().map(|template| Volume {
-            name: claims::template_name(template).to_owned(),
-            persistent_volume_claim: Some(PersistentVolumeClaimVolumeSource {
-                claim_name: claims::name(inputs, template, ordinal),
-                read_only: None,
-            }),
-            ..Volume::default()
-        });
         let named = |volume: &Volume| templates.iter().any(|template| claims::template_name(template) == volume.name);
         let others = spec.volumes.iter().flatten().filter(|volume| !named(volume)).cloned();
-        spec.volumes = Some(claimed.chain(others).collect());
+        spec.volumes = Some(volumes(inputs, ordinal).chain(others).collect());
     }
     let mut pod = pod_control::pod(Kind::StatefulSet, &set.meta, template, PodSpec::new(spec), &name);
     let labels_of_pod: &mut Labels = Arc::make_mut(&mut pod.meta.labels);

@@ -8,8 +8,8 @@
 //! `identity` (names and labels), `claims`, `history`, `status`.
 //!
 //! Models: kubernetes v1.36.2
-//! pkg/controller/statefulset/{stateful_set,stateful_set_control,stateful_set_utils,stateful_pod_control}.go. Left out:
-//! the gate MaxUnavailableStatefulSet, which is off; correcting the volumes of an adopted pod.
+//! pkg/controller/statefulset/{stateful_set,stateful_set_control,stateful_set_utils,stateful_pod_control}.go.
+//! Left out, with the assumption `field`: the gate MaxUnavailableStatefulSet, which is off.
 
 mod claims;
 mod control;

@@ -225,7 +225,7 @@ impl Rig {
             (Verb::Patch, Body::Patch(patch)) => {
                 let mut object = (*there()?).clone();
                 match (&mut object, patch) {
-                    (Object::Node(node), Patch::Taints(taints)) => node.taints = taints.clone(),
+                    (Object::Node(node), Patch::SwapTaints { taints, .. }) => node.taints = taints.clone(),
                     (Object::Event(event), Patch::EventCount { count, message, .. }) => {
                         (event.count, event.message) = (*count, message.clone());
                         self.events.push(format!("{message} x{count}"));
@@ -233,6 +233,9 @@ impl Rig {
                     (object, Patch::DropOwners { uid, owners }) if *uid == object.meta().uid => {
                         let meta = object.meta_mut();
                         meta.owners = meta.owners.iter().filter(|it| !owners.contains(&it.uid)).cloned().collect();
+                    }
+                    (object, Patch::Adopt { uid, adoption }) if *uid == object.meta().uid => {
+                        adoption.apply(object.meta_mut());
                     }
                     (object, Patch::Owners { uid, owners }) if *uid == object.meta().uid => {
                         object.meta_mut().owners = owners.clone();

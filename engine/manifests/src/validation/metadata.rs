@@ -1,7 +1,8 @@
 //! Validates object metadata.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/api/validation/objectmeta.go,
-//! pkg/apis/core/validation/validation.go (finalizers). Left out: managedFields.
+//! pkg/apis/core/validation/validation.go (finalizers).
+//! Left out, in the limits as "`managedFields` that a client sends": their form.
 
 use std::collections::BTreeMap;
 
@@ -112,6 +113,22 @@ fn printed(owner: &OwnerReference) -> Json {
     let texts = texts.into_iter().map(|(name, text)| format!("\"{name}\":{}", json(text).0));
     let flags = flags.into_iter().filter_map(|(name, flag)| Some(format!("\"{name}\":{}", flag?)));
     Json(format!("{{{}}}", texts.chain(flags).collect::<Vec<_>>().join(",")))
+}
+
+/// Validates owners that a component has written without a manifest.
+pub fn written_owners(written: &[objects::OwnerReference]) -> Vec<super::FieldError> {
+    let in_full = |owner: &objects::OwnerReference| OwnerReference {
+        api_version: owner.api_version.to_string(),
+        kind: owner.kind.to_string(),
+        name: owner.name.to_string(),
+        uid: owner.uid.to_string(),
+        controller: owner.controller.then_some(true),
+        block_owner_deletion: owner.block_owner_deletion.then_some(true),
+    };
+
+    let mut errors = Errors::default();
+    owners(&Vec::from_iter(written.iter().map(in_full)), &mut errors);
+    errors.into_vec()
 }
 
 fn owners(owners: &[OwnerReference], errors: &mut Errors) {

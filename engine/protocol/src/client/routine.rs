@@ -8,6 +8,7 @@
 use std::sync::OnceLock;
 
 use super::connection::Call;
+use crate::assumption::AssumptionReport;
 use crate::status::Status;
 use crate::trace::What;
 use kernel::{Duration, Instant};
@@ -67,6 +68,9 @@ pub enum Effect {
     RequeueRateLimited,
     /// Add a note to the trace; it becomes the cause of what follows.
     Note(What),
+    /// Report an assumption.
+    #[doc(hidden)]
+    Assume(Box<AssumptionReport>),
 }
 
 /// The effects of a run, the first of which were carried out in earlier runs.

@@ -74,7 +74,8 @@ impl World {
     }
 
     fn workload_name(&self, pod: &Object) -> String {
-        self.owners(pod).pop().map(|(kind, key)| object_name(kind, &key)).unwrap_or_default()
+        let workload = self.owners(pod).into_iter().rfind(|(kind, _)| kind.definition().is_none());
+        workload.map(|(kind, key)| object_name(kind, &key)).unwrap_or_default()
     }
 
     /// A second of a pod with requests is over.

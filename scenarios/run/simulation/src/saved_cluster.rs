@@ -4,6 +4,7 @@
 //! time at which it was saved. `import` reads the files.
 
 mod metrics;
+mod scales;
 mod sources;
 mod stand_ins;
 mod unknowns;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 
 use import::Saved;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use objects::volume_limits;
 use serde_json::{Value, json};
 use wavetank_engine::apiserver::saved::{address_objects, from_saved};
 use wavetank_engine::container::images::Observed;
@@ -76,6 +78,7 @@ pub fn take_over(setup: &mut Setup, saved: &Saved, placement: Placement) -> Resu
     if setup.nodes.is_empty() {
         return Err("the saved cluster has no nodes; `wavetank import --help` shows how to save them".to_owned());
     }
+    add_volume_limits(&mut setup.nodes, &objects);
     if let Some(range) = saved.service_cidr {
         setup.services = ServiceNetwork { first: range.first, prefix: range.prefix };
     }
@@ -87,6 +90,7 @@ pub fn take_over(setup: &mut Setup, saved: &Saved, placement: Placement) -> Resu
     if !demands(&objects).is_empty() {
         setup.metrics_server.get_or_insert(RESOLUTION);
     }
+    setup.unsaved_scales = Arc::new(scales::unsaved(&objects));
     setup.objects = objects.into();
     setup.takes_over = SETTLING;
     Ok(())
@@ -115,6 +119,7 @@ fn stored(saved: &Saved, placement: Placement) -> Result<Vec<Arc<Object>>, Strin
 /// The load of the workloads that autoscalers measure, as these saw it last. Ready pods share it.
 pub fn demands(objects: &[Arc<Object>]) -> Vec<(Target, Demand)> {
     let scalers = objects.iter().filter_map(|object| object.as_resource::<HorizontalPodAutoscaler>());
+    let custom = scales::custom_resources(objects);
     let demand = |scaler: &Resource<HorizontalPodAutoscaler>| {
         let (spec, status) = (&scaler.api.spec, scaler.api.status.as_ref()?);
         let pods = u64::try_from(status.current_replicas?).ok()?;
@@ -130,10 +135,11 @@ pub fn demands(objects: &[Arc<Object>]) -> Vec<(Target, Demand)> {
             }
         }
         let target = &spec.scale_target_ref;
-        let kind =
-            [Kind::Deployment, Kind::StatefulSet, Kind::ReplicaSet].into_iter().find(|it| it.name() == target.kind)?;
-        Some(((kind, Key::new(&scaler.meta.namespace, &target.name)), demand))
-            .filter(|(_, demand)| *demand != Demand::default())
+        let key = Key::new(&scaler.meta.namespace, &target.name);
+        let mut built_in = [Kind::Deployment, Kind::StatefulSet, Kind::ReplicaSet].into_iter();
+        let kind = custom.get(&(target.kind.as_str().into(), key.clone())).copied();
+        let kind = kind.or_else(|| built_in.find(|it| it.name() == target.kind))?;
+        Some(((kind, key), demand)).filter(|(_, demand)| *demand != Demand::default())
     };
     scalers.filter_map(demand).collect()
 }
@@ -224,6 +230,15 @@ fn node_spec(node: &wavetank_engine::objects::Node) -> NodeSpec {
     let images = node.status.images.iter().flat_map(|image| image.names.iter().map(|name| (name.clone(), image.size)));
     spec.images = images.collect();
     spec
+}
+
+/// Gives machines the limits of their CSINodes, which new nodes of their pools then have too.
+fn add_volume_limits(nodes: &mut [NodeSpec], all: &[Arc<Object>]) {
+    let csi_nodes = all.iter().filter(|object| object.kind() == Kind::CSI_NODE);
+    let mut limits: BTreeMap<_, _> = csi_nodes.map(|it| (it.meta().name.clone(), volume_limits::of(it))).collect();
+    for node in nodes {
+        node.volume_limits = limits.remove(&node.name).unwrap_or_default();
+    }
 }
 
 /// The start of the script in a cluster that was saved.

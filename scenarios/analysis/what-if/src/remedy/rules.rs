@@ -82,6 +82,7 @@ fn target(api_version: &str, kind: &str, place: &str) -> Option<Target> {
 /// The change that lets the budget of a reason allow one disruption.
 pub(super) fn one_at_a_time(reason: &Reason) -> Option<Change> {
     let Reason::Budget { budget, rule, .. } = reason else { return None };
+    let rule = rule.split(';').next().unwrap_or_default();
     let mut spec = json!({"maxUnavailable": 1});
     if rule.starts_with("minAvailable") {
         spec["minAvailable"] = Value::Null;

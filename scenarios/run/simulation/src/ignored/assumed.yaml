@@ -18,14 +18,13 @@
 kinds:
   APIService: is available while the API server reaches a ready pod of its Service, and forwards no requests
   CSIDriver: attaches and mounts no volumes
-  CSINode: does not limit the volumes of a node
   CSIStorageCapacity: does not limit where volumes are created
   DeviceClass: selects no devices
   Ingress: routes nothing, as without an ingress controller
   ResourceClaim: gets no devices
   ResourceSlice: offers no devices
   ServiceCIDR: adds no addresses for Services
-  VolumeAttachment: attaches no volume
+  VolumeAttachment: attaches no volume, and does not count against the attach limit of its node
   VolumeAttributesClass: changes no volumes
 
 fields:
@@ -35,6 +34,9 @@ fields:
     # `kubectl debug node/…` sets it by itself.
     unless: {metadata.name: node-debugger-*}
     assumed: the pod shares no memory with its node
+  - name: hostPID
+    unless: {metadata.name: node-debugger-*}
+    assumed: the pod's containers see each other's processes, but not those of the node and its other pods
   - name: hostUsers
     only: [false]
     assumed: the pod has the users of its node
@@ -59,14 +61,7 @@ fields:
 
   - name: spec.resources.limits
     paths: resources.limits
-    assumed: the limits of the whole pod decide its QoS class and throttle its CPU, but only containers are killed for their memory
-  - name: restartPolicyRules.action=RestartAllContainers
-    paths: LASTING.restartPolicyRules.action
-    only: [RestartAllContainers]
-    assumed: the rule restarts no container
-  - name: env.valueFrom.fileKeyRef
-    paths: CONTAINER.env.valueFrom.fileKeyRef
-    assumed: the variable is not set
+    assumed: a container is killed if it alone exceeds the pod's memory limit, but not if several do so together
   - name: lifecycle.stopSignal
     paths: LASTING.lifecycle.stopSignal
     assumed: the container gets the stop signal of its image
@@ -95,6 +90,8 @@ fields:
   - name: securityContext.privileged
     paths: CONTAINER.securityContext.privileged
     assumed: the container has all capabilities, but no devices of its node
+  - name: securityContext.sysctls
+    assumed: a setting that the kubelet allows shows in `/proc/sys`, and changes nothing else
   - name: securityContext.procMount
     paths: CONTAINER.securityContext.procMount
     except: [Default]
@@ -134,8 +131,10 @@ fields:
   - name: volumes.image.pullPolicy
     only: [Never]
     assumed: the image is on the node
-  - name: volumes.ephemeral
-    assumed: no claim is created, and the volume is an empty folder
+  - name: volumes.ephemeral.volumeClaimTemplate.spec.{dataSource,dataSourceRef}
+    assumed: the volume starts empty
+  - name: volumes.ephemeral.volumeClaimTemplate.spec.volumeAttributesClassName
+    assumed: all volumes are equally fast
   - name: >-
       volumes.{awsElasticBlockStore,azureDisk,azureFile,cephfs,cinder,csi,fc,flexVolume,flocker,gcePersistentDisk}
       volumes.{gitRepo,glusterfs,iscsi,nfs,photonPersistentDisk,portworxVolume,quobyte,rbd,scaleIO,storageos}
@@ -152,6 +151,9 @@ fields:
     paths: /metadata.annotations[container.apparmor.security.beta.kubernetes.io/*]
     only: [localhost/*]
     assumed: a profile of type Localhost is on every node and forbids nothing
+  - name: the annotation scheduler.alpha.kubernetes.io/tolerations
+    paths: /metadata.annotations[scheduler.alpha.kubernetes.io/tolerations]
+    assumed: its value is valid
   - name: the annotation k8s.v1.cni.cncf.io/networks
     paths: /metadata.annotations[k8s.v1.cni.cncf.io/networks]
     assumed: the pod has one network
@@ -175,6 +177,13 @@ fields:
     assumed: no sidecar is added
     setting: "`webhook`"
 
+- of: Deployment
+  rows:
+  - name: the annotation deprecated.deployment.rollback.to
+    paths: /metadata.annotations[deprecated.deployment.rollback.to]
+    assumed: nothing is rolled back
+    setting: "`kubectl rollout undo`"
+
 - of: StatefulSet
   rows:
   - name: updateStrategy.rollingUpdate.maxUnavailable
@@ -192,6 +201,10 @@ fields:
   - name: loadBalancerSourceRanges
     except: [0.0.0.0/0]
     assumed: the load balancer accepts all clients
+  - name: the annotation service.beta.kubernetes.io/aws-load-balancer-nlb-target-type
+    paths: /metadata.annotations[service.beta.kubernetes.io/aws-load-balancer-nlb-target-type]
+    only: [ip]
+    assumed: the load balancer sends to nodes, not to pods
   # The API server gives both families to a headless Service without a selector.
   - name: ipFamilies=IPv6
     paths: ipFamilies
@@ -219,6 +232,10 @@ fields:
   - name: ingressClassName
     except: [nginx]
     assumed: ingress-nginx serves the Ingresses of all classes, and no other controller serves any
+  - name: the annotation kubernetes.io/ingress.class
+    paths: /metadata.annotations[kubernetes.io/ingress.class]
+    except: [nginx]
+    assumed: ingress-nginx serves the Ingresses of all classes, and no other controller serves any
   - name: tls
     assumed: no certificate is checked, and HTTP is not redirected to HTTPS
   - name: backend.resource
@@ -232,6 +249,12 @@ fields:
 
 - of: Node
   rows:
+  - name: the annotation scheduler.alpha.kubernetes.io/taints
+    paths: /metadata.annotations[scheduler.alpha.kubernetes.io/taints]
+    assumed: its value is valid
+  - name: the annotation scheduler.alpha.kubernetes.io/preferAvoidPods
+    paths: /metadata.annotations[scheduler.alpha.kubernetes.io/preferAvoidPods]
+    assumed: its value is valid
   - name: podCIDR
     paths: podCIDR podCIDRs
     # The nodes of a saved cluster keep their ranges.
@@ -240,6 +263,11 @@ fields:
 
 - of: Namespace
   rows:
+  - name: the label pod-security.kubernetes.io/enforce-version
+    paths: /metadata.labels[pod-security.kubernetes.io/enforce-version]
+    only: [v1.0, v1.1, v1.2, v1.3, v1.4, v1.5, v1.6, v1.7, v1.8, v1.9, v1.10, v1.11,
+      v1.12, v1.13, v1.14, v1.15, v1.16, v1.17, v1.18]
+    assumed: versions before v1.19 do not check the annotations for seccomp
   - name: the label istio-injection
     paths: /metadata.labels[istio-injection]
     only: [enabled]
@@ -310,6 +338,17 @@ fields:
     paths: /metadata.annotations[kubernetes.io/enforce-mountable-secrets]
     only: ["true"]
     assumed: its pods may use all Secrets
+
+- of: ClusterRole
+  rows:
+  - &impersonation
+    name: rules.verbs
+    paths: /rules.verbs
+    only: ["impersonate:*"]
+    assumed: the verbs of constrained impersonation allow nothing
+    setting: the verb `impersonate`
+- of: Role
+  rows: [*impersonation]
 
 - of: RuntimeClass
   rows:

@@ -4,16 +4,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use import::{Inferred, Saved};
+use k8s_openapi::api::core::v1::PersistentVolume;
+use objects::attachment::Disk;
 use serde_json::Value;
 use wavetank_engine::addons::stand_in::operators::{Operators, pods_of_nodes};
 use wavetank_engine::addons::stand_in::readiness_gates::ReadinessGates;
 use wavetank_engine::apiserver::injections::Injections;
 use wavetank_engine::objects::{Object, OwnerReference};
 
-use super::{Placement, stand_ins, stored};
+use super::{Placement, scales, stand_ins, stored};
 
 /// Number of objects that a line names.
 const NAMED: usize = 3;
+/// So many disks are taken to fit on any machine.
+const FEW_DISKS: usize = 2;
 
 /// One line for each thing that cannot be known from the files: its objects, what is assumed, and the command that
 /// would save it. Those that can turn an answer come first.
@@ -46,8 +50,10 @@ pub fn unknowns(saved: &Saved) -> Vec<String> {
     }));
     // No cluster starts from objects that cannot be stored, so that error is reported elsewhere.
     let objects = stored(saved, Placement::Keep).unwrap_or_default();
-    lines.extend([budgets(saved), volumes(saved), nodes(saved), node_autoscaler(saved)].into_iter().flatten());
+    lines.extend([budgets(saved), volumes(saved), attach_limits(saved, &objects)].into_iter().flatten());
+    lines.extend([nodes(saved), node_autoscaler(saved)].into_iter().flatten());
     lines.extend(stood_in(saved, &objects).into_iter().flatten());
+    lines.extend(scaled_custom_resources(saved));
     lines.extend([failed_pulls(saved), quotas(saved), configuration(saved)].into_iter().flatten());
     lines
 }
@@ -147,6 +153,13 @@ fn volumes(saved: &Saved) -> Option<String> {
     })
 }
 
+fn attach_limits(saved: &Saved, objects: &[Arc<Object>]) -> Option<String> {
+    let volumes = objects.iter().filter_map(|object| object.as_resource::<PersistentVolume>());
+    let disks = volumes.filter_map(|volume| Disk::of(&volume.api)).count();
+    (disks > FEW_DISKS && !is_saved(saved, "CSINode"))
+        .then(|| format!("the files have no attach limits, so a node takes any number of disks; {}", save("csinodes")))
+}
+
 fn nodes(saved: &Saved) -> Option<String> {
     line(inferred(saved, "Node").map(|node| node.name.clone()), |nodes| {
         format!(
@@ -161,6 +174,18 @@ fn node_autoscaler(saved: &Saved) -> Option<String> {
     let is_autoscaler = |object: &Value| text(&object["metadata"]["name"]).contains("cluster-autoscaler");
     let has = of_kind(saved, "Deployment").chain(of_kind(saved, "ConfigMap")).any(is_autoscaler);
     has.then(|| "the limits of the cluster autoscaler are not known: only `--autoscaler MIN..MAX` adds nodes".into())
+}
+
+fn scaled_custom_resources(saved: &Saved) -> Option<String> {
+    let name = |scaler: &Value| {
+        let target = &scaler["spec"]["scaleTargetRef"];
+        let kind = text(&target["kind"]).to_lowercase();
+        scales::is_custom(text(&target["apiVersion"]))
+            .then(|| format!("{}:{kind}/{}", text(&scaler["metadata"]["namespace"]), text(&target["name"])))
+    };
+    line(of_kind(saved, "HorizontalPodAutoscaler").filter_map(name), |targets| {
+        format!("no pods follow if an autoscaler changes the size of {targets}: operators are not simulated")
+    })
 }
 
 fn stood_in(saved: &Saved, objects: &[Arc<Object>]) -> [Option<String>; 5] {

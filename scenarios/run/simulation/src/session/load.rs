@@ -48,7 +48,8 @@ impl Session {
         let (resource, name) = spec::demand::target(object)?;
         let kind = crate::kinds::kind_of(resource, &self.custom_kinds())?;
         let key = Key::new(namespace, name);
-        if !DEMANDED.contains(&kind) {
+        let is_custom = kind.definition().is_some_and(|definition| !definition.built_in());
+        if !DEMANDED.contains(&kind) && !is_custom {
             let all: Vec<String> = DEMANDED.iter().map(|kind| kind.name().to_lowercase()).collect();
             return Err(format!("{function} needs pods or what controls them, not `{resource}`: {}", all.join(", ")));
         }

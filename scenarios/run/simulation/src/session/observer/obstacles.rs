@@ -6,7 +6,8 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::ContainerState;
-use wavetank_engine::objects::{Key, Kind, Pod, json};
+use wavetank_engine::objects::{ContainerStatus, Key, Kind, Pod, json};
+use wavetank_engine::protocol::backoff::CRASH_LOOP_FORGOTTEN;
 use wavetank_reports::account::Reason;
 
 /// `shop/web-0`
@@ -27,9 +28,11 @@ pub(crate) fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
     let containers = pod.status.init_containers.iter().chain(pod.status.containers.iter());
     let failing = containers.filter_map(|container| match &container.state {
         ContainerState::Waiting { reason, .. } if matches!(&**reason, "ContainerCreating" | "PodInitializing") => None,
+        // After a boot the pod waits for its volumes and its sandbox, whose events say more.
+        ContainerState::Terminated { reason, .. } if &**reason == "Unknown" && pod.active() => None,
         // Its message has the delay and the pod's name, and not the cause.
-        ContainerState::Waiting { reason, .. } if &**reason == "CrashLoopBackOff" => {
-            Some(not_ready(reason, &format!("the container {} exits again and again", container.name)))
+        _ if is_in_crash_loop(pod, container) => {
+            Some(not_ready("CrashLoopBackOff", &format!("the container {} exits again and again", container.name)))
         }
         ContainerState::Waiting { reason, message } => Some(not_ready(reason, message)),
         ContainerState::Terminated { exit_code, reason, .. } if *exit_code != 0 => {
@@ -40,13 +43,33 @@ pub(crate) fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
     failing.take(1).collect()
 }
 
+/// Whether a container is in back-off, which its status shows only a moment after the exit.
+fn is_in_crash_loop(pod: &Pod, container: &ContainerStatus) -> bool {
+    match (&container.state, &container.last) {
+        (ContainerState::Waiting { reason, .. }, _) => &**reason == "CrashLoopBackOff",
+        (
+            ContainerState::Terminated { exit_code, finished, .. },
+            Some(ContainerState::Terminated { finished: before, .. }),
+        ) => {
+            let restarts = match pod.spec.api.restart_policy.as_deref() {
+                Some("Never") => false,
+                Some("OnFailure") => *exit_code != 0,
+                _ => *exit_code != 0 || pod.status.containers.iter().any(|regular| regular.name == container.name),
+            };
+            restarts && pod.active() && finished.since(*before) < CRASH_LOOP_FORGOTTEN
+        }
+        _ => false,
+    }
+}
+
 fn without_node(world: &World, pod: &Pod, message: &str) -> Vec<Reason> {
     // The rest says that preemption does not help either.
     let ends = [" no new claims", " preemption:"].iter().filter_map(|rest| message.find(rest));
     let message = message[..ends.min().unwrap_or(message.len())].trim_end_matches('.').to_owned();
     let lacking = message.split("Insufficient ").skip(1).filter_map(|rest| rest.split([',', ' ']).next());
-    let resources: BTreeSet<String> =
-        lacking.chain(message.contains("Too many pods").then_some("pods")).map(str::to_owned).collect();
+    let counts = [("Too many pods", "pods"), ("exceed max volume count", "volumes")];
+    let exceeded = counts.into_iter().filter(|(text, _)| message.contains(text)).map(|(_, counted)| counted);
+    let resources: BTreeSet<String> = lacking.chain(exceeded).map(str::to_owned).collect();
     let volume = volume(world, pod);
     if resources.is_empty() {
         return [Reason::Unschedulable { message }].into_iter().chain(volume).collect();
@@ -113,6 +136,8 @@ pub(crate) fn budgets_against(world: &World, pod: &Pod) -> Option<Reason> {
             let spec = serde_json::to_value(&one.api.spec).unwrap_or_default();
             let rule = ["minAvailable", "maxUnavailable"].into_iter().find(|name| !spec[name].is_null());
             let rule = rule.map(|name| format!("{name}: {}", spec[name]).replace('"', "")).unwrap_or_default();
+            let failure = objects::disruption::failure(&status).map(|why| format!("; cannot be computed: {why}"));
+            let rule = rule + &failure.unwrap_or_default();
             (status.disruptions_allowed.unwrap_or(0) <= 0).then(|| Reason::Budget {
                 budget: place(&one.meta.key()),
                 rule,
