@@ -4,7 +4,7 @@
 //! What a user has described is no assumption: by annotations, by the size of an image, or by a saved cluster in which
 //! the program has run.
 
-use container::images::Images;
+use container::images::{Images, PullOutcome, Start};
 use k8s_openapi::api::core::v1 as api;
 use objects::Kind;
 use objects::pod_terms::with_tag;
@@ -18,7 +18,7 @@ use super::inside::sockets::Port;
 use super::memory::MEMORY;
 use super::program::{self, Program};
 use super::state::PodWorker;
-use super::{Context, images, probes};
+use super::{Context, image_names, images, probes};
 
 /// Beginning of the annotations that describe a program.
 const ANNOTATIONS: &str = "wavetank.dev/";
@@ -28,6 +28,23 @@ impl PodWorker {
     pub(super) fn assumption(&self, n: usize, assumption_kind: AssumptionKind) -> AssumptionReport {
         let report = assumption_kind.about(object_name(Kind::Pod, &self.object.key()));
         AssumptionReport { image: self.locate(n).1.image.to_string(), ..report }
+    }
+
+    /// How the pull of the n-th container's image ends without faults. A guess that it does not work is reported.
+    pub(super) fn pull_outcome(&self, n: usize, ctx: &mut Context<'_, '_>) -> PullOutcome {
+        let image = &*self.locate(n).1.image;
+        if let Some(outcome) = image_names::stated(image, ctx.setup) {
+            return outcome;
+        }
+
+        let outcome = image_names::guessed(image, self.spec_of(n), ctx.setup);
+        let assumed = match outcome {
+            PullOutcome::Works => return outcome,
+            PullOutcome::Fails => "not to exist",
+            PullOutcome::Hangs => "to take a day to pull",
+        };
+        self.assumption(n, AssumptionKind::ImageName).subject(image).detail(assumed).report(ctx.out);
+        outcome
     }
 
     /// The n-th container has started, and its end is planned.
@@ -69,6 +86,7 @@ impl PodWorker {
             Some(false) => self.assumption(n, AssumptionKind::UnknownTag).subject(image).report(ctx.out),
             Some(true) => {}
         }
+        self.report_namesake(n, spec, ctx);
         self.report_checks(n, spec, ctx);
     }
 
@@ -148,6 +166,24 @@ impl PodWorker {
         self.meta_of(n).annotations.iter().any(|(key, _)| key.starts_with(ANNOTATIONS))
     }
 
+    /// Reports a container that ends at once because its image is called like a shell's or an interpreter's.
+    fn report_namesake(&self, n: usize, spec: &api::Container, ctx: &mut Context<'_, '_>) {
+        let image = &*self.locate(n).1.image;
+        let table = &ctx.setup.kubelet.images;
+        let is_namesake = !images::is_from_its_makers(image)
+            && spec.stdin != Some(true)
+            && program::words(spec).is_empty()
+            && table.outline(image).is_some_and(|outline| outline.start == Start::Reads)
+            && table.outline_of_own(image).is_none()
+            && table
+                .find(image)
+                .is_some_and(|entry| !entry.names.iter().any(|it| it.contains('/') && image.contains(it)));
+        if is_namesake {
+            let assumed = "to end at once, as the known image of that name does";
+            self.assumption(n, AssumptionKind::ImageName).subject(image).detail(assumed).report(ctx.out);
+        }
+    }
+
     /// Reports HTTP, TCP and gRPC probes that succeed although neither a program nor an annotation says so.
     fn report_predicted_probes(&self, n: usize, spec: &api::Container, ctx: &mut Context<'_, '_>) {
         let meta = self.meta_of(n);
@@ -200,12 +236,13 @@ impl PodWorker {
         let mut words =
             spec.command.iter().chain(&spec.args).flatten().flat_map(|word| word.split([' ', '=', '\n'])).peekable();
         let Some(first) = words.peek().copied().filter(|_| !self.locate(n).1.program.awaited) else { return };
-        let limit = spec.resources.as_ref().and_then(|resources| resources.limits.as_ref()?.get("memory"));
+        let limit = objects::effective::limit(&self.pod().spec.api, spec, "memory").map(Quantity::canonical);
+        let limit = limit.as_deref();
         if self.locate(n).1.program.takes > 0 {
             return;
         }
         let node = ctx.setup.nodes.get(ctx.index as usize).map(|node| (&*node.memory, "its node has"));
-        let Some((maximum, whose)) = limit.map(|limit| (limit.0.as_str(), "its limit is")).or(node) else { return };
+        let Some((maximum, whose)) = limit.map(|limit| (limit, "its limit is")).or(node) else { return };
         let largest = words.filter_map(|word| Some((size(word)?, word))).max();
         let too_large = largest.filter(|(bytes, _)| Quantity::parse(maximum).is_ok_and(|it| it.value() <= *bytes));
         let program = if first.starts_with('-') { &self.locate(n).1.image } else { first };

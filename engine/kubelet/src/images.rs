@@ -1,13 +1,13 @@
 //! The images on a node, and the queue of pulls.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/images/{image_manager,puller,helpers}.go. The content of registries follows
-//! from the setup and from names: an image whose name marks it as missing does not exist, one marked as slow takes a
-//! day, and the default size is 50 MiB plus 12,345 bytes per character of the name. Images of one repository share a
+//! Models: kubernetes v1.36.2 pkg/kubelet/images/{image_manager,puller,helpers}.go. `image_names` says which images
+//! exist. The default size is 50 MiB plus 12,345 bytes per character of the name. Images of one repository share a
 //! configured part of the smaller one.
 
 use protocol::kubelet::full_image_name;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use container::images::PullOutcome;
 use kernel::{Duration, Instant};
 use objects::pod_terms::with_tag;
 use objects::{Name, Uid};
@@ -163,12 +163,12 @@ pub(super) struct Plan {
 }
 
 /// The `attempt`-th pull of an image by a pod.
-pub(super) fn plan(setup: &Setup, images: &Images, image: &str, pod: &str, attempt: u64) -> Plan {
+pub(super) fn plan(setup: &Setup, images: &Images, image: &str, outcome: PullOutcome, pod: &str, attempt: u64) -> Plan {
     let timing = &setup.profile.kubelet;
     let size = size(setup, image);
     let bytes = images.transfer(&with_tag(image), size, setup.kubelet.shared_layers);
     let takes = match &timing.pull {
-        _ if slow(image) => SLOW_PULL,
+        _ if outcome == PullOutcome::Hangs => SLOW_PULL,
         Pull::Fixed(latency) => setup.draw(latency, "kubelet", "pull", pod, attempt),
         Pull::Bandwidth { overhead, bytes_per_second } => {
             let overhead = setup.draw(overhead, "kubelet", "pull", pod, attempt);
@@ -176,13 +176,7 @@ pub(super) fn plan(setup: &Setup, images: &Images, image: &str, pod: &str, attem
         }
     };
     let refusal = setup.draw(&timing.pull_failure, "kubelet", "pull-failure", pod, attempt);
-    Plan {
-        missing: missing(image) || setup.kubelet.image_programs && setup.kubelet.images.lacks_tag(image),
-        size,
-        bytes,
-        takes,
-        refusal,
-    }
+    Plan { missing: outcome == PullOutcome::Fails, size, bytes, takes, refusal }
 }
 
 /// The size of an image: that in the setup, for the image or its repository; otherwise the rule by which the simulated
@@ -242,41 +236,8 @@ pub(super) fn invalid(image: &str) -> Option<String> {
     None
 }
 
-/// Whether an image's name marks it as missing: by a word in the tag, by a part of the name, or by a registry in a
-/// reserved domain (RFC 6761).
-fn missing(image: &str) -> bool {
-    const WORDS: [&str; 12] = [
-        "does-not-exist",
-        "nonexisting",
-        "non-existing",
-        "non-existing-image",
-        "doesnotexist",
-        "nonexistent",
-        "non-existent",
-        "no-such",
-        "not-found",
-        "missing",
-        "invalid",
-        "broken",
-    ];
-    let (name, tag) = match image.rsplit_once(':') {
-        Some((name, tag)) if !tag.contains('/') => (name, tag),
-        _ => (image, ""),
-    };
-    let parts: Vec<&str> = name.split('/').collect();
-    let host = if parts.len() > 1 { parts.first().copied().unwrap_or_default() } else { "" };
-    let host = host.split(':').next().unwrap_or_default();
-    let reserved = host.rsplit_once('.').is_some_and(|(_, domain)| ["test", "invalid", "example"].contains(&domain));
-    reserved || WORDS.iter().any(|word| tag.contains(word)) || image.split(['/', ':']).any(|part| WORDS.contains(&part))
-}
-
-/// Duration of the pull of an image marked as slow.
+/// Duration of a pull that hangs.
 const SLOW_PULL: Duration = Duration::from_secs(24 * 3_600);
-
-/// Whether a part of an image's name, or its tag, is `slow`.
-fn slow(image: &str) -> bool {
-    image.split(['/', ':']).any(|part| part == "slow")
-}
 
 /// Whether an image is an official one, or has a publisher that is named after it: `nginxinc/nginx-unprivileged`.
 /// `bitnami/nginx` has other files, although the table takes it for `nginx`.
@@ -297,22 +258,6 @@ mod tests {
         assert_eq!(full_image_name("polinux/stress:1"), "docker.io/polinux/stress:1");
         assert_eq!(full_image_name("ghcr.io/a/b:v1"), "ghcr.io/a/b:v1");
         assert_eq!(full_image_name("localhost:5000/a"), "localhost:5000/a:latest");
-    }
-
-    #[test]
-    fn some_images_are_known_not_to_be() {
-        let there = ["nginx", "nginx:1.27", "registry.example.com/team/api:v9", "localhost:5000/a", "broken-link:1"];
-        let missing = [
-            "nginx:does-not-exist",
-            "nginx:no-such-tag",
-            "registry.example.com/does-not-exist/api:v9",
-            "broken/a",
-            "r.test:5000/a",
-            "nginx:does-not-exist/1",
-        ];
-        assert!(there.iter().all(|image| !super::missing(image)));
-        assert!(missing.iter().all(|image| super::missing(image)));
-        assert!(slow("slow/app:1.0") && slow("nginx:slow") && !slow("slower:1"));
     }
 
     #[test]

@@ -54,7 +54,18 @@ impl NetworkSettings {
 
 /// Whether an image is that of NodeLocal DNSCache.
 pub fn is_node_cache(image: &str) -> bool {
-    image.contains("k8s-dns-node-cache")
+    product(image).contains("k8s-dns-node-cache")
+}
+
+/// Whether an image is a build of CoreDNS, such as `rancher/mirrored-coredns-coredns`.
+pub fn is_core_dns(image: &str) -> bool {
+    product(image).split(['-', '_']).any(|word| word == "coredns")
+}
+
+/// The name of an image without registry, publisher and tag, whose words say nothing of its program.
+fn product(image: &str) -> &str {
+    let last = image.rsplit('/').next().unwrap_or(image);
+    last.split([':', '@']).next().unwrap_or(last)
 }
 
 /// A network plugin.

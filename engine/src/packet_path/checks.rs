@@ -183,10 +183,10 @@ impl Cluster<'_> {
     fn has_done_with_less(&self, limit: i64) -> bool {
         let saved = &self.setup.objects;
         let count = saved.iter().filter(|it| matches!(it.kind(), Kind::Pod | Kind::Service)).count() as u64;
-        let containers = saved.iter().filter_map(|it| it.as_pod()).flat_map(|pod| &pod.spec.api.containers);
-        let servers = containers.filter(|it| it.image.as_deref().is_some_and(|image| image.contains("coredns")));
-        let limits = servers.filter_map(|it| it.resources.as_ref()?.limits.as_ref()?.get("memory"));
-        let mut limits = limits.filter_map(|it| Some(objects::quantity::Quantity::try_from(it).ok()?.value()));
+        let specs = saved.iter().filter_map(|it| Some(&it.as_pod()?.spec.api));
+        let containers = specs.flat_map(|spec| spec.containers.iter().map(move |container| (spec, container)));
+        let servers = containers.filter(|(_, it)| it.image.as_deref().is_some_and(protocol::pod_network::is_core_dns));
+        let mut limits = servers.filter_map(|(spec, it)| Some(objects::effective::limit(spec, it, "memory")?.value()));
         limits.any(|saved| saved <= limit && saved < idle_memory(count))
     }
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use super::programs::Program;
-use super::{Creation, Image, Outline, Service, Start};
+use super::{Accounts, Base, Creation, Image, Outline, Service, Start};
+use crate::User;
 use crate::pattern::Pattern;
 use kernel::{Duration, hash_bytes, hash_words};
 
@@ -20,6 +21,18 @@ pub struct Images {
     creations: Arc<[Creation]>,
     /// The entries of users with the servers that they describe, and these servers in the same order.
     described: Arc<(Table, Vec<Option<Arc<Service>>>)>,
+    /// The entries of users that say how a pull ends, and these outcomes in the same order.
+    pulls: Arc<(Table, Vec<PullOutcome>)>,
+}
+
+/// How the pull of an image ends while its registry has no fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PullOutcome {
+    Works,
+    /// The image does not exist.
+    Fails,
+    /// It takes a day.
+    Hangs,
 }
 
 /// What a container's program did when it ran last.
@@ -123,9 +136,8 @@ impl Images {
     /// Says which server, if any, each entry of a user describes. Their images stay as known or unknown as they are.
     #[doc(hidden)]
     pub fn set_described_servers(&mut self, entries: Vec<(Image, Option<Service>)>) {
-        let named = |image: Image| Image { names: image.names, tags: image.tags, ..Image::default() };
-        let (images, servers) = entries.into_iter().map(|(image, server)| (named(image), server.map(Arc::new))).unzip();
-        self.described = Arc::new((Table::of(images, None).expect("no entry is like another"), servers));
+        let (images, servers) = entries.into_iter().map(|(image, server)| (image, server.map(Arc::new))).unzip();
+        self.described = Arc::new((Table::of_names(images), servers));
     }
 
     /// The server of an image as a user describes it.
@@ -138,6 +150,28 @@ impl Images {
 
         let (name, tag) = parts(image);
         servers[table.position(name, tag)?].as_ref()
+    }
+
+    /// Whether a user has described an image; `Some(true)` if the entry names exactly its tag.
+    #[doc(hidden)]
+    pub fn describes_tag(&self, image: &str) -> Option<bool> {
+        let (name, tag) = parts(image);
+        self.described.0.find(name, tag).map(|(entry, _)| entry.tags == tag)
+    }
+
+    /// Says how the pulls of images end; the first entry that fits holds. They stay as known or unknown as they are.
+    #[doc(hidden)]
+    pub fn set_pull_outcomes(&mut self, entries: Vec<(Image, PullOutcome)>) {
+        let (images, outcomes) = entries.into_iter().unzip();
+        self.pulls = Arc::new((Table::of_names(images), outcomes));
+    }
+
+    /// How the pull of an image ends, if a user has said so.
+    #[doc(hidden)]
+    pub fn pull_outcome(&self, image: &str) -> Option<PullOutcome> {
+        let (table, outcomes) = &*self.pulls;
+        let (name, tag) = parts(image);
+        Some(outcomes[table.position(name, tag)?])
     }
 
     /// Says what commands create. Their images stay as known or unknown as they are.
@@ -167,11 +201,31 @@ impl Images {
         if self.observed.is_empty() { None } else { self.observed.get(&program_key(image, command, args)).copied() }
     }
 
+    /// The image's own user, or its account with the number `uid`. An unknown image has the accounts of Debian.
+    #[doc(hidden)]
+    pub fn user(&self, image: &str, uid: Option<i64>) -> User {
+        let (name, tag) = parts(image);
+        let uid = uid.map(|uid| uid.to_string());
+        let of = |image: &Image| Accounts::of(image).user(uid.as_ref().unwrap_or(&image.user));
+        match self.own.find(name, tag).or_else(|| built_in().find(name, tag)) {
+            Some((image, _)) => of(image),
+            None => of(&Image { base: Base::Debian, ..Image::default() }),
+        }
+    }
+
     /// The entry for an image such as `docker.io/library/nginx:1.27-alpine`.
     pub fn find(&self, image: &str) -> Option<Image> {
         let (name, tag) = parts(image);
         let (image, _) = self.own.find(name, tag).or_else(|| built_in().find(name, tag))?;
         Some(image.clone().of_version(tag))
+    }
+
+    /// The signal that stops containers of an image, if it names one.
+    #[doc(hidden)]
+    pub fn stop_signal(&self, image: &str) -> Option<&str> {
+        let (name, tag) = parts(image);
+        let (image, _) = self.own.find(name, tag).or_else(|| built_in().find(name, tag))?;
+        Some(image.stop.as_str()).filter(|signal| !signal.is_empty())
     }
 
     /// Whether an image has a program of this name on its `PATH`.
@@ -280,6 +334,12 @@ fn last(name: &str) -> &str {
 }
 
 impl Table {
+    /// A table that only finds entries by their names and tags.
+    fn of_names(entries: Vec<Image>) -> Table {
+        let named = |image: Image| Image { names: image.names, tags: image.tags, ..Image::default() };
+        Table::of(entries.into_iter().map(named).collect(), None).expect("no entry is like another")
+    }
+
     /// Completes entries by those that they are like, which may be in `others`.
     fn of(entries: Vec<Image>, others: Option<&Table>) -> Result<Table, (String, String)> {
         let mut table = Table::default();

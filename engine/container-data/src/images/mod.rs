@@ -11,6 +11,7 @@ macro_rules! table {
     };
 }
 
+mod accounts;
 mod base;
 mod catalog;
 mod creation;
@@ -28,8 +29,9 @@ use serde::{Deserialize, Serialize};
 use crate::files::{BINARY, Inode, Kind, Node, Tree};
 use crate::{Environment, Flavor, User};
 
+use accounts::Accounts;
 pub use base::Base;
-pub use catalog::{BuiltIn, Images, Observed, Tries};
+pub use catalog::{BuiltIn, Images, Observed, PullOutcome, Tries};
 pub use creation::Creation;
 pub use entrypoint::Entrypoint;
 pub use outline::{Arguments, Outline, Start, Writes};
@@ -170,14 +172,11 @@ impl Image {
     /// The image's files. Trees of the same base share its files; a caller that starts many containers keeps the tree.
     pub fn tree(&self) -> Arc<Tree> {
         let mut tree = Tree::over(self.base.tree());
-        if !self.users.is_empty() {
-            let fields = |line: &String| line.split(':').map(str::to_owned).collect::<Vec<_>>();
-            let group = |line: &String| fields(line).get(3).map(|gid| format!("{}:x:{gid}:\n", fields(line)[0]));
-            let accounts = self.users.iter().map(|line| format!("{line}\n")).collect::<String>();
-            append(&mut tree, "/etc/passwd", &accounts);
-            append(&mut tree, "/etc/group", &self.users.iter().filter_map(group).collect::<String>());
+        if !self.users.is_empty() || !self.groups.is_empty() {
+            let accounts = Accounts::of(self);
+            tree.put("/etc/passwd", Node::file(&*accounts.users, 0o644));
+            tree.put("/etc/group", Node::file(&*accounts.groups, 0o644));
         }
-        self.groups.iter().for_each(|line| append(&mut tree, "/etc/group", &format!("{line}\n")));
         for (path, owner) in &self.owners {
             let ids: Vec<u32> = owner.split(':').filter_map(|id| id.parse().ok()).collect();
             let owned = Node::directory().owned(ids.first().copied().unwrap_or(0), ids.last().copied().unwrap_or(0));
@@ -211,29 +210,7 @@ impl Image {
 
     /// The user of a field such as [`Image::user`] or `runAsUser`, with its group from the image's `/etc/passwd`.
     pub fn user(&self, tree: &Tree, user: &str) -> User {
-        let user = if user.is_empty() { "0" } else { user };
-        let (user, group) = user.split_once(':').map_or((user, None), |(user, group)| (user, Some(group)));
-        let lines = |path: &str| -> Vec<Vec<String>> {
-            text_of(tree, path).lines().map(|line| line.split(':').map(str::to_owned).collect()).collect()
-        };
-        let number = |fields: &[String], at: usize| fields.get(at).and_then(|field| field.parse::<u32>().ok());
-        let accounts = lines("/etc/passwd");
-        let known = accounts.iter().find(|fields| fields[0] == user || fields.get(2).is_some_and(|uid| uid == user));
-        let uid = known.and_then(|fields| number(fields, 2)).or_else(|| user.parse().ok()).unwrap_or(0);
-        let groups = lines("/etc/group");
-        let named = group.and_then(|group| groups.iter().find(|fields| fields[0] == group)?.get(2)?.parse().ok());
-        let gid = match group {
-            Some(group) => named.or_else(|| group.parse().ok()),
-            None => known.and_then(|fields| number(fields, 3)),
-        };
-        let gid = gid.unwrap_or(0);
-        // Container runtimes add the groups that list the user.
-        let name = known.map_or("", |fields| fields[0].as_str());
-        let lists = |fields: &&Vec<String>| {
-            fields.get(3).is_some_and(|users| users.split(',').any(|it| !it.is_empty() && it == name))
-        };
-        let more = groups.iter().filter(lists).filter_map(|fields| number(fields, 2)).filter(|it| *it != gid);
-        User { uid, gid, groups: [gid].into_iter().chain(more).collect(), ..User::default() }
+        Accounts { users: text_of(tree, "/etc/passwd").into(), groups: text_of(tree, "/etc/group").into() }.user(user)
     }
 }
 
@@ -260,11 +237,6 @@ fn stamp(tree: &mut Tree, id: Inode) {
         node.modified = BUILT;
     }
     below.into_iter().for_each(|id| stamp(tree, id));
-}
-
-fn append(tree: &mut Tree, path: &str, more: &str) {
-    let text = text_of(tree, path) + more;
-    tree.put(path, Node::file(text, 0o644));
 }
 
 /// An executable that holds what a program of the table does.

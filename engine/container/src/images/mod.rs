@@ -7,8 +7,8 @@ mod trial;
 
 pub use crate::tools::applications::grpc;
 pub use container_data::images::{
-    Arguments, Base, Creation, Entrypoint, Hog, Image, Images, Line, Needs, Observed, Outline, Page, Service, Start,
-    Writes,
+    Arguments, Base, Creation, Entrypoint, Hog, Image, Images, Line, Needs, Observed, Outline, Page, PullOutcome,
+    Service, Start, Writes,
 };
 pub use container_data::read_yaml;
 pub use trial::{Asks, Question};

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use container_data::images::PullOutcome;
 use serde_json::{Map, Value};
 use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Page, Service};
 use wavetank_engine::kernel::sort::SharedSort;
@@ -79,22 +80,32 @@ struct Entry {
 fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
     let mut entries = Vec::new();
     let mut all_creations = Vec::new();
+    let mut pulls = Vec::new();
     for (name, value) in map {
         let entry = entry(name, value)?;
         if let Some(creates) = value.get("creates") {
             let wrong = |text| ImageError { image: name.clone(), key: "creates".to_owned(), text };
             all_creations.extend(creations(&entry.image, creates).map_err(wrong)?);
         }
-        // What one command creates says nothing of the image's other programs.
-        if value.as_object().is_some_and(|keys| keys.len() != 1 || !keys.contains_key("creates")) {
+        if let Some(pull) = value.get("pull") {
+            let text = format!("`pull` is \"works\", \"fails\" or \"hangs\", not {pull}");
+            let wrong = ImageError { image: name.clone(), key: "pull".to_owned(), text };
+            pulls.push((entry.image.clone(), pull_outcome(pull).ok_or(wrong)?));
+        }
+        // Neither a pull nor what one command creates says anything of the image's other programs.
+        let describes = |key: &String| !matches!(key.as_str(), "creates" | "pull");
+        if value.as_object().is_some_and(|keys| keys.is_empty() || keys.keys().any(describes)) {
             entries.push(entry);
         }
     }
     // The first entry that fits holds, so the most specific ones come first.
-    entries.shared_sort_by_key(|Entry { image, .. }| (image.tags.is_empty(), Reverse(image.names.concat().len())));
+    let generality = |image: &Image| (image.tags.is_empty(), Reverse(image.names.concat().len()));
+    entries.shared_sort_by_key(|entry| generality(&entry.image));
+    pulls.shared_sort_by_key(|(image, _)| generality(image));
 
     let mut images = Images::default();
     images.set_creations(all_creations);
+    images.set_pull_outcomes(pulls);
     let whole = entries.iter().filter(|entry| !entry.is_partial).map(|entry| entry.image.clone());
     images.add(whole.collect()).map_err(|(image, text)| ImageError { image, key: "like".to_owned(), text })?;
     images.set_described_servers(entries.iter().map(|it| (it.image.clone(), server_of(it, &entries))).collect());
@@ -113,7 +124,7 @@ fn server_of(entry: &Entry, all: &[Entry]) -> Option<Service> {
 /// Keys that describe a server of the image's own.
 const SERVER: [&str; 4] = ["pages", "log", "starts", "stop"];
 /// Keys of a partial entry.
-const PARTIAL: [&str; 6] = ["partial", "ports", "pages", "starts", "stop", "creates"];
+const PARTIAL: [&str; 7] = ["partial", "pull", "ports", "pages", "starts", "stop", "creates"];
 
 fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
     let wrong = |key: &str, text: String| ImageError { image: name.to_owned(), key: key.to_owned(), text };
@@ -157,7 +168,7 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
             "pages" => service.pages = pages(value)?,
             "log" => service.log = lines(value)?,
             "starts" => service.ready = seconds(key, value)?,
-            "creates" | "partial" => {}
+            "creates" | "partial" | "pull" => {}
             "probes" => {
                 image.probes_apart = match value.as_str() {
                     Some("apart") => true,
@@ -218,6 +229,15 @@ fn creations(image: &Image, value: &Value) -> Result<Vec<Creation>, String> {
         })
     };
     value.as_object().ok_or_else(|| wrong(value))?.iter().map(creation).collect()
+}
+
+fn pull_outcome(value: &Value) -> Option<PullOutcome> {
+    match value.as_str()? {
+        "works" => Some(PullOutcome::Works),
+        "fails" => Some(PullOutcome::Fails),
+        "hangs" => Some(PullOutcome::Hangs),
+        _ => None,
+    }
 }
 
 fn text(key: &str, value: &Value) -> Result<String, String> {

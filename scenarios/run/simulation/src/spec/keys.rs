@@ -369,6 +369,7 @@ pub const NODE: &[Key] = &[
         "images that are present from the start; the default size is 50Mi",
     ),
     key("resources", "#{ \"nvidia.com/gpu\": 2 }", "extended resources"),
+    key("volume_limits", "#{ \"ebs.csi.aws.com\": 25 }", "attach limits: maximum number of volumes, by CSI driver"),
     key(
         "disk",
         "\"40Gi\"",
@@ -414,6 +415,7 @@ pub const IMAGE_PROGRAM: &[Key] = &[
         "#{ \"admin init\": [#{ apiVersion: \"v1\", kind: \"Secret\", metadata: #{ name: \"auth\" } }] }",
         "objects by words of a command line: such a container creates those that do not exist, and ends",
     ),
+    key("pull", "\"works\"", "how its pull ends, whatever its name suggests: `\"works\"`, `\"fails\"` or `\"hangs\"`"),
     key("probes", "\"apart\"", "whether probes wait behind requests: `\"queued\"` (default) or `\"apart\"`"),
     key("starts", "\"5s\"", "how long it starts until it listens (default 0s)"),
     key(
@@ -479,6 +481,11 @@ pub const KUBELET_CONFIGURATION: &[Key] = &[
     key("image_gc_high", "90", "use of a node's `disk` above which unused images are deleted, in percent (85)"),
     key("image_gc_low", "70", "use of the `disk` down to which they are deleted, in percent (80)"),
     key("image_minimum_age", "\"10m\"", "younger images are kept (imageMinimumGCAge, 2m)"),
+    key(
+        "max_container_restart_period",
+        "\"30s\"",
+        "longest back-off of a crashing container, from 1s to 5m (crashLoopBackOff.maxContainerRestartPeriod, 5m)",
+    ),
     key(
         "eviction_hard",
         "#{ \"memory.available\": \"500Mi\", \"nodefs.available\": \"5%\" }",
