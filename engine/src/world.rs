@@ -40,6 +40,7 @@ mod start_problems;
 mod startup;
 mod stored;
 mod traffic;
+mod tunnels;
 mod watches;
 mod webhooks;
 mod work;
@@ -429,6 +430,7 @@ impl World {
     fn pass_to_scheduler(&mut self, number: u8, event: SchedulerEvent, cause: RecordId) {
         let mut out = self.out_of(Endpoint::Scheduler(number), self.now, cause);
         if let Some(scheduler) = self.schedulers.get_mut(usize::from(number)) {
+            scheduler.set_has_csi_nodes(self.extensions.has_csi_nodes);
             scheduler.handle(event, &self.setup, &mut out);
             self.messages.extend(scheduler.take_messages());
         }
@@ -466,6 +468,9 @@ impl World {
         let mut out = self.out_of(Endpoint::Custom(number), self.now, cause);
         if let Some(controller) = self.custom.get_mut(usize::from(number)) {
             controller.handle(event, &self.setup, &mut out);
+            if self.extensions.has_csi_nodes && *controller.spec().name == *autoscaler::NAME {
+                controller.also_read(objects::Kind::CSI_NODE, &mut out);
+            }
             self.messages.extend(controller.take_messages());
         }
         self.apply(Endpoint::Custom(number), out);

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use container_data::files::Tree;
-use container_data::{HttpRequest, Reply, Request};
+use container_data::{HttpRequest, Packet, Reply, Request};
 use objects::{Name, Uid};
 
 /// One run of a container.
@@ -55,6 +55,10 @@ pub enum InsideEvent {
     Refresh(Place),
     /// The content of a volume that outlives its pods has changed.
     Keep(Name, Arc<Tree>),
+    /// A client outside the cluster opens a TCP connection, with this number, to a port of a pod.
+    OpenTunnel { number: u64, node: u32, pod: Uid, port: u16 },
+    /// It sends a packet on that connection.
+    TunnelPacket(u64, Packet),
 }
 
 /// Names a command that runs in a container.

@@ -33,7 +33,7 @@ pub(super) struct Outside {
     /// The content of persistent volumes, and of folders of nodes.
     disks: BTreeMap<Name, Arc<Tree>>,
     /// Replies to clients outside the cluster, by the number of their request.
-    replies: BTreeMap<u64, Reply>,
+    pub(super) replies: BTreeMap<u64, Reply>,
     /// Folders that all nodes have, by their paths, until a container writes to them.
     folders: BTreeMap<Name, Arc<Tree>>,
     /// What programs in containers ask of clients such as kubectl, which the host runs.
@@ -41,7 +41,9 @@ pub(super) struct Outside {
     /// HTTP requests to the API server, which the host passes on.
     pub(super) api_requests: Vec<super::ApiRequest>,
     /// What streamed commands have sent, by their numbers.
-    sent: Vec<(u64, Part)>,
+    pub(super) sent: Vec<(u64, Part)>,
+    /// The sockets at which the forwarded connections of clients end, by the numbers of these.
+    pub(super) tunnels: BTreeMap<u64, (Place, u64)>,
     pub(super) webhooks: super::webhooks::HostedWebhooks,
 }
 
@@ -139,6 +141,17 @@ impl World {
     pub(super) fn inside_event(&mut self, event: InsideEvent, out: &mut Effects) {
         match event {
             InsideEvent::Open(place) => self.open_container(&place, out),
+            InsideEvent::OpenTunnel { number, node, pod, port } => self.admit_tunnel(number, (node, pod, port), out),
+            InsideEvent::TunnelPacket(number, packet) => self.carry_to_pod(number, packet, out),
+            InsideEvent::Ask(place, id, Request::Send(packet)) if self.tunnel_at((place, id)).is_some() => {
+                self.carry_to_client((place, id), packet, out);
+            }
+            InsideEvent::Ask(place, id, Request::Ports) => {
+                self.open_containers(place.node, place.pod, out);
+                if let Some(kubelet) = self.kubelets.get_mut(place.node as usize) {
+                    kubelet.answer_ports(&place, id, &self.setup, out);
+                }
+            }
             InsideEvent::Ask(place, id, request) => {
                 self.with_packet_path(out, |path, cluster, out| path.program_asks(&place, id, request, cluster, out));
             }

@@ -187,6 +187,29 @@ fn repeated(script: &Path) -> String {
 }
 
 #[tokio::test]
+async fn a_forwarded_port_carries_plain_tcp_whoever_speaks_first() {
+    let cluster = Cluster::start(&["--speed", "10x"]);
+    let pods: Api<Pod> = Api::default_namespaced(cluster.client().await);
+    let script = "nc -lk -s 127.0.0.1 -p 70 -e tr a-z A-Z & nc -lk -p 71 -e echo welcome";
+    pod(&pods, "plain", json!({"image": "busybox:1.36", "command": ["sh", "-c", script]})).await;
+    let mut forward = pods.portforward("plain", &[70, 71, 72]).await.unwrap();
+
+    let mut connection = forward.take_stream(70).unwrap();
+    for word in ["one\n", "two\n"] {
+        connection.write_all(word.as_bytes()).await.unwrap();
+        assert_eq!(wait_for(&mut connection, "\n").await, word.to_uppercase());
+    }
+
+    let mut silent = forward.take_stream(71).unwrap();
+    assert_eq!(wait_for(&mut silent, "\n").await, "welcome\n");
+
+    let mut closed = forward.take_stream(72).unwrap();
+    closed.write_all(b"one\n").await.unwrap();
+    let error = timeout(LONG, forward.take_error(72).unwrap()).await.unwrap().expect("an error");
+    assert!(error.contains("connection refused"), "{error}");
+}
+
+#[tokio::test]
 async fn programs_in_pods_answer_http() {
     let cluster = Cluster::start(&["--speed", "10x"]);
     let client = cluster.client().await;

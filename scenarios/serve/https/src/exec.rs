@@ -6,8 +6,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/remotecommand/{v4,v5}.go,
 //! staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go,
 //! staging/src/k8s.io/kubelet/pkg/cri/streaming/remotecommand/{httpstream,websocket}.go.
-//! Left out: sizes of terminals, which
-//! programs in containers do not ask for.
+//! Left out, not visible in a run: sizes of terminals, which programs in containers do not ask for.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,7 +28,7 @@ use super::spdy::{self, Frame};
 use super::wire::Wire;
 
 /// Largest standard input. [bytes]
-const INPUT: usize = 16 << 20;
+pub const INPUT: usize = 16 << 20;
 /// What a piece of input counts at least. [bytes]
 const MIN_CHUNK_BYTES: usize = 64;
 /// Time in which the client closes the connection after the result.
@@ -63,7 +62,7 @@ pub struct Command {
 }
 
 /// What the client sends; the command ends when this is dropped.
-struct Input {
+pub struct Input {
     id: u64,
     simulation: Sender<Message>,
     /// What may still follow; `None` after the end. [bytes]
@@ -73,8 +72,13 @@ struct Input {
 }
 
 impl Input {
+    /// The input of a forwarded connection.
+    pub fn of_connection(id: u64, simulation: Sender<Message>) -> Input {
+        Input { id, simulation, left: Some(INPUT), terminal: false, too_much: Arc::default() }
+    }
+
     /// Passes input on; false if it is too much.
-    fn send(&mut self, data: &[u8]) -> bool {
+    pub fn send(&mut self, data: &[u8]) -> bool {
         let data = if self.terminal { without_cursor_keys(data) } else { data.to_vec() };
         if data.is_empty() {
             return true;
@@ -90,7 +94,7 @@ impl Input {
         self.simulation.send(Message::Input { id: self.id, stream: STDIN, data }).is_ok()
     }
 
-    fn end(&mut self) {
+    pub fn end(&mut self) {
         if self.left.take().is_some() {
             // If the simulation is over, the answers end, too.
             let _ = self.simulation.send(Message::Input { id: self.id, stream: END, data: vec![STDIN] });

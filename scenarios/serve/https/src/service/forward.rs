@@ -1,5 +1,5 @@
-//! Connections that a client forwards to ports of a pod. Programs in simulated containers answer HTTP: each connection
-//! is served here, and its requests go to the simulation.
+//! Connections that a client forwards to ports of a pod. One that begins as HTTP is served here, and its requests go to
+//! the simulation whole, so that programs that are not simulated answer too. Any other is a `tunnel`.
 //!
 //! Over SPDY, a connection has a stream for data and one for an error. Over other WebSockets, each port has one
 //! connection: the message's first byte is twice the number of the port, and one more for the error.
@@ -28,6 +28,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::Service;
+use super::tunnel::Tunnel;
 use crate::http_text;
 use crate::spdy::{self, Frame};
 use crate::wire::{PIECE, Wire};
@@ -41,7 +42,9 @@ pub const SPDY: &str = "portforward.k8s.io";
 const CONNECTIONS: usize = 256;
 /// Pieces of a connection that wait to be read.
 const QUEUE: usize = 16;
-/// Time in which a client sends something. Those of databases, for example, may wait for a greeting.
+/// Time after which a silent client is taken to wait for the server's greeting.
+const GREETING_TIMEOUT: Duration = Duration::from_millis(500);
+/// Time in which a client sends a request to a port that takes no tunnel.
 const FIRST_BYTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The pod behind the connections.
@@ -89,15 +92,38 @@ impl Pod {
         outgoing: &Sender<Vec<u8>>,
         packed: impl Fn(&[u8]) -> Vec<u8>,
     ) -> Option<String> {
-        let first = match timeout(FIRST_BYTE_TIMEOUT, input.recv()).await {
-            Ok(Some(first)) if is_http(&first) => first,
-            Ok(None) => return None,
-            sent => {
-                let what =
-                    if sent.is_ok() { "what the client has sent is not HTTP" } else { "the client sends nothing" };
-                return Some(format!("programs in simulated containers speak HTTP/1.1 without TLS only; {what}"));
+        let sent = timeout(GREETING_TIMEOUT, input.recv()).await.ok().flatten();
+        if let Some(first) = sent.clone().filter(|first| is_http(first)) {
+            return self.serve_http(port, first, input, outgoing, packed).await;
+        }
+
+        let target = format!("{}?ports={port}&uid={}&tcp=true", self.asked.path(), self.uid);
+        let refusal = match Tunnel::open(&self.service, Asked { target, ..self.asked.clone() }).await {
+            Ok(tunnel) => {
+                let carried = tunnel.carry(&sent.unwrap_or_default(), input, outgoing, packed).await;
+                return carried.err().map(|error| error.to_string());
             }
+            Err(refusal) if sent.is_some() => return Some(refusal.to_string()),
+            Err(refusal) => refusal,
         };
+
+        // Browsers connect before they have a request.
+        match timeout(FIRST_BYTE_TIMEOUT, input.recv()).await {
+            Ok(Some(first)) if is_http(&first) => self.serve_http(port, first, input, outgoing, packed).await,
+            Ok(None) => None,
+            _ => Some(refusal.to_string()),
+        }
+    }
+
+    /// The same for a connection whose `first` bytes are HTTP.
+    async fn serve_http(
+        &self,
+        port: u16,
+        first: Bytes,
+        mut input: Receiver<Bytes>,
+        outgoing: &Sender<Vec<u8>>,
+        packed: impl Fn(&[u8]) -> Vec<u8>,
+    ) -> Option<String> {
         let (near, far) = duplex(2 * PIECE);
         let (mut reader, mut writer) = split(near);
         let problem = Mutex::new(None);
@@ -135,10 +161,11 @@ impl Pod {
     }
 }
 
-/// Whether a connection begins as one of HTTP/1.1: with a method.
+/// Whether a connection begins as one of HTTP/1.1: with a method, and with the version if the line is whole.
 fn is_http(first: &[u8]) -> bool {
     let method = first.split(|byte| *byte == b' ').next().unwrap_or_default();
-    (1..=16).contains(&method.len()) && method.iter().all(u8::is_ascii_uppercase)
+    let has_version = !first.contains(&b'\n') || first.windows(7).any(|part| part == b" HTTP/1");
+    has_version && (1..=16).contains(&method.len()) && method.iter().all(u8::is_ascii_uppercase)
 }
 
 /// Serves the connections that a client opens over SPDY.
@@ -262,9 +289,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_http_is_served() {
+    fn http_is_recognised_by_its_first_bytes() {
         assert!(is_http(b"GET / HTTP/1.1\r\n") && is_http(b"OPTIONS * HTTP/1.1"));
-        let others: [&[u8]; 4] = [b"*1\r\n$4\r\nPING\r\n", b"PING\r\n", b"\x16\x03\x01\x02 ", b""];
+        let others: [&[u8]; 5] = [b"GET key\r\n", b"*1\r\n$4\r\nPING\r\n", b"PING\r\n", b"\x16\x03\x01\x02 ", b""];
         assert!(others.iter().all(|first| !is_http(first)));
     }
 }

@@ -9,7 +9,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use kubectl::{Answer, ApiCall};
 use serde_json::{Value, json};
-use wavetank_engine::container::Reader;
+use wavetank_engine::container::{Packet, Reader};
 use wavetank_engine::inside::{Command, CommandId, Part};
 use wavetank_engine::kernel::Instant;
 
@@ -95,9 +95,12 @@ impl Callers {
 }
 
 impl Session {
-    /// Passes input to the command of a request; `None` ends it.
+    /// Passes input to the command or the forwarded connection of a request; `None` ends it.
     pub fn input(&mut self, id: CallId, data: Option<Vec<u8>>) {
         let Some((number, caller)) = self.callers.open.iter_mut().find(|(_, caller)| caller.id == id) else { return };
+        if caller.tunnel.is_some() {
+            return self.world.send_in_tunnel(*number, data.map_or(Packet::Finish, Packet::Data));
+        }
         let Some(running) = &caller.command else { return caller.early.push(data) };
         if !running.has_input {
             return;
@@ -163,9 +166,10 @@ impl Session {
         self.end_command(number, json!({ "code": code }));
     }
 
-    /// Passes on what a command has sent.
+    /// Passes on what a command, or the server of a forwarded connection, has sent.
     pub(super) fn pass_part(&mut self, command: u64, part: Part) {
-        let Some(number) = command.checked_sub(FIRST) else { return };
+        let is_tunnel = self.callers.open.get(&command).is_some_and(|caller| caller.tunnel.is_some());
+        let Some(number) = command.checked_sub(FIRST).or(is_tunnel.then_some(command)) else { return };
         let Some(id) = self.callers.open.get(&number).map(|caller| caller.id) else { return };
         match part {
             Part::Printed { errors, data } => self.callers.print(id, errors, &data),

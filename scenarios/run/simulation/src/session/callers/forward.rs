@@ -1,4 +1,4 @@
-//! HTTP requests of clients outside the simulator to programs in pods: those of `kubectl port-forward`, and those that
+//! Requests of clients outside the simulator to programs in pods: those of `kubectl port-forward`, and those that
 //! the API server passes on (the subresource `proxy` of pods, Services and nodes).
 //!
 //! Models: kubernetes v1.36.2 pkg/registry/core/service/storage/storage.go (ResourceLocation),
@@ -10,15 +10,16 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use kubectl::Answer;
 use serde_json::{Value, json};
 use wavetank_engine::World;
-use wavetank_engine::container::{HttpReply, HttpRequest, NetError, Reply, Request};
+use wavetank_engine::container::{HttpReply, HttpRequest, NetError, Packet, Reply, Request};
 use wavetank_engine::objects::{Kind, Object, Uid, json as api_json, labels};
 use wavetank_engine::process::Process;
 
 use super::super::{Session, dial, wall};
+use super::CALLERS;
+use super::kubelet::{self, PORT as KUBELET};
 
 /// Port of a program whose pod names none.
 const HTTP: u16 = 80;
-const KUBELET: u16 = 10_250;
 
 /// A failure of the API server, as a `Status`.
 fn unavailable(message: &str) -> Value {
@@ -26,14 +27,14 @@ fn unavailable(message: &str) -> Value {
 }
 
 impl Session {
-    /// Sends the request of a forwarded connection to its pod. Without one the client only asks for the pod.
+    /// Opens a forwarded connection to its pod, or sends its HTTP request. Without either the client only asks for the pod.
     pub(super) fn forward(&mut self, number: u64, place: &Value) {
         let at = wall(&self.world, self.world.now());
-        let Some(caller) = self.callers.open.get(&number) else { return };
+        let Some(caller) = self.callers.open.get_mut(&number) else { return };
         let options = caller.call.body.clone().unwrap_or_default();
         let node = place["node"].as_u64().and_then(|node| u32::try_from(node).ok());
         let (Some(node), Some(pod)) = (node, place["uid"].as_str().and_then(Uid::parse)) else { return };
-        if options["http"].is_null() {
+        if options["http"].is_null() && options["tcp"] != true {
             return self.end_call(number, Answer::Ok { at, body: place.clone(), warnings: Vec::new() });
         }
         if options["uid"].as_str().is_some_and(|uid| Uid::parse(uid) != Some(pod)) {
@@ -44,9 +45,24 @@ impl Session {
             return self.end_call(number, Answer::Err { at, status });
         }
         let port = options["port"].as_u64().and_then(|port| u16::try_from(port).ok()).unwrap_or_default();
-        let request = http_request(&options["http"], port);
         self.callers.forwarded.insert(number);
-        self.world.request_pod(node, pod, port, request, number);
+        if options["tcp"] == true {
+            caller.tunnel = Some(node);
+            self.world.open_tunnel(number, node, pod, port);
+            return self.look_after_tunnel(number, node);
+        }
+        self.world.request_pod(node, pod, port, http_request(&options["http"], port), number);
+    }
+
+    /// Ends a forwarded connection whose node cannot be reached, or looks again later.
+    pub(super) fn look_after_tunnel(&mut self, number: u64, node: u32) {
+        if dial::unreachable(&self.world, node).is_none() {
+            self.timers.insert((self.world.now() + dial::FOLLOW, CALLERS, number));
+            return;
+        }
+
+        self.world.send_in_tunnel(number, Packet::Close);
+        self.end_call(number, Answer::Broken { at: wall(&self.world, self.world.now()) });
     }
 
     /// Sends a request to the program behind a pod, a Service or a node.
@@ -105,6 +121,15 @@ impl Session {
                     }
                     Answer::Ok { at, body: in_json(reply), warnings: Vec::new() }
                 }
+                Reply::Connected { .. } => {
+                    let accepted = Answer::Ok { at, body: json!({"over": false}), warnings: Vec::new() };
+                    self.callers.tell(caller.id, Some(accepted));
+                    continue;
+                }
+                Reply::Packet(Packet::NotSimulated) => {
+                    let message = "the program at this port is not simulated, and answers only HTTP/1.1 without TLS";
+                    Answer::Err { at, status: unavailable(message) }
+                }
                 Reply::Failed(error) => {
                     let why = in_words(&error);
                     let message = match address {
@@ -147,23 +172,7 @@ fn kubelet_reply(world: &World, node: &str, target: &str) -> Result<HttpReply, V
         let why = in_words(&NetError::Refused);
         return Err(unavailable(&format!("error trying to reach service: dial tcp {node}:{KUBELET}: {why}")));
     }
-    let path = target.split('?').next().unwrap_or_default().trim_matches('/');
-    let (status, content_type, body) = match path.split('/').next().unwrap_or_default() {
-        "healthz" => (200, "text/plain; charset=utf-8", "ok".to_owned()),
-        "pods" => {
-            let mut pods = world.objects(Kind::Pod);
-            pods.retain(|pod| pod.as_pod().is_some_and(|pod| pod.node.as_deref() == Some(node)));
-            let items: Vec<Value> = pods.iter().map(|pod| api_json::to_json(pod)).collect();
-            let list = json!({"kind": "PodList", "apiVersion": "v1", "metadata": {}, "items": items});
-            (200, "application/json", list.to_string())
-        }
-        "configz" | "containerLogs" | "debug" | "logs" | "metrics" | "runningpods" | "stats" => {
-            return Err(dial::status("", &format!("wavetank does not simulate /{path} of a kubelet"), 501));
-        }
-        _ => (404, "text/plain; charset=utf-8", "404 page not found\n".to_owned()),
-    };
-    let headers = vec![("Content-Type".to_owned(), content_type.to_owned())];
-    Ok(HttpReply { status, headers, body: body.into_bytes(), address: String::new() })
+    kubelet::page(world, node, target)
 }
 
 fn in_words(error: &NetError) -> &'static str {
