@@ -1,5 +1,7 @@
 //! What a program asks of the world outside its container, and what a container serves.
 
+use std::net::SocketAddrV4;
+
 /// A request of a program. The host replies with `Container::answer`, at any later time.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Request {
@@ -40,6 +42,8 @@ pub enum Request {
         program: u64,
         data: Option<Vec<u8>>,
     },
+    /// Asks for the open ports of the pod, whose containers share one network.
+    Ports,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -107,6 +111,8 @@ pub enum Reply {
         code: i32,
     },
     Failed(NetError),
+    /// The open ports of a pod, with the addresses to which they are bound.
+    Ports(Vec<(Protocol, SocketAddrV4)>),
 }
 
 /// Why a request has no answer.

@@ -1,6 +1,8 @@
 //! HTTP/1 as bytes, for connections at which only one end is a program that deals in requests and replies.
 //!
-//! Models: RFC 9112. Left out: trailers, `Expect`, folded headers.
+//! Models: RFC 9112.
+//! Left out, with an error: folded headers, which are malformed here.
+//! Left out, in the limits as "`100 Continue`": that answer to `Expect`; a client goes on without it.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -169,10 +171,12 @@ fn body(rest: &mut &[u8], headers: &[(String, String)]) -> Result<Option<Vec<u8>
     loop {
         let size = line(rest)?;
         let chunk = take(rest, usize::from_str_radix(size.split(';').next().unwrap_or_default(), 16).ok())?;
-        line(rest)?;
         if chunk.is_empty() {
+            // No program reads trailers.
+            while !line(rest)?.is_empty() {}
             return Ok(Some(body));
         }
+        line(rest)?;
         body.extend_from_slice(chunk);
     }
 }

@@ -6,6 +6,9 @@
 //!
 //! Models: nothing of Kubernetes; it stands for the kernel and the programs.
 
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddrV4};
+
 use container::Protocol;
 use container::images::Service;
 use k8s_openapi::api::core::v1 as api;
@@ -146,6 +149,42 @@ impl PodWorker {
         let name = format!("{}/{}", port.number, port.protocol.name());
         let subject = format!("{} {name}", container.image);
         Some(self.assumption(n, AssumptionKind::UnknownPort).subject(subject).detail(name))
+    }
+
+    /// The open ports that `netstat` shows. A program that is not simulated has those that are described or declared.
+    pub(crate) fn list_ports(&self, ctx: &mut Context<'_, '_>) -> Vec<(Protocol, SocketAddrV4)> {
+        let now = ctx.out.now();
+        let mut candidates = BTreeSet::new();
+        for (n, container) in self.containers().enumerate() {
+            let sockets = container.program.inside.iter().flat_map(|inside| inside.container.bound_ports());
+            let described = self.described(n).into_iter().flat_map(|server| &server.ports);
+            let declared = self.spec_of(n).into_iter().flat_map(|spec| spec.ports.iter().flatten()).filter_map(|it| {
+                let protocol = [Protocol::Tcp, Protocol::Udp].into_iter().find(|own| own.is(it.protocol.as_deref()))?;
+                Some((protocol, u16::try_from(it.container_port).ok()?))
+            });
+            let sockets = sockets.map(|(protocol, address)| (protocol, address.port()));
+            let own: Vec<_> = sockets.chain(described.map(|port| (Protocol::Tcp, *port))).chain(declared).collect();
+
+            // Only a program whose ports are not known is assumed to have the port 0.
+            let state = self.state_in_container(n, Port::tcp(0), ctx.precedents, now);
+            if own.is_empty() && state == PortState::Assumed(n) {
+                let subject = format!("the list of the ports of {}", container.image);
+                self.assumption(n, AssumptionKind::ProgramFeature).subject(subject).detail("be empty").report(ctx.out);
+            }
+            candidates.extend(own);
+        }
+
+        if self.pod().spec.api.host_network == Some(true) {
+            let report = self.assumption(0, AssumptionKind::ProgramFeature).subject("the list of the node's ports");
+            report.detail("have only those of this pod").report(ctx.out);
+        }
+
+        let bound = |(protocol, number)| {
+            let state = |local| self.port_state(Port { protocol, number, local }, ctx.precedents, now);
+            let address = if state(false) == state(true) { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
+            state(true).is_open().then_some((protocol, SocketAddrV4::new(address, number)))
+        };
+        candidates.into_iter().filter_map(bound).collect()
     }
 
     /// A number that changes when the state of some port may have.

@@ -6,7 +6,8 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/util/flowcontrol/backoff.go, client-go/util/workqueue/
 //! default_rate_limiters.go (ItemExponentialFailureRateLimiter), pkg/kubelet/kubelet.go and pkg/kubelet/kuberuntime/
-//! kuberuntime_manager.go (doBackOff). Left out: jitter, which none of the users modelled here asks for.
+//! kuberuntime_manager.go (doBackOff).
+//! Left out, not visible in a run: jitter, which none of the users modelled here asks for.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,8 @@
 //! The custom and external metrics of a cluster: what an adapter such as KEDA's would answer to autoscalers.
 //!
-//! Left out: the adapter's process and its APIs, `custom.metrics.k8s.io` and `external.metrics.k8s.io`. Autoscalers
-//! read the values directly, without a delay.
+//! Left out, in the limits as "Metrics adapters and their APIs": the adapter's process. Autoscalers read the values
+//! that a script gives directly, without a delay.
+//! Left out, with an error: requests to `custom.metrics.k8s.io` and `external.metrics.k8s.io`.
 
 use std::collections::BTreeMap;
 

@@ -1,11 +1,13 @@
 //! The image registries as the nodes see them, and their faults.
 //!
-//! A registry has every image unless a fault says otherwise; the kubelet's model (`kubelet/images.rs`) derives missing
+//! A registry has every image unless a fault says otherwise; the kubelet (`kubelet/image_names.rs`) derives missing
 //! images from their names. A fault concerns all registries, one host, or one image: the registry is unreachable or
 //! slow, limits pulls per minute (for all nodes together, as behind one address), or lacks the image.
 //!
 //! Models: containerd v2 core/remotes/docker/resolver.go (one HEAD for the manifest; dialling gives up after 30 s).
-//! Left out: tokens and credentials, mirrors, DNS; a pull that breaks off halfway.
+//! Left out, with the assumption `field`: tokens and credentials.
+//! Left out, in the limits as "a fault concerns only pulls that begin during it": mirrors, DNS; a pull that breaks off
+//! halfway.
 
 use std::collections::BTreeMap;
 

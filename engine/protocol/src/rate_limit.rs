@@ -6,7 +6,7 @@
 //! Models: the Limiter of Go's x/time/rate, kubernetes v1.36.2
 //! staging/src/k8s.io/client-go/util/flowcontrol/throttle.go, client-go/util/workqueue/default_rate_limiters.go,
 //! client-go/tools/record/events_cache.go (EventSourceObjectSpamFilter).
-//! Left out: Go's rounding to 64-bit floats, below one nanosecond per call.
+//! Left out, not visible in a run: Go's rounding to 64-bit floats, below one nanosecond per call.
 
 use crate::backoff::ItemBackoff;
 use kernel::{Duration, Instant};

@@ -62,7 +62,7 @@ impl PacketPath {
                         let (wait, event) = self.arrival((node, pod, port), request, from, cluster);
                         return out.after(trip + lookup + link + wait, event);
                     }
-                    Ok(Reached { address, peer: Peer::ApiServer, .. }) => {
+                    Ok(Reached { address, peer: Peer::ApiServer | Peer::Kubelet, .. }) => {
                         return out.push(Action::CallApi { from: Caller::Program(*place, id), request, address });
                     }
                     Err((wait, error)) => (trip + wait, Reply::Failed(error)),
@@ -76,7 +76,7 @@ impl PacketPath {
             Request::Open { protocol, host, port } => {
                 return self.open_flow((*place, id), (protocol, &host, port), trip, cluster, out);
             }
-            Request::Program { .. } | Request::Input { .. } | Request::Send(_) => return,
+            Request::Program { .. } | Request::Input { .. } | Request::Send(_) | Request::Ports => return,
         };
         out.after(wait, InsideEvent::Answer(Caller::Program(*place, id), reply));
     }

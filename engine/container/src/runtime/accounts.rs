@@ -29,6 +29,10 @@ impl Container {
         (self.accounts.confined, self.accounts.limit) = (true, memory_limit);
     }
 
+    pub(crate) fn is_in_pod(&self) -> bool {
+        self.accounts.confined
+    }
+
     /// The maxima that programs have exceeded since the last call, each with the first such program.
     pub fn take_overruns(&mut self) -> Vec<Overrun> {
         std::mem::take(&mut self.accounts.overruns)

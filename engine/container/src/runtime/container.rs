@@ -12,8 +12,8 @@ use crate::runtime::accounts::Accounts;
 use crate::runtime::process::Process;
 use crate::streams::{Output, Session, Streams, Target};
 use crate::{
-    Disposition, Ended, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, Pid, ProcessInfo, Reply, Request,
-    Signal, Unlisted, User,
+    Disposition, Ended, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, Pid, ProcessInfo, Protocol, Reply,
+    Request, Signal, Unlisted, User,
 };
 use container_data::images::{Hog, Images};
 use kernel::{Duration, Instant};
@@ -71,6 +71,8 @@ pub struct Container {
     /// Number of requests in both directions.
     pub(crate) asked: u64,
     pub(crate) ports: BTreeMap<u16, Pid>,
+    /// Those of the neighbours that it has joined.
+    pub(crate) foreign_ports: BTreeMap<(Protocol, u16), Pid>,
     pub(crate) incoming: BTreeMap<Pid, VecDeque<(u64, HttpRequest)>>,
     /// Requests that a process has accepted.
     pub(crate) accepted: BTreeMap<u64, Pid>,
@@ -86,6 +88,8 @@ pub struct Container {
     pub(crate) unlisted: Unlisted,
     /// The latest run's requests for programs of the host, with the processes that make them.
     pub(crate) callers: Vec<(u64, Pid)>,
+    /// See [`Container::take_assumptions`].
+    pub(crate) assumptions: BTreeMap<String, &'static str>,
 }
 
 impl Container {
@@ -106,6 +110,7 @@ impl Container {
             replies: BTreeMap::new(),
             asked: 0,
             ports: BTreeMap::new(),
+            foreign_ports: BTreeMap::new(),
             incoming: BTreeMap::new(),
             accepted: BTreeMap::new(),
             responses: Vec::new(),
@@ -115,6 +120,7 @@ impl Container {
             signals: Vec::new(),
             unlisted: Unlisted::Missing,
             callers: Vec::new(),
+            assumptions: BTreeMap::new(),
         }
     }
 

@@ -5,6 +5,7 @@
 //! budget to all of that.
 
 mod accounts;
+mod assumptions;
 pub(crate) mod container;
 pub(crate) mod neighbours;
 pub(crate) mod network;

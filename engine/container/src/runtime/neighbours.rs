@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::files::{Foreign, Tree};
-use crate::{Container, Environment, Pid, ProcessInfo, Signal, User};
+use crate::{Container, Environment, Pid, ProcessInfo, Protocol, Signal, User};
 use kernel::Instant;
 
 /// What a container lends to the one that runs.
 #[derive(Clone, Debug, Default)]
 pub struct Neighbour {
     processes: Vec<ProcessInfo>,
+    ports: BTreeMap<(Protocol, u16), Pid>,
     root: Option<Arc<Tree>>,
     mounts: Arc<str>,
     next_pid: u32,
@@ -43,7 +44,10 @@ impl Container {
         let own = self.processes.keys().filter_map(|pid| self.files.processes.table.get(pid));
         let processes = own.map(|info| ProcessInfo { descriptors: BTreeMap::new(), ..info.clone() }).collect();
         let mounts = self.files.mount_table().into();
-        Neighbour { processes, root: self.files.take_volume(""), mounts, next_pid: self.next_pid }
+        let ports = self.bound_ports().map(|(protocol, address)| (protocol, address.port()));
+        let ports =
+            ports.filter_map(|(protocol, port)| Some(((protocol, port), self.listener(protocol, port)?))).collect();
+        Neighbour { processes, ports, root: self.files.take_volume(""), mounts, next_pid: self.next_pid }
     }
 
     pub fn take_back(&mut self, lent: Neighbour) {
@@ -60,6 +64,7 @@ impl Container {
             if let Some(root) = other.root.take() {
                 self.files.put_volume(&volume, root);
             }
+            self.foreign_ports.extend(&other.ports);
             for info in &other.processes {
                 self.files.foreign.insert(info.pid, Foreign { volume: volume.clone(), mounts: other.mounts.clone() });
                 self.files.processes.table.insert(info.pid, info.clone());
@@ -73,6 +78,7 @@ impl Container {
             other.root = self.files.take_volume(&format!("neighbour {n}"));
         }
         self.files.foreign.clear();
+        self.foreign_ports.clear();
         self.files.processes.table.retain(|pid, _| self.processes.contains_key(pid));
         std::mem::take(&mut self.signals)
     }

@@ -1,5 +1,7 @@
 //! The system calls about sockets, and how the host brings connections to them.
 
+use std::net::{Ipv4Addr, SocketAddrV4};
+
 use crate::process_info::Descriptor;
 use crate::streams::Target;
 use crate::{Container, Errno, Fd, HttpRequest, NetError, Packet, Pid, Protocol, Request, System};
@@ -30,7 +32,23 @@ impl Container {
         self.ports.keys().chain(self.streams.sockets.datagram_ports.keys()).copied()
     }
 
-    fn listener(&self, protocol: Protocol, port: u16) -> Option<Pid> {
+    /// Its open ports, with the addresses to which they are bound.
+    #[doc(hidden)]
+    pub fn bound_ports(&self) -> impl Iterator<Item = (Protocol, SocketAddrV4)> {
+        let tcp = self.ports.keys().map(|port| (Protocol::Tcp, *port));
+        let udp = self.streams.sockets.datagram_ports.keys().map(|port| (Protocol::Udp, *port));
+        tcp.chain(udp).map(|(protocol, port)| {
+            let address = if self.accepts(protocol, port, false) { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
+            (protocol, SocketAddrV4::new(address, port))
+        })
+    }
+
+    /// The process that has a port: its own, or one of a container with which it shares its processes.
+    pub(crate) fn port_owner(&self, protocol: Protocol, port: u16) -> Option<Pid> {
+        self.listener(protocol, port).or_else(|| self.foreign_ports.get(&(protocol, port)).copied())
+    }
+
+    pub(super) fn listener(&self, protocol: Protocol, port: u16) -> Option<Pid> {
         match protocol {
             Protocol::Tcp => self.ports.get(&port).copied(),
             Protocol::Udp => self.streams.sockets.datagram_ports.get(&port).copied(),

@@ -3,8 +3,9 @@
 //! A script becomes a tree that all shells share. What a shell is doing is a stack of `Frame`s over that tree, so
 //! that it can stop anywhere: for a child, for input, or because a copy of the container is made.
 //!
-//! Left out: coprocesses, `select`, extended patterns, job control with `fg` and Ctrl-Z, and references to
-//! earlier lines (`!!`).
+//! Left out, with an error: coprocesses, `select`, extended patterns, job control with `fg`.
+//! Left out, with the assumption `program-feature`: references to earlier lines (`!!`).
+//! Left out, in the limits as "Ctrl-Z": that key.
 //! Models: POSIX.1-2017, Shell & Utilities, chapter 2; messages as of busybox 1.35, dash 0.5.12 and bash 5.2.
 
 mod arithmetic;

@@ -228,6 +228,9 @@ impl Shell {
                 Next::Commands(end, script) => {
                     let typed = source.take(end);
                     if self.state.interactive && source.input && !typed.trim().is_empty() {
+                        if typed.split_whitespace().any(|word| matches!(word, "!!" | "!$")) {
+                            system.assume("the history expansion of the shell", "leave `!!` and `!$` as they are");
+                        }
                         Arc::make_mut(&mut self.state.history).push(typed.trim_end().into());
                     }
                     if !(source.over() || source.input && ended) {

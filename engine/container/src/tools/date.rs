@@ -64,7 +64,7 @@ pub(crate) fn date(system: &mut System<'_>) -> Result<i32, i32> {
         "I,iso-8601?",
         "r,reference=",
         "s,set=",
-        "D=",
+        "~D=",
         "rfc-3339=",
         "!f,file=",
     ];

@@ -1,7 +1,8 @@
 //! Conversions of C's `printf`, for `printf`, `awk`, `seq` and others.
 //!
-//! Models: POSIX's file format notation, with the output of glibc. Left out: `%a`.
+//! Models: POSIX's file format notation, with the output of glibc.
 //! The crates for this compute floating-point digits with platform maths; the standard library's are exact.
+//! Left out, with an error: `%a`.
 
 /// A conversion such as `%-5.2f`.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,7 @@ use crate::{Flavor, System};
 
 /// The options of a program, one a string: its names, separated by commas, of which the first is used in the program.
 /// `=` at the end: with a value; `?`: with an optional one. A leading `!` marks an option of the real program that is
-/// not simulated.
+/// not simulated and refused; a leading `~` one that is accepted without its effect, and reported as an assumption.
 pub(crate) type Spec = &'static [&'static str];
 
 #[derive(Clone, Debug, Default)]
@@ -48,7 +48,13 @@ impl Options {
             system.print(text);
             return Err(0);
         }
-        read(args, spec, leading).map_err(|error| system.misused(&error))
+        let options = read(args, spec, leading).map_err(|error| system.misused(&error))?;
+
+        let ignored = spec.iter().filter(|entry| entry.starts_with('~')).filter_map(|entry| names(entry).0.next());
+        for name in ignored.filter(|name| options.has(name)) {
+            system.ignore(&format!("{}{name}", if name.len() == 1 { "-" } else { "--" }));
+        }
+        Ok(options)
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -127,7 +133,7 @@ fn names(entry: &'static str) -> (impl Iterator<Item = &'static str> + Clone, Va
         Some(b'?') => Value::Optional,
         _ => Value::None,
     };
-    (entry.trim_start_matches('!').trim_end_matches(['=', '?']).split(','), kind)
+    (entry.trim_start_matches(['!', '~']).trim_end_matches(['=', '?']).split(','), kind)
 }
 
 fn find_short(spec: Spec, letter: char) -> Result<(&'static str, Value), String> {

@@ -2,8 +2,9 @@
 //!
 //! In basic expressions a backslash makes `+`, `?`, `|`, `(`, `)`, `{` and `}` special instead of plain, a class in
 //! brackets has no escapes, and a character that cannot be meant as an operator stands for itself.
-//! Left out: references to groups in a pattern (`\(a\)\1`). Of several alternatives the first that fits is taken, not
-//! the longest.
+//! Left out, with an error: references to groups in a pattern (`\(a\)\1`).
+//! Left out, in the limits as "the first alternative that fits": POSIX's choice of the longest one, which changes the
+//! extent of a match, not whether there is one.
 
 use regex::bytes::{Regex, RegexBuilder};
 

@@ -4,15 +4,15 @@
 //! container is opened when its program does more than that, when a command is run in it, when its log is read, or when
 //! a request arrives. Opening runs its program from its start up to now, and does not change how it ends.
 //!
-//! Reading order: `start` (what runs, with which user, files and variables), `environment`, `resolver`, `volumes`,
-//! `sub_path`, `ownership`, `sync` (updates of volumes), `root`, `cgroup`,
-//! `turns` (letting the programs run), `commands` (of clients), `own_commands` (of probes and hooks),
-//! `overruns`.
+//! Reading order: `start` (what runs, with which user, files and variables), `environment`, `env_files`, `resolver`,
+//! `volumes`, `sub_path`, `ownership`, `sync` (updates of volumes), `root`, `cgroup`, `turns` (letting the programs
+//! run), `commands` (of clients), `own_commands` (of probes and hooks), `overruns`.
 //!
 //! Models: nothing of Kubernetes; it stands for the container runtime and the programs.
 
 pub(crate) mod cgroup;
 mod commands;
+mod env_files;
 mod environment;
 mod overruns;
 pub(crate) mod own_commands;
@@ -94,11 +94,16 @@ impl PodWorker {
     /// Does something in the n-th container between two turns, for which it needs the pod's volumes.
     fn with_volumes(&mut self, n: usize, work: impl FnOnce(&mut Inside)) {
         let mut shared = self.shared.take().unwrap_or_default();
+        // A new process must not get the number of one in another container.
+        let mut around = self.neighbours(n);
         if let Some(inside) = self.inside_mut(n) {
             shared.lend(inside.container.files_mut());
+            inside.container.join(&mut around.lent);
             work(inside);
+            inside.container.leave(&mut around.lent);
             shared.reclaim(inside.container.files_mut());
         }
+        self.part(around);
         self.shared = Some(shared);
     }
 

@@ -4,7 +4,7 @@
 
 use std::net::Ipv4Addr;
 
-use container::Protocol;
+use container::{Protocol, Reply};
 use k8s_openapi::api::core::v1 as api;
 use objects::Uid;
 use protocol::event::{Effects, Event};
@@ -86,6 +86,14 @@ impl Kubelet {
             let own = worker.declared(port.protocol).find(fits)?.container_port;
             Some((worker.uid, u16::try_from(own).ok()?))
         })
+    }
+
+    /// Tells a program the open ports of its pod, whose containers are open.
+    #[doc(hidden)]
+    pub fn answer_ports(&mut self, place: &Place, id: u64, setup: &Setup, out: &mut Effects) {
+        let mut ports = Vec::new();
+        self.with_worker(place.pod, setup, out, |worker, ctx| ports = worker.list_ports(ctx));
+        self.answer_program(place, id, Reply::Ports(ports), setup, out);
     }
 
     /// Brings a connection to a pod whose containers are open. `client`: its address and port.

@@ -4,6 +4,7 @@
 use container::budget::{self, CATCH_UP};
 use container::{HttpReply, Reply, Request, Signal};
 use k8s_openapi::api::core::v1 as api;
+use protocol::assumption::AssumptionKind;
 use protocol::event::Event;
 use protocol::inside::{InsideEvent, Part};
 use protocol::kubelet::PodEvent;
@@ -101,6 +102,9 @@ impl PodWorker {
         if let Some(at) = next.filter(|at| inside.planned.is_none_or(|planned| *at < planned)) {
             inside.planned = Some(at);
             ctx.after(at.since(now), self.uid, PodEvent::Wake(n as u16, place.run));
+        }
+        for (feature, assumed) in inside.container.take_assumptions() {
+            self.assumption(n, AssumptionKind::ProgramFeature).subject(feature).detail(assumed).report(ctx.out);
         }
         let overruns = inside.container.take_overruns();
         let program = &mut self.container_mut(n).program;

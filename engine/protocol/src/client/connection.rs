@@ -1,8 +1,9 @@
 //! A component's connection to the API server: numbers its requests and delays those that exceed QPS and burst.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/rest/request.go (tryThrottle), one limiter per client
-//! object. Left out: the scheduler's own client for events; the limits of the clients for a kubelet's events and for
-//! leader election, which send one request at a time.
+//! object.
+//! Left out, in the limits as "separate rate limits for Events": the scheduler's own client for events; the limits of
+//! the clients for a kubelet's events and for leader election, which send one request at a time.
 
 use crate::agent::Agent;
 use crate::api_server::ApiServerEvent;

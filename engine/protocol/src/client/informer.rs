@@ -1,7 +1,9 @@
 //! Informers: a watch that starts with the present objects, the cache it fills, and the changes of this cache.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/cache/{reflector,shared_informer}.go with
-//! WatchListClient on: one watch request with `sendInitialEvents` instead of LIST and WATCH. Left out: resync, paging.
+//! WatchListClient on: one watch request with `sendInitialEvents` instead of LIST and WATCH.
+//! Left out, in the limits as "periodic resyncs of informers": resync, which repeats unchanged objects.
+//! Left out, not visible in a run: paging (a watch has no pages).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -8,8 +8,8 @@
 //! does, the controller manager does not.
 //!
 //! Models: kubernetes v1.36.2
-//! staging/src/k8s.io/client-go/tools/leaderelection/{leaderelection.go,resourcelock/leaselock.go}. Left out:
-//! coordinated leader election.
+//! staging/src/k8s.io/client-go/tools/leaderelection/{leaderelection.go,resourcelock/leaselock.go}.
+//! Left out, not visible in a run: coordinated leader election (its feature gate is off by default).
 
 use super::connection::{Call, Connection};
 use super::routine::Outcome;

@@ -7,8 +7,8 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/record/{event,events_cache}.go and
 //! tools/events/event_broadcaster.go.
-//! Left out: the refresh of a long series every 30 minutes. One cache of 4096 objects stands for the three upstream
-//! has.
+//! Left out, in the limits as "the refresh of a series of Events": that refresh, every 30 minutes; upstream's three
+//! caches, for which one of 4096 objects stands.
 
 mod memory;
 

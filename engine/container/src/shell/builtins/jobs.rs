@@ -94,7 +94,8 @@ pub(super) fn jobs(shell: &mut Shell, argv: &[String], system: &mut System<'_>) 
 }
 
 pub(super) fn no_control(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -> Option<i32> {
-    shell.refuse(argv, "no job control", 1, system)
+    let why = if shell.state.interactive { "no job control: wavetank does not simulate it" } else { "no job control" };
+    shell.refuse(argv, why, 1, system)
 }
 
 pub(super) fn kill(shell: &mut Shell, argv: &[String], system: &mut System<'_>) -> Option<i32> {

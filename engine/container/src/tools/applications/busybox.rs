@@ -1,6 +1,9 @@
 //! `httpd` of busybox: the files of a directory.
 //!
-//! Models: busybox networking/httpd.c. Left out: configuration files, programs, partial content.
+//! Models: busybox networking/httpd.c.
+//! Left out, with the assumption `program-feature`: `/etc/httpd.conf`, programs, partial content.
+//! Left out, with an error: other configuration files.
+//! Left out, in the limits as "help texts and logs": the log of `-v`.
 
 use super::server::{Answer, Server, Serving, Start, date, decoded, http_time, path, typed};
 use crate::files::FileKind;
@@ -21,7 +24,7 @@ impl Server for Httpd {
     const SIGNALS: &'static [Signal] = &[];
 
     fn start(system: &mut System<'_>) -> Result<(Self, Start), i32> {
-        let options = Options::parse(system, &["f", "p=", "h=", "v"])?;
+        let options = Options::parse(system, &["f", "p=", "h=", "v", "!c="])?;
         if !options.has("f") {
             // It goes on in the background.
             return Err(match system.fork(program(), &[]) {
@@ -51,6 +54,13 @@ impl Server for Httpd {
     }
 
     fn reply(&mut self, system: &mut System<'_>, request: &HttpRequest) -> Answer {
+        if path(request).starts_with("/cgi-bin/") {
+            system.assume("CGI of httpd", "send the program's file");
+        }
+        if system.files().stat("/etc/httpd.conf").is_ok() {
+            system.ignore("/etc/httpd.conf");
+        }
+
         let mut reply = self.page(system, request);
         reply.headers.splice(..0, [date(system), ("Connection".to_owned(), "close".to_owned())]);
         if request.method == "HEAD" {

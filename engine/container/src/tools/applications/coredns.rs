@@ -2,7 +2,8 @@
 //! host's.
 //!
 //! Models: coredns coremain/run.go, plugin/reload/reload.go (the hash), plugin/{health,ready,metrics}; caddy
-//! caddyfile/parse.go. Left out: imports and quotes in the Corefile.
+//! caddyfile/parse.go.
+//! Left out, with the assumption `corefile`: imports and quotes in the Corefile.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

@@ -1,8 +1,8 @@
 //! Apache httpd: files from its document root.
 //!
 //! Models: httpd 2.4 server/main.c, modules/http/http_protocol.c, modules/generators/mod_autoindex.c. Of the
-//! configuration `Listen`, `DocumentRoot`, `DirectoryIndex`, `ServerName` and `Options` count; virtual hosts,
-//! rewriting and proxies are left out.
+//! configuration `Listen`, `DocumentRoot`, `DirectoryIndex`, `ServerName` and `Options` count.
+//! Left out, with the assumption `program-feature`: virtual hosts, rewriting, proxies, authentication.
 
 use super::server::{Answer, Server, Serving, Start, client, date, decoded, header, http_time, path, typed};
 use crate::files::FileKind;
@@ -12,6 +12,8 @@ use crate::{HttpReply, HttpRequest, Program, Signal, System};
 use kernel::Duration;
 
 const PREFIX: &str = "/usr/local/apache2";
+/// Directives that would change answers.
+const IGNORED: [&str; 6] = ["<VirtualHost", "Alias", "AuthType", "ProxyPass", "Redirect", "RewriteRule"];
 
 pub(super) fn program() -> Box<dyn Program> {
     Serving::<Httpd>::program()
@@ -55,6 +57,7 @@ impl Server for Httpd {
             system.print_error("Syntax OK\n");
             return Err(0);
         }
+        IGNORED.into_iter().filter(|name| !values(name).is_empty()).for_each(|name| system.ignore(name));
         let ports = values("Listen").iter().filter_map(|it| it.rsplit(':').next()?.parse().ok()).collect();
         let httpd = Httpd {
             root: values("DocumentRoot").pop().unwrap_or(format!("{PREFIX}/htdocs")),

@@ -1,7 +1,8 @@
 //! The ingress controller of ingress-nginx: sends requests to the Services that Ingresses name.
 //!
 //! Which Service that is, the cluster says, see [`Request::Ingress`]. Models: kubernetes/ingress-nginx
-//! internal/ingress/controller, rootfs/etc/nginx/template/nginx.tmpl. Left out: annotations, TLS certificates, caches.
+//! internal/ingress/controller, rootfs/etc/nginx/template/nginx.tmpl.
+//! Left out, with the assumption `field`: annotations, which also turn on caches; TLS certificates.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};

@@ -217,6 +217,9 @@ impl<S: Server> Serving<S> {
                 self.connections.respond(system, id, reply);
                 continue;
             }
+            if header(&request, "Range").is_some() {
+                system.assume("the header `Range`", "get the whole content");
+            }
             match server.reply(system, &request) {
                 Answer::Reply(reply) => self.connections.respond(system, id, reply),
                 Answer::Later(time, reply) => self.later.push((now + time, id, reply)),

@@ -15,6 +15,8 @@ const YEAR: i64 = 8_760 * 3_600;
 pub(super) struct Wanted {
     pub subject: Subject,
     pub bits: usize,
+    /// Whether it names another kind of key than RSA.
+    pub has_other_algorithm: bool,
     hosts: Vec<String>,
     /// `ca.expiry`. [s]
     pub seconds: Option<i64>,
@@ -37,6 +39,7 @@ impl Wanted {
         Ok(Wanted {
             subject,
             bits: size.and_then(|size| usize::try_from(size).ok()).unwrap_or(BITS),
+            has_other_algorithm: value["key"]["algo"].as_str().is_some_and(|name| name != "rsa"),
             hosts: hosts.filter_map(Value::as_str).map(str::to_owned).collect(),
             seconds: value["ca"]["expiry"].as_str().and_then(duration),
         })

@@ -1,7 +1,8 @@
 //! `cfssl` and `cfssljson`: keys, requests and certificates from descriptions in JSON.
 //!
-//! Models: cloudflare/cfssl cli/{genkey,gencert,sign,selfsign}, cmd/cfssljson, log/log.go. Left out: keys other
-//! than RSA (a request for another kind gets an RSA key, as the log says), remote signers, bundles, servers.
+//! Models: cloudflare/cfssl cli/{genkey,gencert,sign,selfsign}, cmd/cfssljson, log/log.go.
+//! Left out, with the assumption `program-feature`: keys other than RSA.
+//! Left out, with an error: remote signers, bundles, servers.
 
 mod description;
 
@@ -61,6 +62,10 @@ fn run(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let args = replay.system.argv();
     let line = Line::of(args.get(2..).unwrap_or_default());
     let made = match args.get(1).map_or("", String::as_str) {
+        name @ ("bundle" | "serve" | "ocspserve") => {
+            return Ok(fail(replay, format!("wavetank does not simulate cfssl {name}").as_str()));
+        }
+        _ if line.value("remote").is_some() => return Ok(fail(replay, "wavetank does not simulate remote signers")),
         "genkey" | "gencert" | "selfsign" if line.operands.is_empty() => {
             return Ok(fail(replay, "not enough arguments are supplied --- please refer to the usage"));
         }
@@ -97,6 +102,9 @@ fn generate(replay: &mut Replay<'_, '_>, line: &Line) -> Result<(Value, Request,
 }
 
 fn request(replay: &mut Replay<'_, '_>, wanted: &Wanted) -> Result<(PrivateKey, Request), Stop> {
+    if wanted.has_other_algorithm {
+        replay.system.assume("an elliptic key of cfssl", "work like the RSA key that is made instead");
+    }
     log(replay, "generate received request");
     log(replay, "received CSR");
     log(replay, &format!("generating key: rsa-{}", wanted.bits));

@@ -1,6 +1,7 @@
 //! `cp`, `mv` and `install`.
 //!
-//! Models: busybox coreutils/cp.c, mv.c, libbb/copy_file.c; coreutils src/copy.c. Left out: questions (`-i`).
+//! Models: busybox coreutils/cp.c, mv.c, libbb/copy_file.c; coreutils src/copy.c.
+//! Left out, with the assumption `program-feature`: questions (`-i`).
 
 use super::attributes::mode_bits;
 use super::make::missing;
@@ -16,7 +17,7 @@ const SPEC: &[&str] = &[
     "L,dereference",
     "d",
     "f,force",
-    "i,interactive",
+    "~i,interactive",
     "n,no-clobber",
     "u,update?",
     "v,verbose",
@@ -242,8 +243,8 @@ pub(super) fn install(system: &mut System<'_>) -> Result<i32, i32> {
         "v,verbose",
         "D",
         "p",
-        "o,owner=",
-        "g,group=",
+        "~o,owner=",
+        "~g,group=",
         "t,target-directory=",
         "T",
         "c",
@@ -267,6 +268,12 @@ pub(super) fn install(system: &mut System<'_>) -> Result<i32, i32> {
     }
     let mut code = 0;
     for (source, target) in pairs(system, &options)? {
+        if options.has("D") {
+            for (end, _) in target.match_indices('/') {
+                // If a folder stays missing, writing the file fails.
+                system.files().make_directory(&target[..end], 0o755).ok();
+            }
+        }
         let written = system.files().read(&source).and_then(|content| system.files().write(&target, &content));
         match written.and_then(|()| system.files().set_mode(&target, mode)) {
             Ok(()) => {}

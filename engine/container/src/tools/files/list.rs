@@ -1,6 +1,7 @@
 //! `ls`, without colours.
 //!
-//! Models: busybox coreutils/ls.c; coreutils src/ls.c. Left out: times other than the last change.
+//! Models: busybox coreutils/ls.c; coreutils src/ls.c.
+//! Left out, with an error: times other than the last change.
 
 use kernel::sort::SharedSort;
 

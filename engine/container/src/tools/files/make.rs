@@ -64,7 +64,7 @@ pub(super) fn mkfifo(system: &mut System<'_>) -> Result<i32, i32> {
 }
 
 pub(super) fn touch(system: &mut System<'_>) -> Result<i32, i32> {
-    let spec = &["c,no-create", "a", "m", "d,date=", "t=", "r,reference=", "h,no-dereference", "f"];
+    let spec = &["c,no-create", "~a", "m", "d,date=", "t=", "r,reference=", "h,no-dereference", "f"];
     let options = Options::parse(system, spec)?;
     if options.operands.is_empty() {
         return Err(missing(system, "file "));

@@ -1,6 +1,7 @@
 //! `rm`, `rmdir` and `unlink`.
 //!
-//! Models: busybox coreutils/rm.c, libbb/remove_file.c; coreutils src/remove.c. Left out: questions (`-i`).
+//! Models: busybox coreutils/rm.c, libbb/remove_file.c; coreutils src/remove.c.
+//! Left out, with the assumption `program-feature`: questions (`-i`).
 
 use crate::files::FileKind;
 use crate::tools::options::Options;
@@ -12,11 +13,11 @@ pub(super) fn rm(system: &mut System<'_>) -> Result<i32, i32> {
         "f,force",
         "v,verbose",
         "d,dir",
-        "i",
-        "I",
+        "~i",
+        "~I",
         "!preserve-root?",
         "no-preserve-root",
-        "one-file-system",
+        "~one-file-system",
     ];
     let options = Options::parse(system, spec)?;
     let force = options.last(&["f", "i"]) == Some("f");

@@ -1,7 +1,9 @@
 //! `tree`.
 //!
-//! Models: tree 2.3. Left out: patterns with several parts, times, other formats than text. Busybox has only the plain
-//! lines.
+//! Models: tree 2.3.
+//! Busybox has only the plain lines.
+//! Left out, with an error: times, other formats than text.
+//! Left out, with the assumption `program-feature`: patterns with several parts.
 
 use super::list::mode_text;
 use crate::System;
@@ -30,7 +32,7 @@ pub(super) fn tree(system: &mut System<'_>) -> Result<i32, i32> {
         "p",
         "n",
         "C",
-        "l",
+        "~l",
         "r",
         "L=",
         "I=",
@@ -86,6 +88,10 @@ pub(super) fn tree(system: &mut System<'_>) -> Result<i32, i32> {
 
 impl Walk {
     fn folder(&mut self, system: &mut System<'_>, path: &str, indent: &str, depth: usize) {
+        if self.options.values("I").chain(self.options.values("P")).any(|pattern| pattern.contains('/')) {
+            system.assume("a pattern of tree with a slash", "match nothing");
+        }
+
         let mut entries = Vec::new();
         for name in system.files().list(path).unwrap_or_default() {
             let full = format!("{}/{name}", path.trim_end_matches('/'));

@@ -3,7 +3,8 @@
 //! Differences of the languages are evened out in the syntax tree: operators take the results of their right side
 //! first, and `$__loc__` is a place. Functions count their calls, see [`super::run`].
 //!
-//! Models: jq 1.7 src/parser.y, src/locfile.c for the messages. Left out: modules, `?//`.
+//! Models: jq 1.7 src/parser.y, src/locfile.c for the messages.
+//! Left out, with an error: modules, which are never found; `?//`.
 
 use jaq_core::load::lex::{self, StrPart};
 use jaq_core::load::parse::{BinaryOp, Def, Expect, Parser, Pattern, Term};
@@ -28,7 +29,8 @@ pub(super) fn compile(code: &str, variables: &[&str]) -> Result<Filter<Data>, St
         return Err("jq: error: wavetank takes programs of jq with at most 16 KiB\njq: 1 compile error\n".to_owned());
     }
     let arena = Arena::default();
-    let main = tree(code)?;
+    let main = tree(code)
+        .map_err(|error| if code.contains("?//") { error + "jq: wavetank does not simulate ?//\n" } else { error })?;
     let mut definitions: Vec<Def<&str>> = jaq_core::defs().chain(own_definitions()).collect::<Vec<Def>>();
     let main = Def { name: "_main", args: Vec::new(), body: main };
     let shaper = Shaper { code, arena: &arena };
@@ -40,6 +42,7 @@ pub(super) fn compile(code: &str, variables: &[&str]) -> Result<Filter<Data>, St
     compiler.with_global_vars(variables.iter().copied()).compile(modules).map_err(|errors| {
         let undefined = errors.into_iter().flat_map(|(_, errors)| errors).map(|(name, kind)| {
             let what = match kind {
+                compile::Undefined::Filter(_) if name == "JOIN" => "wavetank does not simulate JOIN".to_owned(),
                 compile::Undefined::Filter(count) => format!("{name}/{count} is not defined"),
                 _ => format!("{name} is not defined"),
             };

@@ -1,7 +1,7 @@
 //! `jq`: jaq's interpreter with values, messages and output as jq 1.7 has them.
 //!
-//! Left out: modules, `?//`, `--stream`, `--seq`, and of the functions like SQL's all but `IN` and `INDEX`.
 //! A program that computes for long pauses as others do, and is ended when its budget is used up.
+//! Left out, with an error: modules, `?//`, `--stream`, `--seq`, `JOIN`.
 
 mod access;
 mod compile;

@@ -1,6 +1,7 @@
 //! Regular expressions: `test`, `match`, `capture`, `scan`, `sub`.
 //!
-//! Models: jq 1.7 src/builtin.c (`f_match`). Left out: what the crate regex does not have, such as looking ahead.
+//! Models: jq 1.7 src/builtin.c (`f_match`).
+//! Left out, with an error: what the crate regex does not have, such as looking ahead.
 
 use std::sync::Arc;
 

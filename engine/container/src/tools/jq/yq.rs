@@ -1,7 +1,9 @@
 //! `yq`, Mike Farah's: expressions on YAML.
 //!
-//! Its language is close to that of jq, whose interpreter runs it. Left out: operators that jq has not, formats other
-//! than YAML and JSON, and what the real one keeps: comments, and the way in which values were written.
+//! Its language is close to that of jq, whose interpreter runs it.
+//! Left out, with the assumption `program-feature`: operators that jq has not.
+//! Left out, with an error: formats other than YAML and JSON.
+//! Left out, in the limits as "`yq` drops comments": comments, and the way in which values were written.
 //!
 //! Models: yq 4 cmd/evaluate_sequence_command.go, pkg/yqlib/printer.go.
 
@@ -62,7 +64,11 @@ pub(in crate::tools) fn yq(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     } else if files.is_empty() {
         files.push("-".to_owned());
     }
-    let json = options.value("p").is_some_and(|format| matches!(format.trim_start_matches('='), "json" | "j"));
+    let json = match options.value("p").unwrap_or("yaml").trim_start_matches('=') {
+        "json" | "j" => true,
+        "yaml" | "yml" | "y" | "auto" | "a" => false,
+        other => return Ok(error(replay.system, format!("wavetank does not simulate the input format {other}"))),
+    };
     let mut documents = if options.has("n") { vec![Value::Null] } else { Vec::new() };
     for file in &files {
         let content = match replay.whole(file)? {
@@ -113,6 +119,7 @@ fn evaluate(
     };
     let style = Style { indent, ..Style::default() };
     let filter = compile::compile(&in_jq(expression), &["$ENV", "$ARGS"]).map_err(|text| {
+        system.assume(format!("the expression `{expression}` of yq"), "be wrong, as it is for jq");
         let line = text.lines().next().unwrap_or_default();
         line.trim_start_matches("jq: error: ").split(" (Unix").next().unwrap_or_default().to_owned()
     })?;

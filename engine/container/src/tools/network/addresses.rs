@@ -1,11 +1,15 @@
-//! `ip`, `ifconfig`, `route`, `netstat` and `ss`: the pod's interface and its open ports.
+//! `ip`, `ifconfig` and `route`: the pod's interface.
 //!
-//! Models: busybox networking/ip.c, ifconfig.c, route.c, netstat.c; iproute2 6.1 ip/ipaddress.c, misc/ss.c; net-tools
-//! 2.10. Left out: counters, connections, changes.
+//! Models: busybox networking/ip.c, ifconfig.c, route.c; iproute2 6.1 ip/ipaddress.c; net-tools 2.10.
+//! Left out, with the assumption `program-feature`: changes.
+//! Left out, in the limits as "counters of interfaces": these stay 0.
 
 use super::own_address;
+use crate::System;
 use crate::tools::options::Options;
-use crate::{Protocol, System};
+
+/// What a change of the network is assumed to do.
+const REFUSED: &str = "fail, as without the capability NET_ADMIN";
 
 /// The gateway in the pod's network: its first address.
 fn gateway(address: &str) -> String {
@@ -20,13 +24,16 @@ fn hardware(address: &str) -> String {
 }
 
 pub(super) fn ip(system: &mut System<'_>) -> Result<i32, i32> {
-    let options =
-        Options::parse(system, &["4", "6", "o,oneline", "br,b", "r", "!d,details", "!s,statistics", "!j,json", "!n="])?;
+    let options = Options::parse(
+        system,
+        &["4", "~6", "~o,oneline", "br,b", "r", "!d,details", "!s,statistics", "!j,json", "!n="],
+    )?;
     let mut words = options.operands.iter().map(String::as_str);
     let object = words.next().unwrap_or("");
     let action = words.next().unwrap_or("show");
     let is = |full: &str| !object.is_empty() && full.starts_with(object);
     if !["show", "list", "ls", "dev", "eth0"].contains(&action) && !"show".starts_with(action) {
+        system.assume(format!("`ip {object} {action}`"), REFUSED);
         system.print_error("RTNETLINK answers: Operation not permitted\n");
         return Err(2);
     }
@@ -58,20 +65,30 @@ pub(super) fn ip(system: &mut System<'_>) -> Result<i32, i32> {
     };
     let (state, queue) = if gnu { (" state UNKNOWN group default", " qlen 1000") } else { ("", " qlen 1000") };
     let up = if gnu { " state UP group default" } else { "" };
-    system.print(format!(
-        "1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue{state}{queue}\n    link/loopback 00:00:00:00:00:00 brd 00:00:00:00:00:00\n{}\
-         2: eth0@if3: <BROADCAST,MULTICAST,UP,LOWER_UP{}> mtu 1500 qdisc noqueue{up} \n    link/ether {} brd ff:ff:ff:ff:ff:ff{}\n{}",
+    let loopback = format!(
+        "1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue{state}{queue}\n    link/loopback 00:00:00:00:00:00 brd 00:00:00:00:00:00\n{}",
         inet("127.0.0.1/8 scope host lo"),
+    );
+    let ethernet = format!(
+        "2: eth0@if3: <BROADCAST,MULTICAST,UP,LOWER_UP{}> mtu 1500 qdisc noqueue{up} \n    link/ether {} brd ff:ff:ff:ff:ff:ff{}\n{}",
         if gnu { "" } else { ",M-DOWN" },
         hardware(&address),
         if gnu { " link-netnsid 0" } else { "" },
         inet(&format!("{address}/24 brd {}255 scope global eth0", gateway(&address).trim_end_matches('1'))),
-    ));
+    );
+    system.print(match options.operands.last().map(String::as_str) {
+        Some("lo") => loopback,
+        Some("eth0") => ethernet,
+        _ => loopback + &ethernet,
+    });
     Ok(0)
 }
 
 pub(super) fn ifconfig(system: &mut System<'_>) -> Result<i32, i32> {
     let options = Options::parse(system, &["a", "!s", "!v"])?;
+    if let Some(change) = options.operands.get(1) {
+        system.ignore(change);
+    }
     let address = own_address(system);
     let network = gateway(&address).trim_end_matches('1').to_owned();
     let (eth, lo) = if system.is_gnu() {
@@ -112,7 +129,7 @@ pub(super) fn ifconfig(system: &mut System<'_>) -> Result<i32, i32> {
     Ok(0)
 }
 
-fn routes(address: &str) -> String {
+pub(super) fn routes(address: &str) -> String {
     let gateway = gateway(address);
     let network = format!("{}0", gateway.trim_end_matches('1'));
     format!(
@@ -125,102 +142,10 @@ fn routes(address: &str) -> String {
 pub(super) fn route(system: &mut System<'_>) -> Result<i32, i32> {
     let options = Options::parse(system, &["n", "e", "!A="])?;
     if !options.operands.is_empty() {
+        system.assume("a change by `route`", REFUSED);
         return Err(system.fail_as("SIOCADDRT: Operation not permitted", "SIOCADDRT: Operation not permitted"));
     }
     let address = own_address(system);
     system.print(routes(&address));
-    Ok(0)
-}
-
-/// The open ports that the options ask for: protocol, address, and the process that listens.
-fn ports(system: &System<'_>, options: &Options) -> Vec<(Protocol, String, u32, String)> {
-    let name =
-        |pid| system.processes().find(|info| info.pid == pid).map_or(String::new(), |info| info.name().to_owned());
-    let sockets = &system.container.streams.sockets;
-    let tcp = system.container.ports.iter().map(|port| (Protocol::Tcp, port));
-    let udp = sockets.datagram_ports.iter().map(|port| (Protocol::Udp, port));
-    let (both, listening) = (options.has("t") == options.has("u"), options.has("a") || options.has("l"));
-    let asked = |protocol| listening && (both || options.has("t") == (protocol == Protocol::Tcp));
-    let shown = tcp.chain(udp).filter(|(protocol, _)| asked(*protocol)).map(|(protocol, (port, pid))| {
-        let address = if sockets.loopback.contains(&(protocol, *port)) { "127.0.0.1" } else { "0.0.0.0" };
-        (protocol, format!("{address}:{port}"), pid.0, name(*pid))
-    });
-    shown.collect()
-}
-
-pub(super) fn netstat(system: &mut System<'_>) -> Result<i32, i32> {
-    let options = Options::parse(
-        system,
-        &[
-            "t,tcp",
-            "u,udp",
-            "l,listening",
-            "n,numeric",
-            "p,program",
-            "a,all",
-            "r,route",
-            "x",
-            "w",
-            "e",
-            "W",
-            "!i",
-            "!s",
-        ],
-    )?;
-    if options.has("r") {
-        let address = own_address(system);
-        system.print(routes(&address));
-        return Ok(0);
-    }
-    let kind = match () {
-        () if options.has("a") => "servers and established",
-        () if options.has("l") => "only servers",
-        () => "w/o servers",
-    };
-    let program = options.has("p");
-    let mut text = format!(
-        "Active Internet connections ({kind})\nProto Recv-Q Send-Q Local Address           Foreign Address         State       {}\n",
-        if program { "PID/Program name    " } else { "" }
-    );
-    for (protocol, address, pid, name) in ports(system, &options) {
-        let owner = if program { format!("{:<20}", format!("{pid}/{name}")) } else { String::new() };
-        let (kind, state) = if protocol == Protocol::Tcp { ("tcp", "LISTEN") } else { ("udp", "") };
-        text.push_str(&format!("{kind}        0      0 {address:<23} {:<23} {state:<12}{owner}\n", "0.0.0.0:*"));
-    }
-    system.print(text);
-    Ok(0)
-}
-
-pub(super) fn ss(system: &mut System<'_>) -> Result<i32, i32> {
-    let options = Options::parse(
-        system,
-        &[
-            "t,tcp",
-            "u,udp",
-            "l,listening",
-            "n,numeric",
-            "a,all",
-            "p,processes",
-            "4",
-            "6",
-            "H",
-            "!s,summary",
-            "!x",
-            "!e",
-            "!m",
-            "!i",
-        ],
-    )?;
-    let several = options.has("t") == options.has("u");
-    let kind = if several { "Netid " } else { "" };
-    let mut text = format!("{kind}State  Recv-Q Send-Q Local Address:Port Peer Address:PortProcess\n");
-    for (protocol, address, pid, name) in ports(system, &options) {
-        let (kind, state) =
-            if protocol == Protocol::Tcp { ("tcp   ", "LISTEN 0      511") } else { ("udp   ", "UNCONN 0      0  ") };
-        let kind = if several { kind } else { "" };
-        let owner = if options.has("p") { format!(" users:((\"{name}\",pid={pid},fd=6))") } else { String::new() };
-        text.push_str(&format!("{kind}{state}    {address:>18} {:>17}{owner}\n", "0.0.0.0:*"));
-    }
-    system.print(text);
     Ok(0)
 }

@@ -1,6 +1,7 @@
 //! `dig` and `host`.
 //!
-//! Models: bind 9.18 bin/dig/dig.c, dighost.c, host.c. Left out: zone transfers, tracing.
+//! Models: bind 9.18 bin/dig/dig.c, dighost.c, host.c.
+//! Left out, with an error: zone transfers, tracing.
 
 use super::is_address;
 use super::nslookup::{question, reverse};
@@ -16,6 +17,10 @@ pub(super) fn dig(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let args = replay.system.argv();
     let (mut name, mut record, mut server) = (None, None, None);
     let (mut short, mut search, mut answer_only) = (false, false, false);
+    if let Some(word) = args.iter().find(|arg| *arg == "+trace" || arg.eq_ignore_ascii_case("axfr")) {
+        return Ok(replay.fail(format!("wavetank does not simulate {word}")));
+    }
+
     let mut rest = args[1..].iter();
     while let Some(arg) = rest.next() {
         match arg.as_str() {
@@ -32,10 +37,12 @@ pub(super) fn dig(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
                 match arg.as_str() {
                     "-t" => record = value,
                     "-q" => name = value,
-                    _ => {}
+                    _ if matches!(value.as_deref(), Some("53" | "IN")) => {}
+                    _ => replay.system.ignore(arg),
                 }
             }
-            "-4" | "-6" => {}
+            "-4" => {}
+            "-6" => replay.system.ignore(arg),
             arg if arg.starts_with("+time=")
                 || arg.starts_with("+tries=")
                 || arg.starts_with("+retry=")
@@ -129,7 +136,7 @@ fn data(found: &Address, record: &str) -> String {
 }
 
 pub(super) fn host(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
-    let options = Options::parse(replay.system, &["t=", "W=", "4", "6", "!a", "!v"])?;
+    let options = Options::parse(replay.system, &["t=", "~W=", "4", "~6", "!a", "!v"])?;
     let Some(name) = options.operands.first().cloned() else { return Ok(replay.system.show_usage()) };
     let address = is_address(&name);
     let record = options.value("t").unwrap_or(if address { "PTR" } else { "A" }).to_uppercase();

@@ -8,6 +8,7 @@ mod addresses;
 mod curl;
 mod dig;
 mod nc;
+mod netstat;
 mod nslookup;
 mod ping;
 mod url;
@@ -37,12 +38,12 @@ pub(super) const TOOLS: &[Entry] = &[
     ("ifconfig", "[-a] [INTERFACE]", || simple(addresses::ifconfig)),
     ("ip", "[-4|-o|-br] addr|link|route [show]", || simple(addresses::ip)),
     ("nc", "[-nuvz] [-w SECS] HOST PORT | -l [-ku] [-p PORT]", || Box::new(nc::Nc::default())),
-    ("netstat", "[-ral] [-tu] [-np]", || simple(addresses::netstat)),
+    ("netstat", "[-ral] [-tu] [-np]", || Replayed::program(netstat::netstat)),
     ("nslookup", "[-type=TYPE] HOST [DNS_SERVER]", || Replayed::program(nslookup::nslookup)),
     ("nslookup-1.28", "HOST [DNS_SERVER]", || Replayed::program(nslookup::old)),
     ("ping", "[-c CNT] [-i SECS] [-s SIZE] [-W SEC] [-w SEC] [-q] HOST", || Box::new(ping::Ping::default())),
     ("route", "[-n]", || simple(addresses::route)),
-    ("ss", "[-tulnap]", || simple(addresses::ss)),
+    ("ss", "[-tulnap]", || Replayed::program(netstat::ss)),
     ("telnet", "HOST [PORT]", || Box::new(nc::Nc::default())),
     ("traceroute", "HOST", || simple(traceroute)),
     ("wget", "[-cqS] [--spider] [-O FILE] [-T SEC] [--header STR] [--post-data STR] URL...", || {

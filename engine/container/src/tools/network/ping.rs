@@ -56,7 +56,7 @@ impl Program for Ping {
 }
 
 fn start(system: &mut System<'_>) -> Result<Run, i32> {
-    let spec = &["c=", "i=", "s=", "W=", "w=", "q", "4", "6", "n", "t=", "!I=", "!f", "!A", "!p="];
+    let spec = &["c=", "i=", "s=", "W=", "w=", "q", "4", "~6", "n", "~t=", "!I=", "!f", "!A", "!p="];
     let options = Options::parse(system, spec)?;
     let Some(host) = options.operands.first().cloned() else {
         if system.is_gnu() {

@@ -1,7 +1,8 @@
 //! `wget`.
 //!
-//! Models: busybox networking/wget.c, libbb/progress.c; GNU wget 1.21 src/http.c, progress.c. Left out: FTP, recursion,
-//! proxies.
+//! Models: busybox networking/wget.c, libbb/progress.c; GNU wget 1.21 src/http.c, progress.c.
+//! Left out, with the assumption `program-feature`: FTP, proxies, `--tries`.
+//! Left out, with an error: recursion.
 
 use super::url::Url;
 use super::{is_address, lookup, reason};
@@ -25,17 +26,17 @@ const SPEC: &[&str] = &[
     "U,user-agent=",
     "no-check-certificate",
     "P,directory-prefix=",
-    "c,continue",
+    "~c,continue",
     "t,tries=",
     "nv,no-verbose",
     "ca-certificate=",
     "connect-timeout=",
-    "read-timeout=",
+    "~read-timeout=",
     "Y,proxy=",
-    "max-redirect=",
+    "~max-redirect=",
     "method=",
     "body-data=",
-    "content-on-error",
+    "~content-on-error",
     "show-progress",
     "progress=",
     "!o,output-file=",
@@ -47,6 +48,9 @@ const SPEC: &[&str] = &[
 
 /// Time without an answer after which busybox gives up. [s]
 const READ_TIMEOUT_SECONDS: u64 = 900;
+
+/// An exit code of GNU's.
+const NETWORK_FAILURE: i32 = 4;
 
 struct Download {
     options: Options,
@@ -70,6 +74,7 @@ pub(super) fn wget(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         }
         return Ok(replay.system.show_usage());
     }
+    report_unsimulated(replay.system, &options.operands);
     let text = options.value("T").or(options.value("connect-timeout")).unwrap_or("");
     let limit = duration(text).filter(|limit| *limit > Duration::ZERO && !text.is_empty());
     let download = Download {
@@ -84,12 +89,30 @@ pub(super) fn wget(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         } else {
             download.busybox(replay, &address)?
         };
+        if result == NETWORK_FAILURE && download.options.value("t").is_some_and(|tries| tries != "1") {
+            replay.system.ignore("--tries");
+        }
         code = if result == 0 { code } else { result };
         if code != 0 && !replay.system.is_gnu() {
             break;
         }
     }
     Ok(code)
+}
+
+/// Reports the proxies and the protocols that a real client would use for these URLs.
+pub(super) fn report_unsimulated(system: &mut System<'_>, urls: &[String]) {
+    for variable in ["http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"] {
+        if system.env(variable).is_some_and(|proxy| !proxy.is_empty()) {
+            system.ignore(&format!("${variable}"));
+        }
+    }
+
+    for (scheme, _) in urls.iter().filter_map(|url| url.split_once("://")) {
+        if scheme.chars().all(char::is_alphabetic) && !matches!(scheme, "http" | "https") {
+            system.assume(format!("`{scheme}://` of {}", system.tool()), "fail");
+        }
+    }
 }
 
 impl Download {

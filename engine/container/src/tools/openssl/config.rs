@@ -1,15 +1,28 @@
 //! openssl's configuration files: sections of `name = value`.
 //!
-//! Models: openssl 3.0 crypto/conf/conf_def.c. Left out: variables and `.include`.
+//! Models: openssl 3.0 crypto/conf/conf_def.c.
+//! Left out, with the assumption `program-feature`: variables and `.include`.
 
 use std::collections::BTreeMap;
 
 use certificates::{Extensions, Issuer, Subject};
 
+use crate::tools::replay::{Replay, Stop};
+
 #[derive(Debug, Default)]
 pub(super) struct Config(BTreeMap<String, Vec<(String, String)>>);
 
 impl Config {
+    /// Reads a user's file.
+    pub fn load(replay: &mut Replay<'_, '_>, path: &str) -> Result<Config, Stop> {
+        let text = super::read(replay, Some(path), "config")?;
+        let lines = text.lines().filter_map(|line| line.split('#').next()).map(str::trim);
+        for line in lines.filter(|line| line.contains('$') || line.starts_with(".include")) {
+            replay.system.assume(format!("`{line}` of openssl's configuration"), "be plain text");
+        }
+        Ok(Config::parse(&text))
+    }
+
     pub fn parse(text: &str) -> Config {
         let mut sections: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
         let mut section = "default".to_owned();

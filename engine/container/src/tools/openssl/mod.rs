@@ -1,7 +1,8 @@
 //! `openssl`, as far as pages about Kubernetes use it: RSA keys, requests, certificates, hashes, random numbers.
 //!
-//! Models: openssl 3.0 apps/. Left out: keys other than RSA, pass phrases, prompts for a name, connections, ciphers.
-//! Its messages have further lines with places in openssl's sources; these are left out, too.
+//! Models: openssl 3.0 apps/.
+//! Left out, with an error: keys other than RSA, pass phrases, prompts for a name, connections, ciphers.
+//! Left out, in the limits as "help texts and logs": the lines of its messages with places in openssl's sources.
 
 mod config;
 mod data;
@@ -155,6 +156,8 @@ impl Command {
                 given.options.push((name.to_owned(), value.clone()));
             } else if self.plain.split_whitespace().any(|it| it == name) {
                 given.options.push((name.to_owned(), String::new()));
+            } else if ["aes", "des", "chacha"].iter().any(|cipher| name.starts_with(cipher)) {
+                return Err(format!("wavetank does not simulate the cipher -{name}"));
             } else {
                 return Err(format!("Unknown option: -{name}"));
             }

@@ -22,7 +22,7 @@ pub(super) fn req(replay: &mut Replay<'_, '_>, given: &Given) -> Result<i32, Sto
         return show(replay, given, &request);
     }
     let config = match given.value("config") {
-        Some(path) => Some(Config::parse(&read(replay, Some(path), "config")?)),
+        Some(path) => Some(Config::load(replay, path)?),
         None => None,
     };
     let section = given.value("section").unwrap_or("req");

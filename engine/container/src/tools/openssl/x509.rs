@@ -106,7 +106,7 @@ fn sign(replay: &mut Replay<'_, '_>, given: &Given, request: &Request) -> Result
         None => None,
     };
     let config = match given.value("extfile") {
-        Some(path) => Some(Config::parse(&read(replay, Some(path), "config")?)),
+        Some(path) => Some(Config::load(replay, path)?),
         None => None,
     };
     if !request.verifies() {

@@ -100,7 +100,7 @@ pub(super) fn uptime(system: &mut System<'_>) -> Result<i32, i32> {
 }
 
 pub(super) fn free(system: &mut System<'_>) -> Result<i32, i32> {
-    let spec = &["b,bytes", "k,kibi", "m,mebi", "g,gibi", "h,human", "w,wide", "t,total", "!s,seconds=", "!c,count="];
+    let spec = &["b,bytes", "k,kibi", "m,mebi", "g,gibi", "h,human", "~w,wide", "~t,total", "!s,seconds=", "!c,count="];
     let options = Options::parse(system, spec)?;
     let total = system.container.files.processes.memory;
     let used = total / 10;

@@ -76,7 +76,7 @@ pub(super) fn nohup(system: &mut System<'_>) -> Result<i32, i32> {
 
 /// `setsid`: terminals do not matter here.
 pub(super) fn plain(system: &mut System<'_>) -> Result<i32, i32> {
-    let options = Options::leading(system, &["c,ctty", "f,fork", "w,wait"])?;
+    let options = Options::leading(system, &["c,ctty", "~f,fork", "w,wait"])?;
     if options.operands.is_empty() {
         return Err(system.show_usage());
     }

@@ -96,7 +96,7 @@ pub(super) fn killall(system: &mut System<'_>) -> Result<i32, i32> {
 }
 
 pub(super) fn pidof(system: &mut System<'_>) -> Result<i32, i32> {
-    let options = Options::parse(system, &["s,single-shot", "!o,omit-pid=", "x", "c", "q"])?;
+    let options = Options::parse(system, &["s,single-shot", "!o,omit-pid=", "x", "c", "~q"])?;
     let mut found = Vec::new();
     for name in &options.operands {
         let base = name.rsplit('/').next().unwrap_or(name);

@@ -21,7 +21,7 @@ usage: sudo [-ABbEHkNnPS] [-g group] [-h host] [-p prompt] [-u user] [VAR=value]
 pub(super) fn sudo(system: &mut System<'_>) -> Result<i32, i32> {
     let spec = &[
         "u,user=",
-        "g,group=",
+        "~g,group=",
         "E,preserve-env?",
         "i,login",
         "s,shell",
@@ -31,7 +31,7 @@ pub(super) fn sudo(system: &mut System<'_>) -> Result<i32, i32> {
         "k,reset-timestamp",
         "K,remove-timestamp",
         "v,validate",
-        "b,background",
+        "~b,background",
         "p,prompt=",
         "l,list",
         "V,version",

@@ -20,6 +20,8 @@ struct Run {
     /// Time from the signal to SIGKILL.
     timeout: Option<Duration>,
     expired: bool,
+    /// Whether its exit code is the command's also after the time is over.
+    preserves_status: bool,
 }
 
 impl Program for Timeout {
@@ -36,7 +38,7 @@ impl Program for Timeout {
         }
         if let Some(ended) = system.reap(run.child) {
             let killed = matches!(ended, Ended::Killed(Signal::KILL));
-            return Step::Exit(if run.expired && system.is_gnu() && !killed { 124 } else { ended.code() });
+            return Step::Exit(if run.expired && !run.preserves_status && !killed { 124 } else { ended.code() });
         }
         if system.now() >= run.until {
             let signal = if run.expired { Signal::KILL } else { run.signal };
@@ -54,7 +56,7 @@ impl Program for Timeout {
 }
 
 fn start(system: &mut System<'_>) -> Result<Run, i32> {
-    let spec = &["s,signal=", "k,kill-after=", "preserve-status", "foreground", "v,verbose"];
+    let spec = &["s,signal=", "k,kill-after=", "preserve-status", "foreground", "~v,verbose"];
     let options = Options::leading(system, spec)?;
     let name = options.value("s").unwrap_or("TERM");
     let bad = |system: &mut System<'_>, text: &str| match system.is_gnu() {
@@ -79,7 +81,8 @@ fn start(system: &mut System<'_>) -> Result<Run, i32> {
     for signal in [Signal::TERM, Signal::INT, Signal::HUP] {
         system.handle(signal, Disposition::Catch);
     }
-    Ok(Run { child, until, signal, timeout, expired: false })
+    let preserves_status = options.has("preserve-status") || !system.is_gnu();
+    Ok(Run { child, until, signal, timeout, expired: false, preserves_status })
 }
 
 /// Reports that a command cannot be run; returns 126 or 127.

@@ -4,8 +4,8 @@
 //! or pipe, where both would stand below each other, a round is printed only if its output differs from that of the
 //! round before, with its title and an empty line between them. Ctrl-C ends it.
 //!
-//! Models: procps-ng 4.0 src/watch.c; busybox procps/watch.c. Left out: colours, and cutting lines at the screen's
-//! width.
+//! Models: procps-ng 4.0 src/watch.c; busybox procps/watch.c.
+//! Left out, in the limits as "no colours": colours, and cutting lines at the screen's width.
 
 use super::timing::duration;
 use crate::tools::date::local_stamp;

@@ -1,6 +1,7 @@
 //! `bc`: numbers with a fixed number of decimals.
 //!
-//! Models: GNU bc 1.07. Left out: loops, conditions and functions, the mathematics of `-l` except its 20 decimals, and
+//! Models: GNU bc 1.07.
+//! Left out, with an error: loops, conditions and functions, the mathematics of `-l` except its 20 decimals, and
 //! numbers of more than 38 digits.
 
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! `column` and `envsubst`.
 //!
-//! Models: util-linux 2.38 text-utils/column.c; gettext 0.21 gettext-runtime/src/envsubst.c. Left out: JSON, hidden and
-//! right-aligned columns.
+//! Models: util-linux 2.38 text-utils/column.c; gettext 0.21 gettext-runtime/src/envsubst.c.
+//! Left out, with an error: JSON, hidden and right-aligned columns.
 
 use crate::System;
 use crate::tools::filter::{Filter, Flow, Pieces, content};
@@ -29,8 +29,8 @@ impl Filter for Column {
             "N,table-columns=",
             "c,output-width=",
             "e,table-header-repeat",
-            "L,keep-empty-lines",
-            "x,fillrows",
+            "~L,keep-empty-lines",
+            "~x,fillrows",
             "!J,json",
             "!R,table-right=",
             "!H,table-hide=",

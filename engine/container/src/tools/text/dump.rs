@@ -1,7 +1,7 @@
 //! `od`, `hexdump` and `strings`.
 //!
-//! Models: busybox coreutils/od_bloaty.c, util-linux/hexdump.c; coreutils src/od.c. Left out: floating-point types,
-//! formats of one's own.
+//! Models: busybox coreutils/od_bloaty.c, util-linux/hexdump.c; coreutils src/od.c.
+//! Left out, with an error: floating-point types, formats of one's own.
 
 use super::window::Window;
 use crate::System;
@@ -68,6 +68,9 @@ impl Filter for Dump {
                 let text = options.value("t").unwrap_or_default();
                 match kind(text) {
                     Some(look) => look,
+                    None if text.starts_with('f') => {
+                        return Err(system.fail("wavetank does not simulate floating-point types"));
+                    }
                     None => return Err(system.fail(format!("invalid type string '{text}'"))),
                 }
             }

@@ -76,7 +76,7 @@ impl Filter for Sum {
     const STREAMS: bool = true;
 
     fn start(system: &mut System<'_>) -> Result<(Self, Vec<String>), i32> {
-        let spec = &["c,check", "s,status", "b,binary", "t,text", "w,warn", "quiet", "!tag", "!z,zero"];
+        let spec = &["c,check", "s,status", "b,binary", "t,text", "w,warn", "~quiet", "!tag", "!z,zero"];
         let options = Options::parse(system, spec)?;
         let quiet = options.has("s");
         Ok((

@@ -1,6 +1,7 @@
 //! `gpg --dearmor`, with which installation guides save the keys of package sources.
 //!
-//! Models: gnupg g10/dearmor.c. Left out: everything else that gpg does.
+//! Models: gnupg g10/dearmor.c.
+//! Left out, with an error: everything else that gpg does.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 

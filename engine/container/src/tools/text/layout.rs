@@ -1,6 +1,7 @@
 //! `nl`, `paste`, `fold` and `expand`.
 //!
-//! Models: coreutils src/nl.c, paste.c, fold.c, expand.c. Left out: sections of pages in `nl`.
+//! Models: coreutils src/nl.c, paste.c, fold.c, expand.c.
+//! Left out, with the assumption `program-feature`: sections of pages in `nl`.
 
 use crate::System;
 use crate::budget::MEMORY;
@@ -46,6 +47,9 @@ impl Filter for Number {
 
     fn take(&mut self, system: &mut System<'_>, piece: &[u8]) -> Flow {
         let line = String::from_utf8_lossy(content(piece));
+        if matches!(&*line, r"\:" | r"\:\:" | r"\:\:\:") {
+            system.assume("a section delimiter of nl", "be an ordinary line");
+        }
         if self.none || line.is_empty() && !self.all {
             system.print(format!("{}{line}\n", " ".repeat(self.width + self.separator.len())));
         } else {

@@ -25,7 +25,7 @@ impl Filter for Pager {
 
     fn start(system: &mut System<'_>) -> Result<(Self, Vec<String>), i32> {
         let spec = &[
-            "N,LINE-NUMBERS",
+            "~N,LINE-NUMBERS",
             "S,chop-long-lines",
             "R,RAW-CONTROL-CHARS",
             "r,raw-control-chars",

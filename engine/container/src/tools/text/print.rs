@@ -90,6 +90,10 @@ pub(crate) fn render(format: &str, values: &[String]) -> (Vec<u8>, Vec<String>) 
                     }
                     out.extend(conversion.float(number.unwrap_or(0.0)).into_bytes());
                 }
+                'a' | 'A' => {
+                    errors.push("wavetank does not simulate %a".to_owned());
+                    return (out, errors);
+                }
                 kind => {
                     errors.push(format!("%{kind}: invalid conversion specification"));
                     return (out, errors);

@@ -1,6 +1,7 @@
 //! `sort`. Characters are ordered by their bytes, as in containers without a locale.
 //!
-//! Models: busybox coreutils/sort.c; coreutils src/sort.c. Left out: merging (`-m`), months (`-M`).
+//! Models: busybox coreutils/sort.c; coreutils src/sort.c.
+//! Left out, with an error: merging (`-m`), months (`-M`).
 
 use std::cmp::Ordering;
 

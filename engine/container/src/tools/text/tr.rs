@@ -1,6 +1,7 @@
 //! `tr`.
 //!
-//! Models: busybox coreutils/tr.c; coreutils src/tr.c. Left out: `[x*n]` and `[=c=]`.
+//! Models: busybox coreutils/tr.c; coreutils src/tr.c.
+//! Left out, with the assumption `program-feature`: `[x*n]` and `[=c=]`.
 
 use crate::tools::filter::{Filter, Flow, Pieces};
 use crate::tools::format::unescaped;
@@ -34,11 +35,19 @@ impl Filter for Tr {
             [] => return Err(system.misused("missing operand")),
             [_, _, extra, ..] => return Err(system.misused(&format!("extra operand '{extra}'"))),
         };
+        let repeats = |to: &&String| to.as_bytes().windows(3).any(|part| matches!(part, [b'[', _, b'*']));
+        if let Some(set) = to.filter(repeats).or(from.contains("[=").then_some(from)) {
+            system.assume(format!("`{set}` of tr"), "stand for these characters");
+        }
+
         let mut from = set(from);
         if options.has("c") {
             from = (0..=255).filter(|byte| !from.contains(byte)).collect();
         }
         let to = to.map(|to| set(to));
+        if let Some(to) = to.as_ref().filter(|_| options.has("t") && !delete) {
+            from.truncate(to.len());
+        }
         let mut map: Vec<Option<u8>> = (0..=255).map(Some).collect();
         if delete {
             from.iter().for_each(|byte| map[usize::from(*byte)] = None);

@@ -1,6 +1,8 @@
 //! `xxd`.
 //!
-//! Models: vim 9 src/xxd/xxd.c. Left out: C arrays (`-i`), little-endian words, patches of files.
+//! Models: vim 9 src/xxd/xxd.c.
+//! Left out, with an error: C arrays (`-i`), little-endian words.
+//! Left out, with the assumption `program-feature`: patches of files.
 
 use super::window::Window;
 use crate::System;
@@ -32,6 +34,10 @@ impl Filter for Xxd {
     fn start(system: &mut System<'_>) -> Result<(Self, Vec<String>), i32> {
         let spec = &["p,ps,plain", "r", "b", "u", "c=", "g=", "s=", "l=", "!i", "!e", "!a"];
         let options = Options::parse(system, spec)?;
+        if let Some(file) = options.operands.get(1) {
+            system.assume(format!("the output file {file} of xxd"), "be the standard output");
+        }
+
         let number = |name: &str| options.value(name).and_then(size).map(|number| number as usize);
         let (plain, bits) = (options.has("p"), options.has("b"));
         let usual = if plain {
@@ -71,6 +77,9 @@ impl Filter for Xxd {
 
     fn finish(&mut self, system: &mut System<'_>) -> i32 {
         if self.reverse {
+            if !self.plain && self.bytes.iter().find(|byte| **byte != b'0').is_some_and(|byte| *byte != b':') {
+                system.assume("an offset for `xxd -r`", "be 0");
+            }
             let bytes = self.restored();
             system.print(bytes);
             return 0;

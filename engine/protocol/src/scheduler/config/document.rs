@@ -2,8 +2,9 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kube-scheduler/config/v1/types.go, pkg/scheduler/apis/config/v1/
 //! default_plugins.go (mergePlugins), pkg/scheduler/framework/runtime/framework.go (expandMultiPointPlugins,
-//! getScoreWeights), apis/config/validation. Left out: extenders, which are rejected; other settings of the process
-//! (health and metrics addresses), which are ignored.
+//! getScoreWeights), apis/config/validation.
+//! Left out, with an error: extenders.
+//! Left out, in the limits as "`parallelism` and `delayCacheUntilActive`": these two settings, and those for profiling.
 
 use serde::Deserialize;
 use serde_json::Value;

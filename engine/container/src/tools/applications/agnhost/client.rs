@@ -1,6 +1,7 @@
 //! What Go's library does for the commands of agnhost that ask other servers.
 //!
-//! Models: go net, net/http client.go, with their errors. Left out: redirections.
+//! Models: go net, net/http client.go, with their errors.
+//! Left out, with the assumption `program-feature`: redirections.
 
 pub(super) use crate::tools::applications::in_cluster::log;
 use crate::tools::network::{lookup, service_port};
@@ -44,7 +45,12 @@ pub(super) fn request(method: &str, host: &str, port: u16, path: &str) -> HttpRe
 pub(super) fn send(replay: &mut Replay<'_, '_>, request: &HttpRequest) -> Outcome<HttpReply> {
     let place = format!("{}:{}", request.host, request.port);
     let why = match replay.ask(Some(CLIENT_TIMEOUT), || Request::Http(request.clone()))? {
-        Some(Reply::Http(reply)) => return Ok(Ok(reply)),
+        Some(Reply::Http(reply)) => {
+            if matches!(reply.status, 301..=303 | 307 | 308) {
+                replay.system.assume("a redirection of agnhost's client", "end the request");
+            }
+            return Ok(Ok(reply));
+        }
         Some(Reply::Failed(NetError::Reset)) => "EOF".to_owned(),
         Some(Reply::Failed(error)) => format!("dial tcp {place}: {}", refusal(&error)),
         _ => "context deadline exceeded (Client.Timeout exceeded while awaiting headers)".to_owned(),

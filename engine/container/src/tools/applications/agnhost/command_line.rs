@@ -1,7 +1,7 @@
 //! The command line of agnhost: its commands, their flags, and the errors of both.
 //!
 //! Models: github.com/spf13/cobra command.go, args.go; kubernetes v1.36.2 staging/src/k8s.io/component-base/cli/run.go.
-//! Left out: the descriptions in the help.
+//! Left out, in the limits as "help texts and logs": the descriptions in the help.
 
 use go::pflag::{Flag, Line, Takes, Written};
 use go::strconv::quote;

@@ -1,6 +1,7 @@
 //! `agnhost connect`: opens a connection and names what went wrong.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/connect. Left out: SCTP.
+//! Models: kubernetes v1.36.2 test/images/agnhost/connect.
+//! Left out, with the assumption `missing-program`: SCTP.
 
 use go::pflag::Takes;
 

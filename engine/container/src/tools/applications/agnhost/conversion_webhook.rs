@@ -1,7 +1,8 @@
 //! `agnhost crd-conversion-webhook`: converts objects of `stable.example.com` between `hostPort` in v1, and `host` and
 //! `port` in v2.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/crd-conversion-webhook. Left out: reviews in YAML.
+//! Models: kubernetes v1.36.2 test/images/agnhost/crd-conversion-webhook.
+//! Left out, not visible in a run: reviews in YAML (the API server sends JSON).
 
 use go::pflag::Flag;
 use serde_json::{Map, Value, json};

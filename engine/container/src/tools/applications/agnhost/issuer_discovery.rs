@@ -1,7 +1,8 @@
 //! `agnhost test-service-account-issuer-discovery`: checks a mounted token against the keys that its issuer publishes.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/openidmetadata. Left out: the second attempt without credentials,
-//! which cannot succeed in a cluster whose issuer is its API server.
+//! Models: kubernetes v1.36.2 test/images/agnhost/openidmetadata.
+//! Left out, not visible in a run: the second attempt without credentials, which cannot succeed in a cluster whose
+//! issuer is its API server.
 
 use certificates::token;
 use go::pflag::Takes;

@@ -1,6 +1,8 @@
 //! `agnhost netexec`: a server of HTTP and UDP that says who it is, asks others and runs commands.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/netexec. Left out: SCTP.
+//! Models: kubernetes v1.36.2 test/images/agnhost/netexec.
+//! Left out, with the assumption `program-feature`: the server of SCTP.
+//! Left out, with an error: its client.
 
 use std::collections::BTreeMap;
 
@@ -50,6 +52,9 @@ pub(super) struct Netexec {
 impl Server for Netexec {
     fn start(system: &mut System<'_>) -> Result<(Self, Start), i32> {
         let given = Given::read(system, &FLAGS, 0)?;
+        if given.number("sctp-port", -1) != -1 {
+            system.ignore("--sctp-port");
+        }
         let port = given.number("http-port", 8080);
         go_log(system, &format!("Started HTTP server on port {port}"));
         let port = go_http::port(system, port)?;

@@ -1,6 +1,8 @@
 //! `agnhost nettest`: writes to all endpoints of a Service, and counts who has written to it.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/nettest. Left out: its question for the version of the API server.
+//! Models: kubernetes v1.36.2 test/images/agnhost/nettest.
+//! Left out, in the limits as "help texts and logs": its question for the version of the API server, which it only
+//! logs.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,7 @@
 //! `agnhost porter`: answers at the ports that variables name, with their values.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/porter. Left out: SCTP.
+//! Models: kubernetes v1.36.2 test/images/agnhost/porter.
+//! Left out, with the assumption `program-feature`: SCTP.
 
 use std::collections::BTreeMap;
 
@@ -44,6 +45,10 @@ impl Server for Porter {
                 "UDP_" => {
                     porter.datagrams.insert(go_http::port(system, port)?, value.to_owned());
                     go_log(system, &format!("Started UDP server on port {port}"));
+                    continue;
+                }
+                "SCTP_" => {
+                    system.ignore(name);
                     continue;
                 }
                 _ => continue,

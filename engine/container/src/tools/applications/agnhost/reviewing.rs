@@ -1,7 +1,8 @@
 //! What agnhost's two webhooks have in common: flags, a log in klog's format, and a server that speaks only TLS.
 //!
 //! Models: kubernetes v1.36.2 test/images/agnhost/{webhook,crd-conversion-webhook}/{main,config}.go; Go's crypto/tls
-//! (LoadX509KeyPair). Left out: whether the key belongs to the certificate.
+//! (LoadX509KeyPair).
+//! Left out, with the assumption `program-feature`: whether a key other than RSA belongs to the certificate.
 
 use std::fmt::Debug;
 
@@ -85,7 +86,8 @@ impl<H: Handlers> Server for Reviewing<H> {
             go_log(system, &failed("client sent an HTTP request to an HTTPS server"));
             return go_http::needs_tls();
         }
-        let handshake = header(request, AUTHORITIES).map(|authorities| self.handshake(authorities, &request.host));
+        let now = system.clock().div_euclid(1_000_000_000);
+        let handshake = header(request, AUTHORITIES).map(|authorities| self.handshake(authorities, &request.host, now));
         let mut answer = if handshake.as_ref().is_some_and(|error| !error.is_empty()) {
             go_log(system, &failed("remote error: tls: bad certificate"));
             Answer::Reply(plain(400, ""))
@@ -108,7 +110,10 @@ impl<H: Handlers> Server for Reviewing<H> {
 
 impl<H> Reviewing<H> {
     /// The error of a client that trusts these authorities; empty if it accepts the certificate.
-    fn handshake(&mut self, authorities: &str, host: &str) -> String {
+    fn handshake(&mut self, authorities: &str, host: &str, now: i64) -> String {
+        if let Some(Err(expired)) = self.chain.first().map(|own| certificates::verify_end(own, now)) {
+            return expired.to_string();
+        }
         if let Some((.., error)) = self.checked.as_ref().filter(|last| last.0 == authorities && last.1 == host) {
             return error.clone();
         }
@@ -135,6 +140,11 @@ fn key_pair(system: &mut System<'_>, given: &Given) -> Result<Vec<Certificate>, 
     }
     if !key.contains("PRIVATE KEY-----") {
         return Err("tls: failed to find any PEM data in key input".to_owned());
+    }
+    match certificates::PrivateKey::from_pem(&key) {
+        Some(key) if key.public() == chain[0].public_key() => {}
+        Some(_) => return Err("tls: private key does not match public key".to_owned()),
+        None => system.assume("a key of agnhost other than RSA", "belong to its certificate"),
     }
     Ok(chain)
 }

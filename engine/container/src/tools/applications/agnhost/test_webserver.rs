@@ -1,6 +1,7 @@
 //! `agnhost test-webserver`: serves the files of its container.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/test-webserver; go net/http fs.go. Left out: ranges.
+//! Models: kubernetes v1.36.2 test/images/agnhost/test-webserver; go net/http fs.go.
+//! Left out, with the assumption `program-feature`: ranges.
 
 use super::command_line::{Given, INT, flag};
 use super::go_http::{self, LISTENS, error, escaped, not_found, sniffed, written};

@@ -1,7 +1,7 @@
 //! `agnhost webhook`: admission webhooks with fixed rules, one for each path.
 //!
-//! Models: kubernetes v1.36.2 test/images/agnhost/webhook. Left out: the log shows a response as JSON, not as Go's
-//! value.
+//! Models: kubernetes v1.36.2 test/images/agnhost/webhook.
+//! Left out, in the limits as "help texts and logs": the log shows a response as JSON, not as Go's value.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use go::pflag::{Flag, Takes};

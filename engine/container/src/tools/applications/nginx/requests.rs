@@ -1,7 +1,8 @@
 //! How nginx finds the reply to a request: server, location, and what that says.
 //!
-//! Models: nginx src/http/ngx_http_core_module.c, modules/ngx_http_rewrite_module.c, ngx_http_proxy_module.c. Left out:
-//! `if`, `map`, FastCGI, authentication, caches.
+//! Models: nginx src/http/ngx_http_core_module.c, modules/ngx_http_rewrite_module.c, ngx_http_proxy_module.c.
+//! Left out, with the assumption `program-feature`: `if`, `map`, FastCGI, authentication, access by address, rate
+//! limits, caches.
 
 use regex::Regex;
 
@@ -15,6 +16,24 @@ use kernel::Duration;
 
 /// Time after which another server is given up: `proxy_read_timeout`.
 const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(60);
+/// Directives that would change the answer, and have no effect here.
+const IGNORED: [&str; 15] = [
+    "allow",
+    "auth_basic",
+    "auth_request",
+    "grpc_pass",
+    "if",
+    "internal",
+    "js_content",
+    "limit_conn",
+    "limit_except",
+    "limit_req",
+    "proxy_cache",
+    "scgi_pass",
+    "ssl_verify_client",
+    "sub_filter",
+    "uwsgi_pass",
+];
 
 /// What holds for a request: the directives of its location, server and `http`, the nearest first.
 pub(super) struct Scope<'a> {
@@ -61,6 +80,14 @@ impl Nginx {
     }
 
     fn run(&mut self, system: &mut System<'_>, request: &HttpRequest, scope: &Scope<'_>) -> Outcome {
+        for directive in scope.blocks.iter().copied().flatten() {
+            let name = directive.name.as_str();
+            let is_ignored = IGNORED.contains(&name) || name == "deny" && directive.args != ["all"];
+            if is_ignored && scope.value(name) != Some("off") {
+                system.assume(format!("`{name}` of nginx"), "have no effect");
+            }
+        }
+
         let own = scope.blocks[..scope.blocks.len() - 1].iter().rev().flat_map(|block| block.iter());
         for directive in own {
             match directive.name.as_str() {
@@ -88,6 +115,7 @@ impl Nginx {
             return Outcome::Answer(Answer::Reply(super::pages::reply(system, 200, "text/plain", text)));
         }
         if all(inside, "fastcgi_pass").next().is_some() {
+            system.assume("`fastcgi_pass` of nginx", "answer with status 502");
             return Outcome::Answer(Answer::Reply(super::pages::error(system, 502)));
         }
         self.file(system, request, scope)
@@ -353,6 +381,10 @@ fn variable(system: &mut System<'_>, request: &HttpRequest, scope: &Scope<'_>, n
             (Some(name), _) => header(request, &name.replace('_', "-")).unwrap_or("-").to_owned(),
             (_, Some(name)) => crate::tools::applications::server::parameter(request, name).unwrap_or_default(),
             _ => {
+                let mut maps = scope.blocks.iter().flat_map(|block| all(block, "map"));
+                if maps.any(|map| map.args.last().is_some_and(|it| it.strip_prefix('$') == Some(name))) {
+                    system.assume("`map` of nginx", "give an empty value");
+                }
                 let set = scope.blocks.iter().flat_map(|block| all(block, "set"));
                 let value = set.into_iter().find(|it| it.args.first().is_some_and(|it| it[1..] == *name));
                 value.and_then(|it| it.args.get(1).cloned()).unwrap_or_default()

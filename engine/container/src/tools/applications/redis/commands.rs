@@ -1,7 +1,7 @@
 //! The commands of Redis on its store.
 //!
-//! Models: redis src/t_string.c, t_list.c, t_set.c, t_hash.c, t_zset.c, expire.c, db.c. Left out: transactions,
-//! scripts, streams, messages to subscribers.
+//! Models: redis src/t_string.c, t_list.c, t_set.c, t_hash.c, t_zset.c, expire.c, db.c.
+//! Left out, with the assumption `program-feature`: transactions, scripts, streams, messages to subscribers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -72,7 +72,10 @@ impl Redis {
     fn run(&mut self, system: &mut System<'_>, db: u32, words: &[String]) -> Value {
         let now = system.clock() / 1_000_000;
         let unknown = || Value::Error(format!("ERR unknown command '{}', with args beginning with: ", words[0]));
-        self.admin(system, words).or_else(|| self.store.run(db, words, now)).unwrap_or_else(unknown)
+        self.admin(system, words).or_else(|| self.store.run(db, words, now)).unwrap_or_else(|| {
+            system.assume(format!("the command `{}` of Redis", words[0].to_uppercase()), "be unknown");
+            unknown()
+        })
     }
 
     fn admin(&mut self, system: &mut System<'_>, words: &[String]) -> Option<Value> {

@@ -237,6 +237,12 @@ impl Parser<'_, '_> {
             "-maxdepth",
             "-mindepth",
         ];
+        if matches!(word, "-ok" | "-okdir" | "-execdir") {
+            return Err(self.system.fail(format!("wavetank does not simulate {word}")));
+        }
+        if matches!(word, "-atime" | "-amin" | "-ctime" | "-cmin") {
+            self.system.assume(format!("`{word}` of find"), "use the time of the last modification");
+        }
         if !NAMES.contains(&word) {
             if self.system.is_gnu() {
                 return Err(self.system.fail(format!("unknown predicate `{word}'")));

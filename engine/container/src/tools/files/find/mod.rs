@@ -1,7 +1,8 @@
 //! `find`.
 //!
-//! Models: busybox findutils/find.c; GNU findutils 4.9. Files come in the order of their names. Left out: `-ok`,
-//! `-execdir`, and times other than the last change.
+//! Models: busybox findutils/find.c; GNU findutils 4.9. Files come in the order of their names.
+//! Left out, with an error: `-ok`, `-execdir`.
+//! Left out, with the assumption `program-feature`: times other than the last change.
 
 mod evaluate;
 mod expression;

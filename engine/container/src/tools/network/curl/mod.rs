@@ -1,14 +1,15 @@
 //! `curl`.
 //!
-//! Models: curl 8.14 src/tool_operate.c, tool_cb_dbg.c, tool_writeout.c; lib/progress.c. Left out: protocols other than
-//! HTTP, HTTP/2, cookies that are kept, proxies, forms, several transfers at a time.
+//! Models: curl 8.14 src/tool_operate.c, tool_cb_dbg.c, tool_writeout.c; lib/progress.c.
+//! Left out, with the assumption `program-feature`: HTTP/2, other protocols than HTTP, proxies in variables.
+//! Left out, with an error: cookies that are kept, `--proxy`, forms, several transfers at a time.
 
 mod report;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 
 use super::url::Url;
-use super::wget::{location, trust};
+use super::wget::{location, report_unsimulated, trust};
 use super::{is_address, lookup, own_address, reason};
 use crate::http::{HEADLESS, percent_encoded};
 use crate::tools::options::{Options, Spec};
@@ -52,18 +53,17 @@ const SPEC: Spec = &[
     "retry-all-errors",
     "retry-max-time=",
     "cacert=",
-    "cert=",
-    "E",
+    "cert,E=",
     "key=",
     "url=",
     "max-redirs=",
-    "create-dirs",
+    "~create-dirs",
     "N,no-buffer",
     "4,ipv4",
-    "6,ipv6",
+    "~6,ipv6",
     "http1.1",
-    "http1.0",
-    "http2",
+    "~http1.0",
+    "~http2",
     "compressed",
     "noproxy=",
     "no-progress-meter",
@@ -76,7 +76,7 @@ const SPEC: Spec = &[
     "tlsv1.3",
     "ssl-no-revoke",
     "path-as-is",
-    "post301",
+    "~post301",
     "oauth2-bearer=",
     "D,dump-header=",
     "T,upload-file=",
@@ -115,6 +115,7 @@ pub(super) fn curl(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
         );
         return Ok(2);
     }
+    report_unsimulated(replay.system, &urls);
     let body = body(replay, &options)?;
     let mut code = 0;
     for (at, address) in urls.iter().enumerate() {
@@ -182,6 +183,8 @@ fn transfer(
     let mut left: u32 = options.value("retry").and_then(|text| text.parse().ok()).unwrap_or(0);
     let mut pause = Duration::from_secs(1);
     let fixed = options.value("retry-delay").and_then(duration);
+    let longest = options.value("retry-max-time").and_then(duration).filter(|time| *time > Duration::ZERO);
+    let deadline = longest.map_or(Instant::NEVER, |time| replay.now() + time);
     loop {
         let mut transfer = Transfer::new(options, output.as_deref(), replay);
         let result = perform(replay, options, address, body, &mut transfer)?;
@@ -193,7 +196,7 @@ fn transfer(
             _ if matches!(status, 408 | 429 | 500 | 502 | 503 | 504) => "HTTP error",
             _ => "",
         };
-        if left == 0 || problem.is_empty() {
+        if left == 0 || problem.is_empty() || replay.now() >= deadline {
             return Ok(transfer.finish(replay, result));
         }
         if let Err((code, why)) = &result

@@ -1,7 +1,8 @@
 //! `nc` and `telnet`.
 //!
-//! Models: busybox networking/nc_bloaty.c, telnet.c; netcat-openbsd 1.226 netcat.c with Debian's patches. Left out: the
-//! options of the telnet protocol, source ports, the names of clients.
+//! Models: busybox networking/nc_bloaty.c, telnet.c; netcat-openbsd 1.226 netcat.c with Debian's patches.
+//! Left out, with the assumption `program-feature`: the options of the telnet protocol (`-t`), source ports.
+//! Left out, in the limits as "clients as addresses": the names of clients.
 
 mod relay;
 mod settings;

@@ -7,7 +7,8 @@ use crate::{Protocol, System};
 use kernel::Duration;
 
 const OF_OPENBSD: Spec = &[
-    "4", "6", "C", "d", "k", "l", "N", "n", "p=", "q=", "s=", "t", "u", "v", "W=", "w=", "z", "!i=", "!U", "!X=", "!x=",
+    "4", "~6", "C", "d", "k", "l", "N", "n", "p=", "q=", "s=", "~t", "u", "v", "W=", "w=", "z", "!i=", "!U", "!X=",
+    "!x=",
 ];
 const OF_BUSYBOX: Spec = &["k", "l", "n", "p=", "s=", "u", "v", "w=", "z", "!i=", "!o="];
 
@@ -92,6 +93,9 @@ impl Settings {
     fn read_place(&mut self, system: &mut System<'_>, options: &Options) -> Result<(), i32> {
         let operands: Vec<&str> = options.operands.iter().map(String::as_str).collect();
         let (source, own) = (options.value("s").unwrap_or_default(), options.value("p"));
+        if own.is_some() && !self.listens {
+            system.ignore("-p");
+        }
         let (host, ports) = match (self.kind, self.listens, &operands[..], own) {
             (Kind::OpenBsd, true, ..) if self.scans => return Err(system.fail("cannot use -z and -l")),
             (Kind::OpenBsd, false, ..) if self.keeps => return Err(system.fail("must use -l with -k")),

@@ -1,7 +1,8 @@
 //! `awk`: patterns and actions for each line.
 //!
-//! Models: POSIX awk with the output of busybox editors/awk.c, and of mawk, Debian's. Left out: running commands
-//! (`system`, `| getline`), and `print | command` except once, with the output at the end.
+//! Models: POSIX awk with the output of busybox editors/awk.c, and of mawk, Debian's.
+//! Left out, with an error: running commands (`system`, `| getline`), and `print | command` except once, with the
+//! output at the end.
 
 mod budget;
 mod call;

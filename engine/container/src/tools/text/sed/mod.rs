@@ -1,7 +1,7 @@
 //! `sed`.
 //!
-//! Models: GNU sed 4.9 sed/compile.c, sed/execute.c; busybox editors/sed.c. Left out: the flags `e` and commands `e`,
-//! `F`.
+//! Models: GNU sed 4.9 sed/compile.c, sed/execute.c; busybox editors/sed.c.
+//! Left out, with an error: the flag `e` and the commands `e`, `F`.
 
 mod parse;
 mod replacement;

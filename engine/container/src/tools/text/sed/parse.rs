@@ -282,6 +282,7 @@ impl<'a> Reader<'a> {
                 Action::Quit(letter, self.number().unwrap_or(0) as i32)
             }
             'd' | 'D' | 'p' | 'P' | 'n' | 'N' | 'h' | 'H' | 'g' | 'G' | 'x' | '=' | 'l' | 'z' => Action::Plain(letter),
+            'e' | 'F' => return Err(format!("wavetank does not simulate the command `{letter}'")),
             other => return Err(format!("unknown command: `{other}'")),
         };
         self.ended()?;
@@ -360,6 +361,10 @@ impl<'a> Reader<'a> {
                     break;
                 }
                 None | Some(';' | '\n' | '}' | '#' | ' ' | '\t') => break,
+                Some('e') => {
+                    self.next();
+                    return Err("unknown option to `s' (wavetank does not simulate `e')".into());
+                }
                 Some(_) => {
                     self.next();
                     return Err("unknown option to `s'".into());

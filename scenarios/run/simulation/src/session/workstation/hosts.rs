@@ -34,6 +34,10 @@ impl Hosts<'_> {
             self.world
                 .report_assumption(AssumptionKind::Budget.about(TERMINAL.to_owned()).subject(overrun.to_string()));
         }
+        for (feature, assumed) in self.station.machine.take_assumptions() {
+            let report = AssumptionKind::ProgramFeature.about(TERMINAL.to_owned());
+            self.world.report_assumption(report.subject(feature).detail(assumed));
+        }
 
         self.follow_node_files();
         requests

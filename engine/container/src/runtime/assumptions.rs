@@ -1,0 +1,30 @@
+//! What programs accept and do not simulate. The host reports it as an assumption of the run.
+
+use std::collections::BTreeMap;
+
+use crate::{Container, System};
+
+/// Most features that wait for a host, which may never take them.
+const MAX_WAITING: usize = 32;
+
+impl Container {
+    /// The features that programs have gone without since the last call, each with what it is assumed to do.
+    #[doc(hidden)]
+    pub fn take_assumptions(&mut self) -> BTreeMap<String, &'static str> {
+        std::mem::take(&mut self.assumptions)
+    }
+}
+
+impl System<'_> {
+    /// Reports a feature that is not simulated. `assumed` follows "it is assumed to".
+    pub(crate) fn assume(&mut self, feature: impl Into<String>, assumed: &'static str) {
+        if self.container.assumptions.len() < MAX_WAITING {
+            self.container.assumptions.insert(feature.into(), assumed);
+        }
+    }
+
+    /// Reports an option or a directive of this program that has no effect.
+    pub(crate) fn ignore(&mut self, word: &str) {
+        self.assume(format!("`{word}` of {}", self.tool()), "have no effect");
+    }
+}
