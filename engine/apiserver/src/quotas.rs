@@ -5,8 +5,8 @@
 //! after it was charged, the usage stays too high until the controller computes it again.
 //!
 //! Models: kubernetes v1.36.2
-//! staging/src/k8s.io/apiserver/pkg/admission/plugin/resourcequota/{controller,resource_access}.go. Left out: the ten
-//! workers (any number of namespaces can be charged concurrently), limited resources.
+//! staging/src/k8s.io/apiserver/pkg/admission/plugin/resourcequota/{controller,resource_access}.go.
+//! Left out, in the limits as "any number of namespaces are charged at once": the fixed number of workers.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -82,7 +82,7 @@ impl ApiServer {
             return false;
         }
         let Some(flight) = self.in_flight.get_mut(&id) else { return false };
-        if flight.charged || !charges(flight, next.kind()) {
+        if flight.charged || !charges(flight, current, next) {
             return false;
         }
         let namespace = next.meta().namespace.clone();
@@ -214,14 +214,18 @@ impl ApiServer {
 }
 
 /// Whether quotas apply: to creations, and to updates that may raise the usage.
-fn charges(flight: &InFlight, kind: Kind) -> bool {
+fn charges(flight: &InFlight, current: Option<&Arc<Object>>, next: &Object) -> bool {
     let request = &flight.request;
-    kind.namespaced()
+    quota::is_countable(next.kind())
         && matches!(request.subresource, Subresource::None | Subresource::Resize)
         && match request.verb {
             Verb::Create => true,
             Verb::Update | Verb::Patch if request.subresource == Subresource::Resize => true,
-            Verb::Update | Verb::Patch => matches!(kind, Kind::Service | Kind::PersistentVolumeClaim),
+            // An apply or an update may create the object.
+            Verb::Update | Verb::Patch => {
+                matches!(next.kind(), Kind::Service | Kind::PersistentVolumeClaim)
+                    || current.is_none_or(|current| quota::changes_scope(next, current))
+            }
             _ => false,
         }
 }

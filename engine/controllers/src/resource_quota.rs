@@ -2,7 +2,7 @@
 //!
 //! A quota is recalculated when it was added or changed, when a counted object has terminated or was deleted, and every
 //! five minutes. New objects are charged by the API server before it stores them (see `quotas.rs` of the crate
-//! apiserver).
+//! apiserver). A custom kind is counted once it has been discovered; until then, the charges stand.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/resourcequota/{resource_quota_controller,resource_quota_monitor}.go.
 
@@ -19,6 +19,9 @@ use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Interrupt, Routine, Step};
+
+/// Time after which a new custom kind is in the caches: the period of discovery, and a second for the list.
+const DISCOVERED_AFTER: Duration = Duration::from_secs(31);
 
 #[derive(Clone, Copy, Debug)]
 pub struct ResourceQuotaController;
@@ -52,23 +55,28 @@ impl Controller for ResourceQuotaController {
     type Inputs = Arc<Object>;
     type Outcome = ();
 
+    fn handles(kind: Kind, caches: &Caches) -> bool {
+        !caches.store(Kind::ResourceQuota).is_empty() && quota::is_countable(kind)
+    }
+
     fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, wake: &mut Wake<'_>) {
-        if kind == Kind::ResourceQuota {
-            let spec = |object: &Option<Arc<Object>>| {
-                object.as_ref().and_then(|object| object.as_resource::<ResourceQuota>()?.api.spec.clone())
-            };
-            if change.new.is_some() && spec(&change.new) != spec(&change.old) {
-                wake.key(change.object().key());
+        if let Some(new) = change.new.as_deref().and_then(Object::as_resource::<ResourceQuota>) {
+            let old = change.old.as_deref().and_then(Object::as_resource::<ResourceQuota>);
+            if new.api.spec.as_ref() != old.and_then(|old| old.api.spec.as_ref()) {
+                wake.key(new.meta.key());
+            }
+            if undiscovered(&new.api, caches).next().is_some() {
+                wake.later(new.meta.key(), DISCOVERED_AFTER);
             }
         }
-        let quotas = caches.store(Kind::ResourceQuota);
-        if quotas.is_empty() || !counts_differently(change) {
+
+        if !counts_differently(change) {
             return;
         }
         let namespace = change.object().meta().namespace.clone();
-        for object in quotas.in_namespace(&namespace) {
+        for object in caches.store(Kind::ResourceQuota).in_namespace(&namespace) {
             let quota = object.as_resource::<ResourceQuota>();
-            if quota.is_some_and(|quota| quota::counted_kinds(&quota.api).contains(&kind)) {
+            if quota.is_some_and(|quota| quota::counts(&quota.api, kind)) {
                 wake.key(object.key());
             }
         }
@@ -82,9 +90,13 @@ impl Controller for ResourceQuotaController {
 
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Arc<Object>> {
         let quota: &Resource<ResourceQuota> = caches.resource(key)?;
-        let kinds = quota::counted_kinds(&quota.api);
-        let objects = kinds.iter().flat_map(|kind| caches.store(*kind).in_namespace(&key.namespace));
-        let used = quota::count(&quota.api, objects.map(|object| &**object), view.now);
+        let kinds = Kind::ALL.into_iter().chain(caches.discovered()).filter(|kind| quota::counts(&quota.api, *kind));
+        let objects = kinds.flat_map(|kind| caches.store(kind).in_namespace(&key.namespace));
+        let mut used = quota::count(&quota.api, objects.map(|object| &**object), view.now);
+
+        let mut charged = quota::quantities(quota.api.status.as_ref().and_then(|status| status.used.as_ref()));
+        used.extend(undiscovered(&quota.api, caches).filter_map(|kind| charged.remove_entry(&quota::count_of(kind))));
+
         let hard = quota::quantities(quota.api.spec.as_ref().and_then(|spec| spec.hard.as_ref()));
         let status = ResourceQuotaStatus { hard: Some(quota::to_api(&hard)), used: Some(quota::to_api(&used)) };
         let counted = quota.with_status(|api| api.status = Some(status));
@@ -99,15 +111,14 @@ impl Controller for ResourceQuotaController {
     }
 }
 
-/// Whether a change affects quotas: the object was deleted, has terminated, or its spec changed.
+/// Whether a change affects quotas: the object was deleted, or its usage or scope changed.
 fn counts_differently(change: &Change) -> bool {
     let (Some(new), Some(old)) = (&change.new, &change.old) else { return change.new.is_none() };
-    match (&**new, &**old) {
-        (Object::Pod(new), Object::Pod(old)) => {
-            new.status.phase.terminal() != old.status.phase.terminal() || !new.spec.has_size_of(&old.spec)
-        }
-        (Object::Service(new), Object::Service(old)) => new.api.spec != old.api.spec,
-        (Object::PersistentVolumeClaim(new), Object::PersistentVolumeClaim(old)) => new.api.spec != old.api.spec,
-        _ => false,
-    }
+    quota::changes_usage(new, old) || quota::changes_scope(new, old)
+}
+
+/// The custom kinds that a quota limits and the caches do not have yet.
+fn undiscovered(quota: &ResourceQuota, caches: &Caches) -> impl Iterator<Item = Kind> {
+    let limited = caches.served().iter().copied().filter(|kind| quota::counts(quota, *kind));
+    limited.filter(|kind| !caches.informer(*kind).is_some_and(|informer| informer.synced()))
 }

@@ -78,7 +78,7 @@ impl<C: Controller> Running<C> {
 
     /// Handles a change of a cache.
     pub fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, out: &mut Effects) {
-        if !C::INFORMERS.contains(&kind) {
+        if !C::handles(kind, caches) {
             return;
         }
         self.runtime.wake(change.cause, out, |wake| self.controller.concerns(kind, change, caches, wake));

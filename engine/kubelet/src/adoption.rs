@@ -96,6 +96,7 @@ impl Kubelet {
 impl Container {
     fn adopt(&mut self, status: &ContainerStatus, number: u32, setup: &Setup) {
         (self.restarts, self.last) = (status.restarts, status.last.clone());
+        self.user.clone_from(&status.user);
         let id = status.container_id.unwrap_or_default();
         match &status.state {
             ContainerState::Running { started } => {

@@ -10,8 +10,10 @@ use super::program::{self, Program};
 use super::state::{Ending, KILLED, PodWorker, Run};
 use super::{Context, inside, memory};
 use kernel::{Duration, Instant};
+use objects::text::common;
 use protocol::event::Event;
 use protocol::inside::InsideEvent;
+use protocol::trace::note::ContainerStep;
 
 /// Exit code of a program that SIGTERM has ended.
 const TERMINATED: i32 = 143;
@@ -99,8 +101,7 @@ impl PodWorker {
     /// Schedules the end of the n-th container, if its memory grows beyond its limit.
     fn plan_out_of_memory(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         let (run, now) = (&self.locate(n).1.program, ctx.out.now());
-        if let Some(at) = self.actuated(n).and_then(|(_, spec)| memory::out_of_memory(spec, self.meta_of(n), run, now))
-        {
+        if let Some(at) = self.actuated(n).and_then(|specs| memory::out_of_memory(specs, self.meta_of(n), run, now)) {
             self.ends_by(n, Ending { at, code: KILLED, oom: true }, ctx);
         }
     }
@@ -136,8 +137,12 @@ impl PodWorker {
         ctx.after(ending.at.since(ctx.out.now()), self.uid, PodEvent::Ended(n as u16, number));
     }
 
-    /// Sends SIGTERM to the n-th container, and SIGKILL if it has not ended after `timeout`.
+    /// Sends its image's stop signal to the n-th container, and SIGKILL if it has not ended after `timeout`.
     pub(super) fn signal(&mut self, n: usize, timeout: Duration, ctx: &mut Context<'_, '_>) {
+        let own = ctx.setup.kubelet.images.stop_signal(&self.locate(n).1.image);
+        let signal = own.map_or("SIGTERM".into(), |signal| common(signal).into());
+        self.note_period(n, ContainerStep::Signalled, signal, timeout, ctx);
+
         let now = ctx.out.now();
         let name = self.locate(n).1.name.clone();
         let is_run = self.locate(n).1.program.inside.as_deref().is_some_and(|inside| inside.decides);

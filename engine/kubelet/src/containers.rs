@@ -3,8 +3,7 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/{kuberuntime_manager,kuberuntime_container}.go (SyncPod,
 //! startContainer).
 
-use super::state::{Container, ContainerRun, Ending, PodWorker, Probes, Run, Stage};
-use super::status::{NOT_STARTED, START_ERROR};
+use super::state::{Container, ContainerRun, Ending, NOT_STARTED, PodWorker, Probes, Run, START_ERROR, Stage};
 use super::{Context, program};
 use objects::event::EventType;
 use protocol::kubelet::{PodEvent, ProbeKind};
@@ -13,7 +12,7 @@ use protocol::trace::note::PodStep;
 impl PodWorker {
     /// Starts the next container, first its image pull.
     pub(super) fn start_next(&mut self, ctx: &mut Context<'_, '_>) {
-        let Some(n) = self.current.or_else(|| self.next()) else { return };
+        let Some(n) = self.current.or_else(|| self.next()) else { return self.continue_restart_of_all(ctx) };
         if self.locate(n).1.program.hooked && self.current == Some(n) {
             return;
         }
@@ -51,6 +50,8 @@ impl PodWorker {
         container.earlier = container.program.log(container.last.as_ref());
         container.run = Run::Running { started: ctx.now(), id, ready: false };
         container.program = ContainerRun { begun, number: *ctx.containers as u32, ..ContainerRun::default() };
+        self.keep_user(n, ctx);
+        self.keep_file_variables(n, ctx);
         if self.fails_to_start(n, ctx) {
             self.report_soon(ctx);
             return self.start_next(ctx);
@@ -155,7 +156,10 @@ impl PodWorker {
     }
 
     pub(super) fn ended(&mut self, n: usize, number: u32, ctx: &mut Context<'_, '_>) {
-        let Some(Ending { at, code: exit_code, oom }) = self.has_ended(n, number, ctx.out.now()) else { return };
+        let Some(ending) = self.has_ended(n, number, ctx.out.now()) else { return };
+        self.note_exit(n, ending, ctx);
+
+        let Ending { at, code: exit_code, oom } = ending;
         // In the time of the machine's clock, which may be wrong.
         let ago = ctx.out.now().since(at);
         let finished = ctx.out.wall().moved(-(ago.as_nanos() as i64)).whole_second();
@@ -168,8 +172,9 @@ impl PodWorker {
         self.end_with_target(n, ctx);
         let container = self.container_mut(n);
         let name = container.name.clone();
-        let again = container.program.stop.is_some_and(|stop| stop.again);
-        if std::mem::take(&mut container.program.hooked) {
+        let again = container.program.is_replaced();
+        let was_hooked = std::mem::take(&mut container.program.hooked);
+        if was_hooked {
             self.current = None;
         }
         if self.stage >= Stage::Terminating {
@@ -178,7 +183,12 @@ impl PodWorker {
         }
         self.note(PodStep::ContainerExited, &name, ctx);
         self.report_soon(ctx);
-        if again {
+        if self.restarts_all() {
+            // Containers that are being started come up first.
+            if self.current.is_none() {
+                self.start_next(ctx);
+            }
+        } else if again {
             self.restart_killed(n, ctx);
         } else if self.restarts_after(n, exit_code) {
             self.restart(n, ctx);
@@ -188,6 +198,10 @@ impl PodWorker {
             // The pod has ended: its status is reported once more.
             self.report_soon(ctx);
             self.finish(ctx);
+        }
+        if was_hooked && self.current.is_none() {
+            // The next containers have waited for its hook.
+            self.start_next(ctx);
         }
         self.next_turns(ctx);
     }

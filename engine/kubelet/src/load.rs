@@ -55,7 +55,7 @@ impl PodWorker {
     pub(super) fn feel_demand(&mut self, mut bytes: i64, ctx: &mut Context<'_, '_>) {
         let server = self.server_container();
         let others = (self.init_containers.len()..self.first_ephemeral()).filter(|n| *n != server);
-        let limit = |worker: &PodWorker, n| worker.actuated(n).and_then(|(_, spec)| memory::limit(spec));
+        let limit = |worker: &PodWorker, n| worker.actuated(n).and_then(memory::limit);
         let mut too_much = bytes.saturating_sub(limit(self, server).unwrap_or(i64::MAX)).max(0);
         for n in others {
             let part = too_much.min(limit(self, n).unwrap_or(i64::MAX));

@@ -4,11 +4,13 @@
 //! Only simulated programs have files, so only nodes with such a pod are checked.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/eviction/eviction_manager.go (localStorageEviction),
-//! pkg/kubelet/server/stats/volume_stat_calculator.go. Left out: compressed logs, the space of folders.
+//! pkg/kubelet/server/stats/volume_stat_calculator.go.
+//! Left out, in the limits as "folders, compressed logs": the space of both.
 
 use k8s_openapi::api::core::v1 as api;
 use kernel::{Duration, Instant};
 use objects::Uid;
+use objects::effective::Side;
 use objects::quantity::Quantity;
 use protocol::event::Effects;
 use protocol::setup::Setup;
@@ -20,7 +22,7 @@ use super::{Kubelet, phase, static_pods};
 const MEASURED_EVERY: Duration = Duration::from_secs(60);
 
 fn limit_of(container: &api::Container) -> Option<Quantity> {
-    Quantity::try_from(container.resources.as_ref()?.limits.as_ref()?.get("ephemeral-storage")?).ok()
+    Side::Limits.of_container(container).remove("ephemeral-storage")
 }
 
 fn size_limit(volume: &api::Volume) -> Option<Quantity> {
@@ -33,20 +35,7 @@ pub(super) fn is_on_disk(volume: &&api::Volume) -> bool {
 
 /// The limit of a whole pod: of the containers that run together, or of an init container if that is larger.
 fn limit_of_pod(spec: &api::PodSpec) -> Option<Quantity> {
-    let add = |sum: Option<Quantity>, more: Option<Quantity>| match (sum, more) {
-        (Some(sum), Some(more)) => Some(sum.saturating_add(more)),
-        _ => sum.or(more),
-    };
-    let (mut sidecars, mut limits) = (None, Vec::new());
-    for container in spec.init_containers.iter().flatten() {
-        let with_sidecars = add(sidecars, limit_of(container));
-        limits.extend(with_sidecars);
-        if objects::pod_terms::requests::is_sidecar(container) {
-            sidecars = with_sidecars;
-        }
-    }
-    limits.extend(spec.containers.iter().map(limit_of).fold(sidecars, add));
-    limits.into_iter().max_by_key(|limit| limit.value())
+    Side::Limits.of_pod(spec).remove("ephemeral-storage")
 }
 
 impl PodWorker {

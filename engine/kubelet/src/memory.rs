@@ -150,19 +150,18 @@ fn crosses(containers: &[(Memory, Instant)], bytes: i64, from: Instant) -> Optio
 
 /// The time at which the run of a container exceeds its memory limit, `now` or later.
 pub(super) fn out_of_memory(
-    container: &api::Container,
+    (pod, container): (&api::PodSpec, &api::Container),
     meta: &ObjectMeta,
     run: &ContainerRun,
     now: Instant,
 ) -> Option<Instant> {
     let memory = Memory::of(meta, &container.name, run)?;
-    crosses(&[(memory, run.begun)], limit(container)?, now)
+    crosses(&[(memory, run.begun)], limit((pod, container))?, now)
 }
 
 /// [bytes]
-pub(super) fn limit(container: &api::Container) -> Option<i64> {
-    let limit = container.resources.as_ref()?.limits.as_ref()?.get("memory")?;
-    Some(Quantity::try_from(limit).ok()?.value())
+pub(super) fn limit((pod, container): (&api::PodSpec, &api::Container)) -> Option<i64> {
+    objects::effective::limit(pod, container, "memory").map(Quantity::value)
 }
 
 impl PodWorker {

@@ -40,7 +40,7 @@ impl PodWorker {
         let meta = &self.pod().meta;
         &*meta.namespace == "kube-system"
             && meta.labels.get("k8s-app").is_some_and(|app| &**app == "kube-dns")
-            && self.locate(n).1.image.contains("coredns")
+            && protocol::pod_network::is_core_dns(&self.locate(n).1.image)
     }
 
     /// The container that declares a port, or else the first regular one.
@@ -54,10 +54,13 @@ impl Kubelet {
     pub fn name_server(&self, pod: Uid, port: u16) -> Option<NameServer> {
         let worker = self.pods.get(&pod)?;
         let n = worker.container_at(port);
-        let (_, spec) = worker.actuated(n)?;
-        let cpu = spec.resources.as_ref().and_then(|resources| resources.limits.as_ref()?.get("cpu"));
-        let cpu_limit = cpu.and_then(|cpu| Quantity::try_from(cpu).ok()).map(Quantity::milli);
-        Some(NameServer { began: worker.locate(n).1.program.begun, cpu_limit, memory_limit: memory::limit(spec) })
+        let (pod, spec) = worker.actuated(n)?;
+        let cpu_limit = objects::effective::limit(pod, spec, "cpu").map(Quantity::milli);
+        Some(NameServer {
+            began: worker.locate(n).1.program.begun,
+            cpu_limit,
+            memory_limit: memory::limit((pod, spec)),
+        })
     }
 
     /// The memory limit of a pod's container that runs CoreDNS, unless the pod declares what it uses. [bytes]
@@ -65,7 +68,7 @@ impl Kubelet {
         let worker = self.pods.get(&pod).filter(|worker| &*worker.pod().meta.namespace == "kube-system")?;
         let n = worker.container_at(port);
         worker.place(n, self.index).filter(|_| worker.is_core_dns(n) && !memory::declares_memory(worker.pod()))?;
-        memory::limit(worker.actuated(n)?.1).filter(|limit| *limit > 0)
+        memory::limit(worker.actuated(n)?)
     }
 
     /// The Corefile that is now in the container at a port, if that runs CoreDNS and its files are simulated.

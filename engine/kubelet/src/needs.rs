@@ -2,8 +2,9 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (makeEnvironmentVariables),
 //! pkg/kubelet/kuberuntime/{kuberuntime_container,security_context}.go (startContainer), pkg/volume/{configmap,secret,
-//! projected}. Left out: watches on these objects (`inside` reads mounted ConfigMaps and Secrets again every minute);
-//! volumes that are mounted concurrently.
+//! projected}.
+//! Left out, in the limits as "mounted one after the other": volumes that are mounted concurrently.
+//! Left out, in the limits as "reads ConfigMaps and Secrets with requests": a cache of these objects that watches fill.
 
 use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
@@ -14,7 +15,7 @@ use super::state::{PodWorker, Run, Stage};
 use super::{Context, Outcome, Purpose};
 use kernel::Duration;
 use objects::event::EventType;
-use objects::{Key, Kind, Name, Object, Pod, json};
+use objects::{Key, Kind, Name, Object, Pod, json, pod_claims};
 use protocol::client::connection::Call;
 use protocol::request::Answer;
 
@@ -90,12 +91,16 @@ fn has(object: &Object, key: &str) -> bool {
 }
 
 /// The objects that the volumes of a pod need, in order, except for the certificate that is read with the token.
-pub(super) fn of_volumes(spec: &api::PodSpec) -> Vec<Need> {
+pub(super) fn of_volumes(pod: &str, spec: &api::PodSpec) -> Vec<Need> {
     let mut needs = Vec::new();
     for volume in spec.volumes.iter().flatten() {
         let name = &volume.name;
         if let Some(claim) = &volume.persistent_volume_claim {
             needs.push(Need::of(Kind::PersistentVolumeClaim, &claim.claim_name, None).within(name));
+        }
+        if volume.ephemeral.is_some() {
+            let claim = pod_claims::ephemeral_name(pod, name);
+            needs.push(Need::of(Kind::PersistentVolumeClaim, &claim, None).within(name));
         }
         if let Some(map) = &volume.config_map {
             needs.push(Need::of(Kind::ConfigMap, &map.name, map.optional).keys(map.items.as_ref()).within(name));
@@ -154,9 +159,10 @@ impl PodWorker {
         if self.stage != Stage::Volumes {
             return;
         }
-        let Some(need) = of_volumes(&self.pod().spec.api).into_iter().nth(self.mounted) else { return };
+        let needs = of_volumes(&self.pod().meta.name, &self.pod().spec.api);
+        let Some(need) = needs.into_iter().nth(self.mounted) else { return };
         if need.kind == Kind::PersistentVolumeClaim {
-            return self.claim_read(&result, ctx);
+            return self.claim_read(&need.volume, &result, ctx);
         }
         if let Some(why) = need.lacks(&result, &self.pod().meta.namespace) {
             let message = format!("MountVolume.SetUp failed for volume \"{}\" : {why}", need.volume);
@@ -196,8 +202,9 @@ impl PodWorker {
     fn wrong_configuration(&self, n: usize, ctx: &Context<'_, '_>) -> Option<(&'static str, String)> {
         let images = &ctx.setup.kubelet.images;
         let root = || Some((CONFIG_ERROR, runs_as_root(self.pod(), self.spec_of(n)?, images)?));
+        let env_file = || Some((CONFIG_ERROR, self.wrong_env_file(n, ctx)?.to_string()));
         let sub_path = || Some((CONFIG_ERROR, self.wrong_sub_path(n, ctx)?.to_string()));
-        self.lacks_target(n).or_else(|| sub_path().or_else(root).filter(|_| !self.repeats(n, ctx)))
+        self.lacks_target(n).or_else(|| env_file().or_else(sub_path).or_else(root).filter(|_| !self.repeats(n, ctx)))
     }
 
     fn environment_need(&self, n: usize, which: usize) -> Option<Need> {
@@ -241,12 +248,9 @@ impl PodWorker {
 
 /// Why a container that must not run as root would do so. Upstream: verifyRunAsNonRoot.
 fn runs_as_root(pod: &Pod, container: &api::Container, images: &Images) -> Option<String> {
-    let of_pod = pod.spec.api.security_context.as_ref();
-    let own = container.security_context.as_ref();
-    let non_root = own.and_then(|own| own.run_as_non_root).or_else(|| of_pod?.run_as_non_root);
-    let user = own.and_then(|own| own.run_as_user).or_else(|| of_pod?.run_as_user);
-    let why = match user {
-        _ if non_root != Some(true) => return None,
+    let run_as = objects::effective::RunAs::of(&pod.spec.api, container);
+    let why = match run_as.user {
+        _ if !run_as.non_root => return None,
         Some(0) => "container's runAsUser breaks non-root policy".to_owned(),
         Some(_) => return None,
         None => match program::images::user(container, images)? {
@@ -285,7 +289,8 @@ mod tests {
                 {"name": "t", "projected": {"sources": [{"serviceAccountToken": {"path": "token"}},
                     {"configMap": {"name": "kube-root-ca.crt"}}]}}],
         }));
-        let volumes: Vec<_> = of_volumes(&spec).into_iter().map(|need| (need.kind, need.name, need.volume)).collect();
+        let volumes: Vec<_> =
+            of_volumes("web", &spec).into_iter().map(|need| (need.kind, need.name, need.volume)).collect();
         assert_eq!(
             volumes,
             [(Kind::ConfigMap, "cfg".into(), "v".into()), (Kind::PersistentVolumeClaim, "data".into(), "c".into())]

@@ -105,8 +105,7 @@ fn asks_the_same(old: Option<&api::Probe>, new: Option<&api::Probe>) -> bool {
 }
 
 fn needs_non_root(pod: &api::PodSpec, container: &api::Container) -> bool {
-    let own = container.security_context.as_ref().and_then(|context| context.run_as_non_root);
-    own.or_else(|| pod.security_context.as_ref()?.run_as_non_root) == Some(true)
+    objects::effective::RunAs::of(pod, container).non_root
 }
 
 /// Initial delay and period of a probe, and the time after which its last permitted attempt comes at the earliest. [s]

@@ -60,8 +60,7 @@ fn pages(bytes: i64) -> i64 {
 
 /// The request of a container for a resource; defaults to its limit.
 pub(super) fn request_of(container: &api::Container, resource: &str) -> i64 {
-    let requests = container.resources.as_ref().and_then(|resources| resources.requests.as_ref()?.get(resource));
-    requests.and_then(|text| Quantity::parse(&text.0).ok()).map_or(0, Quantity::value)
+    objects::effective::request(container, resource).map_or(0, Quantity::value)
 }
 
 impl Kubelet {

@@ -4,7 +4,8 @@
 //! what exceeds the node, and nodes here have neither swap nor static managers of CPU and memory.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/allocation/allocation_manager.go, pkg/kubelet/events/resize.go,
-//! kuberuntime/kuberuntime_manager.go (computePodResizeAction, validateMemoryResizeAction). Left out: the pod's cgroup.
+//! kuberuntime/kuberuntime_manager.go (computePodResizeAction, validateMemoryResizeAction).
+//! Left out, with the assumption `field`: the pod's cgroup, which only matters with limits of the whole pod.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -94,9 +95,14 @@ impl PodWorker {
             }
             return;
         } else {
-            resize.sizes.allocated = spec.clone();
+            let before = std::mem::replace(&mut resize.sizes.allocated, spec.clone());
             (resize.pending, resize.in_progress) = (None, Some(condition(RESIZE_IN_PROGRESS, ctx.now())));
             self.resize_event(("ResizeStarted", "started"), (&spec, generation), None, ctx);
+            for (n, (new, old)) in resizable(&spec.api).zip(resizable(&before.api)).enumerate() {
+                if new.resources != old.resources {
+                    self.reset_backoff(n, ctx);
+                }
+            }
         }
         self.actuate(ctx);
         self.report_soon(ctx);
@@ -174,7 +180,7 @@ impl PodWorker {
 
     /// The memory limit that the n-th container has. [bytes]
     pub(super) fn enforced_memory(&self, n: usize) -> Option<u64> {
-        u64::try_from(memory::limit(self.actuated(n)?.1)?).ok().filter(|limit| *limit > 0)
+        u64::try_from(memory::limit(self.actuated(n)?)?).ok()
     }
 
     fn resize_failed(&mut self, error: String, ctx: &mut Context<'_, '_>) {

@@ -2,10 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/kuberuntime_manager.go (containerResourcesFromRequirements).
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::api::core::v1 as api;
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
+use objects::effective;
 use objects::quantity::Quantity;
 
 /// CPU in millicores and memory in bytes; 0 for none.
@@ -18,15 +16,9 @@ pub(crate) struct Amounts {
 }
 
 impl Amounts {
-    /// A container without a limit has that of its pod.
     pub(crate) fn of(pod: &api::PodSpec, container: &api::Container) -> Amounts {
-        let amount =
-            |list: Option<&BTreeMap<String, ApiQuantity>>, name: &str| Quantity::try_from(list?.get(name)?).ok();
-        let request = |name| amount(container.resources.as_ref()?.requests.as_ref(), name);
-        let limit = |name| {
-            let mut all = container.resources.iter().chain(&pod.resources);
-            all.find_map(|resources| amount(resources.limits.as_ref(), name))
-        };
+        let request = |name| effective::request(container, name);
+        let limit = |name| effective::limit(pod, container, name);
         Amounts {
             cpu_request: request("cpu").or_else(|| limit("cpu")).map_or(0, Quantity::milli),
             cpu_limit: limit("cpu").map_or(0, Quantity::milli),

@@ -7,9 +7,8 @@ use objects::text::common;
 use protocol::kubelet::full_image_name;
 use std::sync::Arc;
 
-use super::state::{Container, PodWorker, Run, Stage, UNKNOWN_EXIT};
+use super::state::{Container, PodWorker, Run, Stage};
 use super::{Context, phase, pod_of, static_pods};
-use kernel::Instant;
 use objects::{Condition, ContainerState, ContainerStatus, Name, Phase, Pod, PodStatus, Text, condition};
 
 thread_local! {
@@ -25,7 +24,7 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
             reason: rejection.reason.as_str().to_owned().into(),
             message: format!("Pod was rejected: {}", rejection.message).into(),
             start_time: worker.admitted,
-            conditions: stored.status.conditions.clone(),
+            conditions: stored.status.conditions.iter().filter(outlives_rejection).cloned().collect(),
             observed_generation: pod.meta.generation,
             ..PodStatus::default()
         };
@@ -83,6 +82,11 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
     status
 }
 
+/// A pod that a new kubelet rejects loses the conditions that the earlier one has reported.
+fn outlives_rejection(condition: &&Condition) -> bool {
+    !matches!(&*condition.kind, "PodReadyToStartContainers" | "Initialized" | "Ready" | "ContainersReady")
+}
+
 fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Context<'_, '_>) -> Vec<Condition> {
     let unready = |containers: &[Container]| -> Vec<Name> {
         containers.iter().filter(|container| !container.ready()).map(|container| container.name.clone()).collect()
@@ -128,9 +132,19 @@ fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Contex
         ready("ContainersReady"),
         ("PodScheduled", true, Text::default(), Text::default()),
     ];
+    let restarting = worker.may_restart_all().then(|| {
+        let (holds, reason, message) = match terminal {
+            None if worker.restarts_all() => {
+                (true, "RestartAllContainersStarted", "container exited with restart policy rule")
+            }
+            reason => (false, reason.unwrap_or_default(), ""),
+        };
+        ("AllContainersRestarting", holds, reason.into(), message.into())
+    });
     let now = ctx.now();
     wanted
         .into_iter()
+        .chain(restarting)
         .map(|(kind, holds, reason, message)| {
             let before = condition::find(&stored.status.conditions, kind);
             let transition =
@@ -168,70 +182,64 @@ pub(super) fn statuses<'a>(
     let waiting = if worker.init_containers.is_empty() { "ContainerCreating" } else { "PodInitializing" };
     containers
         .map(|container| {
-            let (state, id) = match &container.run {
-                Run::Waiting { reason, message } => {
-                    let reason = if reason.is_empty() { waiting.into() } else { reason.clone() };
-                    // Until there is another container, the last one that ended counts.
-                    let last = match container.last {
-                        Some(ContainerState::Terminated { container_id, .. }) => Some(container_id),
-                        _ => None,
-                    };
-                    (ContainerState::Waiting { reason, message: message.clone() }, last)
-                }
-                // The kubelet notices the container once its postStart hook has ended.
-                Run::Running { .. } if container.program.hooked => {
-                    (ContainerState::Waiting { reason: waiting.into(), message: Text::default() }, None)
-                }
-                Run::Running { started, id, .. } => (ContainerState::Running { started: *started }, Some(*id)),
-                Run::Ended { exit_code, oom, started, finished, id } => {
-                    (terminated(*exit_code, *oom, &container.program.message, (*started, *finished), *id), Some(*id))
-                }
-            };
+            let is_final = worker.stage >= Stage::Terminating || worker.finishing;
+            let earlier = earlier_run(container, is_final);
+            let is_uncounted = container.is_restarting || earlier.is_some() && container.program.hooked;
+            let last = if earlier.is_some() { container.before_last.as_deref() } else { container.last.as_ref() };
+            let (state, id) = earlier.unwrap_or_else(|| present_run(container, waiting));
             ContainerStatus {
                 name: container.name.clone(),
                 image: if id.is_some() { common(&full_image_name(&container.image)) } else { container.image.clone() },
                 image_id: if id.is_some() { common(&image_id(&container.image)).into() } else { Text::default() },
                 container_id: id,
+                user: container.user.clone().filter(|_| id.is_some()),
                 state,
-                last: container.last.clone(),
+                last: last.cloned(),
                 // Init containers are ready once they have completed.
                 ready: container.ready()
                     || init && !container.sidecar && matches!(container.run, Run::Ended { exit_code: 0, .. }),
                 started: matches!(container.run, Run::Running { .. }) && container.program.up,
-                restarts: container.restarts - i32::from(container.is_restarting),
+                restarts: container.restarts - i32::from(is_uncounted),
             }
         })
         .collect()
 }
 
-/// Exit code of a container that could not be started.
-pub(super) const NOT_STARTED: i32 = 128;
-/// The beginning of the runtime's message about that.
-pub(super) const START_ERROR: &str = "failed to create containerd task";
+/// State and id of a container's last run, which the status shows until the next has started or failed to start.
+/// `is_final`: no other run will follow.
+fn earlier_run(container: &Container, is_final: bool) -> Option<(ContainerState, Option<u64>)> {
+    let last = container.last.as_ref().filter(|_| !container.was_removed())?;
+    let ContainerState::Terminated { started, container_id, .. } = *last else { return None };
+    let state = match &container.run {
+        Run::Waiting { .. } if is_final => last.clone(),
+        Run::Waiting { reason, .. } if !reason.is_empty() => return None,
+        // One sync kills and restarts it, and does not look at its state in between.
+        Run::Waiting { .. } if container.program.is_replaced() => ContainerState::Running { started },
+        Run::Waiting { .. } => last.clone(),
+        Run::Running { .. } if container.program.hooked => last.clone(),
+        Run::Running { .. } | Run::Ended { .. } => return None,
+    };
+    Some((state, Some(container_id)))
+}
 
-/// The state of a container that has ended.
-pub(super) fn terminated(
-    exit_code: i32,
-    oom: bool,
-    message: &Text,
-    (started, finished): (Instant, Instant),
-    id: u64,
-) -> ContainerState {
-    ContainerState::Terminated {
-        exit_code,
-        reason: match exit_code {
-            _ if oom => "OOMKilled",
-            _ if exit_code == NOT_STARTED && message.starts_with(START_ERROR) => "StartError",
-            0 => "Completed",
-            // Its end was not observed.
-            UNKNOWN_EXIT => "Unknown",
-            _ => "Error",
+/// State and id of a container; `waiting` is the reason of one whose start has not failed.
+fn present_run(container: &Container, waiting: &'static str) -> (ContainerState, Option<u64>) {
+    match &container.run {
+        Run::Waiting { reason, message } => {
+            let reason = if reason.is_empty() { waiting.into() } else { reason.clone() };
+            // Until there is another container, the last one that ended counts.
+            let last = match container.last {
+                Some(ContainerState::Terminated { container_id, .. }) => Some(container_id),
+                _ => None,
+            };
+            (ContainerState::Waiting { reason, message: message.clone() }, last)
         }
-        .into(),
-        message: message.clone(),
-        started,
-        finished,
-        container_id: id,
+        // The kubelet notices the container once its postStart hook has ended.
+        Run::Running { .. } if container.program.hooked => {
+            (ContainerState::Waiting { reason: waiting.into(), message: Text::default() }, None)
+        }
+        Run::Running { started, id, .. } => (ContainerState::Running { started: *started }, Some(*id)),
+        Run::Ended { id, .. } => (container.terminated().expect("it has ended"), Some(*id)),
     }
 }
 

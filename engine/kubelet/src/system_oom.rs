@@ -16,7 +16,9 @@ use super::state::{Ending, KILLED, PodWorker};
 use super::{Kubelet, KubeletEvent, shutdown};
 use kernel::{Instant, hash_bytes};
 use objects::Uid;
+use objects::effective::{Amounts, Side, is_sidecar};
 use objects::event::EventType;
+use objects::pod::sizes::resizable;
 use objects::pod_terms::QosClass;
 use protocol::event::{Effects, Event};
 use protocol::kubelet::Signal;
@@ -88,15 +90,30 @@ impl PodWorker {
         terms.priority >= NODE_CRITICAL || terms.qos == QosClass::Guaranteed
     }
 
-    fn oom_adjustment(&self, container: &api::Container, capacity: i64) -> i64 {
+    /// `oom_score_adj` on a node with `capacity` bytes.
+    pub(crate) fn oom_adjustment(&self, container: &api::Container, capacity: i64) -> i64 {
         match self.pod().spec.terms.qos {
             _ if self.is_protected() => GUARANTEED,
             QosClass::Guaranteed => GUARANTEED,
             QosClass::BestEffort => BEST_EFFORT,
             QosClass::Burstable => {
-                let share = i128::from(request_of(container, "memory")) * 1_000 / i128::from(capacity);
+                let share =
+                    i128::from(protected_memory(&self.pod().spec.api, container)) * 1_000 / i128::from(capacity);
                 (1_000 - share as i64).clamp(BEST_EFFORT + GUARANTEED, BEST_EFFORT - 1)
             }
         }
     }
+}
+
+/// A container's request, plus an equal share of what its pod requests beyond its containers. [bytes]
+fn protected_memory(spec: &api::PodSpec, container: &api::Container) -> i64 {
+    let mut own = request_of(container, "memory");
+    if is_sidecar(container) {
+        // It should outlive the containers that it serves.
+        own = own.max(spec.containers.iter().map(|other| request_of(other, "memory")).min().unwrap_or(0));
+    }
+
+    let memory = |amounts: Amounts<'_>| amounts.get("memory").map_or(0, |amount| amount.value());
+    let spare = memory(Side::Requests.without_overhead(spec)) - memory(Side::Requests.of_containers(spec));
+    own.saturating_add(spare / resizable(spec).count().max(1) as i64)
 }

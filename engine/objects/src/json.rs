@@ -10,7 +10,6 @@ use super::managed_fields::Type;
 use super::meta::{ObjectMeta, OwnerReference, Uid};
 use super::node::{Node, Taint};
 use super::pod::{self, ContainerState, ContainerStatus, Pod, PodTemplate};
-use super::pod_terms::QosClass;
 use super::remainder::Part;
 use super::workload::{Deployment, IntOrPercent, ReplicaSet, Strategy};
 use super::{EventObject, Kind, Labels, Lease, Namespace, Object, ObjectReference};
@@ -302,12 +301,8 @@ fn pod_status(pod: &Pod, spec: &Value) -> Value {
     if let Some(sizes) = &status.sizes {
         sizes.show(&mut map);
     }
-    let qos = match pod.spec.terms.qos {
-        QosClass::Guaranteed => "Guaranteed",
-        QosClass::Burstable => "Burstable",
-        QosClass::BestEffort => "BestEffort",
-    };
-    map.insert("qosClass".into(), qos.into());
+    pod::sizes::show_pod_level(pod, &mut map);
+    map.insert("qosClass".into(), pod.spec.terms.qos.name().into());
     Value::Object(map)
 }
 
@@ -359,10 +354,8 @@ fn container_status(status: &ContainerStatus, spec: Option<&Value>) -> Value {
             put(&mut map, "allocatedResources", spec["resources"]["requests"].clone());
             map.insert("resources".into(), spec.get("resources").cloned().unwrap_or_else(|| json!({})));
         }
-        if status.container_id.is_some() {
-            let id = |field: &str| spec["securityContext"][field].as_i64().unwrap_or(0);
-            let (uid, gid) = (id("runAsUser"), id("runAsGroup"));
-            map.insert("user".into(), json!({"linux": {"gid": gid, "supplementalGroups": [gid], "uid": uid}}));
+        if let Some(user) = &status.user {
+            map.insert("user".into(), json!({"linux": api(&**user)}));
         }
         let mounts = spec["volumeMounts"].as_array().into_iter().flatten();
         put(&mut map, "volumeMounts", mounts.map(mount_status).collect::<Value>());

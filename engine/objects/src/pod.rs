@@ -1,7 +1,8 @@
 //! Pods: a shared spec and a compact status.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/api/core/v1/types.go (PodSpec, PodStatus), pkg/api/v1/pod/util.go.
-//! Left out of the status: host IPs other than the first.
+//! Left out, in the limits as "IPv6": host IPs other than the first.
+//! Left out, in the limits as "a pod without `spec.resources`": its sums in the status.
 
 pub mod sizes;
 
@@ -180,6 +181,9 @@ pub struct ContainerStatus {
     /// Whether the startup probe has succeeded.
     pub started: bool,
     pub restarts: i32,
+    /// The user of its first process; `None` before the container exists.
+    #[doc(hidden)]
+    pub user: Option<Arc<api::LinuxContainerUser>>,
 }
 
 #[derive(Clone, PartialEq, Debug)]

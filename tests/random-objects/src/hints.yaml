@@ -26,6 +26,8 @@ texts:
   PodSecurityContext.seLinuxChangePolicy: [Recursive]
   ResourceMetricSource.name: [cpu]
   ContainerResourceMetricSource.name: [cpu]
+  ScopedResourceSelectorRequirement.operator: [In, Exists]
+  ScopedResourceSelectorRequirement.scopeName: [PriorityClass]
   StatefulSetPersistentVolumeClaimRetentionPolicy.whenDeleted: [Delete, Retain]
   StatefulSetPersistentVolumeClaimRetentionPolicy.whenScaled: [Delete, Retain]
   AzureDiskVolumeSource.cachingMode: [None, ReadOnly]

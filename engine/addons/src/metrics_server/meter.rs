@@ -4,8 +4,10 @@
 //! so a rate takes two samples.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/cadvisor/cadvisor_linux.go (housekeeping interval 10 s); cadvisor
-//! manager/container.go (nextHousekeepingInterval: jitter of up to the whole interval). Left out: longer intervals for
-//! idle containers; a pod's containers are sampled as one.
+//! manager/container.go (nextHousekeepingInterval: jitter of up to the whole interval).
+//! Left out, in the limits as "idle containers are sampled as often as busy ones": longer intervals for idle
+//! containers.
+//! Left out, in the limits as "The use of each container": a pod's containers are sampled as one.
 
 use std::sync::Arc;
 
@@ -143,11 +145,7 @@ impl Meter {
     }
 }
 
-/// The sum of the containers' limits for a resource, each in the unit of `amount`; `None` if a container has none.
+/// The most that a pod can use of a resource, in the unit of `amount`; `None` if it is unlimited.
 pub fn limit(object: &Object, resource: &str, amount: fn(Quantity) -> i64) -> Option<u64> {
-    let mut containers = object.as_pod()?.spec.api.containers.iter();
-    containers.try_fold(0, |sum: u64, container| {
-        let limit = container.resources.as_ref()?.limits.as_ref()?.get(resource)?;
-        Some(sum.saturating_add(u64::try_from(amount(Quantity::parse(&limit.0).ok()?)).ok()?))
-    })
+    u64::try_from(amount(objects::effective::ceiling(&object.as_pod()?.spec.api, resource)?)).ok()
 }

@@ -1,14 +1,14 @@
 //! LimitRanger: default requests and limits of pods, and bounds for them.
 //!
-//! Models: kubernetes v1.36.2 plugin/pkg/admission/limitranger/admission.go. Left out: limits of images.
+//! Models: kubernetes v1.36.2 plugin/pkg/admission/limitranger/admission.go.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod, PodSpec};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
-use manifests::quota::{Usage, quantities};
-use objects::pod_terms::requests::is_sidecar;
+use manifests::quota::{Usage, owned, quantities};
+use objects::effective::Side;
 use objects::quantity::Quantity;
 
 /// Annotation that lists the applied defaults.
@@ -67,11 +67,16 @@ pub fn check_pod(spec: &PodSpec, range: &LimitRange) -> Vec<String> {
         match item.type_.as_str() {
             "Container" => {
                 for container in spec.containers.iter().chain(init) {
-                    let (requests, limits) = (requests(container), limits(container));
+                    let requests = owned(Side::Requests.of_container(container));
+                    let limits = owned(Side::Limits.of_container(container));
                     bounds(item, &requests, &limits, &mut broken);
                 }
             }
-            "Pod" => bounds(item, &total(spec, &requests), &total(spec, &limits), &mut broken),
+            "Pod" => {
+                let requests = owned(Side::Requests.without_overhead(spec));
+                let limits = owned(Side::Limits.without_overhead(spec));
+                bounds(item, &requests, &limits, &mut broken);
+            }
             _ => {}
         }
     }
@@ -111,32 +116,6 @@ pub fn together(broken: &[String]) -> String {
 
 fn items<'a>(range: &'a LimitRange, of: &'a str) -> impl Iterator<Item = &'a LimitRangeItem> {
     range.spec.iter().flat_map(|spec| &spec.limits).filter(move |item| item.type_ == of)
-}
-
-fn requests(container: &Container) -> Usage {
-    quantities(container.resources.as_ref().and_then(|resources| resources.requests.as_ref()))
-}
-
-fn limits(container: &Container) -> Usage {
-    quantities(container.resources.as_ref().and_then(|resources| resources.limits.as_ref()))
-}
-
-fn total(spec: &PodSpec, of: &dyn Fn(&Container) -> Usage) -> Usage {
-    let mut total = Usage::new();
-    let init = spec.init_containers.as_deref().unwrap_or_default();
-    for container in spec.containers.iter().chain(init.iter().filter(|container| is_sidecar(container))) {
-        for (name, amount) in of(container) {
-            let sum = total.get(&name).map_or(amount, |sum| sum.saturating_add(amount));
-            total.insert(name, sum);
-        }
-    }
-    for container in init {
-        for (name, amount) in of(container) {
-            let maximum = total.get(&name).copied().filter(|sum| *sum >= amount).unwrap_or(amount);
-            total.insert(name, maximum);
-        }
-    }
-    total
 }
 
 fn bounds(item: &LimitRangeItem, requests: &Usage, limits: &Usage, broken: &mut Vec<String>) {

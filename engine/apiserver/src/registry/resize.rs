@@ -1,7 +1,7 @@
 //! The subresource `resize` of pods: only requests, limits and resize policies change.
 //!
 //! Models: kubernetes v1.36.2 pkg/registry/core/pod/strategy.go (podResizeStrategy), plugin/pkg/admission/podresize,
-//! and LimitRanger's part. Left out: nodes with another operating system, the cause in the details of a refusal.
+//! and LimitRanger's part.
 
 use std::sync::Arc;
 
@@ -56,6 +56,11 @@ pub(super) fn admit(cache: &WatchCache, new: &mut Pod, old: &Pod) -> Result<(), 
         let Some(node) = cache.get(Kind::Node, &Key::new("", name)).and_then(|node| node.as_node()) else {
             return refused(&format!("node \"{name}\" not found"));
         };
+        if let Some(system) = node.meta.labels.get("kubernetes.io/os").filter(|system| &***system != "linux") {
+            let why = format!("pod resize is only supported on linux nodes, node {name:?} is {system:?}");
+            return Err(refused_by_node(old, "UnsupportedPlatform", &why));
+        }
+
         let has = Resources::of(node.status.allocatable.iter().map(|(name, amount)| (&**name, &**amount)));
         let wants = &new.spec.terms.requests.effective;
         let short = [("cpu", wants.cpu, has.cpu), ("memory", wants.memory, has.memory)].into_iter();
@@ -63,11 +68,19 @@ pub(super) fn admit(cache: &WatchCache, new: &mut Pod, old: &Pod) -> Result<(), 
         let short: Vec<_> =
             short.map(|(name, wants, has)| format!("{name}, requested: {wants}, allocatable: {has}")).collect();
         if !short.is_empty() {
-            return refused(&format!("node didn't have enough allocatable resources: {}", short.join("; ")));
+            let why = format!("node didn't have enough allocatable resources: {}", short.join("; "));
+            return Err(refused_by_node(old, "NodeCapacity", &why));
         }
     }
     keep_sizes(&mut new.status, &old.spec, &new.spec);
     Ok(())
+}
+
+/// The cause tells a client, such as a vertical autoscaler, that the pod has to move.
+fn refused_by_node(pod: &Pod, cause: &str, why: &str) -> Status {
+    let mut status = Status::forbidden(Kind::Pod, &pod.meta.name, why);
+    Arc::make_mut(status.details.get_or_insert_default())["causes"] = serde_json::json!([{"reason": cause}]);
+    status
 }
 
 /// Lets a status that was made for the spec `was` say the same beside the spec `now`.

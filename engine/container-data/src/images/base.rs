@@ -188,21 +188,27 @@ impl Base {
         TREES[self as usize].get_or_init(|| Arc::new(self.build())).clone()
     }
 
+    /// The texts of `/etc/passwd` and `/etc/group`.
+    pub(super) fn accounts(self) -> (&'static str, &'static str) {
+        match self {
+            Base::None | Base::Busybox => (BUSYBOX_USERS, BUSYBOX_GROUPS),
+            Base::Alpine => (ALPINE_USERS, ALPINE_GROUPS),
+            Base::Debian | Base::Ubuntu | Base::Redhat => (DEBIAN_USERS, DEBIAN_GROUPS),
+        }
+    }
+
     fn build(self) -> Tree {
         let mut tree = Tree::default();
-        let (folders, users, groups, release) = match self {
-            Base::None => ("dev etc proc sys", BUSYBOX_USERS, BUSYBOX_GROUPS, ""),
-            Base::Busybox => ("bin dev etc home lib proc root sys tmp usr var", BUSYBOX_USERS, BUSYBOX_GROUPS, ""),
+        let (users, groups) = self.accounts();
+        let (folders, release) = match self {
+            Base::None => ("dev etc proc sys", ""),
+            Base::Busybox => ("bin dev etc home lib proc root sys tmp usr var", ""),
             Base::Alpine => (
                 "bin dev etc home lib media mnt opt proc root run sbin srv sys tmp usr var usr/bin usr/sbin usr/local/bin var/lib var/log var/tmp",
-                ALPINE_USERS,
-                ALPINE_GROUPS,
                 ALPINE_RELEASE,
             ),
             Base::Debian | Base::Ubuntu | Base::Redhat => (
                 "boot dev etc home media mnt opt proc root run srv sys tmp usr var usr/bin usr/lib usr/sbin usr/local/bin var/lib var/log var/tmp",
-                DEBIAN_USERS,
-                DEBIAN_GROUPS,
                 match self {
                     Base::Debian => DEBIAN_RELEASE,
                     Base::Ubuntu => UBUNTU_RELEASE,

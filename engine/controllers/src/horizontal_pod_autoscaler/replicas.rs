@@ -9,7 +9,9 @@
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1::PodSpec;
 use kernel::{Duration, Instant};
+use objects::effective::{self, Side, is_sidecar};
 
 /// Time after a pod's start in which its CPU usage is not representative; Kubernetes:
 /// --horizontal-pod-autoscaler-cpu-initialization-period, 5 min.
@@ -27,8 +29,23 @@ pub struct Pod<'a> {
     pub started: Option<Instant>,
     /// The Ready condition: whether it is False, and its last transition.
     pub ready: Option<Ready>,
-    /// Sum of the containers' requests for the resource [1/1000 of its unit], or the name of a container without one.
+    /// The request for the resource [1/1000 of its unit], or the name of a container without one. The name is empty if
+    /// the pod has `spec.resources`, and nothing requests the resource.
     pub request: Result<i64, &'a str>,
+}
+
+/// The value for [`Pod::request`], of the whole pod or `only` of one container.
+pub(super) fn request<'a>(spec: &'a PodSpec, resource: &str, only: Option<&str>) -> Result<i64, &'a str> {
+    if only.is_none() && !Side::Requests.at_pod_level(spec).is_empty() {
+        return Side::Requests.of_pod(spec).get(resource).map(|request| request.milli()).ok_or("");
+    }
+
+    let sidecars = spec.init_containers.iter().flatten().filter(|container| is_sidecar(container));
+    let mut measured = spec.containers.iter().chain(sidecars).filter(|it| only.is_none_or(|only| it.name == only));
+    measured.try_fold(0, |sum: i64, container| {
+        let request = effective::request(container, resource).ok_or(container.name.as_str())?;
+        Ok(sum.saturating_add(request.milli()))
+    })
 }
 
 /// The phase of a pod as far as scaling depends on it.
@@ -253,6 +270,7 @@ impl<'a> Question<'a> {
     fn requests(&self) -> Result<BTreeMap<&'a str, i64>, String> {
         let request = |pod: &Pod<'a>| match pod.request {
             Ok(request) => Ok((pod.name, request)),
+            Err("") => Err(format!("missing pod-level request for {} in Pod {}", self.resource, pod.name)),
             Err(container) => {
                 Err(format!("missing request for {} in container {container} of Pod {}", self.resource, pod.name))
             }

@@ -118,6 +118,7 @@ mod tests {
             ready: false,
             started: false,
             restarts: 0,
+            user: None,
         };
         pod.status.containers = [status].into();
         pod

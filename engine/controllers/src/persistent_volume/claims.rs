@@ -67,6 +67,9 @@ pub(super) fn sync(inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
         }
     }
     let Some(claim) = &inputs.claim else { return Ok(()) };
+    if inputs.is_lost {
+        return mark_lost(inputs, claim, routine);
+    }
     if bound(claim) || claim.meta.deleting() {
         return Ok(());
     }
@@ -92,6 +95,20 @@ fn record_event(inputs: &Inputs, kind: EventType, reason: &'static str, text: &s
     if let Some(about) = &inputs.about {
         routine.event(about, kind, reason, || text.to_owned());
     }
+}
+
+fn mark_lost(inputs: &Inputs, claim: &Claim, routine: &mut Routine<'_>) -> Step<()> {
+    let lost = claim.with_status(|api| {
+        let status = api.status.get_or_insert_default();
+        status.phase = Some("Lost".to_owned());
+        status.capacity = None;
+        status.access_modes = None;
+    });
+    write_status(Object::PersistentVolumeClaim(lost), routine)?;
+
+    let text = "Bound claim has lost its PersistentVolume. Data on the volume is lost!";
+    record_event(inputs, EventType::Warning, "ClaimLost", text, routine);
+    Ok(())
 }
 
 fn without_volume(inputs: &Inputs, claim: &Arc<Claim>, routine: &mut Routine<'_>) -> Step<()> {
@@ -221,6 +238,8 @@ fn bind(claim: &Arc<Claim>, volume: &Volume, routine: &mut Routine<'_>) -> Step<
     let modes = volume.api.spec.as_ref().and_then(|spec| spec.access_modes.clone());
     let bound = bound.with_status(|api| {
         let status = api.status.get_or_insert_default();
+        status.current_volume_attributes_class_name =
+            volume.api.spec.as_ref().and_then(|spec| spec.volume_attributes_class_name.clone());
         (status.phase, status.capacity, status.access_modes) = (Some("Bound".to_owned()), capacity, modes);
     });
     write_status(Object::PersistentVolumeClaim(bound), routine)

@@ -1,14 +1,13 @@
-//! What Linux shows a container of its resources: the files below `/sys/fs/cgroup`, and `oom_score_adj`.
+//! What Linux shows a container of its resources: the files below `/sys/fs/cgroup`.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/cm/helpers_linux.go (MilliCPUToQuota, MilliCPUToShares),
-//! kuberuntime/kuberuntime_container_linux.go, pkg/kubelet/qos/policy.go; cgroup v2, with the weights of runc before
-//! 1.3.2. Left out: CPU time, the page cache, and the lower score that upstream may give a sidecar.
+//! kuberuntime/kuberuntime_container_linux.go; cgroup v2, with the weights of runc before
+//! 1.3.2.
+//! Left out, in the limits as "statistics in `/sys/fs/cgroup`": CPU time, the page cache.
 
 use std::sync::{Arc, OnceLock};
 
 use container::files::{Files, Mount, Node, Tree};
-use k8s_openapi::api::core::v1 as api;
-use objects::pod_terms::requests::QosClass;
 
 use crate::resources::Amounts;
 
@@ -70,17 +69,5 @@ pub(super) fn set_usage(files: &mut Files, bytes: i64) {
 fn put(files: &mut Files, name: &str, value: String) {
     if let Some(tree) = files.volume_mut(VOLUME) {
         tree.put(name, Node::file(value + "\n", 0o644));
-    }
-}
-
-/// How much the kernel prefers a container's processes when its node, which has `capacity` bytes, lacks memory.
-pub(super) fn oom_score_adjustment(spec: &api::PodSpec, amounts: Amounts, capacity: i64) -> i32 {
-    match QosClass::of(spec) {
-        _ if spec.priority_class_name.as_deref() == Some("system-node-critical") => -997,
-        QosClass::Guaranteed => -997,
-        QosClass::BestEffort => 1_000,
-        QosClass::Burstable => {
-            (1_000 - amounts.memory_request.saturating_mul(1_000) / capacity.max(1)).clamp(3, 999) as i32
-        }
     }
 }

@@ -11,6 +11,8 @@ use container::budget::{ARGUMENT, ARGUMENTS, Exceeded};
 use k8s_openapi::api::core::v1 as api;
 use serde_json::Value;
 
+use objects::effective;
+use objects::pod::sizes::resizable;
 use objects::quantity::Quantity;
 use objects::{Kind, Name, Object, json};
 
@@ -18,6 +20,9 @@ use objects::{Kind, Name, Object, json};
 pub(super) struct Source<'a> {
     /// The pod's JSON, with the addresses that it has got.
     pub pod: &'a Value,
+    pub spec: &'a api::PodSpec,
+    /// What each `fileKeyRef` has found.
+    pub from_files: &'a [(api::FileKeySelector, String)],
     pub container: &'a api::Container,
     pub objects: &'a [Arc<Object>],
     pub services: &'a [Arc<Object>],
@@ -76,6 +81,9 @@ impl Source<'_> {
         if let Some(resource) = &from.resource_field_ref {
             return self.resource(resource);
         }
+        if let Some(file) = &from.file_key_ref {
+            return self.from_files.iter().find(|(known, _)| known == file).map(|(_, value)| value.clone());
+        }
         let (kind, name, key) = match (&from.config_map_key_ref, &from.secret_key_ref) {
             (Some(map), _) => (Kind::ConfigMap, &map.name, &map.key),
             (None, Some(secret)) => (Kind::Secret, &secret.name, &secret.key),
@@ -121,14 +129,14 @@ impl Source<'_> {
     pub fn resource(&self, selector: &api::ResourceFieldSelector) -> Option<String> {
         let (which, name) = selector.resource.split_once('.')?;
         let named = selector.container_name.as_deref().filter(|name| !name.is_empty()).unwrap_or(&self.container.name);
-        let all = ["containers", "initContainers"].into_iter().flat_map(|list| self.pod["spec"][list].as_array());
-        let container = all.flatten().find(|container| container["name"] == named);
-        let set = container.and_then(|it| it["resources"][which][name].as_str()).map(str::to_owned);
-        let mut amount = Quantity::parse(set.as_deref().unwrap_or("0")).ok()?;
-        if which == "limits" && amount.milli() == 0 && ["cpu", "memory", "ephemeral-storage"].contains(&name) {
-            let node = (self.allocatable)();
-            amount = Quantity::parse(node.iter().find(|(it, _)| **it == *name).map_or("0", |(_, it)| it)).ok()?;
-        }
+        let container = resizable(self.spec).find(|container| container.name == named).unwrap_or(self.container);
+        let amount = if which == "limits" {
+            effective::limit(self.spec, container, name).or_else(|| self.limit_of_node(name))
+        } else {
+            effective::request(container, name)
+        };
+        let amount = amount.unwrap_or_default();
+
         let divisor = selector.divisor.as_ref().map(|it| it.0.as_str()).filter(|it| !it.is_empty() && *it != "0");
         let divisor = Quantity::parse(divisor.unwrap_or("1")).ok()?;
         let (amount, divisor) = match name {
@@ -136,6 +144,12 @@ impl Source<'_> {
             _ => (amount.value(), divisor.value()),
         };
         Some((i128::from(amount) + i128::from(divisor) - 1).checked_div(divisor.into())?.to_string())
+    }
+
+    fn limit_of_node(&self, resource: &str) -> Option<Quantity> {
+        let node = (self.allocatable)();
+        let (_, amount) = node.iter().find(|(name, _)| **name == *resource && !name.starts_with("hugepages-"))?;
+        Quantity::parse(amount).ok()
     }
 
     /// The addresses of Services, as Docker's links had them.
@@ -282,6 +296,8 @@ mod tests {
         let allocatable = || Arc::from([("cpu".into(), "4".into()), ("memory".into(), "8Gi".into())]);
         let source = Source {
             pod: &pod,
+            spec: &serde_json::from_value(pod["spec"].clone()).expect("a spec"),
+            from_files: &[],
             container: &container,
             objects: &[],
             services: &[],

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use container::files::{Kind, Node, Tree};
 use k8s_openapi::api::core::v1 as api;
+use objects::effective::RunAs;
 
 const SETGID: u32 = 0o2000;
 
@@ -40,9 +41,8 @@ pub(super) fn fs_group(spec: &api::PodSpec) -> Option<u32> {
 
 /// The user of all containers of a pod, if they name the same one. Upstream: FsUserFrom.
 pub(super) fn fs_user(spec: &api::PodSpec) -> Option<u32> {
-    let of_pod = spec.security_context.as_ref().and_then(|context| context.run_as_user);
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
-    let mut users = containers.map(|it| it.security_context.as_ref().and_then(|own| own.run_as_user).or(of_pod));
+    let mut users = containers.map(|it| RunAs::of(spec, it).user);
     let first = users.next()??;
     users.all(|user| user == Some(first)).then_some(first as u32)
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use container::files::{Files, Mount, Node, SHM, Tree};
 use container::images::{Image, Writes};
 use k8s_openapi::api::core::v1 as api;
+use objects::effective::RunAs;
 use objects::quantity::Quantity;
 use protocol::assumption::AssumptionKind;
 
@@ -37,7 +38,7 @@ impl PodWorker {
         let (processors, memory) = node.map_or((1, 0), |node| (amount(&node.cpu), amount(&node.memory)));
         let amounts = self.actuated(n).map(|(spec, container)| Amounts::of(spec, container)).unwrap_or_default();
         files.set_memory(memory.max(0) as u64);
-        files.set_oom_score_adjustment(cgroup::oom_score_adjustment(spec, amounts, memory));
+        files.set_oom_score_adjustment(self.oom_adjustment(container, memory.max(1)) as i32);
         cgroup::mount(files, amounts, processors);
         let log = container.termination_message_path.as_deref().unwrap_or("/dev/termination-log");
         files.root_mut().put(log, Node::file("", 0o666));
@@ -79,8 +80,7 @@ impl PodWorker {
     /// Whether the n-th container has a server that may be unable to write its files, and has to be run to find out.
     pub(crate) fn may_fail_to_write(&self, n: usize, ctx: &Context<'_, '_>) -> bool {
         let Some(container) = self.spec_of(n) else { return false };
-        let of_pod = || self.pod().spec.api.security_context.as_ref()?.run_as_user;
-        let user = container.security_context.as_ref().and_then(|context| context.run_as_user).or_else(of_pod);
+        let user = RunAs::of(&self.pod().spec.api, container).user;
         (has_read_only_root(container) || user.is_some_and(|user| user != 0))
             && writes(container, ctx) == Writes::Simulated
             && self.is_original(n, ctx)

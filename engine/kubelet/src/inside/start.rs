@@ -57,9 +57,12 @@ impl PodWorker {
         let objects = self.objects_read(materials, begun, ctx);
         let existed = |it: &Arc<Object>| it.meta().created <= ctx.setup.wall(begun) || &*it.meta().name == "kubernetes";
         let services: Vec<Arc<Object>> = materials.services_at(begun).filter(existed).collect();
+        let from_files = self.kept_file_variables(n, ctx);
         let allocatable = || allocatable(ctx);
         let source = Source {
             pod: &pod,
+            spec: &spec,
+            from_files: &from_files,
             container: &container,
             objects: &objects,
             services: &services,
@@ -181,8 +184,16 @@ impl PodWorker {
         let spec = objects::from_json::pod_spec(pod["spec"].clone()).unwrap_or_default();
         let Some(container) = nth_container(&spec, n) else { return };
         let allocatable = || allocatable(ctx);
-        let source =
-            Source { pod: &pod, container: &container, objects, services: &[], tokens, allocatable: &allocatable };
+        let source = Source {
+            pod: &pod,
+            spec: &spec,
+            from_files: &[],
+            container: &container,
+            objects,
+            services: &[],
+            tokens,
+            allocatable: &allocatable,
+        };
         if let Some(inside) = self.inside_mut(n) {
             volumes::refresh(
                 inside.container.files_mut(),
@@ -248,7 +259,7 @@ impl Recipe {
         env.set("HOSTNAME", hostname);
         variables.iter().for_each(|(name, value)| env.set(name, value));
         let tree = image.tree();
-        let user = user(&image, &tree, spec, container);
+        let user = user(images, spec, container);
         let folder = container.working_dir.clone().filter(|it| !it.is_empty()).unwrap_or_else(|| image.folder.clone());
         let runs = !argv.is_empty() && program::runs_later(container, &argv, images);
         let answers = !images.outline(container.image.as_deref().unwrap_or_default()).is_some_and(|it| it.sketched);

@@ -70,7 +70,17 @@ impl PodWorker {
         mounts.peek()?;
         let (pod, allocatable) = (self.pod_json(ctx), || allocatable(ctx));
         let objects = self.reads.as_ref().map_or(&[][..], |reads| &reads.0[..]);
-        let source = Source { pod: &pod, container, objects, services: &[], tokens: &[], allocatable: &allocatable };
+        let from_files = self.file_variables(n);
+        let source = Source {
+            pod: &pod,
+            spec: &self.pod().spec.api,
+            from_files: &from_files,
+            container,
+            objects,
+            services: &[],
+            tokens: &[],
+            allocatable: &allocatable,
+        };
         mounts.find_map(|mount| of(mount, &source).err())
     }
 }

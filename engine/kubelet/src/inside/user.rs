@@ -1,19 +1,45 @@
 //! As what the programs of a container run: user, groups and privileges.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/security_context.go, pkg/securitycontext/util.go
-//! (AddNoNewPrivileges); containerd internal/cri/server/container_create.go. Left out: AppArmor, SELinux.
+//! (AddNoNewPrivileges); containerd internal/cri/server/container_create.go.
+//! Left out, with the assumption `field`: AppArmor, SELinux.
 
-use container::files::Tree;
-use container::images::Image;
+use std::sync::Arc;
+
+use container::images::Images;
 use container::{Privileges, User};
 use k8s_openapi::api::core::v1 as api;
+use kernel::sharing::OfThread;
+use objects::effective::RunAs;
 
-pub(super) fn user(image: &Image, tree: &Tree, spec: &api::PodSpec, container: &api::Container) -> User {
-    let (own, pod) = (container.security_context.as_ref(), spec.security_context.as_ref());
-    let uid = own.and_then(|it| it.run_as_user).or(pod.and_then(|it| it.run_as_user));
-    let gid = own.and_then(|it| it.run_as_group).or(pod.and_then(|it| it.run_as_group));
-    let mut user = image.user(tree, &uid.map_or_else(|| image.user.clone(), |uid| uid.to_string()));
-    if let Some(gid) = gid {
+use crate::Context;
+use crate::state::PodWorker;
+
+thread_local! {
+    /// Most containers have one of a few users.
+    static REPORTED: OfThread<api::LinuxContainerUser, 64> = OfThread::default();
+}
+
+impl PodWorker {
+    /// The n-th container starts: keeps its user for its status.
+    pub(crate) fn keep_user(&mut self, n: usize, ctx: &Context<'_, '_>) {
+        let Some(container) = self.spec_of(n) else { return };
+        let User { uid, gid, groups, .. } = user(&ctx.setup.kubelet.images, &self.pod().spec.api, container);
+
+        // The runtime reports the primary group first.
+        let groups = [gid].into_iter().chain(groups.into_iter().filter(|other| *other != gid));
+        let supplemental_groups = Some(groups.map(i64::from).collect());
+        let user = api::LinuxContainerUser { uid: uid.into(), gid: gid.into(), supplemental_groups };
+        let key = (uid, &user.supplemental_groups);
+        self.container_mut(n).user = Some(REPORTED.with(|recent| recent.get_or(key, &user, || Arc::new(user.clone()))));
+    }
+}
+
+pub(super) fn user(images: &Images, spec: &api::PodSpec, container: &api::Container) -> User {
+    let pod = spec.security_context.as_ref();
+    let run_as = RunAs::of(spec, container);
+    let mut user = images.user(container.image.as_deref().unwrap_or_default(), run_as.user);
+    if let Some(gid) = run_as.group {
         user.groups.retain(|it| *it != user.gid);
         user.gid = gid as u32;
     }
@@ -25,7 +51,7 @@ pub(super) fn user(image: &Image, tree: &Tree, spec: &api::PodSpec, container: &
     // Linux keeps them sorted.
     user.groups.sort_unstable();
     user.groups.dedup();
-    user.privileges = privileges(own, pod);
+    user.privileges = privileges(container.security_context.as_ref(), pod);
     user
 }
 
@@ -54,7 +80,6 @@ fn privileges(own: Option<&api::SecurityContext>, pod: Option<&api::PodSecurityC
 #[cfg(test)]
 mod tests {
     use super::*;
-    use container::images::Images;
     use serde_json::{Value, json};
 
     #[test]
@@ -63,8 +88,7 @@ mod tests {
             let pod = json!({"containers": [], "securityContext": pod});
             let spec: api::PodSpec = serde_json::from_value(pod).expect("a pod's spec");
             let container = serde_json::from_value(json!({"name": "a", "securityContext": own})).expect("a container");
-            let image = Images::default().find("busybox:1.36").expect("a known image");
-            user(&image, &image.tree(), &spec, &container)
+            user(&Images::default(), &spec, &container)
         };
         let demo = of(json!({"runAsUser": 1000, "runAsGroup": 3000, "fsGroup": 2000}), json!({}));
         assert_eq!((demo.uid, demo.gid, &demo.groups[..]), (1000, 3000, &[2000, 3000][..]));

@@ -1,10 +1,10 @@
 //! The volumes of a container as files.
 //!
 //! ConfigMaps, Secrets, tokens and the downward API are published as the kubelet does it; other volumes are trees that
-//! the containers of a pod share, and that persistent volumes and folders of nodes keep.
+//! the containers of a pod share, and that persistent volumes and folders of nodes keep. As upstream, a mount with
+//! `subPath` gets no updates.
 //!
 //! Models: kubernetes v1.36.2 pkg/volume/{configmap,secret,downwardapi,projected,emptydir}.
-//! Left out: updates of volumes mounted with `subPath`, which upstream does not have either.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -201,7 +201,7 @@ pub(super) fn refresh(
 ) {
     let group = fs_group(spec);
     // A volume that lacks an object or a key stays as it is.
-    let mut lacking = needs::of_volumes(spec);
+    let mut lacking = needs::of_volumes(source.pod["metadata"]["name"].as_str().unwrap_or_default(), spec);
     lacking.retain(|need| {
         need.kind != Kind::PersistentVolumeClaim && !need.is_met_by(source.object(need.kind, &need.name))
     });

@@ -6,10 +6,13 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 use objects::text::common;
 
-use super::{ContainerRun, Log, Probes};
+use super::{ContainerRun, Log, Probes, UNKNOWN_EXIT, exit_reason};
 use kernel::{Duration, Instant};
 use objects::ephemeral::as_container;
 use objects::{ContainerState, Name, ObjectMeta, Pod, Text, pod_terms};
+
+/// The reason in the status of a container that is removed because all of its pod restart.
+pub(crate) const REMOVED: &str = "RestartingAllContainers";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Container {
@@ -22,11 +25,15 @@ pub(crate) struct Container {
     pub(crate) is_restarting: bool,
     /// The last state before the present one.
     pub(crate) last: Option<ContainerState>,
+    /// The one before that, which is `lastState` while the status still shows `last` as the state.
+    pub(crate) before_last: Option<Box<ContainerState>>,
     /// Whether it is a restartable init container.
     pub(crate) sidecar: bool,
     pub(crate) crashes: Crashes,
     pub(crate) program: ContainerRun,
     pub(crate) probes: Option<Box<Probes>>,
+    /// The user of its last start.
+    pub(crate) user: Option<Arc<api::LinuxContainerUser>>,
     /// The output of its previous run.
     pub(crate) earlier: Option<Box<Log>>,
 }
@@ -51,10 +58,12 @@ impl Container {
             restarts: 0,
             is_restarting: false,
             last: None,
+            before_last: None,
             sidecar,
             crashes: Crashes::default(),
             program: ContainerRun::default(),
             probes: Probes::of(spec),
+            user: None,
             earlier: None,
         }
     }
@@ -66,6 +75,45 @@ impl Container {
             Run::Running { .. } => self.sidecar && self.program.up,
             Run::Waiting { .. } => false,
         }
+    }
+
+    /// Its state in the API, if it has ended.
+    pub(crate) fn terminated(&self) -> Option<ContainerState> {
+        let Run::Ended { exit_code, oom, started, finished, id } = self.run else { return None };
+        let message = self.program.message.clone();
+        // A program may also choose this code itself.
+        let is_unobserved = exit_code == UNKNOWN_EXIT && self.program.ending.is_none();
+        let reason = if is_unobserved { "Unknown" } else { exit_reason(exit_code, oom, &message) }.into();
+        Some(ContainerState::Terminated { exit_code, reason, message, started, finished, container_id: id })
+    }
+
+    /// Lets it wait for its restart, if it has ended; returns whether it had.
+    pub(crate) fn await_restart(&mut self) -> bool {
+        let Some(end) = self.terminated() else { return false };
+        let (reason, message) = match &end {
+            _ if self.program.hook_failed => ("PostStartHookError", "PostStartHook failed".into()),
+            ContainerState::Terminated { reason, message, .. } if &**reason == "StartError" => {
+                ("RunContainerError", message.clone())
+            }
+            _ => ("", Text::default()),
+        };
+        self.before_last = self.last.replace(end).map(Box::new);
+        self.run = Run::Waiting { reason: reason.into(), message };
+        true
+    }
+
+    /// The code of its last exit, unless it runs.
+    pub(crate) fn exit_code(&self) -> Option<i32> {
+        match (&self.run, &self.last) {
+            (Run::Ended { exit_code, .. }, _)
+            | (Run::Waiting { .. }, Some(ContainerState::Terminated { exit_code, .. })) => Some(*exit_code),
+            _ => None,
+        }
+    }
+
+    /// Whether its last restart was one of all containers.
+    pub(crate) fn was_removed(&self) -> bool {
+        matches!(&self.last, Some(ContainerState::Terminated { reason, .. }) if &**reason == REMOVED)
     }
 
     pub(crate) fn ready(&self) -> bool {
@@ -110,10 +158,12 @@ pub(crate) struct Crashes {
     pub(crate) grew: Instant,
     /// Whether the container is in back-off.
     pub(crate) waits: bool,
+    /// When the kubelet looks again whether the back-off is over. Earlier timers do not count.
+    pub(crate) next_look: Instant,
 }
 
 impl Crashes {
-    /// The back-off after a restart of the kubelet, which only has it in memory.
+    /// The back-off for another image or other resources, or with a new kubelet, which only has it in memory.
     pub(crate) fn forgotten(self) -> Self {
         Crashes { waits: self.waits, ..Crashes::default() }
     }

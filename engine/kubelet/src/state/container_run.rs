@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{Inside, LogFile};
 use container::images::{Hog, Service};
+use k8s_openapi::api::core::v1::FileKeySelector;
 use kernel::Instant;
 use objects::{ContainerState, Object, Text};
 use protocol::inside::CommandResult;
@@ -13,6 +14,14 @@ pub(crate) const KILLED: i32 = 137;
 
 /// Exit code of a container whose end was not observed.
 pub(crate) const UNKNOWN_EXIT: i32 = 255;
+
+/// Exit code of a container that could not be started.
+pub(crate) const NOT_STARTED: i32 = 128;
+/// The beginning of the runtime's message about that.
+pub(crate) const START_ERROR: &str = "failed to create containerd task";
+
+/// Minimum time between SIGTERM and SIGKILL; Kubernetes: minimumGracePeriodInSeconds. [s]
+pub(crate) const MIN_GRACE: u64 = 2;
 
 /// A container's program since its last start.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +42,8 @@ pub(crate) struct ContainerRun {
     pub(crate) over: bool,
     /// Whether its postStart hook is still running.
     pub(crate) hooked: bool,
+    /// Whether that hook has failed.
+    pub(crate) hook_failed: bool,
     /// Whether it has started in the sense of the API: its startup probe, if there is one, has succeeded.
     pub(crate) up: bool,
     /// Its end, as far as it is known.
@@ -47,6 +58,8 @@ pub(crate) struct ContainerRun {
     pub(crate) last_result: Option<Box<(u64, CommandResult)>>,
     /// The pod at its start, if that has changed while `inside` was not there and its variables read the pod.
     pub(crate) pod_at_start: Option<Arc<Object>>,
+    /// What each `fileKeyRef` found at its start.
+    pub(crate) file_variables: Option<Box<[(FileKeySelector, String)]>>,
     /// For each of `Own::ALL`: whether the command needs a file that is not simulated, and is not run.
     pub(crate) lacks_files: [bool; 5],
     /// Whether `inside` will be there in a moment.
@@ -81,6 +94,16 @@ pub(crate) struct Ending {
     pub(crate) code: i32,
     /// Whether the kernel kills it for exceeding its memory limit.
     pub(crate) oom: bool,
+}
+
+/// The reason in the status of a container that has ended with this termination message.
+pub(crate) fn exit_reason(code: i32, oom: bool, message: &str) -> &'static str {
+    match code {
+        _ if oom => "OOMKilled",
+        NOT_STARTED if message.starts_with(START_ERROR) => "StartError",
+        0 => "Completed",
+        _ => "Error",
+    }
 }
 
 /// The state of stopping a container.
@@ -121,6 +144,11 @@ pub(crate) struct Log {
 }
 
 impl ContainerRun {
+    /// Whether the kubelet has stopped it in order to restart it.
+    pub(crate) fn is_replaced(&self) -> bool {
+        self.stop.is_some_and(|stop| stop.again)
+    }
+
     /// Whether it uses memory that no annotation declares.
     pub(crate) fn holds_memory(&self) -> bool {
         self.takes > 0 || self.queued > 0 || self.demanded > 0 || self.hogs.iter().any(|(_, hog)| hog.memory > 0)

@@ -14,7 +14,6 @@ mod network;
 mod pod;
 mod pod_spec;
 mod policy;
-mod qos;
 mod storage;
 mod volumes;
 mod workloads;
@@ -22,7 +21,7 @@ mod workloads;
 pub use as_json::{as_json, requested_by};
 pub use autoscaling::default_behavior;
 pub use network::cluster_ips;
-pub use qos::qos_class;
+pub use pod::qos_class;
 
 use k8s_openapi::api::core::v1::{Namespace, Node, ObjectReference, Pod, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudgetStatus;

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, Pod, PodCondition, PodSpec, PodStatus};
 
-use super::{pod_spec, qos_class};
-use crate::validation::{aggregate_requests, is_pod_level};
+use super::pod_spec;
+use crate::quota::owned;
+use objects::effective::{Side, is_pod_level};
+use objects::pod_terms::QosClass;
 
 pub(super) fn defaults(pod: &mut Pod) {
     let spec = pod.spec.get_or_insert_default();
@@ -49,6 +51,11 @@ pub(super) fn prepare_for_create(pod: &mut Pod) {
     });
 }
 
+/// `Guaranteed`, `Burstable` or `BestEffort`.
+pub fn qos_class(spec: &PodSpec) -> &'static str {
+    QosClass::of(spec).name()
+}
+
 fn requests_from_limits(container: &mut Container) {
     let resources = container.resources.get_or_insert_default();
     let Some(limits) = &resources.limits else { return };
@@ -65,7 +72,7 @@ fn pod_level_huge_pages(spec: &mut PodSpec) {
     if !spec.resources.as_ref().is_some_and(|resources| is_set(&resources.limits) || is_set(&resources.requests)) {
         return;
     }
-    let together = aggregate_requests(spec);
+    let together = owned(Side::Requests.of_containers(spec));
     let Some(resources) = &mut spec.resources else { return };
     for (name, sum) in together.into_iter().filter(|(name, _)| is_huge_pages(name)) {
         if !resources.requests.as_ref().is_some_and(|requests| requests.contains_key(&name)) {
@@ -85,7 +92,7 @@ fn pod_level_requests(spec: &mut PodSpec) {
     if !limited {
         return;
     }
-    let together = aggregate_requests(spec);
+    let together = owned(Side::Requests.of_containers(spec));
     let Some(resources) = &mut spec.resources else { return };
     let mut requests: BTreeMap<_, _> = resources.requests.take().unwrap_or_default();
     for (name, request) in together.into_iter().filter(|(name, _)| is_pod_level(name) && !is_huge_pages(name)) {

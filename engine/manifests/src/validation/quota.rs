@@ -1,11 +1,13 @@
 //! Validates ResourceQuotas and LimitRanges.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidateResourceQuota, ValidateLimitRange),
-//! pkg/apis/core/helper/helpers.go. Left out: the inside of scope selectors.
+//! pkg/apis/core/helper/helpers.go.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem, ResourceQuota, ResourceQuotaSpec};
+use k8s_openapi::api::core::v1::{
+    LimitRange, LimitRangeItem, ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement,
+};
 
 use super::field::{Errors, Path};
 use super::print::json;
@@ -22,6 +24,7 @@ const SCOPES: [&str; 7] = [
     "Terminating",
     "VolumeAttributesClass",
 ];
+const OPPOSITE_SCOPES: [(&str, &str); 2] = [("BestEffort", "NotBestEffort"), ("Terminating", "NotTerminating")];
 /// Resources without a domain that a quota can limit.
 const QUOTA_RESOURCES: [&str; 19] = [
     "cpu",
@@ -70,6 +73,7 @@ fn quota_spec(spec: &ResourceQuotaSpec, errors: &mut Errors) {
         resources::value(name, quantity, &path, errors);
     }
     scopes(spec, errors);
+    scope_selector(spec, errors);
 }
 
 /// The name of a resource that a quota can limit.
@@ -105,10 +109,58 @@ fn scopes(spec: &ResourceQuotaSpec, errors: &mut Errors) {
         }
     }
     let has = |scope: &str| scopes.iter().any(|other| other == scope);
-    for (one, other) in [("BestEffort", "NotBestEffort"), ("Terminating", "NotTerminating")] {
+    for (one, other) in OPPOSITE_SCOPES {
         if has(one) && has(other) {
             errors.invalid(&path, json(scopes), "conflicting scopes");
         }
+    }
+}
+
+fn scope_selector(spec: &ResourceQuotaSpec, errors: &mut Errors) {
+    let Some(selector) = &spec.scope_selector else { return };
+    let expressions = selector.match_expressions.as_deref().unwrap_or_default();
+    let path = SPEC.child("scopeSelector");
+    let path = path.child("matchExpressions");
+    for expression in expressions {
+        let scope = expression.scope_name.as_str();
+        if !SCOPES.contains(&scope) {
+            errors.invalid(&path.child("scopeName"), scope, "unsupported scope");
+        }
+        if resources::list(spec.hard.as_ref()).any(|(name, _)| QUOTA_RESOURCES.contains(&name) && !applies(scope, name))
+        {
+            errors.invalid(&path, json(selector), "unsupported scope applied to resource");
+        }
+        scope_operator(expression, &path, errors);
+    }
+
+    let has = |scope: &str| expressions.iter().any(|expression| expression.scope_name == scope);
+    if OPPOSITE_SCOPES.iter().any(|(one, other)| has(one) && has(other)) {
+        errors.invalid(&path, json(&spec.scopes), "conflicting scopes");
+    }
+}
+
+fn scope_operator(expression: &ScopedResourceSelectorRequirement, path: &Path<'_>, errors: &mut Errors) {
+    let scope = expression.scope_name.as_str();
+    let operator = expression.operator.as_str();
+    if operator != "Exists" && SCOPES.contains(&scope) && !matches!(scope, "PriorityClass" | "VolumeAttributesClass") {
+        let detail = "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, \
+                      ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort \
+                      or ResourceQuotaScopeCrossNamespacePodAffinity";
+        errors.invalid(&path.child("operator"), operator, detail);
+    }
+
+    let values = expression.values.as_deref().unwrap_or_default();
+    match operator {
+        "In" | "NotIn" if values.is_empty() => {
+            let detail = "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector";
+            errors.required(&path.child("values"), detail);
+        }
+        "Exists" | "DoesNotExist" if !values.is_empty() => {
+            let detail = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
+            errors.invalid(&path.child("values"), json(values), detail);
+        }
+        "In" | "NotIn" | "Exists" | "DoesNotExist" => {}
+        _ => errors.invalid(&path.child("operator"), operator, "not a valid selector operator"),
     }
 }
 
@@ -117,8 +169,9 @@ fn applies(scope: &str, name: &str) -> bool {
     match scope {
         "BestEffort" => name == "pods",
         "Terminating" | "NotTerminating" | "NotBestEffort" | "PriorityClass" | "CrossNamespacePodAffinity" => {
-            name == "pods" || name.ends_with("cpu") || name.ends_with("memory") || name.ends_with("ephemeral-storage")
+            name == "pods" || name.ends_with("cpu") || name.ends_with("memory")
         }
+        "VolumeAttributesClass" => matches!(name, "persistentvolumeclaims" | "requests.storage"),
         _ => true,
     }
 }

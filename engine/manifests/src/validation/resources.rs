@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::{Container, PodSpec, ResourceRequirements};
+use k8s_openapi::api::core::v1::{PodSpec, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
 use super::field::{Errors, Path};
 use super::names;
+use objects::effective::{Side, is_pod_level};
 use objects::quantity::Quantity;
 
 /// Quantities by resource name.
@@ -71,12 +72,12 @@ pub(super) fn pod(spec: &PodSpec, path: &Path<'_>, errors: &mut Errors) {
     }
     requests_and_limits(requirements, pod_name, path, errors);
     let requests = path.child("requests");
-    for (name, sum) in aggregate_requests(spec) {
-        let Some(whole) = quantity(requirements.requests.as_ref(), &name) else { continue };
+    for (name, sum) in Side::Requests.of_containers(spec) {
+        let Some(whole) = quantity(requirements.requests.as_ref(), name) else { continue };
         if sum > whole {
             let detail =
                 format!("must be greater than or equal to aggregate container requests of {}", sum.canonical());
-            errors.invalid(&requests.key(&name), &whole.canonical(), detail);
+            errors.invalid(&requests.key(name), &whole.canonical(), detail);
         }
     }
     let containers = path.child("containers");
@@ -96,46 +97,6 @@ pub(super) fn pod(spec: &PodSpec, path: &Path<'_>, errors: &mut Errors) {
 pub(super) fn overhead(overhead: &ResourceList, path: &Path<'_>, errors: &mut Errors) {
     let limits = ResourceRequirements { limits: Some(overhead.clone()), ..Default::default() };
     requests_and_limits(&limits, container_name, path, errors);
-}
-
-/// The containers' aggregate requests: the sum of regular ones and sidecars, or the largest init container.
-pub(crate) fn aggregate_requests(spec: &PodSpec) -> BTreeMap<String, Quantity> {
-    let mut total: BTreeMap<String, Quantity> = BTreeMap::new();
-    let add = |total: &mut BTreeMap<String, Quantity>, container: &Container| {
-        for (name, request) in list(container.resources.as_ref().and_then(|resources| resources.requests.as_ref())) {
-            let sum = total.get(name).map_or(request, |sum| sum.saturating_add(request));
-            total.insert(name.to_owned(), sum);
-        }
-    };
-    for container in &spec.containers {
-        add(&mut total, container);
-    }
-    let mut sidecars = BTreeMap::new();
-    let mut largest: BTreeMap<String, Quantity> = BTreeMap::new();
-    for container in spec.init_containers.iter().flatten() {
-        let mut here = sidecars.clone();
-        add(&mut here, container);
-        if container.restart_policy.as_deref() == Some("Always") {
-            add(&mut total, container);
-            sidecars = here.clone();
-        }
-        for (name, request) in here {
-            let maximum =
-                largest.get(&name).map_or(request, |maximum| if *maximum < request { request } else { *maximum });
-            largest.insert(name, maximum);
-        }
-    }
-    for (name, request) in largest {
-        if total.get(&name).is_none_or(|sum| *sum < request) {
-            total.insert(name, request);
-        }
-    }
-    total
-}
-
-/// Whether the resource can be requested at pod level.
-pub(crate) fn is_pod_level(name: &str) -> bool {
-    matches!(name, "cpu" | "memory") || name.starts_with(HUGE_PAGES)
 }
 
 /// A quantity: not negative, an integer for countable resources.
@@ -307,20 +268,5 @@ mod tests {
                 "r: Forbidden: HugePages require cpu or memory"
             ]
         );
-    }
-
-    #[test]
-    fn init_containers_count_one_after_the_other() {
-        let spec: PodSpec = serde_json::from_value(serde_json::json!({
-            "containers": [{"name": "a", "resources": {"requests": {"cpu": "1"}}}],
-            "initContainers": [
-                {"name": "s", "restartPolicy": "Always", "resources": {"requests": {"cpu": "1"}}},
-                {"name": "i", "resources": {"requests": {"cpu": "3", "memory": "1Gi"}}}
-            ]
-        }))
-        .expect("a spec");
-        let sum = aggregate_requests(&spec);
-        assert_eq!(sum.get("cpu").map(|cpu| cpu.canonical()), Some("4".to_owned()));
-        assert_eq!(sum.get("memory").map(|memory| memory.canonical()), Some("1Gi".to_owned()));
     }
 }

@@ -102,6 +102,7 @@ fn container_status(from: &core::ContainerStatus) -> ContainerStatus {
         ready: from.ready,
         started: from.started.unwrap_or(false),
         restarts: from.restart_count,
+        user: from.user.as_ref().and_then(|user| user.linux.clone()).map(Arc::new),
     }
 }
 

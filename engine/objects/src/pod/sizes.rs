@@ -14,6 +14,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 use serde_json::{Map, Value};
 
 use super::{Pod, PodSpec};
+use crate::effective::{self, Amounts, Side};
 use crate::quantity::Quantity;
 
 /// The condition of a resize for which the node has no room.
@@ -91,7 +92,7 @@ impl PodSpec {
 }
 
 impl Pod {
-    /// The spec with the requests that count on the node: during a resize the larger of old and new.
+    /// The spec with the resources that count on the node and for quotas: during a resize the larger of old and new.
     #[inline]
     pub fn counted_spec(&self) -> Arc<PodSpec> {
         self.status.sizes.as_deref().map_or_else(|| self.spec.clone(), |sizes| largest(&self.spec, sizes))
@@ -100,21 +101,48 @@ impl Pod {
 
 fn largest(spec: &PodSpec, sizes: &Sizes) -> Arc<PodSpec> {
     let mut counted = spec.api.clone();
-    for other in [&sizes.allocated.api, &sizes.actuated.api] {
-        raise(&mut counted.resources, other.resources.as_ref());
-        for (own, other) in resizable_mut(&mut counted).zip(resizable(other)) {
-            raise(&mut own.resources, other.resources.as_ref());
+    let Sizes { allocated, actuated } = sizes;
+    for (side, other) in [(Side::Requests, allocated), (Side::Requests, actuated), (Side::Limits, actuated)] {
+        raise(side, &mut counted.resources, other.api.resources.as_ref());
+        for (own, other) in resizable_mut(&mut counted).zip(resizable(&other.api)) {
+            raise(side, &mut own.resources, other.resources.as_ref());
         }
     }
     PodSpec::new(counted)
 }
 
-fn raise(own: &mut Option<api::ResourceRequirements>, other: Option<&api::ResourceRequirements>) {
+fn raise(side: Side, own: &mut Option<api::ResourceRequirements>, other: Option<&api::ResourceRequirements>) {
     let amount = |text: &ApiQuantity| Quantity::try_from(text).map_or(0, Quantity::nanos);
-    for (name, theirs) in lists(other)[0].into_iter().flatten() {
-        let requests = own.get_or_insert_default().requests.get_or_insert_default();
-        if requests.get(name).is_none_or(|ours| amount(ours) < amount(theirs)) {
-            requests.insert(name.clone(), theirs.clone());
+    for (name, theirs) in side.list(other).into_iter().flatten() {
+        let resources = own.get_or_insert_default();
+        let list = match side {
+            Side::Requests => resources.requests.get_or_insert_default(),
+            Side::Limits => resources.limits.get_or_insert_default(),
+        };
+        if list.get(name).is_none_or(|ours| amount(ours) < amount(theirs)) {
+            list.insert(name.clone(), theirs.clone());
         }
     }
+}
+
+/// Writes what a whole pod has to the JSON of its status, if it has `spec.resources` and a kubelet has reported it.
+pub(crate) fn show_pod_level(pod: &Pod, status: &mut Map<String, Value>) {
+    if pod.spec.api.resources.is_none() || pod.status.containers.is_empty() {
+        return;
+    }
+    let put = |map: &mut Map<String, Value>, key: &str, amounts: Amounts<'_>| {
+        if !amounts.is_empty() {
+            map.insert(key.into(), amounts.into_iter().map(|(name, amount)| (name, amount.canonical())).collect());
+        }
+    };
+    let sizes = pod.status.sizes.as_deref().cloned().unwrap_or_else(|| Sizes::of(&pod.spec));
+    let actuated = &sizes.actuated.api;
+    let mut limits = Side::Limits.of_pod(actuated);
+    limits.retain(|name, _| effective::ceiling(actuated, name).is_some());
+
+    let mut resources = Map::new();
+    put(&mut resources, "limits", limits);
+    put(&mut resources, "requests", Side::Requests.of_pod(actuated));
+    put(status, "allocatedResources", Side::Requests.of_pod(&sizes.allocated.api));
+    status.insert("resources".into(), resources.into());
 }

@@ -1,22 +1,16 @@
-//! Effective resource requests of a pod, and its QoS class.
+//! The [effective](crate::effective) requests of a pod as the scheduler's integers, and its QoS class.
 //!
-//! Containers run together, and so do sidecars (init containers that restart always); other init containers run one
-//! after the other, each beside the sidecars declared before it. The effective request of a resource is the larger of
-//! the two sums; pod-level requests replace it; overhead is added.
-//!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/component-helpers/resource/helpers.go (PodRequests),
-//! pkg/scheduler/framework/types.go (calculateResource), pkg/apis/core/v1/helper/qos/qos.go (ComputePodQOS). Left out:
-//! DRA claims. A quantity that cannot be parsed counts as zero (the
-//! API server refuses it).
+//! Models: kubernetes v1.36.2 pkg/scheduler/framework/types.go (calculateResource), pkg/apis/core/v1/helper/qos/qos.go
+//! (ComputePodQOS).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1 as api;
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
-use super::super::meta::Name;
-use super::super::quantity::{Format, Quantity};
+pub use crate::effective::is_sidecar;
+use crate::effective::{Amounts, Side, add, peak};
+use crate::meta::Name;
+use crate::quantity::{Format, Quantity};
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Resources {
@@ -61,19 +55,15 @@ pub struct PodRequests {
     pub scored: CpuMemory,
 }
 
-/// CPU counted for a container without a request; Kubernetes: DefaultMilliCPURequest, 100. [millicores]
-const DEFAULT_CPU: i64 = 100;
-/// Memory counted for a container without a request; Kubernetes: DefaultMemoryRequest, 200 MiB. [bytes]
-const DEFAULT_MEMORY: i64 = 200 * 1024 * 1024;
-
-/// Exact amounts by resource name. [10^-9 units]
-type Amounts<'a> = BTreeMap<&'a str, i128>;
-type ApiList = BTreeMap<String, ApiQuantity>;
+/// What counts for a container without a request; Kubernetes: DefaultMilliCPURequest and DefaultMemoryRequest.
+const DEFAULTS: [(&str, Quantity); 2] =
+    [("cpu", Quantity::from_milli(100)), ("memory", Quantity::from_value(200 << 20, Format::BinarySi))];
 
 impl Resources {
     /// The amounts of a list of names and quantities. Unknown resources and invalid quantities are skipped.
     pub fn of<'a>(list: impl IntoIterator<Item = (&'a str, &'a str)>) -> Resources {
-        Resources::rounded(&list.into_iter().map(|(name, quantity)| (name, nanos(quantity))).collect())
+        let parsed = list.into_iter().filter_map(|(name, quantity)| Some((name, Quantity::parse(quantity).ok()?)));
+        Resources::rounded(&parsed.collect())
     }
 
     pub fn scalar(&self, name: &str) -> i64 {
@@ -100,19 +90,19 @@ impl CpuMemory {
 
 impl PodRequests {
     pub fn of(spec: &api::PodSpec) -> PodRequests {
-        let pod_level = pod_level_requests(spec);
-        let plain = with_pod_level(containers(spec, &[]), &pod_level, spec);
-        let every = [("cpu", DEFAULT_CPU, 1_000_000), ("memory", DEFAULT_MEMORY, 1_000_000_000)]
-            .map(|(name, amount, nanos)| (name, i128::from(amount) * nanos));
+        let plain = Side::Requests.of_pod(spec);
+        let pod_level = Side::Requests.at_pod_level(spec);
+
         // With pod-level requests, defaults apply only to resources that those do not name.
         let missing: Vec<_> =
-            every.into_iter().filter(|(name, _)| pod_level.is_empty() || !plain.contains_key(name)).collect();
-        let nonzero = with_pod_level(containers(spec, &missing), &pod_level, spec);
-        let scored = with_pod_level(containers(spec, &every), &Amounts::new(), spec);
+            DEFAULTS.into_iter().filter(|(name, _)| pod_level.is_empty() || !plain.contains_key(name)).collect();
+        let mut nonzero = with_defaults(spec, &missing);
+        nonzero.extend(pod_level);
+
         PodRequests {
             effective: Resources::rounded(&plain),
-            nonzero: CpuMemory::rounded(&nonzero),
-            scored: CpuMemory::rounded(&scored),
+            nonzero: CpuMemory::rounded(&Side::Requests.with_overhead(nonzero, spec)),
+            scored: CpuMemory::rounded(&Side::Requests.with_overhead(with_defaults(spec, &DEFAULTS), spec)),
         }
     }
 }
@@ -120,16 +110,12 @@ impl PodRequests {
 impl QosClass {
     pub fn of(spec: &api::PodSpec) -> QosClass {
         let mut sums = QosSums { guaranteed: true, ..QosSums::default() };
-        match spec.resources.as_ref().filter(|resources| is_pod_level(resources)) {
-            Some(resources) => {
-                sums.add(resources.requests.as_ref(), resources.limits.as_ref(), resources.limits.is_some());
-            }
-            None => {
-                for container in spec.containers.iter().chain(spec.init_containers.iter().flatten()) {
-                    let resources = container.resources.as_ref();
-                    let requests = resources.and_then(|resources| resources.requests.as_ref());
-                    sums.add(requests, resources.and_then(|resources| resources.limits.as_ref()), true);
-                }
+        // As upstream, even an empty `spec.resources` hides those of the containers.
+        if spec.resources.is_some() {
+            sums.add(Side::Requests.at_pod_level(spec), Side::Limits.at_pod_level(spec));
+        } else {
+            for container in spec.containers.iter().chain(spec.init_containers.iter().flatten()) {
+                sums.add(Side::Requests.of_container(container), Side::Limits.of_container(container));
             }
         }
         sums.class()
@@ -149,84 +135,19 @@ pub fn is_scalar(name: &str) -> bool {
     name.contains('/') || name.starts_with("hugepages-") || name.starts_with("attachable-volumes-")
 }
 
-pub fn is_sidecar(container: &api::Container) -> bool {
-    container.restart_policy.as_deref() == Some("Always")
-}
-
-/// Effective requests of all containers; `missing` holds the defaults for containers without a request of their own.
-fn containers<'a>(spec: &'a api::PodSpec, missing: &[(&'a str, i128)]) -> Amounts<'a> {
-    let requests = |container: &'a api::Container| {
-        let mut own = amounts(container.resources.as_ref().and_then(|resources| resources.requests.as_ref()));
-        for (name, amount) in missing {
+/// The requests of all containers, with defaults for those without their own.
+fn with_defaults<'a>(spec: &'a api::PodSpec, defaults: &[(&'a str, Quantity)]) -> Amounts<'a> {
+    peak(spec, |container| {
+        let mut own = Side::Requests.of_container(container);
+        for (name, amount) in defaults {
             own.entry(name).or_insert(*amount);
         }
         own
-    };
-    let (mut together, mut sidecars, mut starting) = (Amounts::new(), Amounts::new(), Amounts::new());
-    for container in &spec.containers {
-        add(&mut together, &requests(container));
-    }
-    for container in spec.init_containers.iter().flatten() {
-        let own = requests(container);
-        if is_sidecar(container) {
-            add(&mut together, &own);
-            add(&mut sidecars, &own);
-        } else {
-            let mut beside = sidecars.clone();
-            add(&mut beside, &own);
-            raise(&mut starting, &beside);
-        }
-    }
-    raise(&mut together, &starting);
-    together
-}
-
-fn with_pod_level<'a>(mut sum: Amounts<'a>, pod_level: &Amounts<'a>, spec: &'a api::PodSpec) -> Amounts<'a> {
-    sum.extend(pod_level);
-    add(&mut sum, &amounts(spec.overhead.as_ref()));
-    sum
-}
-
-/// Pod-level requests of the resources that support them.
-fn pod_level_requests(spec: &api::PodSpec) -> Amounts<'_> {
-    let mut requests = amounts(spec.resources.as_ref().and_then(|resources| resources.requests.as_ref()));
-    requests.retain(|name, _| is_pod_level_resource(name));
-    requests
-}
-
-fn is_pod_level(resources: &api::ResourceRequirements) -> bool {
-    let names = resources.requests.iter().chain(&resources.limits).flat_map(BTreeMap::keys);
-    names.into_iter().any(|name| is_pod_level_resource(name))
-}
-
-fn is_pod_level_resource(name: &str) -> bool {
-    matches!(name, "cpu" | "memory") || name.starts_with("hugepages-")
-}
-
-fn amounts(list: Option<&ApiList>) -> Amounts<'_> {
-    list.into_iter().flatten().map(|(name, quantity)| (name.as_str(), nanos(&quantity.0))).collect()
-}
-
-fn nanos(quantity: &str) -> i128 {
-    Quantity::parse(quantity).map_or(0, Quantity::nanos)
+    })
 }
 
 fn quantity(amounts: &Amounts<'_>, name: &str) -> Quantity {
-    Quantity::from_nanos(amounts.get(name).copied().unwrap_or(0), Format::DecimalSi)
-}
-
-fn add<'a>(sum: &mut Amounts<'a>, more: &Amounts<'a>) {
-    for (name, amount) in more {
-        let entry = sum.entry(name).or_default();
-        *entry = entry.saturating_add(*amount);
-    }
-}
-
-fn raise<'a>(largest: &mut Amounts<'a>, other: &Amounts<'a>) {
-    for (name, amount) in other {
-        let entry = largest.entry(name).or_insert(*amount);
-        *entry = (*entry).max(*amount);
-    }
+    amounts.get(name).copied().unwrap_or_default()
 }
 
 #[derive(Default)]
@@ -237,15 +158,12 @@ struct QosSums<'a> {
 }
 
 impl<'a> QosSums<'a> {
-    fn add(&mut self, requests: Option<&'a ApiList>, limits: Option<&'a ApiList>, must_limit: bool) {
-        let computed = |list| {
-            let mut amounts = amounts(list);
-            amounts.retain(|name, amount| matches!(*name, "cpu" | "memory") && *amount > 0);
-            amounts
-        };
-        let limits = computed(limits);
-        self.guaranteed &= !must_limit || limits.len() == 2;
-        add(&mut self.requests, &computed(requests));
+    fn add(&mut self, mut requests: Amounts<'a>, mut limits: Amounts<'a>) {
+        for amounts in [&mut requests, &mut limits] {
+            amounts.retain(|name, amount| matches!(*name, "cpu" | "memory") && *amount > Quantity::ZERO);
+        }
+        self.guaranteed &= limits.len() == 2;
+        add(&mut self.requests, &requests);
         add(&mut self.limits, &limits);
     }
 

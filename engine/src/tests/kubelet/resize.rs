@@ -8,6 +8,7 @@ use super::inside::{create, exec, state};
 use super::{said, shown};
 use crate::tests::cluster::Cluster;
 use objects::patch::PatchType;
+use objects::status::Status;
 use objects::{Key, Kind, Uid};
 use protocol::request::{Body, Patch, Propagation, Subresource, Verb};
 
@@ -18,10 +19,14 @@ fn sized(cluster: &mut Cluster, name: &str, resources: Value) -> Uid {
 
 /// The message of a refusal; empty if there is none.
 fn resize(cluster: &mut Cluster, name: &str, resources: Value) -> String {
+    refusal(cluster, name, resources).map(|status| status.message.to_string()).unwrap_or_default()
+}
+
+fn refusal(cluster: &mut Cluster, name: &str, resources: Value) -> Option<Status> {
     let patch = json!({"spec": {"containers": [{"name": "a", "image": "dropped", "resources": resources}]}});
     let body = Body::Patch(Patch::Json(PatchType::StrategicMerge, Arc::new(patch)));
     let answer = cluster.ask_part(Verb::Patch, Kind::Pod, Subresource::Resize, Key::new("default", name), body);
-    answer.err().map(|status| status.message.to_string()).unwrap_or_default()
+    answer.err()
 }
 
 /// `type reason` of the conditions about a resize.
@@ -144,4 +149,7 @@ fn the_api_server_refuses_what_cannot_be_resized() {
         let refusal = resize(&mut cluster, "box", resources);
         assert!(refusal.contains(why), "{refusal}");
     }
+
+    let details = refusal(&mut cluster, "box", cpu("1000")).and_then(|status| status.details).expect("details");
+    assert_eq!(details["causes"], json!([{"reason": "NodeCapacity"}]));
 }

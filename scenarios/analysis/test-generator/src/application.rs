@@ -109,13 +109,16 @@ impl<'a> Workload<'a> {
     }
 }
 
-/// The sum of the requests for a resource; a limit stands for a missing request.
-pub(crate) fn requested<'a>(containers: impl Iterator<Item = &'a Value>, resource: &str) -> Quantity {
+/// What a template requests of a resource, or else the sum over these containers. It has no defaults yet, so a limit
+/// stands for a missing request.
+pub(crate) fn requested<'a>(pod: &Value, containers: impl Iterator<Item = &'a Value>, resource: &str) -> Quantity {
     let request = |container: &Value| {
         let amount = |side: &str| Quantity::parse(&scalar_at(&container["resources"][side][resource], "")).ok();
         amount("requests").or_else(|| amount("limits"))
     };
-    containers.filter_map(request).fold(Quantity::default(), Quantity::saturating_add)
+    request(&pod["spec"])
+        .or_else(|| containers.filter_map(request).reduce(Quantity::saturating_add))
+        .unwrap_or_default()
 }
 
 /// Of a container, or of the spec of a Service.

@@ -37,7 +37,8 @@ pub(crate) fn describe(application: &Application<'_>) -> Vec<String> {
 fn size(application: &Application<'_>) -> String {
     let workloads = &application.workloads;
     let room = |resource: &str| {
-        let each = workloads.iter().map(|it| requested(it.all_containers(), resource).saturating_mul(2 * it.replicas));
+        let each =
+            workloads.iter().map(|it| requested(it.pod, it.all_containers(), resource).saturating_mul(2 * it.replicas));
         each.fold(Quantity::default(), Quantity::saturating_add).value()
     };
     let mut size = format!("cpu: {}, memory: \"{}Gi\"", room("cpu").max(4), ((room("memory") >> 30) + 1).max(8));

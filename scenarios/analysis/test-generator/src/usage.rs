@@ -15,7 +15,7 @@ const MAX_OF_ALL: i64 = 2000;
 
 /// Half of what it requests. [MiB]
 pub(crate) fn memory_of_pod(workload: &Workload<'_>) -> i64 {
-    let bytes = requested(workload.containers(), "memory").value();
+    let bytes = requested(workload.pod, workload.containers(), "memory").value();
     if bytes > 0 { (bytes >> 20) / 2 } else { DEFAULT_MEMORY }
 }
 

@@ -2,11 +2,11 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/describe/describe.go (`describeNode`,
 //! `describeNodeResource`), pkg/util/resource/resource.go (`PodRequestsAndLimits`).
-//! Left out: pod-level resources, overhead.
 
 use api::duration::{age, rfc1123z};
 use api::json::{list, name, namespace, pairs, scalar, text};
 use api::resources::Resource;
+use objects::effective::Side;
 use objects::quantity::Quantity;
 use serde_json::Value;
 
@@ -136,16 +136,18 @@ fn pods(session: &mut Session, node: &Value, out: &mut String) -> Step<()> {
     out.push_str(&format!("Non-terminated Pods:\t({} in total)\n", pods.len()));
     out.push_str("  Namespace\tName\t\tCPU Requests\tCPU Limits\tMemory Requests\tMemory Limits\tAge\n");
     out.push_str("  ---------\t----\t\t------------\t----------\t---------------\t-------------\t---\n");
-    for pod in &pods {
-        let of = |kind: &str, resource: &str| shown(pod_total(pod, kind, resource), resource);
+    let specs: Vec<_> =
+        pods.iter().map(|pod| objects::from_json::pod_spec(pod["spec"].clone()).unwrap_or_default()).collect();
+    for (pod, spec) in pods.iter().zip(&specs) {
+        let of = |side: Side, resource: &str| shown(side.of_pod(spec).remove(resource).unwrap_or_default(), resource);
         out.push_str(&format!(
             "  {}\t{}\t\t{}\t{}\t{}\t{}\t{}\n",
             namespace(pod),
             name(pod),
-            of("requests", "cpu"),
-            of("limits", "cpu"),
-            of("requests", "memory"),
-            of("limits", "memory"),
+            of(Side::Requests, "cpu"),
+            of(Side::Limits, "cpu"),
+            of(Side::Requests, "memory"),
+            of(Side::Limits, "memory"),
             age(text(pod, "/metadata/creationTimestamp"), session.now())
         ));
     }
@@ -155,10 +157,11 @@ fn pods(session: &mut Session, node: &Value, out: &mut String) -> Step<()> {
     let others = amounts(node, "/status/allocatable").into_iter().map(|(name, _)| name);
     resources.extend(others.filter(|n| n.starts_with("hugepages-") || n.contains('/')));
     for resource in resources {
-        let total = |kind: &str| {
-            pods.iter().map(|pod| pod_total(pod, kind, &resource)).fold(Quantity::default(), Quantity::saturating_add)
+        let total = |side: Side| {
+            let each = specs.iter().filter_map(|spec| side.of_pod(spec).remove(resource.as_str()));
+            each.fold(Quantity::default(), Quantity::saturating_add)
         };
-        let (requests, limits) = (total("requests"), total("limits"));
+        let (requests, limits) = (total(Side::Requests), total(Side::Limits));
         // Extended resources are printed without a percentage.
         let (requests, limits) = if resource.contains('/') {
             (requests.to_string(), limits.to_string())
@@ -173,25 +176,4 @@ fn pods(session: &mut Session, node: &Value, out: &mut String) -> Step<()> {
 /// Share of `whole` in percent, truncated; 0 of nothing.
 fn percent(amount: Quantity, whole: Quantity) -> i128 {
     if whole.is_zero() { 0 } else { amount.nanos().saturating_mul(100) / whole.nanos() }
-}
-
-/// The amount the scheduler counts for a pod: the sum of its containers, or that of an init container if larger.
-fn pod_total(pod: &Value, kind: &str, resource: &str) -> Quantity {
-    let of = |container: &Value| {
-        let amount = container.pointer(&format!("/resources/{kind}")).and_then(|map| map.get(resource));
-        amount.and_then(|v| Quantity::parse(&scalar(v)).ok()).unwrap_or_default()
-    };
-    let mut total = list(pod, "/spec/containers").iter().map(of).fold(Quantity::default(), Quantity::saturating_add);
-    let mut sidecars = Quantity::default();
-    let mut maximum = Quantity::default();
-    for container in list(pod, "/spec/initContainers") {
-        if text(container, "/restartPolicy") == "Always" {
-            sidecars = sidecars.saturating_add(of(container));
-            maximum = sidecars.max(maximum);
-        } else {
-            maximum = sidecars.saturating_add(of(container)).max(maximum);
-        }
-    }
-    total = total.saturating_add(sidecars);
-    maximum.max(total)
 }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::Kind;
+use objects::effective::Side;
 use objects::quantity::Quantity;
 use serde_json::{Map, Value, json};
 
@@ -42,15 +43,19 @@ pub(super) fn infer(cluster: &mut Cluster) {
 /// A node, its creation time and the reason.
 fn node(name: &str, pods: &[&Value], domains: &Domains<'_>) -> (Value, String, String) {
     let active = || pods.iter().filter(|pod| is_active(pod));
-    let sum = |resource: &str| active().map(|pod| request(pod, resource)).sum::<i64>();
+    let specs: Vec<_> = active().filter_map(|pod| objects::from_json::pod_spec(pod["spec"].clone())).collect();
+    let requests: Vec<_> = specs.iter().map(|spec| Side::Requests.of_pod(spec)).collect();
+    let sum = |resource: &str| {
+        let each = requests.iter().filter_map(|of_pod| of_pod.get(resource).copied());
+        each.fold(Quantity::ZERO, Quantity::saturating_add).milli()
+    };
     let cpus = (sum("cpu").saturating_mul(2) / 1000).max(MIN_CPUS).unsigned_abs().next_power_of_two();
     let memory = ((sum("memory").saturating_mul(2) / 1000) >> 30).max(MIN_MEMORY).unsigned_abs().next_power_of_two();
     let maximum = MIN_PODS.max(active().count().next_power_of_two());
     let since = pods.iter().map(|pod| created(pod)).min().unwrap_or_default();
     let mut amounts = json!({"cpu": cpus.to_string(), "memory": format!("{memory}Gi"), "pods": maximum.to_string(),
         "ephemeral-storage": "100Gi"});
-    let containers = active().flat_map(|pod| list(&pod["spec"]["containers"]));
-    let requested = containers.flat_map(|container| map(&container["resources"]["requests"])).map(|(name, _)| &**name);
+    let requested = requests.iter().flat_map(|of_pod| of_pod.keys().copied());
     for device in requested.filter(|name| name.contains('/') || name.starts_with("hugepages-")).collect::<BTreeSet<_>>()
     {
         amounts[device] = (sum(device) / 1000).to_string().into();
@@ -74,12 +79,6 @@ fn node(name: &str, pods: &[&Value], domains: &Domains<'_>) -> (Value, String, S
     let size = format!("runs on it; its size is a guess: {cpus} CPUs, {memory} GiB");
     let reason = pods.first().map(|pod| subject(pod, &size)).unwrap_or_default();
     (node, since.to_owned(), reason)
-}
-
-/// What the containers of a pod request. [thousandths]
-fn request(pod: &Value, resource: &str) -> i64 {
-    let amount = |container: &Value| Quantity::parse(text(&container["resources"]["requests"][resource])).ok();
-    list(&pod["spec"]["containers"]).iter().filter_map(amount).map(Quantity::milli).sum()
 }
 
 fn has_control_plane(pods: &[&Value]) -> bool {

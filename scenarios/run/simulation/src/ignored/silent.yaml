@@ -16,6 +16,7 @@ kinds:
 - {read_in: controllers/src/disruption/mod.rs, names: PodDisruptionBudget}
 - {read_in: controllers/src/resource_quota.rs, names: ResourceQuota}
 - {read_in: controllers/src/persistent_volume/mod.rs, names: PersistentVolume}
+- {read_in: scheduler/src/watching.rs, names: CSINode}
 - {read_in: kubelet/src/needs.rs, names: ConfigMap Secret PersistentVolumeClaim}
 - {read_in: controllers/src/node_lifecycle/mod.rs, names: Lease}
 - {read_in: controllers/src/endpoints/mod.rs, names: Endpoints}
@@ -63,7 +64,7 @@ fields:
   - read_in: objects/src/pod_terms.rs
     paths: >-
       nodeName preemptionPolicy priority schedulerName schedulingGates.name LASTING.ports.{hostIP,hostPort,protocol}
-  - read_in: objects/src/pod_terms/requests.rs
+  - read_in: objects/src/effective.rs
     paths: overhead resources.requests LASTING.resources.requests
   - read_in: objects/src/pod_terms/node_selector.rs
     paths: >-
@@ -91,7 +92,7 @@ fields:
   - {read_in: kubelet/src/pulls.rs, paths: CONTAINER.imagePullPolicy}
   - read_in: kubelet/src/restart.rs
     paths: restartPolicy LASTING.restartPolicy LASTING.restartPolicyRules.{action,exitCodes.{operator,values}}
-  - {read_in: kubelet/src/memory.rs addons/src/metrics_server/meter.rs, paths: LASTING.resources.limits}
+  - {read_in: objects/src/effective.rs, paths: LASTING.resources.limits}
   - {read_in: kubelet/src/local_storage.rs, paths: volumes.emptyDir.sizeLimit}
   - read_in: kubelet/src/resize.rs
     paths: LASTING.resizePolicy.{resourceName,restartPolicy}
@@ -125,7 +126,7 @@ fields:
   - {read_in: kubelet/src/state/container.rs, paths: CONTAINER.name ephemeralContainers.targetContainerName}
   - {read_in: kubelet/src/inside/turns.rs, paths: CONTAINER.terminationMessagePolicy}
   - {read_in: ../scenarios/run/simulation/src/session/callers/commands.rs, paths: CONTAINER.stdinOnce}
-  - {read_in: kubelet/src/inside/processes.rs, paths: hostPID shareProcessNamespace}
+  - {read_in: kubelet/src/inside/processes.rs, paths: shareProcessNamespace}
   - read_in: kubelet/src/inside/resolver.rs
     paths: dnsPolicy dnsConfig.{searches,options.{name,value}}
   - {read_in: src/world/inside.rs, paths: enableServiceLinks}
@@ -137,13 +138,14 @@ fields:
       CONTAINER.envFrom.{prefix,{configMapRef,secretRef}.{name,optional}}
   - because: the API server accepts only v1
     paths: CONTAINER.env.valueFrom.fieldRef.apiVersion volumes.{,projected.sources.}downwardAPI.items.fieldRef.apiVersion
-  - read_in: kubelet/src/inside/user.rs kubelet/src/needs.rs
+  - read_in: kubelet/src/inside/env_files.rs
+    paths: CONTAINER.env.valueFrom.fileKeyRef.{key,optional,path,volumeName}
+  - read_in: kubelet/src/inside/user.rs objects/src/effective.rs
     paths: >-
       {,CONTAINER.}securityContext.{runAsGroup,runAsNonRoot,runAsUser}
       securityContext.{supplementalGroups,supplementalGroupsPolicy}
       CONTAINER.securityContext.{allowPrivilegeEscalation,capabilities.{add,drop}}
   - {read_in: kubelet/src/inside/root.rs, paths: CONTAINER.securityContext.readOnlyRootFilesystem}
-  - {read_in: kubelet/src/sysctls.rs, paths: "securityContext.sysctls.{name,value}"}
 
   # Volumes
   - {read_in: kubelet/src/inside/volumes.rs, paths: volumes.image.reference}
@@ -158,6 +160,19 @@ fields:
       volumes.{,projected.sources.}downwardAPI.items.{mode,path,fieldRef.fieldPath}
       volumes.{,projected.sources.}downwardAPI.items.resourceFieldRef.{containerName,divisor,resource}
   - {read_in: src/world/inside.rs, paths: volumes.hostPath.path}
+  - read_in: >-
+      controllers/src/ephemeral_volume.rs objects/src/volume.rs controllers/src/persistent_volume/claims.rs
+      objects/src/selector.rs
+    paths: >-
+      volumes.ephemeral.volumeClaimTemplate.{metadata.{annotations,labels},spec.selector.SELECTOR}
+      volumes.ephemeral.volumeClaimTemplate.spec.{accessModes,resources.requests,storageClassName,volumeMode,volumeName}
+  - because: volumes are bound and created by the requested size
+    paths: volumes.ephemeral.volumeClaimTemplate.spec.resources.limits
+  - because: the API server allows only labels and annotations there
+    paths: >-
+      volumes.ephemeral.volumeClaimTemplate.metadata.{creationTimestamp,deletionGracePeriodSeconds,deletionTimestamp}
+      volumes.ephemeral.volumeClaimTemplate.metadata.{finalizers,generateName,generation,managedFields,name,namespace}
+      volumes.ephemeral.volumeClaimTemplate.metadata.{ownerReferences,resourceVersion,selfLink,uid}
   - read_in: kubelet/src/inside/ownership.rs kubelet/src/inside/user.rs
     paths: securityContext.{fsGroup,fsGroupChangePolicy}
   # It shows in the pod's status; there are no mounts below a volume.

@@ -74,7 +74,11 @@ impl Printed {
 }
 
 fn containers(statuses: &[ContainerStatus]) -> Arc<[ContainerStatus]> {
-    let reduced =
-        |one: &ContainerStatus| ContainerStatus { image_id: Text::default(), container_id: None, ..one.clone() };
+    let reduced = |one: &ContainerStatus| ContainerStatus {
+        image_id: Text::default(),
+        container_id: None,
+        user: None,
+        ..one.clone()
+    };
     statuses.iter().map(reduced).collect()
 }
