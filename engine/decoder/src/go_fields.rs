@@ -3,7 +3,8 @@
 //!
 //! Models: the declarations and JSON tags in kubernetes v1.36.2 staging/src/k8s.io/api/*/v1/types.go. `go_fields.txt`
 //! has a line for each struct with such fields: `NAME FIELD…`, where `*` marks a pointer to a scalar, and `=JSON` the
-//! zero value of a field that is always written. Left out: fields whose zero value is replaced by a default.
+//! zero value of a field that is always written.
+//! Left out, not visible in a run: fields whose zero value is replaced by a default.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

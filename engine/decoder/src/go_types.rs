@@ -1,7 +1,8 @@
 //! Facts about the Go types that k8s-openapi lacks: named string types.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/api/{core,apps,batch,coordination}/v1/types.go,
-//! staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go. Left out: kinds of other groups.
+//! staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go.
+//! Left out, in the limits as "the names of some Go types": kinds of other groups.
 
 /// Named string types: struct, field (a text, or a list of texts), Go type.
 const NAMED: &[(&str, &str, &str)] = &[

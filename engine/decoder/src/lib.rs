@@ -9,8 +9,8 @@
 //! optimisation: see [`Decode`] and [`valid`].
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/runtime/serializer/json/json.go, sigs.k8s.io/json.
-//! Left out: duplicate fields (a parsed JSON value has none), a quantity error after a type error (Go reports the
-//! former).
+//! Left out, in the limits as "which of two decoding errors is reported": a quantity error after a type error (Go
+//! reports the former).
 
 mod go_fields;
 mod go_types;

@@ -1,4 +1,5 @@
-//! Numbers in messages, as `Comma` and `english.Plural` of go-humanize write them. Left out: irregular plurals.
+//! Numbers in messages, as `Comma` and `english.Plural` of go-humanize write them.
+//! Left out, not visible in a run: irregular plurals, which no caller has.
 
 /// `100,000,000`
 pub fn with_commas(number: u64) -> String {

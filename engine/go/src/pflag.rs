@@ -2,7 +2,7 @@
 //!
 //! Models: github.com/spf13/pflag (flag.go, bool.go, int32.go, int64.go, uint64.go, duration.go, string_slice.go,
 //! string_array.go).
-//! Left out: quotes in lists, deprecated flags.
+//! Left out, in the limits as "warnings about deprecated flags": those, and the error for a stray quote in a list.
 
 use std::collections::BTreeMap;
 
@@ -29,6 +29,17 @@ pub enum Takes {
     Array,
 }
 
+/// Splits at commas. As in CSV, an element in double quotes may have commas, and `""` for a quote.
+fn list(value: &str) -> Vec<String> {
+    let mut is_quoted = false;
+    let elements = value.split(|letter| {
+        is_quoted ^= letter == '"';
+        letter == ',' && !is_quoted
+    });
+    let unquoted = |text: &str| Some(text.strip_prefix('"')?.strip_suffix('"')?.replace("\"\"", "\""));
+    elements.map(|text| unquoted(text).unwrap_or_else(|| text.to_owned())).collect()
+}
+
 impl Takes {
     /// What the flag means without a value; `None` if it needs one.
     pub fn alone(self) -> Option<&'static str> {
@@ -50,7 +61,7 @@ impl Takes {
                 vec![value.to_owned()]
             }
             Takes::List if value.is_empty() => Vec::new(),
-            Takes::List => value.split(',').map(str::to_owned).collect(),
+            Takes::List => list(value),
             Takes::Text | Takes::TextOr(_) | Takes::Array => vec![value.to_owned()],
         })
     }
@@ -200,6 +211,11 @@ impl Line {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn quotes_keep_commas_in_an_element() {
+        assert_eq!(list(r#"a,"b,""c""",d"#), ["a", r#"b,"c""#, "d"]);
+    }
 
     const FLAGS: [Flag; 6] = [
         Flag { name: "replicas", short: None, takes: Takes::Int(32) },

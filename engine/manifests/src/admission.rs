@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2
 //! plugin/pkg/admission/{serviceaccount,defaulttolerationseconds,priority,runtimeclass}/admission.go.
-//! Left out: accounts that only allow the secrets they list.
+//! Left out, with the assumption `field`: accounts that only allow the secrets they list.
 
 use k8s_openapi::api::core::v1::{
     ConfigMapProjection, Container, DownwardAPIProjection, DownwardAPIVolumeFile, KeyToPath, ObjectFieldSelector, Pod,

@@ -3,8 +3,8 @@
 //! Whether a driver attaches follows from its name here. A real cluster reads it from the CSIDriver object.
 //!
 //! Models: kubernetes v1.36.2 pkg/volume/csi/{csi_plugin,csi_attacher}.go (CanAttach, getAttachmentName),
-//! pkg/volume/util/util.go (IsMultiAttachAllowed), staging/src/k8s.io/csi-translation-lib (disks of clouds). Left out:
-//! disks named in a pod itself, FibreChannel, iSCSI.
+//! pkg/volume/util/util.go (IsMultiAttachAllowed), staging/src/k8s.io/csi-translation-lib (disks of clouds).
+//! Left out, with the assumption `field`: disks named in a pod itself, FibreChannel, iSCSI.
 
 use k8s_openapi::api::core::v1::PersistentVolume;
 use sha2::{Digest, Sha256};

@@ -4,8 +4,8 @@
 //! both in UTC. It reads `Time` with any offset and any fraction, `MicroTime` only with six digits. jiff has the
 //! calendar; what it reads is more than Go does (blanks for `T`, names of zones), so texts are taken apart here.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/{time,micro_time}.go. Left out: leap
-//! seconds, which neither Go nor POSIX time has.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/{time,micro_time}.go.
+//! Left out, not visible in a run: leap seconds, which neither Go nor POSIX time has.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;

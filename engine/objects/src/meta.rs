@@ -1,7 +1,7 @@
 //! Object metadata in compact form: small values inline, the rest shared behind `Arc`.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go (ObjectMeta). Left out:
-//! selfLink.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/types.go (ObjectMeta).
+//! Left out, not visible in a run: selfLink, which a real server leaves empty.
 
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};

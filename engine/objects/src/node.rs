@@ -1,7 +1,8 @@
 //! Nodes in compact form.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/api/core/v1/types.go (Node). Left out: volumes in use, config status,
-//! runtime handlers.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/api/core/v1/types.go (Node).
+//! Left out, in the limits as "`volumesInUse`": volumes in use.
+//! Left out, not visible in a run: the config status, which no kubelet writes.
 
 use std::sync::Arc;
 

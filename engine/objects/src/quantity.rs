@@ -4,8 +4,9 @@
 //! units, the finest a quantity can be; finer input is rounded up, away from zero. Quantities are equal if their
 //! numbers are, whatever their suffixes.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/api/resource/{quantity,suffix,amount}.go. Left out:
-//! numbers beyond 1.7e29, which are capped (Kubernetes caps only binary ones, at 2^63-1, as done here too).
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/api/resource/{quantity,suffix,amount}.go.
+//! Left out, in the limits as "Quantities are capped at 1.7e29": larger numbers (Kubernetes caps only binary ones, at
+//! 2^63-1, as done here too).
 
 use std::cmp::Ordering;
 use std::fmt;

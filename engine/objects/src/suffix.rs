@@ -4,7 +4,8 @@
 //! misreadings occur.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/rand/rand.go (String, SafeEncodeString) and
-//! staging/src/k8s.io/apiserver/pkg/storage/names/generate.go. Left out: retries when a generated name is taken.
+//! staging/src/k8s.io/apiserver/pkg/storage/names/generate.go.
+//! Left out, in the limits as "A generated name that is taken": the retries of the API server.
 
 use kernel::Rng;
 

@@ -3,8 +3,9 @@
 //! Clients that use them send and receive JSON of that version; [`to_stored`] and [`from_stored`] convert it. Versions
 //! of custom resources differ only in their apiVersion.
 //!
-//! Models: kubernetes v1.36.2 pkg/apis/autoscaling/v1/conversion.go, pkg/apis/events/v1/conversion.go. Left out:
-//! metrics of a HorizontalPodAutoscaler other than CPU utilization in a patch of v1.
+//! Models: kubernetes v1.36.2 pkg/apis/autoscaling/v1/conversion.go, pkg/apis/events/v1/conversion.go.
+//! Left out, in the limits as "In `autoscaling/v1`": metrics of a HorizontalPodAutoscaler other than CPU utilization in
+//! a patch.
 
 use serde_json::{Map, Value, json};
 

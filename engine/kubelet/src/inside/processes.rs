@@ -2,7 +2,8 @@
 //! ephemeral container with its target.
 //!
 //! Models: the process namespaces that kubernetes v1.36.2 pkg/kubelet/kuberuntime/util/util.go asks the runtime for
-//! (PidNamespaceForPod). Left out: processes of other pods on the node.
+//! (PidNamespaceForPod).
+//! Left out, with the assumption `field`: processes of the node and its other pods.
 
 use container::{Neighbour, Pid, Signal};
 use protocol::kubelet::PodEvent;

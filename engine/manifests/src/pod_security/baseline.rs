@@ -22,34 +22,35 @@ const DEFAULT_CAPABILITIES: [&str; 13] = [
     "SYS_CHROOT",
 ];
 
-const SAFE_SYSCTLS: [&str; 12] = [
-    "kernel.shm_rmid_forced",
-    "net.ipv4.ip_local_port_range",
-    "net.ipv4.ip_local_reserved_ports",
-    "net.ipv4.ip_unprivileged_port_start",
-    "net.ipv4.ping_group_range",
-    "net.ipv4.tcp_fin_timeout",
-    "net.ipv4.tcp_keepalive_intvl",
-    "net.ipv4.tcp_keepalive_probes",
-    "net.ipv4.tcp_keepalive_time",
-    "net.ipv4.tcp_rmem",
-    "net.ipv4.tcp_syncookies",
-    "net.ipv4.tcp_wmem",
+/// Each with the first minor version that allows it.
+const SAFE_SYSCTLS: [(&str, u32); 12] = [
+    ("kernel.shm_rmid_forced", 0),
+    ("net.ipv4.ip_local_port_range", 0),
+    ("net.ipv4.ip_local_reserved_ports", 27),
+    ("net.ipv4.ip_unprivileged_port_start", 0),
+    ("net.ipv4.ping_group_range", 0),
+    ("net.ipv4.tcp_fin_timeout", 29),
+    ("net.ipv4.tcp_keepalive_intvl", 29),
+    ("net.ipv4.tcp_keepalive_probes", 29),
+    ("net.ipv4.tcp_keepalive_time", 29),
+    ("net.ipv4.tcp_rmem", 32),
+    ("net.ipv4.tcp_syncookies", 0),
+    ("net.ipv4.tcp_wmem", 32),
 ];
 
 /// Checks a pod. `restricted`: rules that the level `restricted` replaces are left out.
 pub(super) fn check(pod: &Pod<'_>, restricted: bool) -> Vec<Violation> {
     let rules = [
         app_armor(pod),
-        capabilities(pod).filter(|_| !restricted),
+        capabilities(pod).filter(|_| !restricted || pod.version < 22),
         host_namespaces(pod),
         host_paths(pod).filter(|_| !restricted),
         host_ports(pod),
-        probed_hosts(pod),
+        probed_hosts(pod).filter(|_| pod.version >= 34),
         privileged(pod),
-        proc_mount(pod),
+        proc_mount(pod).filter(|_| (!restricted || pod.version < 35) && !pod.in_user_namespace()),
         se_linux(pod),
-        seccomp(pod).filter(|_| !restricted),
+        seccomp(pod).filter(|_| !restricted && pod.version >= 19),
         sysctls(pod),
         windows_host_process(pod),
     ];
@@ -186,10 +187,7 @@ fn privileged(pod: &Pod<'_>) -> Option<Violation> {
     })
 }
 
-fn proc_mount(pod: &Pod<'_>) -> Option<Violation> {
-    if pod.in_user_namespace() {
-        return None;
-    }
+pub(super) fn proc_mount(pod: &Pod<'_>) -> Option<Violation> {
     let mut values = Set::new();
     let containers = pod.breaking(|container| {
         let kind = container.security_context.as_ref().and_then(|context| context.proc_mount.clone());
@@ -208,7 +206,7 @@ fn se_linux(pod: &Pod<'_>) -> Option<Violation> {
         let Some(options) = options else { return false };
         let set = |text: &Option<String>| text.as_ref().is_some_and(|text| !text.is_empty());
         let kind = options.type_.clone().unwrap_or_default();
-        let bad_type = !TYPES.contains(&kind.as_str());
+        let bad_type = !TYPES.contains(&kind.as_str()) || kind == "container_engine_t" && pod.version < 31;
         if bad_type {
             types.insert(kind);
         }
@@ -253,7 +251,8 @@ pub(super) fn seccomp(pod: &Pod<'_>) -> Option<Violation> {
 fn sysctls(pod: &Pod<'_>) -> Option<Violation> {
     let context = pod.spec.security_context.as_ref()?;
     let names = context.sysctls.iter().flatten().map(|sysctl| sysctl.name.as_str());
-    let unsafe_ones: Vec<&str> = names.filter(|name| !SAFE_SYSCTLS.contains(name)).collect();
+    let is_safe = |name: &str| SAFE_SYSCTLS.iter().any(|(safe, since)| *safe == name && pod.version >= *since);
+    let unsafe_ones: Vec<&str> = names.filter(|name| !is_safe(name)).collect();
     (!unsafe_ones.is_empty()).then(|| Violation { reason: "forbidden sysctls", detail: unsafe_ones.join(", ") })
 }
 

@@ -1,8 +1,10 @@
 //! Pod Security: the levels that the labels of a namespace set, and what a pod breaks of them.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/pod-security-admission/{admission/admission,policy/registry,
-//! api/helpers}.go. Left out: audit annotations, exemptions, rules of older policy versions (a version is only
-//! printed).
+//! api/helpers}.go.
+//! Left out, with the assumption `field`: the annotations for seccomp, which versions before v1.19 check.
+//! Left out, with the assumption `node-setting`: exemptions, which need a flag of the API server.
+//! Left out, in the limits as "audit": audit annotations.
 
 mod baseline;
 mod restricted;
@@ -57,7 +59,8 @@ pub struct Violation {
 /// What a pod breaks, in the order in which the API server lists it.
 pub fn violations(policy: &Policy, annotations: &Labels, spec: &PodSpec) -> Vec<Violation> {
     let ephemeral: Vec<Container> = spec.ephemeral_containers.iter().flatten().map(as_container).collect();
-    let pod = Pod { annotations, spec, ephemeral: &ephemeral };
+    let version = policy.version.strip_prefix("v1.").and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX);
+    let pod = Pod { annotations, spec, ephemeral: &ephemeral, version };
     let restricted = policy.level == Level::Restricted;
     let mut found = baseline::check(&pod, restricted);
     if restricted {
@@ -81,6 +84,8 @@ struct Pod<'a> {
     annotations: &'a Labels,
     spec: &'a PodSpec,
     ephemeral: &'a [Container],
+    /// The minor version of Kubernetes whose rules apply.
+    version: u32,
 }
 
 impl<'a> Pod<'a> {
@@ -96,7 +101,13 @@ impl<'a> Pod<'a> {
 
     /// Whether the pod has user namespaces of its own, in which root has no rights on the host.
     fn in_user_namespace(&self) -> bool {
-        self.spec.host_users == Some(false)
+        self.version >= 35 && self.spec.host_users == Some(false)
+    }
+
+    /// Whether a rule about Linux applies that came with this version.
+    fn has_linux_rule(&self, since: u32) -> bool {
+        let is_exempt = self.version >= 25 && self.spec.os.as_ref().is_some_and(|os| os.name == "windows");
+        self.version >= since && !is_exempt
     }
 }
 

@@ -4,17 +4,18 @@
 
 use k8s_openapi::api::core::v1::{SecurityContext, Volume};
 
-use super::baseline::{must_not_add, seccomp};
+use super::baseline::{must_not_add, proc_mount, seccomp};
 use super::{Pod, Set, Violation, named, plural, quoted, setters};
 
 pub(super) fn check(pod: &Pod<'_>) -> Vec<Violation> {
     let rules = [
-        privilege_escalation(pod),
-        capabilities(pod),
+        privilege_escalation(pod).filter(|_| pod.has_linux_rule(8)),
+        capabilities(pod).filter(|_| pod.has_linux_rule(22)),
+        proc_mount(pod).filter(|_| pod.version >= 35),
         volumes(pod),
         run_as_non_root(pod),
-        run_as_user(pod),
-        seccomp(pod).or_else(|| no_seccomp(pod)),
+        run_as_user(pod).filter(|_| pod.version >= 23),
+        seccomp(pod).or_else(|| no_seccomp(pod)).filter(|_| pod.has_linux_rule(19)),
     ];
     rules.into_iter().flatten().collect()
 }

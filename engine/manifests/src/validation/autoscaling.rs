@@ -1,15 +1,15 @@
 //! Validates HorizontalPodAutoscalers.
 //!
-//! Models: kubernetes v1.36.2 pkg/apis/autoscaling/validation/validation.go. Left out: metrics other than resources,
-//! except for their targets.
+//! Models: kubernetes v1.36.2 pkg/apis/autoscaling/validation/validation.go.
 
 use k8s_openapi::api::autoscaling::v2::{
-    CrossVersionObjectReference, HPAScalingRules, HorizontalPodAutoscaler, MetricSpec, MetricTarget,
+    CrossVersionObjectReference, ExternalMetricSource, HPAScalingRules, HorizontalPodAutoscaler, MetricSpec,
+    MetricTarget, ObjectMetricSource,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity as ApiQuantity;
 
 use super::field::{Errors, Path};
-use super::{metadata, names};
+use super::{metadata, names, resources};
 use objects::quantity::Quantity;
 
 const SPEC: Path<'static> = Path::root("spec");
@@ -62,13 +62,17 @@ fn rules(autoscaler: &HorizontalPodAutoscaler, errors: &mut Errors) {
     }
 }
 
-fn target(target: &CrossVersionObjectReference, path: &Path<'_>, errors: &mut Errors) {
+fn kind_and_name(target: &CrossVersionObjectReference, path: &Path<'_>, errors: &mut Errors) {
     for (name, value) in [("kind", &target.kind), ("name", &target.name)] {
         match value.as_str() {
             "" => errors.required(&path.child(name), ""),
             value => errors.invalid_each(&path.child(name), value, &names::path_segment(value, false)),
         }
     }
+}
+
+fn target(target: &CrossVersionObjectReference, path: &Path<'_>, errors: &mut Errors) {
+    kind_and_name(target, path, errors);
     let version = target.api_version.as_deref().unwrap_or_default();
     let path = path.child("apiVersion");
     match version.matches('/').count() {
@@ -89,15 +93,11 @@ fn metric(metric: &MetricSpec, path: &Path<'_>, errors: &mut Errors) {
     let mut present = Vec::new();
     if let Some(object) = &metric.object {
         present.push("object");
-        let path = path.child("object");
-        metric_target(&object.target, &path.child("target"), errors);
-        named_metric(&object.metric.name, &path, errors);
+        object_metric(object, &path.child("object"), errors);
     }
     if let Some(external) = &metric.external {
         present.push("external");
-        let path = path.child("external");
-        named_metric(&external.metric.name, &path, errors);
-        metric_target(&external.target, &path.child("target"), errors);
+        external_metric(external, &path.child("external"), errors);
     }
     if let Some(pods) = &metric.pods {
         present.push("pods");
@@ -117,8 +117,13 @@ fn metric(metric: &MetricSpec, path: &Path<'_>, errors: &mut Errors) {
     if let Some(resource) = &metric.container_resource {
         present.push("containerResource");
         let path = path.child("containerResource");
+        if !resource.name.is_empty() {
+            resources::container_name(&resource.name, &path.child("name"), errors);
+        }
         if resource.container.is_empty() {
             errors.required(&path.child("container"), "must specify a container");
+        } else {
+            errors.invalid_each(&path.child("container"), &resource.container, &names::dns_label(&resource.container));
         }
         resource_metric(&resource.name, &resource.target, &path, errors);
     }
@@ -135,6 +140,34 @@ fn metric(metric: &MetricSpec, path: &Path<'_>, errors: &mut Errors) {
     }
     for other in present.iter().filter(|name| present.len() > 1 && **name != expected) {
         errors.forbidden(&path.child(other), "must populate the given metric source only");
+    }
+}
+
+fn object_metric(source: &ObjectMetricSource, path: &Path<'_>, errors: &mut Errors) {
+    kind_and_name(&source.described_object, &path.child("describedObject"), errors);
+    named_metric(&source.metric.name, path, errors);
+
+    let path = path.child("target");
+    metric_target(&source.target, &path, errors);
+    if source.target.value.is_none() && source.target.average_value.is_none() {
+        errors.required(&path.child("averageValue"), "must set either a target value or averageValue");
+    }
+}
+
+fn external_metric(source: &ExternalMetricSource, path: &Path<'_>, errors: &mut Errors) {
+    named_metric(&source.metric.name, path, errors);
+
+    let path = path.child("target");
+    metric_target(&source.target, &path, errors);
+    match (&source.target.value, &source.target.average_value) {
+        (None, None) => {
+            let detail = "must set either a target value for metric or a per-pod target";
+            errors.required(&path.child("averageValue"), detail);
+        }
+        (Some(_), Some(_)) => {
+            errors.forbidden(&path.child("value"), "may not set both a target value for metric and a per-pod target");
+        }
+        _ => {}
     }
 }
 

@@ -1,7 +1,8 @@
 //! Validates CertificateSigningRequests.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/certificates/validation/validation.go, pkg/apis/core/validation/names.go
-//! (ValidateSignerName). Left out: what is inside the PEM blocks of a request and of a certificate.
+//! (ValidateSignerName).
+//! Left out, in the limits as "the content of PEM blocks": what is inside a request and a certificate.
 
 use std::collections::BTreeSet;
 

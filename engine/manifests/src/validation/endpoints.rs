@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidateEndpoints),
 //! pkg/apis/discovery/validation/validation.go.
-//! Left out: hints, the deprecated topology.
+//! Left out, in the limits as "hints and the deprecated topology of EndpointSlices": their form.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};

@@ -1,8 +1,9 @@
 //! Validates Nodes and RuntimeClasses.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidateNode, ValidateNodeUpdate),
-//! pkg/apis/node/validation/validation.go. Left out: config sources, the annotation for taints, the entries of
-//! `preferAvoidPods`.
+//! pkg/apis/node/validation/validation.go.
+//! Left out, with the assumption `field`: the annotation for taints, the entries of `preferAvoidPods`.
+//! Left out, not visible in a run: config sources (defaulting drops them).
 
 use std::collections::{BTreeMap, BTreeSet};
 

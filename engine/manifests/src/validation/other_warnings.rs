@@ -1,8 +1,9 @@
 //! Warnings about valid objects, apart from those about pods.
 //!
 //! Models: kubernetes v1.36.2 pkg/api/{service/warnings.go,persistentvolume,persistentvolumeclaim,storage},
-//! pkg/registry/*/*/strategy.go (WarningsOnCreate, WarningsOnUpdate). Left out: IPv6 addresses that are not in their
-//! shortest form, and whether the key of a TLS Secret fits its certificate.
+//! pkg/registry/*/*/strategy.go (WarningsOnCreate, WarningsOnUpdate).
+//! Left out, in the limits as "warnings about overhead": those about IPv6 addresses that are not in their shortest
+//! form, and about the key of a TLS Secret that does not fit its certificate.
 
 use k8s_openapi::api::core::v1::{
     PersistentVolume, PersistentVolumeClaimSpec, ResourceQuota, Secret, Service, ServiceSpec,

@@ -1,7 +1,8 @@
 //! Validates pods and pod templates.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidatePodCreate, ValidatePodTemplateSpec,
-//! ValidatePodSpecificAnnotations). Left out: deprecated taint and toleration annotations.
+//! ValidatePodSpecificAnnotations).
+//! Left out, with the assumption `field`: the deprecated annotation for tolerations.
 
 use std::collections::BTreeMap;
 

@@ -3,7 +3,8 @@
 //! The API server appends a difference of its internal structs to the error about other fields; it is missing here.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidatePodUpdate,
-//! ValidatePodEphemeralContainersUpdate). Left out: that difference.
+//! ValidatePodEphemeralContainersUpdate).
+//! Left out, in the limits as "the diff after a forbidden change": that difference.
 
 use std::collections::BTreeMap;
 

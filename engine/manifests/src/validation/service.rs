@@ -1,7 +1,8 @@
 //! Validates Services.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidateService, ValidateServiceUpdate,
-//! ValidateServiceClusterIPsRelatedFields). Left out: changes between one IP family and two.
+//! ValidateServiceClusterIPsRelatedFields).
+//! Left out, with the assumption `field`: changes between one IP family and two.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,9 @@
 //! Validates writes to the subresource `status`.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/*/validation/validation.go (Validate…StatusUpdate),
-//! staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/validation/validation.go (ValidateConditions). Left out: of pods,
-//! the users, volumes and resources of containers, and claims for extended resources.
+//! staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/validation/validation.go (ValidateConditions).
+//! Left out, in the limits as "users, volumes and resources in a pod's status": their form, and that of claims for
+//! extended resources.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! Validates PersistentVolumes, PersistentVolumeClaims and StorageClasses.
 //!
-//! Models: kubernetes v1.36.2 pkg/apis/{core,storage}/validation/validation.go. Left out: the difference that
-//! upstream prints for a forbidden change.
+//! Models: kubernetes v1.36.2 pkg/apis/{core,storage}/validation/validation.go.
+//! Left out, in the limits as "the diff after a forbidden change": the end of that message.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,9 @@
 //! Warnings about valid objects; those about pods and their templates are in this file.
 //!
 //! Models: kubernetes v1.36.2 pkg/api/pod/warnings.go, pkg/api/node/util.go, pkg/registry/{core/pod,apps/deployment,
-//! apps/replicaset}/strategy.go (WarningsOnCreate). Left out: overhead, overlapping paths in
-//! projected volumes.
+//! apps/replicaset}/strategy.go (WarningsOnCreate).
+//! Left out, in the limits as "warnings about overhead": those, and the ones about overlapping paths in projected
+//! volumes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -1,8 +1,9 @@
 //! Validates webhook configurations.
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/admissionregistration/validation/validation.go,
-//! staging/src/k8s.io/apiserver/pkg/util/webhook/validation.go. Left out: an update is checked like a new object, also
-//! where upstream tolerates what the old one had.
+//! staging/src/k8s.io/apiserver/pkg/util/webhook/validation.go.
+//! Left out, in the limits as "An update of a webhook configuration": upstream tolerates errors that the old object
+//! had, which only a saved cluster can bring.
 
 use std::collections::BTreeSet;
 

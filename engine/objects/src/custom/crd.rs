@@ -2,8 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1/{types,defaults}.go,
 //! pkg/apihelpers/helpers.go; staging/src/k8s.io/apimachinery/pkg/version/helpers.go (which version is preferred).
-//! Versions differ in their schema, columns and whether they have the subresource `status`. Left out: paths of the
-//! subresource `scale` that differ between versions.
+//! Versions differ in their schema, columns and subresources.
 
 use std::cmp::Reverse;
 

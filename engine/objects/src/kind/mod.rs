@@ -3,7 +3,7 @@
 //! Of groups with several versions the preferred one is served.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubeapiserver/default_storage_factory_builder.go (key prefixes), discovery of the
-//! real server. Left out: cluster-scoped kinds that no simulated component reads.
+//! real server.
 
 pub mod definition;
 

@@ -5,8 +5,9 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal (structuredmerge.go,
 //! managedfields.go, stripmeta.go, conflict.go, lastappliedupdater.go), staging/src/k8s.io/client-go/util/csaupgrade;
-//! sigs.k8s.io/structured-merge-diff/v6 merge/update.go. Left out: managers of several versions of a kind; the limit on
-//! their number.
+//! sigs.k8s.io/structured-merge-diff/v6 merge/update.go.
+//! Left out, with the assumption `apply-versions`: managers of several versions of a kind.
+//! Left out, in the limits as "the oldest of more than ten managers": the limit on their number.
 
 mod atomic;
 mod compare;

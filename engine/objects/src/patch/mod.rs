@@ -3,8 +3,7 @@
 //! Three types: JSON patch (RFC 6902, a list of operations), merge patch (RFC 7396, null removes, lists are replaced)
 //! and strategic merge patch (lists whose elements have a merge key are merged by it; directives).
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/patch.go. Left out: server-side
-//! apply; the limits on the size of patches.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/patch.go.
 
 mod json;
 pub mod schema;

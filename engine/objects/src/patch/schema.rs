@@ -2,7 +2,8 @@
 //!
 //! Models: the tags `patchStrategy` and `patchMergeKey` in kubernetes v1.36.2
 //! staging/src/k8s.io/api/{core,apps,batch,policy,storage,admissionregistration}/v1/types.go; kubectl reads them from
-//! the server's OpenAPI document. Left out: kinds that the simulator does not serve, unless they have a pod template.
+//! the server's OpenAPI document.
+//! Left out, with an error: kinds that the simulator does not serve.
 
 /// A type of the API, by the name of its Go struct; "" for a type without tagged fields.
 pub type Type = &'static str;

@@ -5,7 +5,8 @@
 //! `$deleteFromPrimitiveList/LIST`, `$retainKeys`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/strategicpatch/patch.go (`mergeMap`,
-//! `mergeSlice`, `normalizeElementOrder`). Left out: the check that `$setElementOrder` agrees with its list.
+//! `mergeSlice`, `normalizeElementOrder`).
+//! Left out, in the limits as "whether `$setElementOrder` agrees with its list": that check.
 
 use kernel::sort::SharedSort;
 use serde_json::{Map, Value};

@@ -1,8 +1,8 @@
 //! Taints of nodes and tolerations of pods.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/component-helpers/scheduling/corev1/helpers.go and
-//! staging/src/k8s.io/api/core/v1/toleration.go (ToleratesTaint). Left out: the operators `Lt` and `Gt` (alpha, off):
-//! such a toleration tolerates nothing.
+//! staging/src/k8s.io/api/core/v1/toleration.go (ToleratesTaint).
+//! Left out, with the assumption `field`: the operators `Lt` and `Gt` (alpha, off).
 
 use k8s_openapi::api::core::v1 as api;
 

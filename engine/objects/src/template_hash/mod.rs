@@ -8,8 +8,8 @@
 //! and maps, which storage removes.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/controller_utils.go (ComputeHash), pkg/util/hash,
-//! staging/src/k8s.io/apimachinery/pkg/util/dump, its dumper go-spew, and staging/src/k8s.io/api/core/v1/types.go. Left
-//! out: a template whose own metadata has timestamps or managedFields; they count as absent.
+//! staging/src/k8s.io/apimachinery/pkg/util/dump, its dumper go-spew, and staging/src/k8s.io/api/core/v1/types.go.
+//! Left out, in the limits as "timestamps and `managedFields` in a template's metadata": they count as absent.
 
 mod fields;
 mod volumes;

@@ -2,8 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2
 //! staging/src/k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/validation/validation.go
-//! (validateCustomResourceDefinitionValidation, ValidateCustomResourceDefinitionOpenAPISchema). Left out: an error
-//! about a whole schema shows it as it was sent, not in Go's internal form.
+//! (validateCustomResourceDefinitionValidation, ValidateCustomResourceDefinitionOpenAPISchema).
+//! Left out, in the limits as "Go's internal form of a schema": an error about a whole schema shows it as it was sent.
 
 use serde_json::Value;
 

@@ -5,7 +5,8 @@
 //!
 //! Models: kubernetes v1.36.2
 //! staging/src/k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/{validation/validation,v1/conversion}.go,
-//! pkg/registry/customresourcedefinition/strategy.go. Left out: the CA bundle of a conversion webhook.
+//! pkg/registry/customresourcedefinition/strategy.go.
+//! Left out, in the limits as "the content of PEM blocks": the certificates in the CA bundle of a conversion webhook.
 
 mod keywords;
 mod structural;

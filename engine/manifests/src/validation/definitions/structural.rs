@@ -2,7 +2,8 @@
 //! checks its defaults.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiextensions-apiserver/pkg/apiserver/schema/{validation,complete,
-//! convert}.go, defaulting/validation.go. Left out: whether defaults inside metadata give valid metadata.
+//! convert}.go, defaulting/validation.go.
+//! Left out, in the limits as "defaults for `metadata` in a schema": whether they give valid metadata.
 
 use kernel::sort::SharedSort;
 use serde_json::{Value, json};
