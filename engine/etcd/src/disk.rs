@@ -9,7 +9,9 @@
 //! start until space is available.
 //!
 //! Models: etcd v3.6 server/storage/wal/wal.go (`Save`, `sync`, `cut`), server/etcdserver/raft.go (`start`),
-//! server/storage/backend/batch_tx.go (`commit`). Left out: reads from disk, the names of segments.
+//! server/storage/backend/batch_tx.go (`commit`).
+//! Left out, in the limits as "Reading from disk takes no time": reads from disk.
+//! Left out, in the limits as "the log has no segment files": their names.
 
 use super::settings::EtcdCosts;
 use kernel::{Duration, Instant, Seed, hash_bytes};

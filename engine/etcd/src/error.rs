@@ -1,6 +1,7 @@
 //! etcd's errors, with the texts that clients see.
 //!
-//! Models: etcd v3.6 api/v3rpc/rpctypes/error.go, server/etcdserver/errors/errors.go. Left out: authentication.
+//! Models: etcd v3.6 api/v3rpc/rpctypes/error.go, server/etcdserver/errors/errors.go.
+//! Left out, with an error: authentication.
 
 /// An error response. `Display` gives the text that a client sees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

@@ -4,7 +4,8 @@
 //! by revision. Here a version contains its key-value, shared with the log of changes, and a generation ends at a
 //! tombstone.
 //!
-//! Models: etcd v3.6 server/storage/mvcc/key_index.go. Left out: the backend's lookup.
+//! Models: etcd v3.6 server/storage/mvcc/key_index.go.
+//! Left out, not visible in a run: the backend's lookup (it finds what a version contains here).
 
 use std::sync::Arc;
 

@@ -3,7 +3,8 @@
 //! [`Leases`] is replicated state: which leases exist and which keys are attached to them. [`Lessor`] is the leader's
 //! table of expiry times. They are separate because the replicated store has no clock.
 //!
-//! Models: etcd v3.6 server/lease/lessor.go. Left out: checkpoints.
+//! Models: etcd v3.6 server/lease/lessor.go.
+//! Left out, with the assumption `node-setting`: checkpoints, which are off by default.
 
 use std::collections::{BTreeMap, BTreeSet};
 

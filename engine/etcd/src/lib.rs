@@ -8,8 +8,11 @@
 //! The store is independent of commits, time and random numbers, and Raft is independent of keys. `member` connects
 //! them.
 //!
-//! Models: etcd v3.6 server/storage/mvcc, server/etcdserver, server/lease; raft v3.6. Left out: users and roles,
-//! downgrades, the corruption checks, member discovery, gRPC's own metrics.
+//! Models: etcd v3.6 server/storage/mvcc, server/etcdserver, server/lease; raft v3.6.
+//! Left out, with an error: users and roles, downgrades.
+//! Left out, with the assumption `node-setting`: member discovery, periodic corruption checks.
+//! Left out, not visible in a run: the corruption check at the start (no fault changes stored data).
+//! Left out, in the limits as "metrics of the Go runtime": most of gRPC's own metrics.
 
 mod apply;
 mod archive;

@@ -1,8 +1,9 @@
 //! A member's metrics, and their text for Prometheus.
 //!
 //! Models: etcd v3.6 server/{etcdserver,storage/wal,storage/backend,storage/mvcc,lease}/metrics.go, by their names and
-//! buckets. The help texts are ours. Left out: metrics of the Go runtime, most of gRPC and the
-//! network; those of etcd's alert rules are there.
+//! buckets. The help texts are ours.
+//! Left out, in the limits as "metrics of the Go runtime": these, most of gRPC and the network; those of etcd's alert
+//! rules are there.
 
 use std::fmt::Write;
 

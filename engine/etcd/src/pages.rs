@@ -8,7 +8,8 @@
 //! Leaves are stored individually, each with the number and size of its records; branches are only counted.
 //!
 //! Models: bbolt v1.4 node.go (`splitTwo`, `splitIndex`, `rebalance`); etcd v3.6
-//! server/storage/backend/{backend,batch_tx}.go. Left out: the small buckets beside `key` (one page represents them).
+//! server/storage/backend/{backend,batch_tx}.go.
+//! Left out, in the limits as "Leases and members take one page": the small buckets beside `key`.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

@@ -1,6 +1,8 @@
 //! The responses of etcd.
 //!
-//! Models: etcd v3.6 api/etcdserverpb/rpc.proto. Left out: the header's cluster and member ids, watch fragments.
+//! Models: etcd v3.6 api/etcdserverpb/rpc.proto.
+//! The header's cluster and member ids are added on the way to the client.
+//! Left out, not visible in a run: watch fragments (clients join them again).
 
 use std::sync::Arc;
 

@@ -1,7 +1,9 @@
 //! The requests of etcd's clients; the responses are in `reply`.
 //!
-//! Models: etcd v3.6 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto. Left out: comparing a whole range, watch filters,
-//! authentication; keys are text (Kubernetes uses no others).
+//! Models: etcd v3.6 api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto.
+//! Watch filters are applied on the way to the client.
+//! Left out, with an error: comparing a whole range, authentication, keys that are not text (Kubernetes uses no
+//! others).
 
 use std::cmp::Ordering;
 use std::sync::Arc;

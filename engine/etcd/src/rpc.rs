@@ -2,8 +2,8 @@
 //!
 //! Models: etcd v3.6 api/etcdserverpb/rpc.proto; server/etcdserver/api/v3rpc/grpc.go (go-grpc-middleware's
 //! `grpc_server_handled_total`).
-//! Left out: rows of codes that have not occurred, streams that end without an error, the other `grpc_server_*`
-//! metrics.
+//! Left out, in the limits as "metrics of the Go runtime": rows of codes that have not occurred, streams that end
+//! without an error, the other `grpc_server_*` metrics.
 
 use std::collections::BTreeMap;
 

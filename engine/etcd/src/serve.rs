@@ -3,9 +3,10 @@
 //! Reads and watches are served from the member's own store. Only the leader knows when leases expire, so followers
 //! forward requests about them.
 //!
-//! Models: etcd v3.6 server/etcdserver/v3_server.go, api/v3rpc/key.go, watch.go, lease.go; server/lease/lessor.go. Left
-//! out: what `watch` and `lease` leave out; there is one progress ticker per member instead of one per stream, and a
-//! lease request that is lost on its way to the leader is not repeated.
+//! Models: etcd v3.6 server/etcdserver/v3_server.go, api/v3rpc/key.go, watch.go, lease.go; server/lease/lessor.go.
+//! Left out, in the limits as "progress notifications at the same instants": a progress ticker for each stream.
+//! Left out, in the limits as "does not repeat a request about a lease": retries of one that is lost on its way to the
+//! leader.
 
 use super::error::EtcdError;
 use super::event::{Client, Effects, EtcdEvent, EtcdNote, ProcessEvent};

@@ -4,7 +4,9 @@
 //! the process died: every applied entry was on disk before, so the log can replace whatever a crash removes from the
 //! database.
 //!
-//! Models: etcd v3.6 server/storage/wal, server/etcdserver/bootstrap.go. Left out: segments, the time to replay.
+//! Models: etcd v3.6 server/storage/wal, server/etcdserver/bootstrap.go.
+//! Left out, in the limits as "Reading from disk takes no time": the time to replay.
+//! Left out, in the limits as "the log has no segment files": segments.
 
 use std::collections::VecDeque;
 

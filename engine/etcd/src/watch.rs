@@ -4,7 +4,9 @@
 //! is *synced* and gets each change as it is applied. Events are sent in the order of revisions, each exactly once.
 //!
 //! Models: etcd v3.6 server/storage/mvcc/watchable_store.go, watcher_group.go; server/etcdserver/api/v3rpc/watch.go.
-//! Left out: full channels (victims), fragments, event filters.
+//! Event filters are applied on the way to the client.
+//! Left out, not visible in a run: full channels (victims; a slow watcher gets the same events), fragments (clients
+//! join them again).
 
 use std::collections::{BTreeMap, BTreeSet};
 

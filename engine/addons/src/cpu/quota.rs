@@ -3,7 +3,10 @@
 //! Work books CPU time in the periods ahead, for its container and for its node. When either has none left, the work
 //! stands still until the next period. Threads get the quota in the order in which they begin, not in turns.
 //!
-//! Models: Linux, Documentation/scheduler/sched-bwc.rst. Left out: bursts; all periods begin at the same instants.
+//! Models: Linux, Documentation/scheduler/sched-bwc.rst.
+//! Left out, not visible in a run: bursts (Kubernetes sets none).
+//! Left out, in the limits as "periods of all CPU limits begin at the same instants": offsets between the periods of
+//! containers.
 
 use kernel::{Duration, Instant};
 use protocol::work::{CORE, PERIOD};

@@ -4,7 +4,9 @@
 //! is divided among its pods. What one does not want goes to the others.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/cm/qos_container_manager_linux.go (setCPUCgroupConfig); Linux,
-//! Documentation/admin-guide/cgroup-v2.rst (weights). Left out: the static CPU manager, weights within a pod.
+//! Documentation/admin-guide/cgroup-v2.rst (weights).
+//! Left out, with the assumption `node-setting`: the static CPU manager.
+//! Left out, in the limits as "The use of each container": weights within a pod.
 
 use kernel::sort::SharedSort;
 use objects::pod_terms::QosClass;

@@ -11,8 +11,10 @@
 //!
 //! It is a process without a node; where it has a pod, it answers only while that is ready.
 //!
-//! Left out: the duration of a scrape, links that are cut. A pod's containers are sampled as one: its CPU is attributed
-//! to the busiest, its memory to the first.
+//! Left out, in the limits as "A scrape takes no time": its duration.
+//! Left out, in the limits as "It scrapes kubelets across links": links that are cut.
+//! Left out, in the limits as "The use of each container": a pod's CPU is attributed to its busiest container, its
+//! memory to the first.
 //! Models: metrics-server v0.8 pkg/storage/pod.go (Store, GetMetrics), with `--metric-resolution=15s` as its manifest
 //! has it.
 

@@ -6,9 +6,11 @@
 //!
 //! It runs if [`Setup::kube_proxy`] is set, and on nodes through which traffic is sent.
 //!
-//! Models: kubernetes v1.36.2 cmd/kube-proxy/app/server.go, pkg/proxy/{config/config,iptables/proxier}.go. Left out:
-//! nftables and ipvs, its own pod, the informers of nodes and ServiceCIDRs (a node's zone is the configured one),
-//! IPv6.
+//! Models: kubernetes v1.36.2 cmd/kube-proxy/app/server.go, pkg/proxy/{config/config,iptables/proxier}.go.
+//! Left out, with the assumption `field`: IPv6.
+//! Left out, with the assumption `kind`: ServiceCIDRs.
+//! Left out, in the limits as "nftables and ipvs modes": these, and the informer of nodes (a node's zone is the
+//! configured one).
 
 pub mod route;
 mod runner;

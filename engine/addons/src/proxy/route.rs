@@ -5,9 +5,11 @@
 //! or its zone.
 //!
 //! Models: kubernetes v1.36.2 pkg/proxy/topology.go (CategorizeEndpoints, topologyModeFromHints),
-//! pkg/proxy/iptables/proxier.go (which traffic is rejected, and which dropped). Left out: external and load balancers'
-//! addresses, `loadBalancerSourceRanges`, source addresses (masquerading), a node's own pods that reach a `Local`
-//! Service by its external address.
+//! pkg/proxy/iptables/proxier.go (which traffic is rejected, and which dropped).
+//! Left out, with the assumption `field`: `loadBalancerSourceRanges`.
+//! Left out, in the limits as "source addresses after NAT": masquerading.
+//! Left out, in the limits as "is routed like one to its cluster IP": separate rules for external and load balancers'
+//! addresses.
 
 use protocol::proxy::Tables;
 use std::net::Ipv4Addr;

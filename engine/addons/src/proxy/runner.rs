@@ -1,8 +1,9 @@
 //! Decides when kube-proxy syncs its rules: at once, but not earlier than `minSyncPeriod` after the end of the last
 //! sync.
 //!
-//! Models: kubernetes v1.36.2 pkg/proxy/runner/bounded_frequency_runner.go. Left out: retries after a failure
-//! (iptables-restore does not fail here), and the full sync every hour, which changes nothing.
+//! Models: kubernetes v1.36.2 pkg/proxy/runner/bounded_frequency_runner.go.
+//! Left out, not visible in a run: retries after a failure (iptables-restore does not fail here), and the full sync
+//! every hour, which changes nothing.
 
 use kernel::{Duration, Instant};
 

@@ -10,7 +10,7 @@
 //! rules they have synced, by messages; the state of other components is never read. Without traffic none of this costs
 //! anything.
 //!
-//! Left out: bytes and bandwidth, TLS.
+//! Left out, in the limits as "bytes and bandwidth": these, and TLS.
 //! Models: nothing of Kubernetes beyond `proxy`; TCP as far as a client sees it.
 
 mod calls;

@@ -7,8 +7,9 @@
 //! It is independent of keys, disks and links: messages, proposals and the current instant are inputs, and [`Ready`]
 //! contains what to persist, send and apply. A member is identified by a number that is never reused.
 //!
-//! Models: raft v3.6 raft.go, log.go, rawnode.go, read_only.go, tracker/. Left out: joint consensus (etcd changes one
-//! member at a time), asynchronous storage writes, lease-based reads.
+//! Models: raft v3.6 raft.go, log.go, rawnode.go, read_only.go, tracker/.
+//! Left out, not visible in a run: joint consensus, asynchronous storage writes, lease-based reads (etcd uses none of
+//! them).
 
 pub mod election;
 pub mod following;
