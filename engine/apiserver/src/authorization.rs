@@ -19,7 +19,7 @@ pub fn authorize(user: &User, request: &Request, cache: &WatchCache) -> Result<(
         User::Admin => true,
         User::Node(_) => {
             let reads = !request.verb.mutating();
-            let own = matches!(request.kind, Kind::Pod | Kind::Node | Kind::Lease | Kind::Event);
+            let own = matches!(request.kind, Kind::Pod | Kind::Node | Kind::Lease | Kind::Event | Kind::CSI_NODE);
             reads || own || request.subresource == Subresource::Token
         }
         User::Component(Agent::Scheduler(_)) => {

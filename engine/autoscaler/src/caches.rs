@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use objects::{Kind, Node, Object, Pod};
+use objects::{Kind, Node, Object, Pod, volume_limits};
 use protocol::client::Store;
 use protocol::scripted;
 use scheduler::cache::node_info::NodeTerms;
@@ -58,6 +58,9 @@ impl<'a> Caches<'a> {
         }
         for object in self.objects(Kind::PersistentVolumeClaim) {
             cache.volumes.set_claim(&object.key(), Some(object));
+        }
+        for object in self.objects(Kind::CSI_NODE) {
+            cache.volumes.set_limits(&object.meta().name, &volume_limits::of(object));
         }
         for node in self.nodes().filter(|node| !without(&node.meta.name)) {
             cache.set_node(&node.meta.name, NodeTerms::of(node));

@@ -57,7 +57,8 @@ impl Template {
         Template { terms, capacity, daemons }
     }
 
-    /// Adds such a node to a hypothetical cluster.
+    /// Adds such a node to a hypothetical cluster. It has no attach limits, as upstream without
+    /// `--enable-csi-node-aware-scheduling`.
     pub fn join(&self, name: &Name, cluster: &mut Fitting) {
         let mut terms = self.terms.clone();
         Arc::make_mut(&mut terms.labels).insert(HOSTNAME.into(), name.clone());

@@ -6,8 +6,10 @@
 //! others it is detached after six minutes, because nothing tells whether it is still mounted.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/attachdetach/{attach_detach_controller,reconciler/reconciler}.go.
-//! Left out: `volumesAttached` and `volumesInUse` of nodes, the time that drivers need, attachments that an earlier
-//! process left on nodes without a pod.
+//! Left out, in the limits as "Drivers attach disks without delay": the time that drivers need.
+//! Left out, in the limits as "Nodes show no `volumesAttached`": that field and `volumesInUse`.
+//! Left out, in the limits as "forgets disks that no pod uses": attachments that an earlier process left on nodes
+//! without a pod.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,7 +26,7 @@ use objects::attachment::{self, Disk};
 use objects::event::EventType;
 use objects::patch::PatchType;
 use objects::volume::claimed_by;
-use objects::{Key, Kind, Name, Object, ObjectReference, Phase};
+use objects::{Key, Kind, Name, Object, ObjectReference, Phase, pod_claims};
 use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
@@ -140,7 +142,9 @@ impl Controller for AttachDetachController {
         let claim = volume.and_then(claimed_by).filter(|claim| volume_of(claim, caches).as_ref() == Some(key));
         let mut wanted: BTreeMap<&Name, Vec<&Key>> = BTreeMap::new();
         for (pod, node) in claim.as_ref().and_then(|claim| self.users.get(claim)).into_iter().flatten() {
-            wanted.entry(node).or_default().push(pod);
+            if claim.as_ref().is_some_and(|claim| may_use(pod, claim, caches)) {
+                wanted.entry(node).or_default().push(pod);
+            }
         }
         let reported = self.reported.entry(key.clone()).or_default();
         reported.retain(|node| wanted.contains_key(node));
@@ -259,6 +263,12 @@ fn attach(inputs: &Inputs, node: &Name, attachment: &Name, routine: &mut Routine
     let status = || Patch::Json(PatchType::Merge, Arc::new(json!({"status": {"attached": true}})));
     routine.call(|| call(Verb::Patch, Subresource::Status, Body::Patch(status())))??;
     Ok(())
+}
+
+fn may_use(pod: &Key, claim: &Key, caches: &Caches) -> bool {
+    let pod = caches.pods().get(pod).and_then(|object| object.as_pod());
+    let claim = caches.resource::<PersistentVolumeClaim>(claim);
+    pod.zip(claim).is_some_and(|(pod, claim)| pod_claims::check_use(&claim.meta, pod).is_ok())
 }
 
 /// The volume that a claim is bound to.

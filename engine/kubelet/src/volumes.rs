@@ -1,8 +1,8 @@
 //! Mounts a pod's volumes and creates its sandbox, before any container runs.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/volumemanager, pkg/volume/projected,
-//! pkg/util/goroutinemap/exponentialbackoff; kuberuntime/ kuberuntime_sandbox.go. Left out: volumes that are mounted
-//! concurrently.
+//! pkg/util/goroutinemap/exponentialbackoff; kuberuntime/ kuberuntime_sandbox.go.
+//! Left out, in the limits as "mounted one after the other": volumes that are mounted concurrently.
 
 use protocol::kubelet::PodEvent;
 use std::net::Ipv4Addr;
@@ -22,7 +22,7 @@ const MOUNT_RETRY: (Duration, Duration) = (Duration::from_millis(500), Duration:
 impl PodWorker {
     /// Mounts the volumes one after the other.
     pub(super) fn mount(&mut self, ctx: &mut Context<'_, '_>) {
-        if let Some(need) = needs::of_volumes(&self.pod().spec.api).get(self.mounted) {
+        if let Some(need) = needs::of_volumes(&self.pod().meta.name, &self.pod().spec.api).get(self.mounted) {
             return self.ask_for(need, Purpose::Volume(self.uid), ctx);
         }
         if self.pod().token.is_none() {

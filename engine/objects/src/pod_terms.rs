@@ -45,6 +45,9 @@ pub struct PodTerms {
     pub images: Arc<[Name]>,
     /// Names of the PersistentVolumeClaims, in the order of the volumes.
     pub claims: Arc<[Name]>,
+    /// Whether it has generic ephemeral volumes, whose claims are not in `claims`.
+    #[doc(hidden)]
+    pub has_ephemeral_volumes: bool,
     /// Number of init and app containers.
     pub containers: u32,
     /// `spec.nodeName`
@@ -99,6 +102,7 @@ impl PodTerms {
                 .into(),
             images: images.chain(volumes).map(with_tag).collect(),
             claims: claims(spec).map(Name::from).collect(),
+            has_ephemeral_volumes: spec.volumes.iter().flatten().any(|volume| volume.ephemeral.is_some()),
             containers: (init.len() + spec.containers.len()) as u32,
             node_name: spec.node_name.as_deref().filter(|name| !name.is_empty()).map(Name::from),
             priority: spec.priority.unwrap_or(0),

@@ -58,6 +58,7 @@ pub enum Agent {
     /// ingress-nginx, as far as it reports to the API server.
     IngressController,
     EndpointSliceMirroringController,
+    EphemeralVolumeController,
 }
 
 impl Agent {
@@ -109,6 +110,7 @@ impl Agent {
             Agent::ServiceController => "service-controller",
             Agent::IngressController => "nginx-ingress-controller",
             Agent::EndpointSliceMirroringController => "endpointslicemirroring-controller",
+            Agent::EphemeralVolumeController => "ephemeral-volume-controller",
         }
     }
 

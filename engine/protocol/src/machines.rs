@@ -41,6 +41,8 @@ pub struct NodeSpec {
     pub pod_network: Option<Ipv4Addr>,
     /// What pods can use, instead of the capacity less the kubelet's reserve.
     pub allocatable: Vec<(Name, Name)>,
+    /// Maximum number of volumes, by CSI driver.
+    pub volume_limits: Vec<(Name, u32)>,
 }
 
 impl NodeSpec {
@@ -60,6 +62,7 @@ impl NodeSpec {
             address: None,
             pod_network: None,
             allocatable: Vec::new(),
+            volume_limits: Vec::new(),
         }
     }
 }

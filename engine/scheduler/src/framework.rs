@@ -6,9 +6,11 @@
 //! node is feasible, the caller continues with PostFilter (see `preemption.rs`).
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/schedule_one.go (schedulePod to selectHost),
-//! pkg/scheduler/framework/runtime/framework.go (the order of plugins, RunFilterPluginsWithNominatedPods). Left out:
-//! extenders, opportunistic batching (inert by default). Differs: nodes are visited one after the other; upstream has
-//! 16 workers whose race decides the order of the feasible nodes.
+//! pkg/scheduler/framework/runtime/framework.go (the order of plugins, RunFilterPluginsWithNominatedPods).
+//! Left out, with an error: extenders.
+//! Left out, not visible in a run: opportunistic batching (inert by default).
+//! Differs: nodes are visited one after the other; upstream has 16 workers whose race decides the order of the feasible
+//! nodes.
 
 use super::cache::Cache;
 use super::cache::kept::Results;

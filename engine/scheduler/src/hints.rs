@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/events.go, EventsToRegister and the hint functions of
 //! pkg/scheduler/framework/plugins/{nodeunschedulable,nodename,tainttoleration,nodeaffinity,nodeports,noderesources,
-//! podtopologyspread,interpodaffinity,volumerestrictions,volumebinding,volumezone}.
+//! podtopologyspread,interpodaffinity,volumerestrictions,nodevolumelimits,volumebinding,volumezone}.
+//! Differs: a deleted pod wakes another if it matches any term of their anti-affinity; v1.36 needs all terms to match.
 
 use std::sync::Arc;
 
@@ -65,6 +66,11 @@ pub enum ClusterEvent {
         /// Whether its binding mode is WaitForFirstConsumer.
         waits: bool,
     },
+    /// A CSINode was added, or one of its limits was raised.
+    CsiNodeChanged {
+        /// Whether it was added.
+        added: bool,
+    },
 }
 
 /// Plugins that filter each node independently of others.
@@ -76,7 +82,8 @@ const PER_NODE: [Plugin; 6] = [
     Plugin::NodePorts,
     Plugin::NodeResourcesFit,
 ];
-const VOLUMES: [Plugin; 3] = [Plugin::VolumeRestrictions, Plugin::VolumeBinding, Plugin::VolumeZone];
+const VOLUMES: [Plugin; 4] =
+    [Plugin::VolumeRestrictions, Plugin::NodeVolumeLimits, Plugin::VolumeBinding, Plugin::VolumeZone];
 const ACROSS_NODES: [Plugin; 2] = [Plugin::PodTopologySpread, Plugin::InterPodAffinity];
 
 impl ClusterEvent {
@@ -96,6 +103,8 @@ impl ClusterEvent {
             ClusterEvent::VolumeChanged { .. } => "PersistentVolumeUpdate",
             ClusterEvent::ClassChanged { added: true, .. } => "storage.k8s.io/StorageClassAdd",
             ClusterEvent::ClassChanged { .. } => "storage.k8s.io/StorageClassUpdate",
+            ClusterEvent::CsiNodeChanged { added: true } => "storage.k8s.io/CSINodeAdd",
+            ClusterEvent::CsiNodeChanged { .. } => "storage.k8s.io/CSINodeUpdate",
         }
     }
 
@@ -105,12 +114,14 @@ impl ClusterEvent {
             ClusterEvent::PodPlaced(_) | ClusterEvent::NodeGone(_) => ACROSS_NODES.to_vec(),
             ClusterEvent::PodChanged { .. } => [&ACROSS_NODES[..], &[Plugin::NodeResourcesFit]].concat(),
             ClusterEvent::PodGone(_) => {
-                let alone = [Plugin::NodePorts, Plugin::NodeResourcesFit, Plugin::VolumeRestrictions];
+                let alone =
+                    [Plugin::NodePorts, Plugin::NodeResourcesFit, Plugin::VolumeRestrictions, Plugin::NodeVolumeLimits];
                 [&alone[..], &ACROSS_NODES[..]].concat()
             }
             ClusterEvent::Itself { .. } => [&PER_NODE[..], &ACROSS_NODES[..]].concat(),
             ClusterEvent::NodeAdded(..) => [&PER_NODE[..], &VOLUMES[..], &ACROSS_NODES[..]].concat(),
             ClusterEvent::ClaimChanged { added: true, .. } => VOLUMES.to_vec(),
+            ClusterEvent::CsiNodeChanged { .. } => vec![Plugin::NodeVolumeLimits],
             ClusterEvent::ClaimChanged { .. }
             | ClusterEvent::VolumeChanged { .. }
             | ClusterEvent::ClassChanged { .. } => {
@@ -152,6 +163,7 @@ impl ClusterEvent {
             Plugin::PodTopologySpread => hint.spread(self),
             Plugin::InterPodAffinity => hint.pod_affinity(self),
             Plugin::VolumeRestrictions => hint.volume_restrictions(self),
+            Plugin::NodeVolumeLimits => hint.volume_limits(self),
             Plugin::VolumeBinding => hint.volume_binding(self),
             Plugin::VolumeZone => hint.volume_zone(self),
             Plugin::Own(_) => true,
@@ -207,7 +219,7 @@ impl Hint<'_> {
     }
 
     fn uses(&self, claim: &Key) -> bool {
-        claim.namespace == *self.pod.namespace() && self.pod.terms().claims.contains(&claim.name)
+        claim.namespace == *self.pod.namespace() && self.pod.claims().any(|own| own.key == *claim)
     }
 
     fn volume_restrictions(&self, event: &ClusterEvent) -> bool {
@@ -218,6 +230,16 @@ impl Hint<'_> {
                 other.namespace() == self.pod.namespace()
                     && other.terms().claims.iter().any(|claim| self.pod.terms().claims.contains(claim))
             }
+            _ => false,
+        }
+    }
+
+    fn volume_limits(&self, event: &ClusterEvent) -> bool {
+        match event {
+            // Upstream, every new node brings a CSINode; here only those with limits do.
+            ClusterEvent::CsiNodeChanged { .. } | ClusterEvent::NodeAdded(..) => true,
+            ClusterEvent::ClaimChanged { key, added } => *added && self.uses(key),
+            ClusterEvent::PodGone(other) => other.has_claims(),
             _ => false,
         }
     }
@@ -310,7 +332,8 @@ impl Hint<'_> {
             }
             ClusterEvent::ClaimChanged { .. }
             | ClusterEvent::VolumeChanged { .. }
-            | ClusterEvent::ClassChanged { .. } => false,
+            | ClusterEvent::ClassChanged { .. }
+            | ClusterEvent::CsiNodeChanged { .. } => false,
         }
     }
 
@@ -342,7 +365,8 @@ impl Hint<'_> {
             ClusterEvent::NodeGone(_)
             | ClusterEvent::ClaimChanged { .. }
             | ClusterEvent::VolumeChanged { .. }
-            | ClusterEvent::ClassChanged { .. } => false,
+            | ClusterEvent::ClassChanged { .. }
+            | ClusterEvent::CsiNodeChanged { .. } => false,
         }
     }
 }
@@ -373,6 +397,6 @@ mod tests {
         assert_eq!(woken(volume(false, true)), [Plugin::VolumeBinding, Plugin::VolumeZone]);
         let class = |added, moved| ClusterEvent::ClassChanged { added, moved, waits: false };
         assert_eq!((woken(class(true, false)), woken(class(false, false))), (vec![Plugin::VolumeBinding], vec![]));
-        assert_eq!(woken(ClusterEvent::PodGone(Arc::new(pod.clone()))), [Plugin::VolumeRestrictions]);
+        assert_eq!(woken(ClusterEvent::PodGone(Arc::new(pod.clone()))), VOLUMES[..2]);
     }
 }

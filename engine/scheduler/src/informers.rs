@@ -19,8 +19,9 @@ pub(super) struct Informers {
     pub(super) claims: Informer,
     pub(super) volumes: Informer,
     pub(super) classes: Informer,
-    /// Those of StatefulSets, ReplicationControllers and Services, which only the default spread constraints need.
-    /// Upstream starts them with the others; here the first pod that needs one does, so other runs pay nothing.
+    /// Those of StatefulSets, ReplicationControllers and Services, which only the default spread constraints need, and
+    /// of CSINodes. Upstream starts them with the others; here each starts when it is needed, so other runs pay
+    /// nothing.
     on_demand: Vec<Informer>,
 }
 
@@ -70,11 +71,23 @@ impl Informers {
         };
         let is_needless =
             || kind == Kind::Service && (pod.meta.labels.is_empty() || self.is_alone(pod) && self.zones_agree());
-        if self.on_demand.iter().any(|informer| informer.kind == kind) || is_needless() {
+        if self.has(kind) || is_needless() {
+            return None;
+        }
+        self.add(kind)
+    }
+
+    /// Adds an informer if it is still missing. The caller starts it.
+    pub(super) fn add(&mut self, kind: Kind) -> Option<&mut Informer> {
+        if self.has(kind) {
             return None;
         }
         self.on_demand.push(Informer::new(kind, Store::default(), ListOptions::default()));
         self.on_demand.last_mut()
+    }
+
+    fn has(&self, kind: Kind) -> bool {
+        self.on_demand.iter().any(|informer| informer.kind == kind)
     }
 
     /// Whether no Service can select both this pod and another.

@@ -6,9 +6,10 @@
 //! `watching` updates the cache and the queue, `cycle` decides and binds, `binding_volumes` binds a pod's claims before
 //! the pod, `victim_deletion` deletes the victims of a preemption.
 //!
-//! Models: kubernetes v1.36.2 pkg/scheduler/{scheduler,schedule_one,eventhandlers}.go. Left out: extenders, permit
-//! plugins, resource claims, pod groups, CSI nodes, drivers and capacities, and the informer for Services (the cache
-//! supports them).
+//! Models: kubernetes v1.36.2 pkg/scheduler/{scheduler,schedule_one,eventhandlers}.go.
+//! Left out, with an error: extenders, permit plugins.
+//! Left out, with the assumption `field`: devices of resource claims, pod groups.
+//! Left out, with the assumption `kind`: CSIDrivers, CSIStorageCapacities.
 
 mod binding_volumes;
 pub mod cache;
@@ -66,6 +67,8 @@ pub struct Scheduler {
     legacy: Recorder,
     leader: LeaderElection,
     informers: Informers,
+    /// Whether the cluster may have CSINodes.
+    has_csi_nodes: bool,
     cache: Cache,
     /// The node of each bound or assumed pod.
     placed: Lookup<Uid, Placed>,
@@ -106,6 +109,7 @@ impl Scheduler {
             configuration,
             host,
             informers: Informers::new(),
+            has_csi_nodes: false,
             cache: Cache::default(),
             placed: Lookup::default(),
             queue: SchedulingQueue::default(),
@@ -130,6 +134,12 @@ impl Scheduler {
     /// Sets the configuration, which applies from the next cycle on.
     pub fn reconfigure(&mut self, configuration: Arc<SchedulerConfiguration>) {
         self.configuration = configuration;
+    }
+
+    /// Says whether the cluster may have CSINodes. They are not watched before that.
+    #[doc(hidden)]
+    pub fn set_has_csi_nodes(&mut self, has_csi_nodes: bool) {
+        self.has_csi_nodes = has_csi_nodes;
     }
 
     /// Handles an event.
@@ -192,6 +202,7 @@ impl Scheduler {
                 return out.exit();
             }
         }
+        self.watch_csi_nodes(out);
         self.begin_cycle(setup, out);
         self.plan_flush(out);
         let agent = self.agent();
@@ -336,6 +347,7 @@ impl Scheduler {
             Kind::PersistentVolumeClaim => self.claim_changed(&change, out),
             Kind::PersistentVolume => self.volume_changed(&change, out),
             Kind::StorageClass => self.class_changed(&change, out),
+            Kind::CSI_NODE => self.csi_node_changed(&change, out),
             _ => {}
         }
         out.because(before);

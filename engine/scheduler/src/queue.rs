@@ -1,7 +1,8 @@
 //! The scheduling queue: active pods, pods in back-off, and unschedulable pods that wait for a cluster event.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/backend/queue/{scheduling_queue,active_queue,backoff_queue}.go with the
-//! gates SchedulerQueueingHints and SchedulerPopFromBackoffQ on. Left out: pod groups.
+//! gates SchedulerQueueingHints and SchedulerPopFromBackoffQ on.
+//! Left out, with the assumption `field`: pod groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

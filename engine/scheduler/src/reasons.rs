@@ -1,7 +1,9 @@
 //! Reasons why a node doesn't fit, as a small set that is converted to text on demand.
 //!
-//! Models: the ErrReason constants of kubernetes v1.36.2 pkg/scheduler/framework/plugins. Left out: disks that a pod
-//! refers to directly (`node(s) had no available disk`), limits of CSI drivers, storage capacity.
+//! Models: the ErrReason constants of kubernetes v1.36.2 pkg/scheduler/framework/plugins.
+//! Left out, with the assumption `field`: disks that a pod refers to directly instead of by a claim (`node(s) had no
+//! available disk`).
+//! Left out, with the assumption `kind`: storage capacity.
 
 use objects::Text;
 use objects::pod_terms::PodTerms;
@@ -52,6 +54,8 @@ pub enum Reason {
     VolumeZone,
     /// DynamicResources: the node doesn't have the claimed devices.
     Devices,
+    /// NodeVolumeLimits: the node has its maximum number of a driver's volumes.
+    VolumeCount,
 }
 
 /// The reasons of one node, at least one.
@@ -65,7 +69,7 @@ pub struct Reasons {
     own: u16,
 }
 
-const ALL: [Reason; 22] = [
+const ALL: [Reason; 23] = [
     Reason::Unschedulable,
     Reason::OtherNode,
     Reason::UntoleratedTaint,
@@ -88,6 +92,7 @@ const ALL: [Reason; 22] = [
     Reason::VolumeGone,
     Reason::VolumeZone,
     Reason::Devices,
+    Reason::VolumeCount,
 ];
 
 impl Reason {
@@ -118,6 +123,7 @@ impl Reason {
             Reason::VolumeGone => "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)",
             Reason::VolumeZone => "node(s) had no available volume zone",
             Reason::Devices => "cannot allocate all claims",
+            Reason::VolumeCount => "node(s) exceed max volume count",
         }
     }
 }
@@ -174,6 +180,6 @@ mod tests {
         reasons.add(Reason::Cpu);
         reasons.add_scalar(1);
         assert_eq!(reasons.texts(&pod, &[]), ["Too many pods", "Insufficient cpu", "Insufficient b.io/y"]);
-        assert!(ALL.is_sorted() && ALL.len() == Reason::Devices as usize + 1);
+        assert!(ALL.is_sorted() && ALL.len() == Reason::VolumeCount as usize + 1);
     }
 }

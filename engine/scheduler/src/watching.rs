@@ -1,4 +1,4 @@
-//! Event handlers for pods, nodes, claims, volumes and classes: they update the cache and the queue.
+//! Event handlers for pods, nodes, claims, volumes, classes and CSINodes: they update the cache and the queue.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/eventhandlers.go, backend/queue/nominator.go (UpdateNominatedPod).
 
@@ -11,7 +11,7 @@ use super::cache::pod_info::PodInfo;
 use super::cache::{Budget, Cache};
 use super::hints::ClusterEvent;
 use super::{Placed, Scheduler};
-use objects::{Name, Object, Uid, labels};
+use objects::{Kind, Name, Object, Uid, labels, volume_limits};
 use protocol::client::informer::Change;
 use protocol::event::Effects;
 
@@ -202,6 +202,31 @@ impl Scheduler {
             let moved = old.as_ref().is_some_and(|old| old.topologies != new.topologies);
             let event = ClusterEvent::ClassChanged { added: old.is_none(), moved, waits: new.waits };
             self.handle_event(&event, None, out);
+        }
+    }
+
+    /// Starts the informer of CSINodes once their limits can matter.
+    pub(super) fn watch_csi_nodes(&mut self, out: &mut Effects) {
+        if !self.has_csi_nodes || self.informers.claims.store.is_empty() {
+            return;
+        }
+        let agent = self.agent();
+        if let Some(informer) = self.informers.add(Kind::CSI_NODE) {
+            informer.start(agent, &mut self.connection, out);
+        }
+    }
+
+    pub(super) fn csi_node_changed(&mut self, change: &Change, out: &mut Effects) {
+        let name = &change.object().meta().name;
+        let new = change.new.as_deref().map(volume_limits::of).unwrap_or_default();
+        let old = self.cache.volumes.limits(name);
+        let before = |driver: &Name| old.iter().find(|(other, _)| other == driver).map_or(0, |(_, limit)| *limit);
+        let is_raised = new.iter().any(|(driver, limit)| *limit > before(driver));
+
+        self.cache.volumes.set_limits(name, &new);
+        let added = change.old.is_none();
+        if added || is_raised {
+            self.handle_event(&ClusterEvent::CsiNodeChanged { added }, None, out);
         }
     }
 

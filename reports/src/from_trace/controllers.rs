@@ -15,7 +15,7 @@ use super::drawing::{Drawing, Window, failure};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};
 
 const ALWAYS: [Agent; 2] = [Agent::DeploymentController, Agent::ReplicaSetController];
-const IF_BUSY: [Agent; 26] = [
+const IF_BUSY: [Agent; 27] = [
     Agent::ReplicationController,
     Agent::StatefulSetController,
     Agent::DaemonSetController,
@@ -40,6 +40,7 @@ const IF_BUSY: [Agent; 26] = [
     Agent::PvcProtectionController,
     Agent::PvProtectionController,
     Agent::AttachDetachController,
+    Agent::EphemeralVolumeController,
     Agent::ResourceClaimController,
     Agent::ClusterRoleAggregationController,
 ];

@@ -7,8 +7,10 @@
 //! claim) or selected the node for a new one (in an annotation of the claim).
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/persistentvolume/pv_controller.go, pkg/volume/util/finalizer.go,
-//! and the behaviour of sig-storage-lib-external-provisioner. Left out: resizing, the pod that empties a
-//! volume, claims that lose their volume (phase Lost), failures of provisioners.
+//! and the behaviour of sig-storage-lib-external-provisioner.
+//! Left out, with the assumption `field`: resizing.
+//! Left out, in the limits as "without a helper pod": the pod that empties a volume.
+//! Left out, in the limits as "Every provisioner that a StorageClass names works": failures of provisioners.
 
 mod claims;
 mod protection;
@@ -26,7 +28,7 @@ use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use kernel::{Duration, Instant};
 use objects::volume::{self, Claim, SELECTED_NODE, claim_uid, claimed_by};
-use objects::{Key, Kind, Name, Object, ObjectReference, Pod, Resource};
+use objects::{Key, Kind, Name, Object, ObjectReference, Pod, Resource, pod_claims};
 use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Routine, Step};
@@ -56,6 +58,8 @@ pub struct Inputs {
     /// The available volume to bind: the one that the claim names, or else the smallest that matches.
     free: Option<Arc<Object>>,
     class: Class,
+    /// Whether the claim is bound to a volume that no longer exists.
+    is_lost: bool,
     /// The unscheduled pods that use the claim.
     consumers: Vec<Name>,
     /// Time until the provisioner is done, or the volume empty.
@@ -130,6 +134,7 @@ impl Controller for PersistentVolumeBinder {
             own: Vec::new(),
             free: None,
             class: Class::None,
+            is_lost: false,
             consumers: Vec::new(),
             left: Duration::ZERO,
             provisioner: None,
@@ -155,6 +160,8 @@ impl Controller for PersistentVolumeBinder {
         inputs.class = class(claim, caches);
         inputs.claim = Some(Arc::new(claim.clone()));
         if claims::bound(claim) {
+            let is_gone = |name: &str| volumes.get(&Key::new("", name)).is_none();
+            inputs.is_lost = volume::fully_bound(claim) && claims::meant(claim).is_some_and(is_gone);
             self.asked.remove(key);
             return Some(inputs);
         }
@@ -227,9 +234,7 @@ fn unbound(caches: &Caches) -> impl Iterator<Item = Key> {
 }
 
 pub(crate) fn claims_of(pod: &Pod) -> impl Iterator<Item = Key> {
-    let volumes = pod.spec.api.volumes.iter().flatten();
-    let claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
-    claims.map(|claim| Key { namespace: pod.meta.namespace.clone(), name: claim.claim_name.as_str().into() })
+    pod_claims::of(pod).map(|claim| claim.key)
 }
 
 fn class(claim: &Claim, caches: &Caches) -> Class {

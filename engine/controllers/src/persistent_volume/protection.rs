@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::{CLAIM_FINALIZER, VOLUME_FINALIZER, claims_of, phase};
 use crate::caches::Caches;
 use crate::contract::{Controller, View, Wake};
-use objects::{Key, Kind, Object, Pod};
+use objects::{Key, Kind, Object, ObjectMeta, Pod, pod_claims};
 use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
@@ -34,6 +34,12 @@ impl Controller for PvcProtectionController {
             (Kind::Pod, Object::Pod(pod)) if change.new.is_none() || pod.status.phase.terminal() => {
                 claims_of(pod).for_each(|key| wake.key(key));
             }
+            // After a new list, a pod that was replaced under its name looks like a change.
+            (Kind::Pod, Object::Pod(pod)) => {
+                let old = change.old.as_ref().and_then(|old| old.as_pod());
+                let ended = old.filter(|old| old.meta.uid != pod.meta.uid || has_released_ephemeral(pod));
+                ended.into_iter().flat_map(claims_of).for_each(|key| wake.key(key));
+            }
             _ => {}
         }
     }
@@ -43,7 +49,7 @@ impl Controller for PvcProtectionController {
         if !claim.meta().deleting() || !claim.meta().has_finalizer(CLAIM_FINALIZER) {
             return None;
         }
-        let uses = |pod: &Pod| !pod.status.phase.terminal() && claims_of(pod).any(|of| of == *key);
+        let uses = |pod: &Pod| holds(pod, claim.meta());
         let used = caches.pods().in_namespace(&key.namespace).any(|object| object.as_pod().is_some_and(uses));
         (!used).then(|| claim.clone())
     }
@@ -51,6 +57,19 @@ impl Controller for PvcProtectionController {
     fn reconcile(&self, claim: &Arc<Object>, routine: &mut Routine<'_>) -> Step<()> {
         drop_finalizer(claim, CLAIM_FINALIZER, routine)
     }
+}
+
+/// Whether a pod keeps a deleted claim. A completed pod does; one without a node can no longer start with it.
+fn holds(pod: &Pod, claim: &ObjectMeta) -> bool {
+    let holds_ephemeral = || !has_released_ephemeral(pod) && pod_claims::check_use(claim, pod).is_ok();
+    pod.node.is_some()
+        && pod_claims::of(pod).any(|own| own.key.name == claim.name && (!own.is_ephemeral || holds_ephemeral()))
+}
+
+/// A pod that is deleted in the foreground waits for the claims that it owns, so they must not wait for the pod once
+/// its kubelet is done.
+fn has_released_ephemeral(pod: &Pod) -> bool {
+    pod.spec.terms.has_ephemeral_volumes && pod.meta.deletion.as_ref().is_some_and(|deletion| deletion.grace == 0)
 }
 
 /// The controller that takes the finalizer off volumes.

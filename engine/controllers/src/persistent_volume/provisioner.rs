@@ -1,7 +1,8 @@
 //! The provisioners that installers bring: directories of a node as volumes.
 //!
 //! Models: rancher/local-path-provisioner provisioner.go (provisionFor), minikube
-//! pkg/storage/storage_provisioner.go. Left out: the pods that create the directories.
+//! pkg/storage/storage_provisioner.go.
+//! Left out, in the limits as "without a helper pod": the pods that create the directories.
 
 use std::sync::Arc;
 

@@ -59,6 +59,8 @@ pub enum KubeletEvent {
     NodeWritten,
     /// The container runtime answers again.
     RuntimeBack,
+    /// Time to try again to create the node's CSINode.
+    CreateCsiNode,
 }
 
 impl KubeletEvent {

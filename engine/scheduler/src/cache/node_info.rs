@@ -1,7 +1,7 @@
 //! A node in the scheduler's cache: what it offers, and what its pods request.
 //!
-//! Models: kubernetes v1.36.2 pkg/scheduler/framework/types.go (NodeInfo). Left out: volumes and claims in use,
-//! declared features.
+//! Models: kubernetes v1.36.2 pkg/scheduler/framework/types.go (NodeInfo).
+//! Left out, not visible in a run: declared features (all kubelets have the same version and feature gates).
 
 use std::sync::Arc;
 

@@ -10,6 +10,7 @@ use objects::condition::Condition;
 use objects::labels::Labels;
 use objects::meta::{Key, Name, Uid};
 use objects::pod::{Pod, PodSpec};
+use objects::pod_claims::{self, PodClaim};
 use objects::pod_terms::PodTerms;
 
 /// The fields of a pod that scheduling depends on. Shared and immutable.
@@ -74,6 +75,15 @@ impl PodInfo {
 
     pub fn namespace(&self) -> &Name {
         &self.key.namespace
+    }
+
+    pub(crate) fn has_claims(&self) -> bool {
+        !self.terms().claims.is_empty() || self.terms().has_ephemeral_volumes
+    }
+
+    /// Its claims, including those of ephemeral volumes.
+    pub(crate) fn claims(&self) -> impl Iterator<Item = PodClaim> {
+        pod_claims::of_spec(&self.key.namespace, &self.key.name, &self.spec.api)
     }
 
     pub fn priority(&self) -> i32 {

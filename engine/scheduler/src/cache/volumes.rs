@@ -1,12 +1,12 @@
-//! Claims, volumes and storage classes in the cache. Fields that plugins need are extracted once per version.
+//! Claims, volumes, storage classes and attach limits in the cache. What plugins need is extracted once per version.
 //!
 //! Changes that a pod's volume binding is about to make are assumed until the API server delivers a newer version of
 //! the object.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/util/assumecache,
 //! pkg/scheduler/framework/plugins/volumebinding/assume_cache.go, pkg/scheduler/backend/cache/snapshot.go
-//! (IsPVCUsedByPods). Left out: CSI nodes, drivers and capacities, volume attributes classes, volumes of the old
-//! in-tree drivers.
+//! (IsPVCUsedByPods).
+//! Left out, with the assumption `kind`: CSIDrivers, CSIStorageCapacities, VolumeAttributesClasses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use objects::labels::{self, Labels};
 use objects::pod_terms::node_selector::NodeTerm;
 use objects::selector::{Operator, Requirement, Selector};
 use objects::volume::{self, Claim, NOBODY, SELECTED_NODE, Volume, WAIT_FOR_FIRST_CONSUMER};
-use objects::{Key, Name, Object, Resource, Uid};
+use objects::{Key, Name, Object, Resource, Uid, volume_limits};
 
 /// All claims, volumes and storage classes.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +31,8 @@ pub struct Volumes {
     classes: BTreeMap<Name, Arc<ClassInfo>>,
     /// Number of pods on nodes that use a claim.
     used: BTreeMap<Key, u32>,
+    /// Maximum numbers of volumes by driver, for the nodes that have any.
+    limits: BTreeMap<Name, Arc<[(Name, u32)]>>,
 }
 
 /// An object as last seen from the API server, and as a pod's binding is about to change it.
@@ -78,6 +80,8 @@ pub struct VolumeInfo {
     pub zones: Vec<(Name, Vec<Name>)>,
     /// Whether its phase is `Available`.
     available: bool,
+    /// Its CSI driver, and the driver's name for it.
+    pub(crate) csi: Option<(Name, Name)>,
 }
 
 /// The fields of a StorageClass that plugins need.
@@ -89,6 +93,9 @@ pub struct ClassInfo {
     pub provisions: bool,
     /// Node selectors of `allowedTopologies`, one of which must match. `None`: all nodes.
     pub topologies: Option<Arc<[Selector]>>,
+    /// The CSI driver of its volumes.
+    #[doc(hidden)]
+    pub driver: Name,
 }
 
 impl ClaimInfo {
@@ -128,6 +135,7 @@ impl VolumeInfo {
             affinity: required.map(|required| required.node_selector_terms.iter().filter_map(NodeTerm::of).collect()),
             zones: zones(&volume.meta.labels),
             available: phase == Some("Available"),
+            csi: volume_limits::driver_and_handle(&volume.api),
             object: volume.clone(),
         }
     }
@@ -187,6 +195,7 @@ impl ClassInfo {
         ClassInfo {
             waits: class.volume_binding_mode.as_deref() == Some(WAIT_FOR_FIRST_CONSUMER),
             provisions: !class.provisioner.is_empty() && class.provisioner != NOBODY,
+            driver: volume_limits::driver(&class.provisioner),
             topologies: topologies.map(|terms| terms.iter().filter_map(term).collect()),
         }
     }
@@ -293,6 +302,25 @@ impl Volumes {
             Some(Resource { api, .. }) => self.classes.insert(name.clone(), Arc::new(ClassInfo::of(api))),
             None => self.classes.remove(name),
         }
+    }
+
+    /// Sets the attach limits of a node.
+    #[doc(hidden)]
+    pub fn set_limits(&mut self, node: &Name, limits: &[(Name, u32)]) {
+        if limits.is_empty() {
+            self.limits.remove(node);
+        } else {
+            self.limits.insert(node.clone(), limits.into());
+        }
+    }
+
+    /// The maximum numbers of volumes on a node, by driver.
+    pub(crate) fn limits(&self, node: &str) -> &[(Name, u32)] {
+        self.limits.get(node).map_or(&[], |limits| limits)
+    }
+
+    pub(crate) fn has_limits(&self) -> bool {
+        !self.limits.is_empty()
     }
 
     /// Assumes a change of a claim.

@@ -1,8 +1,8 @@
 //! DynamicResources: a pod with resource claims needs a node with the claimed devices. No driver offers any.
 //!
-//! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/dynamicresources/dynamicresources.go. Left out:
-//! ResourceSlices and the allocation of their devices, missing claims and device classes, which upstream reports before
-//! it looks at nodes.
+//! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/dynamicresources/dynamicresources.go.
+//! Left out, with the assumption `field`: ResourceSlices and the allocation of their devices; missing claims and device
+//! classes, which upstream reports before it looks at nodes.
 
 use super::unresolvable_unless;
 use crate::cache::pod_info::PodInfo;

@@ -2,8 +2,7 @@
 //!
 //! A plugin implements an extension point by an arm in the function or enum of that point: [`pre_filter`] and
 //! [`Filter`], [`pre_score`] and [`Score`]. A plugin that doesn't apply to a pod is omitted there, which corresponds to
-//! upstream's Skip. The plugins for declared features and volume limits (NodeVolumeLimits: CSI nodes are not modelled)
-//! never apply.
+//! upstream's Skip. The plugin for declared features never applies.
 
 use crate::cache::Cache;
 use crate::cache::kept::Results;
@@ -25,6 +24,7 @@ mod node_ports;
 mod node_resources_balanced_allocation;
 mod node_resources_fit;
 mod node_unschedulable;
+mod node_volume_limits;
 mod own;
 mod pod_topology_spread;
 mod preferred_pod_affinity;
@@ -43,6 +43,7 @@ use node_resources_balanced_allocation::BalancedAllocation;
 pub(super) use node_resources_fit::fits_empty;
 use node_resources_fit::{Fit, FitScore};
 use node_unschedulable::NodeUnschedulable;
+use node_volume_limits::NodeVolumeLimits;
 pub use own::OwnFailure;
 use own::{OwnFilter, OwnScore};
 use pod_topology_spread::{PodTopologySpread, SpreadScore, SpreadTerms};
@@ -76,6 +77,8 @@ pub enum Filter<'a> {
     InterPodAffinity(InterPodAffinity<'a>),
     DynamicResources(DynamicResources),
     Own(OwnFilter),
+    #[doc(hidden)]
+    NodeVolumeLimits(NodeVolumeLimits<'a>),
 }
 
 /// A score plugin prepared for one pod.
@@ -138,7 +141,7 @@ pub fn pre_filter<'a>(
     prepared: &'a Prepared,
 ) -> Result<Ready<'a>, Halt> {
     let (terms, args, volumes) = (pod.terms(), &profile.args, &cache.volumes);
-    let claims = !terms.claims.is_empty();
+    let claims = pod.has_claims();
     let mut ready = Ready { filters: Vec::with_capacity(profile.filters.len()), only: None, own_reasons: Vec::new() };
     for plugin in &profile.filters {
         let filter = match plugin {
@@ -157,6 +160,9 @@ pub fn pre_filter<'a>(
                 let restrictions =
                     VolumeRestrictions::pre_filter(pod, volumes).map_err(|text| Halt::Refused(*plugin, text))?;
                 restrictions.map(Filter::VolumeRestrictions)
+            }
+            Plugin::NodeVolumeLimits if claims => {
+                NodeVolumeLimits::pre_filter(pod, volumes).map(Filter::NodeVolumeLimits)
             }
             Plugin::VolumeBinding if claims => {
                 let binding = VolumeBinding::pre_filter(pod, volumes).map_err(|text| Halt::Refused(*plugin, text))?;
@@ -188,7 +194,7 @@ pub fn pre_filter<'a>(
 
 /// The volumes for the pod's claims on a node that passed VolumeBinding. Empty if that plugin is disabled.
 pub fn volumes_on(pod: &PodInfo, profile: &Profile, cache: &Cache, node: u32) -> PodVolumes {
-    if pod.terms().claims.is_empty() || !profile.filters.contains(&Plugin::VolumeBinding) {
+    if !pod.has_claims() || !profile.filters.contains(&Plugin::VolumeBinding) {
         return PodVolumes::default();
     }
     let plugin = VolumeBinding::pre_filter(pod, &cache.volumes).ok().flatten();
@@ -256,6 +262,7 @@ impl Filter<'_> {
             Filter::NodePorts(plugin) => plugin.filter(candidate),
             Filter::NodeResourcesFit(plugin) => plugin.filter(candidate),
             Filter::VolumeRestrictions(plugin) => plugin.filter(),
+            Filter::NodeVolumeLimits(plugin) => plugin.filter(candidate),
             Filter::VolumeBinding(plugin) => plugin.filter(candidate),
             Filter::VolumeZone(plugin) => plugin.filter(candidate),
             Filter::PodTopologySpread(plugin) => plugin.filter(candidate),

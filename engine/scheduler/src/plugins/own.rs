@@ -6,8 +6,9 @@
 //! back-off.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/runtime/framework.go (RunFilterPlugins, RunScorePlugins: the
-//! error messages; scores are 0 to 100 and are multiplied by the weight). Left out: other extension points, queueing
-//! hints (every event may help, as upstream assumes for a plugin without EnqueueExtensions).
+//! error messages; scores are 0 to 100 and are multiplied by the weight).
+//! Left out, with an error: other extension points, queueing hints (every event may help, as upstream assumes for a
+//! plugin without EnqueueExtensions).
 
 use super::Candidate;
 use crate::cache::Cache;

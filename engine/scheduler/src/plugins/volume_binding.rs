@@ -5,10 +5,10 @@
 //! node.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/volumebinding/{volume_binding,binder}.go (PreFilter,
-//! FindPodVolumes), staging/src/k8s.io/component-helpers/storage/volume/pv_helpers.go (FindMatchingVolume). Left out:
-//! generic ephemeral volumes (`waiting for ephemeral volume controller to create the persistentvolumeclaim`), storage
-//! capacity (`node(s) did not have enough free storage`) and scoring by it, which is off by default. Differs: among
-//! volumes of the same size the first by name is taken, upstream takes any.
+//! FindPodVolumes), staging/src/k8s.io/component-helpers/storage/volume/pv_helpers.go (FindMatchingVolume).
+//! Left out, with the assumption `kind`: storage capacity (`node(s) did not have enough free storage`) and scoring by
+//! it.
+//! Differs: among volumes of the same size the first by name is taken, upstream takes any.
 
 use std::sync::Arc;
 
@@ -18,7 +18,8 @@ use crate::cache::volumes::{ClaimInfo, ClassInfo, VolumeInfo, Volumes};
 use crate::profile::Plugin;
 use crate::reasons::{Reason, Reasons};
 use crate::verdict::Rejection;
-use objects::{Key, Text};
+use objects::Text;
+use objects::pod_claims::{self, PodClaim};
 
 /// The claims of the pod.
 pub struct VolumeBinding<'a> {
@@ -49,24 +50,11 @@ pub struct PodVolumes {
 impl<'a> VolumeBinding<'a> {
     /// `None` if the pod has no claims. Rejects a pod whose claims must be bound by another controller first.
     pub fn pre_filter(pod: &PodInfo, volumes: &'a Volumes) -> Result<Option<Self>, Text> {
-        let names = &pod.terms().claims;
-        if names.is_empty() {
+        if !pod.has_claims() {
             return Ok(None);
         }
-        let mut claims = Vec::with_capacity(names.len());
-        for name in &**names {
-            let key = Key { namespace: pod.namespace().clone(), name: name.clone() };
-            let claim = volumes.claim(&key).ok_or_else(|| missing("persistentvolumeclaim", name))?;
-            if claim.lost {
-                let volume = claim.volume.as_deref().unwrap_or_default();
-                let text = format!("persistentvolumeclaim {name:?} bound to non-existent persistentvolume {volume:?}");
-                return Err(text.into());
-            }
-            if claim.object.meta.deleting() {
-                return Err(format!("persistentvolumeclaim {name:?} is being deleted").into());
-            }
-            claims.push(claim);
-        }
+        let claims = pod.claims().map(|own| usable_claim(&own, pod, volumes)).collect::<Result<Vec<_>, _>>()?;
+
         let mut plugin = VolumeBinding { bound: Vec::new(), selected: Vec::new(), wanting: Vec::new() };
         for claim in claims {
             let class = volumes.class(&claim.class).filter(|class| class.waits && claim.volume.is_none());
@@ -145,6 +133,30 @@ impl<'a> VolumeBinding<'a> {
         }
         true
     }
+}
+
+/// A claim of the pod, or why no node can help.
+fn usable_claim<'a>(own: &PodClaim, pod: &PodInfo, volumes: &'a Volumes) -> Result<&'a Arc<ClaimInfo>, Text> {
+    let name = &own.key.name;
+    let claim = volumes.claim(&own.key).ok_or_else(|| {
+        if own.is_ephemeral {
+            format!("waiting for ephemeral volume controller to create the persistentvolumeclaim {name:?}").into()
+        } else {
+            missing("persistentvolumeclaim", name)
+        }
+    })?;
+
+    if claim.lost {
+        let volume = claim.volume.as_deref().unwrap_or_default();
+        return Err(format!("persistentvolumeclaim {name:?} bound to non-existent persistentvolume {volume:?}").into());
+    }
+    if claim.object.meta.deleting() {
+        return Err(format!("persistentvolumeclaim {name:?} is being deleted").into());
+    }
+    if own.is_ephemeral {
+        pod_claims::check_owner(&claim.object.meta, &pod.key.name, pod.uid).map_err(|why| why.to_string())?;
+    }
+    Ok(claim)
 }
 
 #[cfg(test)]

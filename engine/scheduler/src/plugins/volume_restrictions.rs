@@ -1,7 +1,8 @@
 //! VolumeRestrictions: a claim with the access mode ReadWriteOncePod can be used by one pod only.
 //!
-//! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/volumerestrictions/volume_restrictions.go. Left out:
-//! disks that a pod refers to directly instead of by a claim (`node(s) had no available disk`).
+//! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/volumerestrictions/volume_restrictions.go.
+//! Left out, with the assumption `field`: disks that a pod refers to directly instead of by a claim (`node(s) had no
+//! available disk`).
 
 use super::missing;
 use crate::cache::pod_info::PodInfo;

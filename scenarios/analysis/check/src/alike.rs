@@ -116,6 +116,7 @@ fn is_bound(pod: &Pod) -> bool {
     terms.required_nodes.is_some()
         || terms.affinity.is_some()
         || !terms.host_ports.is_empty()
+        || terms.has_ephemeral_volumes
         || constraints.any(|constraint| constraint.when_unsatisfiable == "DoNotSchedule")
         || terms.requests.effective.ephemeral > 0
         || !terms.requests.effective.scalars.is_empty()

@@ -189,7 +189,35 @@ pub(super) const KINDS: &[Kind] = &[
         });
         manifest("apps/v1", "Deployment", "leaking", spec)
     }),
+    workload("scratch-disks", 15, 1, scratch_disks),
 ];
+
+/// A Deployment with a generic ephemeral volume, on nodes that take few of them.
+fn scratch_disks(draw: &mut Draw, shape: &Shape, _: u64) -> Vec<(Nanos, Action)> {
+    const DRIVER: &str = "scratch.csi.example.com";
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "scratch"},
+        "provisioner": DRIVER, "volumeBindingMode": draw.one(&["Immediate", "WaitForFirstConsumer"]),
+    });
+    let mut actions = vec![(0, applied(&class))];
+    for node in &shape.nodes {
+        let drivers = json!([{"name": DRIVER, "nodeID": node, "allocatable": {"count": draw.number(1, 2)}}]);
+        actions.extend(manifest("storage.k8s.io/v1", "CSINode", node, json!({"drivers": drivers})));
+    }
+
+    let claim = json!({
+        "accessModes": ["ReadWriteOnce"], "storageClassName": "scratch", "resources": {"requests": {"storage": "1Gi"}},
+    });
+    let mut template = template(draw, "scratch");
+    let mut volumes = template["spec"]["volumes"].as_array().cloned().unwrap_or_default();
+    volumes.push(json!({"name": "disk", "ephemeral": {"volumeClaimTemplate": {"spec": claim}}}));
+    template["spec"]["volumes"] = volumes.into();
+    let spec = json!({
+        "replicas": draw.number(1, 6), "selector": {"matchLabels": {"app": "scratch"}}, "template": template,
+    });
+    actions.extend(manifest("apps/v1", "Deployment", "scratch", spec));
+    actions
+}
 
 /// Applies a Deployment `web-N`, new or over an existing one. The type of its strategy depends only on its name.
 pub(super) fn deployment(draw: &mut Draw, shape: &Shape, which: u64) -> Action {

@@ -43,8 +43,8 @@ pub use secrets::SecretValues;
 pub use source::{Files, MAX_BYTES};
 
 /// The command that saves a cluster with everything that is read, except Secrets. For help texts and errors.
-pub const SAVE_COMMAND: &str = "kubectl get all,nodes,ns,cm,sa,pvc,pv,sc,pc,pdb,quota,limits,leases,controllerrevisions \
-    -A -o yaml > cluster.yaml";
+pub const SAVE_COMMAND: &str = "kubectl get all,nodes,ns,cm,sa,pvc,pv,sc,csinodes,pc,pdb,quota,limits,leases,\
+    controllerrevisions -A -o yaml > cluster.yaml";
 
 /// A cluster as it was saved.
 #[derive(Clone, PartialEq, Debug, Default)]

@@ -337,6 +337,10 @@ pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
         }
         node.extended.push((name.into(), quantity(name, value)?.into()));
     }
+    for (driver, count) in fields(map, "volume_limits", "#{ \"ebs.csi.aws.com\": 25 }")? {
+        node.volume_limits.retain(|(other, _)| &**other != driver);
+        node.volume_limits.push(volume_limit(driver, count)?);
+    }
     for taint in items(map, "taints", "[\"dedicated=gpu:NoSchedule\"]")? {
         node.taints.push(self::taint(taint)?);
     }
@@ -392,6 +396,16 @@ fn label(name: &str, value: &Value) -> Result<(Name, Name), String> {
         return Err(format!("the value of label `{name}` is of letters, digits, `-`, `_` and `.`, not \"{value}\""));
     }
     Ok((name.into(), value.into()))
+}
+
+fn volume_limit(driver: &str, count: &Value) -> Result<(Name, u32), String> {
+    // The API server's rule: a domain that is as short as the value of a label.
+    if !names::dns_subdomain(driver).is_empty() || !names::label_value(driver).is_empty() {
+        return Err(format!("a driver in `volume_limits` is named like \"ebs.csi.aws.com\", not \"{driver}\""));
+    }
+    let limit = count.as_u64().and_then(|count| i32::try_from(count).ok());
+    let limit = limit.ok_or_else(|| format!("the limit of `{driver}` is a number of volumes like 25, not {count}"))?;
+    Ok((driver.into(), limit.unsigned_abs()))
 }
 
 fn taint(value: &Value) -> Result<(Name, Name, Name), String> {

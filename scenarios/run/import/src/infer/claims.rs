@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use objects::Kind;
+use objects::{Kind, pod_claims};
 use serde_json::{Value, json};
 
 use super::subject;
@@ -25,13 +25,60 @@ const ZONES: [&str; 2] = ["topology.kubernetes.io/zone", "failure-domain.beta.ku
 /// Parts of the names of drivers that use a disk of the node itself.
 const LOCAL: [&str; 3] = ["local", "hostpath", "lvm"];
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+/// The name of a default class that was not saved.
+const USUAL_CLASS: &str = "standard";
 
 pub(super) fn infer(cluster: &mut Cluster) {
-    of_volumes(cluster);
+    let ephemeral = ephemeral_claims(cluster);
+    of_volumes(cluster, &ephemeral);
     let users = users(cluster);
-    of_pods(cluster, &users);
+    of_pods(cluster, &users, &ephemeral);
     volumes(cluster, &users);
-    classes(cluster);
+    classes(cluster, &ephemeral);
+}
+
+/// What a pod says about the claim of one of its generic ephemeral volumes.
+struct EphemeralClaim {
+    /// The reference to the pod.
+    owner: Value,
+    /// `None`: the default class.
+    class: Option<String>,
+}
+
+/// By the namespace and name of the claim.
+type EphemeralClaims = BTreeMap<(String, String), EphemeralClaim>;
+
+fn ephemeral_claims(cluster: &Cluster) -> EphemeralClaims {
+    let mut all = EphemeralClaims::new();
+    for (_, pod) in cluster.of_kind(Kind::Pod) {
+        for volume in list(&pod["spec"]["volumes"]).iter().filter(|volume| volume["ephemeral"].is_object()) {
+            let owner = json!({"apiVersion": "v1", "kind": "Pod", "name": name(pod), "uid": uid(pod),
+                "controller": true, "blockOwnerDeletion": true});
+            let spec = &volume["ephemeral"]["volumeClaimTemplate"]["spec"];
+            let class = spec["storageClassName"].as_str().map(str::to_owned);
+            all.insert((namespace(pod).to_owned(), claim_name(pod, volume)), EphemeralClaim { owner, class });
+        }
+    }
+    all
+}
+
+/// The claim behind a volume of a pod; empty if there is none.
+fn claim_name(pod: &Value, volume: &Value) -> String {
+    if volume["ephemeral"].is_object() {
+        return pod_claims::ephemeral_name(name(pod), text(&volume["name"])).to_string();
+    }
+    text(&volume["persistentVolumeClaim"]["claimName"]).to_owned()
+}
+
+/// Makes the claim of an ephemeral volume that of its pod, which could not use it otherwise.
+fn with_owner(mut claim: Value, ephemeral: &EphemeralClaims) -> Value {
+    if let Some(known) = ephemeral.get(&(namespace(&claim).to_owned(), name(&claim).to_owned())) {
+        claim["metadata"]["ownerReferences"] = json!([known.owner]);
+        if claim["spec"]["storageClassName"].is_null() {
+            claim["spec"]["storageClassName"] = known.class.as_deref().unwrap_or(USUAL_CLASS).into();
+        }
+    }
+    claim
 }
 
 /// The nodes on which pods mount a claim, by its namespace and name.
@@ -56,8 +103,8 @@ fn zone_of(claim: &Value, users: &Users, cluster: &Cluster) -> Option<Value> {
     let nodes = users.get(&(namespace(claim).to_owned(), name(claim).to_owned()));
     let node = nodes.filter(|nodes| nodes.len() == 1 && !is_shared)?.first()?;
     let node = cluster.get(Kind::Node, "", node)?;
-    // Helm charts put the cluster's domain before the name of any provisioner.
-    let driver = provisioner(claim).trim_start_matches("cluster.local/");
+    // A domain says nothing of the disks: Helm charts put `cluster.local` before the name of any provisioner.
+    let driver = provisioner(claim).rsplit(".local/").next().unwrap_or_default();
     let is_local = LOCAL.iter().any(|word| driver.contains(word));
     let keys = if is_local { &["kubernetes.io/hostname"][..] } else { &ZONES };
     let key = keys.iter().find(|key| !label(node, key).is_empty())?;
@@ -71,7 +118,7 @@ pub(super) fn usual_spec() -> Value {
 }
 
 /// Claims that bound volumes name.
-fn of_volumes(cluster: &mut Cluster) {
+fn of_volumes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
     let mut missing = Vec::new();
     for (_, volume) in cluster.of_kind(Kind::PersistentVolume).filter(|(_, one)| one["status"]["phase"] == "Bound") {
         let reference = &volume["spec"]["claimRef"];
@@ -92,20 +139,16 @@ fn of_volumes(cluster: &mut Cluster) {
         missing.push((object, created(volume).to_owned(), subject(volume, "is bound to it")));
     }
     for (object, since, reason) in missing {
-        cluster.infer(Kind::PersistentVolumeClaim, object, &since, reason);
+        cluster.infer(Kind::PersistentVolumeClaim, with_owner(object, ephemeral), &since, reason);
     }
 }
 
 /// Claims that pods mount.
-fn of_pods(cluster: &mut Cluster, users: &Users) {
+fn of_pods(cluster: &mut Cluster, users: &Users, ephemeral: &EphemeralClaims) {
     let mut missing: BTreeMap<(String, String), (bool, String, String)> = BTreeMap::new();
     for (_, pod) in cluster.of_kind(Kind::Pod).filter(|(_, pod)| is_active(pod)) {
         for volume in list(&pod["spec"]["volumes"]) {
-            let named = text(&volume["persistentVolumeClaim"]["claimName"]);
-            let claim = match volume["ephemeral"].is_object() {
-                true => format!("{}-{}", name(pod), text(&volume["name"])),
-                false => named.to_owned(),
-            };
+            let claim = claim_name(pod, volume);
             let known = cluster.find(Kind::PersistentVolumeClaim, namespace(pod), &claim).is_some();
             if !claim.is_empty() && !known && !cluster.covers(Kind::PersistentVolumeClaim, namespace(pod)) {
                 let entry = (waits_for_volume(pod), created(pod).to_owned(), subject(pod, "mounts it"));
@@ -122,7 +165,7 @@ fn of_pods(cluster: &mut Cluster, users: &Users) {
             true => pending(&of, &claim),
             false => bound(&of, &claim, &format!("pvc-{of}-{claim}"), spec),
         };
-        cluster.infer(Kind::PersistentVolumeClaim, object, &since, reason);
+        cluster.infer(Kind::PersistentVolumeClaim, with_owner(object, ephemeral), &since, reason);
     }
 }
 
@@ -204,7 +247,7 @@ fn provisioner(object: &Value) -> &str {
 }
 
 /// StorageClasses that claims name.
-fn classes(cluster: &mut Cluster) {
+fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
     if cluster.covers(Kind::StorageClass, "") {
         return;
     }
@@ -221,6 +264,20 @@ fn classes(cluster: &mut Cluster) {
         });
         missing.insert(class.to_owned(), (object, created(claim).to_owned(), subject(claim, "has it")));
     }
+
+    // Each new pod of such a workload needs a new volume, and gets it as the saved one did.
+    for ((of, claim), known) in ephemeral {
+        let claim = cluster.get(Kind::PersistentVolumeClaim, of, claim).filter(|it| it["status"]["phase"] == "Bound");
+        let class = claim.and_then(|claim| missing.get_mut(text(&claim["spec"]["storageClassName"])));
+        let Some((class, ..)) = class else { continue };
+        if class["provisioner"] == objects::volume::NOBODY {
+            class["provisioner"] = "wavetank.dev/stand-in".into();
+        }
+        if known.class.is_none() {
+            class["metadata"]["annotations"] = json!({"storageclass.kubernetes.io/is-default-class": "true"});
+        }
+    }
+
     for (object, since, reason) in missing.into_values() {
         cluster.infer(Kind::StorageClass, object, &since, reason);
     }

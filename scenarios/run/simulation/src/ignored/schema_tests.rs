@@ -256,7 +256,7 @@ const IN_PART: &str = "allowVolumeExpansion externalName hostIP imagePullSecrets
      resourceClaims";
 
 /// Such fields with a name that other types have as well.
-const AMBIGUOUS: &str = "awsElasticBlockStore azureDisk cinder claims csi ephemeral expirationSeconds gcePersistentDisk \
+const AMBIGUOUS: &str = "awsElasticBlockStore azureDisk cinder claims csi expirationSeconds gcePersistentDisk \
                          handler image limits maxUnavailable nfs readOnly resource secretRef tls type vsphereVolume";
 
 #[test]

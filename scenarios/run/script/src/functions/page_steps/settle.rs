@@ -108,7 +108,8 @@ fn is_busy(session: &Session) -> bool {
 
 /// Whether a pod has no node yet because a volume is being made for it, which takes some quiet seconds.
 fn waits_for_volume(pod: &serde_json::Value) -> bool {
-    let claims =
-        pod["spec"]["volumes"].as_array().into_iter().flatten().any(|it| it["persistentVolumeClaim"].is_object());
-    claims && pod["status"]["conditions"][0]["message"].as_str().is_none_or(|why| why.contains("unbound immediate"))
+    let mut volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
+    let claims = volumes.any(|it| it["persistentVolumeClaim"].is_object() || it["ephemeral"].is_object());
+    let passes = |why: &str| why.contains("unbound immediate") || why.contains("waiting for ephemeral volume");
+    claims && pod["status"]["conditions"][0]["message"].as_str().is_none_or(passes)
 }
