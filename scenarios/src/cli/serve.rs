@@ -2,13 +2,13 @@
 
 mod command;
 mod credentials;
+mod start;
 
 use std::ffi::OsString;
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
-use std::time::Duration;
 
 use artifacts::writer::{self, Growing};
 use clap::Args;
@@ -16,16 +16,14 @@ use go::shellescape;
 use https::Server;
 use https::access::Access;
 use real_time::{Live, Recording, Setting, Speed};
-use script::{Options, PAGE_HORIZON, Plans, Run, Script};
+use script::{Options, PAGE_HORIZON, Script};
 use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
-use wavetank_engine::objects::calendar;
 
 use self::credentials::Credentials;
+use self::start::{Started, unix_nanos};
 use super::allow_read::AllowRead;
-use super::run::clock;
 use super::strict::Strict;
-use super::terminal::{Terminal, coloured};
 use super::{CRASHED, ERROR, FINE, assignment, print, signals, write_stderr};
 
 /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries, etcdctl
@@ -98,8 +96,6 @@ const NODES: &str = r#"[
 const BARE: &str = "cluster(#{ only: \"api-server\" });\n";
 /// Said after a crash.
 const AFTER_CRASH: &str = "the cluster goes on, but the interrupted work is lost; start it again for reliable results";
-/// Wall time within which a script is run a second time, so that the calendar fits exactly.
-const QUICK: Duration = Duration::from_secs(5);
 
 /// Runs the command; returns the exit code.
 pub(super) fn serve(args: &ServeArgs) -> u8 {
@@ -134,7 +130,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     (options.overrides.seed, options.overrides.profile) = (args.seed, args.profile.clone());
     options.settings.clone_from(&args.set);
     options.overrides.for_page = true;
-    let (run, plans, date) = started(&script, &options)?;
+    let Started { run, plans, date, reached } = start::in_the_past(&script, &options, unix_nanos)?;
     if let Some(signal) = interrupt.signal() {
         return Ok(signals::exit_code(signal));
     }
@@ -160,6 +156,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     let mut live = live.ok_or_else(|| format!("the script {} starts no cluster", script.name))?;
     live.interrupt = interrupt.clone();
     live.set_plans(plans);
+    live.catch_up(reached.and_then(|reached| u64::try_from(unix_nanos() - reached).ok()).unwrap_or(0));
     live.print_assumptions(write_stderr);
     live.on_crash(|crash| write_stderr(&format!("{}\nnote: {AFTER_CRASH}", crash.report())));
     let code = match args.command.split_first() {
@@ -204,39 +201,6 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
 fn usual_cluster() -> Result<String, ProjectError> {
     let keys = ProjectFile::find(&UserFiles::real(), Path::new("."))?.left_open(CLUSTER.into());
     Ok(format!("cluster(#{{ {} }});\n", script::project::map_entries(&keys)))
-}
-
-/// The run of the script, whose calendar shows the present time, its remaining plans, and the date with which it
-/// began. Errors of the script are printed.
-fn started(script: &Script, options: &Options) -> Result<(Run, Option<Plans>, String), String> {
-    let now = unix_seconds();
-    let mut date = calendar::rfc3339(now);
-    let mut last = false;
-    loop {
-        let mut options = options.clone();
-        options.overrides.date = Some(date.clone());
-        let watch = clock();
-        let terminal = Terminal::new(true);
-        let (run, plans) = script::run_keeping_plans(&UserFiles::real(), script, &options, Box::new(terminal));
-        run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
-        let Some(session) = run.session.as_ref().filter(|_| run.reports.is_empty()) else {
-            return Ok((run, plans, date));
-        };
-        if session.world().setup().only_etcd {
-            return Err(format!("the cluster of {} has no API server", script.name));
-        }
-        let passed = i64::try_from(session.world().now().as_nanos() / 1_000_000_000).unwrap_or(0);
-        if last || watch() > QUICK {
-            return Ok((run, plans, date));
-        }
-        (date, last) = (calendar::rfc3339(now - passed), true);
-    }
-}
-
-#[expect(clippy::disallowed_types, reason = "real clients compare timestamps with the present time")]
-fn unix_seconds() -> i64 {
-    let since = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
-    since.map_or(0, |since| i64::try_from(since.as_secs()).unwrap_or(0))
 }
 
 /// The address at which clients on this machine reach a server that listens at one, or at all.

@@ -1,0 +1,99 @@
+//! Runs the script of a served cluster so that its calendar can show the real time, by which clients judge timestamps.
+//!
+//! A calendar that is behind catches up, but one that is ahead cannot go back. So the script begins in the past, by as
+//! much virtual time as it takes. A first run finds out how much that is.
+
+use script::{Options, Plans, Run, Script};
+use simulation::files::UserFiles;
+use wavetank_engine::kernel::Instant;
+use wavetank_engine::objects::{calendar, json};
+
+use super::super::terminal::{Terminal, coloured};
+use super::super::write_stderr;
+
+/// [ns]
+const SECOND: i64 = 1_000_000_000;
+/// A script that waits for a CronJob takes another time with each date, so a second run may not be enough.
+const MAX_RUNS: u32 = 3;
+
+pub(super) struct Started {
+    pub run: Run,
+    /// What the script has planned for later.
+    pub plans: Option<Plans>,
+    /// The date that the run was given.
+    pub date: String,
+    /// What its calendar shows; `None` if the script has failed, or has a date of its own. [ns since 1970]
+    pub reached: Option<i64>,
+}
+
+/// A run that ends no later than the `clock` shows. Errors of the script are printed.
+pub(super) fn in_the_past(script: &Script, options: &Options, clock: impl Fn() -> i64) -> Result<Started, String> {
+    let mut begin = clock().div_euclid(SECOND);
+    let mut started = from_date(script, options, begin)?;
+
+    for _ in 1..MAX_RUNS {
+        let now = clock();
+        let Some(reached) = started.reached.filter(|reached| *reached > now) else { break };
+        begin += (now - reached).div_euclid(SECOND);
+        // A large cluster is not kept twice.
+        drop(started);
+        started = from_date(script, options, begin)?;
+    }
+    Ok(started)
+}
+
+/// `begin`: [s since 1970]
+fn from_date(script: &Script, options: &Options, begin: i64) -> Result<Started, String> {
+    let date = calendar::rfc3339(begin);
+    let mut options = options.clone();
+    options.overrides.date = Some(date.clone());
+    let (run, plans) = script::run_keeping_plans(&UserFiles::real(), script, &options, Box::new(Terminal::new(true)));
+    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
+
+    let Some(world) = run.session.as_ref().filter(|_| run.reports.is_empty()).map(|session| session.world()) else {
+        return Ok(Started { run, plans, date, reached: None });
+    };
+    if world.setup().only_etcd {
+        return Err(format!("the cluster of {} has no API server", script.name));
+    }
+
+    let shown = |at| json::unix(world.setup().wall(at));
+    let reached = (shown(Instant::START).div_euclid(SECOND) == begin).then(|| shown(world.now()));
+    Ok(Started { run, plans, date, reached })
+}
+
+/// The real time. [ns since 1970]
+#[expect(clippy::disallowed_types, reason = "real clients compare timestamps with the present time")]
+pub(super) fn unix_nanos() -> i64 {
+    let since = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
+    since.map_or(0, |since| i64::try_from(since.as_nanos()).unwrap_or(0))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    /// How far the calendar is behind a clock that advances by `step` whenever it is read. [ns]
+    fn lag(text: &str, step: i64) -> Option<i64> {
+        let now = Cell::new(1_800_000_000 * SECOND + 7);
+        let script = Script { name: "a.rhai".into(), folder: ".".into(), text: text.into() };
+        let started = in_the_past(&script, &Options::default(), || now.replace(now.get() + step)).unwrap();
+        assert!(started.run.reports.is_empty());
+        started.reached.map(|reached| now.get() - step - reached)
+    }
+
+    #[test]
+    fn the_calendar_is_behind_by_no_more_than_the_last_run_has_taken() {
+        for step in [0, 20 * SECOND, 100 * SECOND] {
+            let lag = lag(r#"cluster(#{ nodes: 1 }); run_for("1m");"#, step).unwrap();
+            assert!((0..step + SECOND).contains(&lag), "{lag} ns with runs of {step} ns");
+        }
+    }
+
+    #[test]
+    fn a_date_of_the_script_has_nothing_to_catch_up_with() {
+        assert_eq!(lag(r#"cluster(#{ nodes: 1, date: "2026-03-01T09:00:00Z" });"#, 0), None);
+    }
+}
