@@ -29,6 +29,8 @@ pub(super) struct Transfer {
     fail: bool,
     fail_with_body: bool,
     output: Option<String>,
+    /// The headers that go to the file `output`, before the body.
+    included: String,
     dump: Option<String>,
     format: Option<String>,
     pub started: Instant,
@@ -53,6 +55,7 @@ impl Transfer {
             fail: options.has("f"),
             fail_with_body: options.has("fail-with-body"),
             output: output.map(str::to_owned),
+            included: String::new(),
             dump: options.value("D").map(str::to_owned),
             format: options.value("w").map(str::to_owned),
             started: replay.now(),
@@ -113,7 +116,10 @@ impl Transfer {
         }
         let failed = self.fail && reply.status >= 400;
         if self.include && !failed {
-            replay.print(head(reply));
+            match self.output {
+                Some(_) => self.included += &head(reply),
+                None => replay.print(head(reply)),
+            }
         }
         if let Some(path) = self.dump.clone() {
             let text = head(reply);
@@ -144,7 +150,7 @@ impl Transfer {
             _ if matches!(result, Err((code, _)) if code != 22) => {}
             None => replay.print(body),
             Some(path) => {
-                if replay.system.files().write(path, body).is_err() {
+                if replay.system.files().write(path, &[self.included.as_bytes(), body].concat()).is_err() {
                     result = Err((23, "client returned ERROR on write".into()));
                 }
             }
