@@ -4,7 +4,8 @@
 //! A named user may have a token ([`super::tokens`]), and may be impersonated by another one.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go, impersonation/.
-//! The world checks the certificates of agents. Left out: constrained impersonation.
+//! The world checks the certificates of agents.
+//! Left out, with the assumption `field`: constrained impersonation.
 
 use std::sync::Arc;
 
@@ -48,6 +49,26 @@ impl ApiServer {
     pub fn admit_to_path(&self, user: &NamedUser, verb: &str, path: &str, now: Instant) -> Result<(), Status> {
         admit(user, &self.cache, now).and_then(|()| rbac::authorize_path(user, verb, path, &self.cache))
     }
+
+    /// What a kubelet asks about its client: whether the user may use this subresource of the node. The error is that
+    /// of invalid credentials.
+    #[doc(hidden)]
+    pub fn allows_on_node(
+        &self,
+        user: &NamedUser,
+        verb: &str,
+        node: &str,
+        subresource: &str,
+        now: Instant,
+    ) -> Result<bool, Status> {
+        admit(user, &self.cache, now)?;
+
+        let mut asked = rbac::question(user, verb, &self.cache);
+        asked.resource = "nodes".to_owned();
+        asked.subresource = subresource.to_owned();
+        asked.name = node.to_owned();
+        Ok(rbac::is_allowed(&asked))
+    }
 }
 
 /// Checks the credentials behind a named user, and that their owner may impersonate it.
@@ -59,8 +80,11 @@ fn admit(user: &NamedUser, cache: &WatchCache, now: Instant) -> Result<(), Statu
     user.impersonator.as_ref().map_or(Ok(()), |by| rbac::authorize_impersonation(by, user, cache))
 }
 
-/// Whether the token of a user is valid for the API server, if it has one.
+/// Whether the token or certificate of a user is valid for the API server, if it has one.
 pub fn is_valid(user: &NamedUser, cache: &WatchCache, now: Instant) -> bool {
+    if let Some(end) = user.certificate_end {
+        return seconds(now) <= end;
+    }
     if let Some(claims) = &user.claims {
         return tokens::check(claims, vec![ISSUER.to_owned()], cache, now).is_ok();
     }

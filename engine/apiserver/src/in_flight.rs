@@ -39,6 +39,8 @@ pub(super) struct InFlight {
     pub(super) charged: bool,
     /// Whether its latest attempt is a creation, as that of an apply may be.
     pub(super) creates: bool,
+    /// Whether the object that the client wants to create has a resource version, which storage refuses.
+    pub(super) names_version: bool,
     /// State of the webhook calls for a write.
     pub(super) review: Option<Box<Review>>,
     /// For a kind with a conversion webhook.
@@ -78,6 +80,7 @@ impl InFlight {
             charge: None,
             charged: false,
             creates: false,
+            names_version: false,
             review: None,
             converted: None,
             waits: false,

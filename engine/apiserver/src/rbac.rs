@@ -1,19 +1,21 @@
 //! Authorization by roles, for users that a client names and for the `authorizer` of expressions.
 //!
 //! Components are authorized without roles ([`super::authorization`]). The default roles are written to etcd when a
-//! client first reads roles ([`super::initial`]); they apply before, too.
+//! client first reads roles ([`super::initial`]); they apply before, too. For a node, [`node`] is asked first.
 //!
 //! Models: kubernetes v1.36.2 plugin/pkg/auth/authorizer/rbac/rbac.go, pkg/registry/rbac/validation/rule.go,
 //! pkg/apis/rbac/v1/evaluation_helpers.go, staging/src/k8s.io/apiserver/pkg/endpoints/handlers/responsewriters
-//! (`forbiddenMessage`). Left out: the node authorizer's graph (a node may read all that its role names).
+//! (`forbiddenMessage`).
 
 pub(crate) mod escalation;
+pub(crate) mod node;
 
 use std::sync::Arc;
 
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use serde_json::{Value, json};
 
+use self::node::NodeAccess;
 use super::initial;
 use crate::cache::WatchCache;
 use crate::user_info::user_info;
@@ -35,6 +37,8 @@ pub(crate) struct Roles {
     roles: Vec<Arc<Object>>,
     /// Whether components may do everything, as they may without roles.
     trusting: bool,
+    /// If the user is a node.
+    node: Option<NodeAccess>,
 }
 
 /// A binding that applies to a user, with the rules of its role.
@@ -53,8 +57,22 @@ pub(crate) type Decision = (bool, String);
 pub(crate) fn authorizer(cache: &WatchCache, request: &Request, setup: &Setup) -> Authorizer {
     let user = user_info(request, setup);
     let groups = user["groups"].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect();
-    let roles = Roles::of(cache, request.options.user.is_none());
+    let roles = match &request.options.user {
+        Some(named) => Roles::for_user(named, None, cache),
+        None => Roles::of(cache, true),
+    };
     Authorizer::new(user["username"].as_str().unwrap_or_default(), groups, Arc::new(roles))
+}
+
+/// A question for [`is_allowed`], to which the caller adds the resource.
+pub(crate) fn question(user: &User, verb: &str, cache: &WatchCache) -> Authorizer {
+    let mut asked = Authorizer::new(&user.name, user.groups.clone(), Arc::new(Roles::for_user(user, None, cache)));
+    asked.verb = verb.to_owned();
+    asked
+}
+
+pub(crate) fn is_allowed(question: &Authorizer) -> bool {
+    question.permissions().allowed(question).is_some()
 }
 
 /// Rejects a request that the roles of `user` do not allow.
@@ -67,7 +85,11 @@ pub(crate) fn authorize_for(user: &User, verb: Verb, request: &Request, cache: &
     if user.groups.iter().any(|group| group == MASTERS) {
         return Ok(());
     }
-    let roles = Arc::new(Roles::of(cache, false));
+    let selected = |field: &str| match &request.body {
+        Body::List(options) => options.fields.as_ref()?.exact(field).map(|value| &**value),
+        _ => None,
+    };
+    let roles = Arc::new(Roles::for_user(user, selected(node::NAME_FIELD), cache));
     let mut asked = Authorizer::new(&user.name, user.groups.clone(), roles.clone());
     asked.verb = verb.as_str().to_owned();
     (asked.group, asked.resource) = (request.kind.group().to_owned(), request.kind.plural().to_owned());
@@ -80,12 +102,8 @@ pub(crate) fn authorize_for(user: &User, verb: Verb, request: &Request, cache: &
         other => other.as_str().clone_into(&mut asked.subresource),
     }
     asked.namespace = request.key.namespace.to_string();
-    let selected = match &request.body {
-        Body::List(options) => options.fields.as_ref().and_then(|fields| fields.exact("metadata.name")),
-        _ => None,
-    };
     if request.verb != Verb::Create || request.subresource != Subresource::None {
-        asked.name = selected.map_or_else(|| request.key.name.to_string(), |name| name.to_string());
+        asked.name = selected("metadata.name").unwrap_or(&request.key.name).to_owned();
     }
     // A request for a program counts by its own method, and by the name with the port.
     if let (Subresource::Proxy, Body::Json(given)) = (request.subresource, &request.body) {
@@ -176,7 +194,14 @@ impl Roles {
             cluster_roles: all(Kind::ClusterRole),
             roles: all(Kind::Role),
             trusting,
+            node: None,
         }
+    }
+
+    /// The roles, and what the user may do as a node. `selected_node`: the one that the request's field selector names.
+    pub fn for_user(user: &User, selected_node: Option<&str>, cache: &WatchCache) -> Self {
+        let node = node::name_of(&user.name, &user.groups).map(|name| NodeAccess::of(name, selected_node, cache));
+        Roles { node, ..Roles::of(cache, false) }
     }
 
     fn demand(&self, request: &Authorizer) -> Result<(), Status> {
@@ -190,6 +215,16 @@ impl Roles {
         if request.groups.iter().any(|group| group == MASTERS) {
             return (true, String::new());
         }
+
+        let mut reasons = Vec::new();
+        // An expression can ask about another user than that of its request.
+        let is_node = node::name_of(&request.user, &request.groups).is_some();
+        match self.node.as_ref().filter(|_| is_node).map(|node| node.decide(request)) {
+            Some((true, reason)) => return (true, reason),
+            Some((false, reason)) if !reason.is_empty() => reasons.push(reason),
+            _ => {}
+        }
+
         let mut missing = Vec::new();
         for grant in self.grants(request) {
             let Some(rules) = grant.rules else {
@@ -200,13 +235,8 @@ impl Roles {
                 return (true, grant.reason());
             }
         }
-        let node =
-            request.user.starts_with("system:node:") && request.groups.iter().any(|group| group == "system:nodes");
-        if node && self.cluster_role("system:node").is_some_and(|rules| rules.iter().any(|rule| allows(rule, request)))
-        {
-            return (true, String::new());
-        }
-        (false, resolution_errors(&missing).map_or_else(String::new, |errors| format!("RBAC: {errors}")))
+        reasons.extend(resolution_errors(&missing).map(|errors| format!("RBAC: {errors}")));
+        (false, reasons.join("\n"))
     }
 
     /// All rules that apply to the user of `request` in its namespace, and the errors of bindings without a role.
@@ -357,6 +387,7 @@ mod tests {
             cluster_roles: vec![object::<ClusterRole>(reader)],
             roles: Vec::new(),
             trusting: false,
+            node: None,
         }
     }
 
@@ -399,6 +430,6 @@ mod tests {
         assert!(decide("jane", "system:authenticated", "create", "selfsubjectaccessreviews"));
         assert!(!decide("jane", "system:authenticated", "get", "pods"));
         assert!(decide("system:kube-scheduler", "system:authenticated", "list", "pods"));
-        assert!(decide("system:node:a", "system:nodes", "get", "nodes") && decide("x", MASTERS, "delete", "nodes"));
+        assert!(decide("x", MASTERS, "delete", "nodes"));
     }
 }

@@ -5,7 +5,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/registry/authorization/{subjectaccessreview,selfsubjectaccessreview,
 //! localsubjectaccessreview,selfsubjectrulesreview}/rest.go, pkg/apis/authorization/validation/validation.go,
-//! pkg/registry/authentication/{selfsubjectreview,tokenreview}. Left out: selectors in the attributes.
+//! pkg/registry/authentication/{selfsubjectreview,tokenreview}.
+//! Left out, in the limits as "selectors in access reviews": the validation of selectors in the attributes.
 
 use std::sync::Arc;
 
@@ -14,12 +15,13 @@ use serde_json::{Value, json};
 use super::user_info::user_info;
 use super::{ApiServer, authentication, tokens};
 use crate::cache::WatchCache;
-use crate::rbac::Roles;
+use crate::rbac::{Roles, node};
 use crate::validation;
 use kernel::Instant;
 use manifests::expressions::Authorizer;
 use objects::Kind;
 use objects::managed_fields::{Managers, Operation, Type, Writer};
+use objects::selector::FieldSelector;
 use protocol::event::Effects;
 use protocol::request::{Answer, Body, Request, Verb};
 use protocol::setup::Setup;
@@ -138,7 +140,8 @@ fn check(request: &Request, spec: &Value, metadata: &Value) -> Result<(), Status
 }
 
 fn access(spec: &Value, user: User, cache: &WatchCache) -> Value {
-    let roles = Arc::new(Roles::of(cache, false));
+    let selected = selected_node(&spec["resourceAttributes"]["fieldSelector"]);
+    let roles = Arc::new(Roles::for_user(&user, selected.as_deref(), cache));
     let mut asked = Authorizer::new(&user.name, user.groups, roles.clone());
     let (resource, path) = (&spec["resourceAttributes"], &spec["nonResourceAttributes"]);
     if path.is_object() {
@@ -154,6 +157,16 @@ fn access(spec: &Value, user: User, cache: &WatchCache) -> Value {
         status["reason"] = reason.into();
     }
     status
+}
+
+/// The node that the field selector of a review names. No authorizer reads anything else of selectors.
+fn selected_node(selector: &Value) -> Option<Arc<str>> {
+    if let Some(raw) = selector["rawSelector"].as_str() {
+        return raw.parse::<FieldSelector>().ok()?.exact(node::NAME_FIELD).cloned();
+    }
+
+    let is_exact = |it: &&Value| it["key"] == node::NAME_FIELD && it["operator"] == "In" && it["values"][1].is_null();
+    node::items(&selector["requirements"]).find(is_exact)?["values"][0].as_str().map(Arc::from)
 }
 
 fn rules(spec: &Value, user: User, cache: &WatchCache) -> Result<Value, Status> {
@@ -183,8 +196,10 @@ fn rules(spec: &Value, user: User, cache: &WatchCache) -> Result<Value, Status> 
             paths.push(shown);
         }
     }
-    let mut status = json!({"resourceRules": resources, "nonResourceRules": paths, "incomplete": false});
-    if let Some(errors) = errors {
+    let is_node = node::name_of(&asked.user, &asked.groups).is_some();
+    let mut status = json!({"resourceRules": resources, "nonResourceRules": paths, "incomplete": is_node});
+    if let Some(errors) = errors.or(is_node.then(|| "node authorizer does not support user rule resolution".to_owned()))
+    {
         status["evaluationError"] = errors.into();
     }
     Ok(status)

@@ -15,6 +15,12 @@ use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
 
+/// Whether the manifest of a request has a resource version.
+pub(super) fn names_version(request: &Request) -> bool {
+    let (Body::Json(manifest) | Body::Patch(Patch::Apply { manifest, .. })) = &request.body else { return false };
+    manifest["metadata"]["resourceVersion"].as_str().is_some_and(|version| !matches!(version, "" | "0"))
+}
+
 impl ApiServer {
     /// Passes the present version to the registry, and commits the result.
     pub(super) fn change(&mut self, id: u64, mut current: Arc<Object>, live: bool, setup: &Setup, out: &mut Effects) {
@@ -94,6 +100,10 @@ impl ApiServer {
             let exists = Status::already_exists(flight.request.kind, &key.name);
             let answer = object.or(last).filter(|_| !taken).map(Answer::Object);
             return self.reply(id, answer.ok_or(exists), out);
+        }
+        if version.is_none() && flight.names_version {
+            let status = Status::internal("resourceVersion should not be set on objects to be created");
+            return self.reply(id, Err(status), out);
         }
         if flight.request.kind == Kind::Service {
             flight.pending = Some(Pending::Write { object: object.clone(), then_delete, last });

@@ -1,7 +1,8 @@
 //! Tokens of ServiceAccounts: what they claim, and whether that still holds.
 //!
-//! Models: kubernetes v1.36.2 pkg/serviceaccount/{claims,legacy,jwt}.go. Left out: the label that marks the last use of
-//! a Secret's token, and the comparison of that token with the Secret's copy.
+//! Models: kubernetes v1.36.2 pkg/serviceaccount/{claims,legacy,jwt}.go.
+//! Left out, in the limits as "token of a Secret": the label that marks its last use, and its comparison with the
+//! Secret's copy.
 
 use std::fmt;
 

@@ -80,3 +80,14 @@ pub enum Write {
     /// No change; this is the reply.
     Answer(Answer),
 }
+
+impl Write {
+    /// The version that is stored, or the last one of a deleted object.
+    pub(crate) fn object(&self) -> Option<&Object> {
+        match self {
+            Write::Put(object) | Write::PutThenDelete(object) => Some(object),
+            Write::Delete(object) => Some(object),
+            Write::Answer(_) => None,
+        }
+    }
+}

@@ -105,6 +105,19 @@ impl Authority {
         Certificate::issue(&subject, &public, &self.certificate.subject(), &self.key, terms)
     }
 
+    /// A certificate of this authority with another serial number; `None` for one of another authority.
+    pub fn renumber(&self, certificate: &Certificate, serial: [u8; 16]) -> Option<Certificate> {
+        if !certificate.is_signed_by(&self.certificate) {
+            return None;
+        }
+
+        let (from, until) = certificate.validity();
+        let extensions = certificate.extensions();
+        let terms = Terms { serial: serial.to_vec(), from, until, extensions, hash: Hash::Sha256 };
+        let key = certificate.public_key();
+        Some(Certificate::issue(&certificate.subject(), &key, &certificate.issuer(), &self.key, terms))
+    }
+
     /// Signs a request as the controller manager does; `None` if the request is not signed with its own key.
     pub fn sign(&self, request: &Request, order: &Order<'_>) -> Option<Certificate> {
         if !request.verifies() {

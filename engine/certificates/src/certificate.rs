@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use sha2::{Digest, Sha256};
 use x509_cert::certificate::{TbsCertificate, Version};
 use x509_cert::der::asn1::{BitString, GeneralizedTime, UtcTime};
 use x509_cert::der::{Decode, Encode};
@@ -66,7 +67,11 @@ impl Certificate {
     }
 
     pub fn from_pem(text: &str) -> Option<Self> {
-        x509_cert::Certificate::from_der(&block(text, "CERTIFICATE")?.1).ok().map(Certificate)
+        Certificate::from_der(&block(text, "CERTIFICATE")?.1)
+    }
+
+    pub fn from_der(data: &[u8]) -> Option<Self> {
+        x509_cert::Certificate::from_der(data).ok().map(Certificate)
     }
 
     /// All certificates of a file, such as a bundle.
@@ -80,6 +85,11 @@ impl Certificate {
 
     pub fn to_der(&self) -> Vec<u8> {
         self.0.to_der().unwrap_or_default()
+    }
+
+    /// Its SHA-256, in hexadecimal digits.
+    pub fn fingerprint(&self) -> String {
+        format!("{:x}", Sha256::digest(self.to_der()))
     }
 
     pub fn subject(&self) -> Subject {

@@ -153,12 +153,16 @@ impl Extensions {
         self.0.extend(from.0.iter().filter(|it| it.extn_id == oid(ALTERNATIVE_NAMES)).cloned());
     }
 
-    /// The DNS names among the alternative names.
-    pub(crate) fn host_names(&self) -> Vec<String> {
+    pub(crate) fn alternative_names(&self) -> Vec<GeneralName> {
         let extension = self.0.iter().find(|it| it.extn_id == oid(ALTERNATIVE_NAMES));
         let names = extension.and_then(|it| SubjectAltName::from_der(it.extn_value.as_bytes()).ok());
+        names.map(|names| names.0).unwrap_or_default()
+    }
+
+    /// The DNS names among the alternative names.
+    pub(crate) fn host_names(&self) -> Vec<String> {
         let host = |name| if let GeneralName::DnsName(name) = name { Some(name.to_string()) } else { None };
-        names.into_iter().flat_map(|names| names.0).filter_map(host).collect()
+        self.alternative_names().into_iter().filter_map(host).collect()
     }
 
     pub(crate) fn is_authority(&self) -> bool {

@@ -120,7 +120,7 @@ impl PrivateKey {
     }
 }
 
-/// The public key of a certificate or request. Only RSA keys can be used for more than to be shown.
+/// The public key of a certificate or request. Any kind can be certified; only RSA keys verify signatures.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PublicKey(pub(crate) SubjectPublicKeyInfoOwned);
 
@@ -150,6 +150,11 @@ impl PublicKey {
     /// The value of the extension `subjectKeyIdentifier`.
     pub(crate) fn identifier(&self) -> Vec<u8> {
         Sha1::digest(self.0.subject_public_key.raw_bytes()).to_vec()
+    }
+
+    /// Whether [`Self::verifies`] knows this kind of key and of signature.
+    pub(crate) fn can_verify(&self, algorithm: &AlgorithmIdentifierOwned) -> bool {
+        self.rsa().is_some() && Hash::of(algorithm).is_some()
     }
 
     pub(crate) fn verifies(&self, data: &[u8], signature: &[u8], algorithm: &AlgorithmIdentifierOwned) -> bool {

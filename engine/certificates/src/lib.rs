@@ -8,6 +8,7 @@ mod certificate;
 mod extension;
 mod key;
 mod request;
+mod signer;
 mod subject;
 mod text;
 pub mod token;
@@ -18,8 +19,9 @@ pub use certificate::{Certificate, Terms};
 pub use extension::{Extensions, Issuer};
 pub use key::{Hash, PrivateKey, PublicKey};
 pub use request::Request;
+pub use signer::{Signer, SignerError};
 pub use subject::Subject;
-pub use verification::{Refusal, verify};
+pub use verification::{Refusal, verify, verify_end};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 

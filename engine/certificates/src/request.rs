@@ -1,5 +1,8 @@
 //! Certificate signing requests (PKCS #10).
+//!
+//! Left out, in the limits as "own signature is checked only": the check of signatures other than RSA with SHA-2.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use x509_cert::attr::Attributes;
 use x509_cert::der::asn1::BitString;
 use x509_cert::der::{Decode, Encode};
@@ -29,6 +32,11 @@ impl Request {
         CertReq::from_der(&block(text, "CERTIFICATE REQUEST")?.1).ok().map(Request)
     }
 
+    /// From the `spec.request` of a CertificateSigningRequest.
+    pub fn from_base64(text: &str) -> Option<Self> {
+        Request::from_pem(&String::from_utf8_lossy(&BASE64_STANDARD.decode(text).ok()?))
+    }
+
     pub fn to_pem(&self) -> String {
         pem("CERTIFICATE REQUEST", &self.0.to_der().unwrap_or_default())
     }
@@ -49,9 +57,10 @@ impl Request {
         Extensions(extensions.map_or_else(Vec::new, |it| it.0))
     }
 
-    /// Whether it is signed with its own key.
+    /// Whether it is signed with its own key. A signature of an unknown kind counts as right.
     pub fn verifies(&self) -> bool {
         let info = self.0.info.to_der().unwrap_or_default();
-        self.public_key().verifies(&info, self.0.signature.raw_bytes(), &self.0.algorithm)
+        let key = self.public_key();
+        !key.can_verify(&self.0.algorithm) || key.verifies(&info, self.0.signature.raw_bytes(), &self.0.algorithm)
     }
 }

@@ -85,6 +85,11 @@ impl Subject {
         self.pairs().into_iter().filter(|(it, _)| it == name).map(|(_, value)| value).collect()
     }
 
+    /// Of several common names Go takes the last.
+    pub fn common_name(&self) -> String {
+        self.values("CN").pop().unwrap_or_default()
+    }
+
     fn pairs(&self) -> Vec<(String, String)> {
         let pair = |pair: &AttributeTypeAndValue| {
             let oid = pair.oid.to_string();

@@ -61,6 +61,9 @@ fn the_cluster_signs_a_request() {
     assert!(certificate.is_signed_by(&authority.certificate) && !certificate.is_signed_by(&certificate));
     assert_eq!(certificate.subject().values("O"), ["dev"]);
     assert_eq!(certificate.validity(), (1_769_999_700, 1_770_086_100));
+    assert_eq!(verify_end(&certificate, 1_770_086_100), Ok(()));
+    let expired = verify_end(&certificate, 1_770_086_101).expect_err("it has expired").to_string();
+    assert!(expired.ends_with("current time 2026-02-03T02:35:01Z is after 2026-02-03T02:35:00Z"), "{expired}");
     let shown = certificate.extensions().shown(Some(&["extendedKeyUsage", "subjectAltName"]));
     let texts: Vec<&str> = shown.iter().map(|(_, text)| text.as_str()).collect();
     assert_eq!(texts, ["TLS Web Client Authentication", "DNS:jane.example, IP Address:10.0.0.1"]);

@@ -1,9 +1,14 @@
 //! Whether a client accepts the certificates of a server.
 //!
-//! Models: Go's crypto/x509 (Verify, VerifyHostname). Left out: times, usages and name constraints; a signature that is
-//! not made with RSA is accepted if the issuer's name fits.
+//! Models: Go's crypto/x509 (Verify, VerifyHostname).
+//! Left out, in the limits as "the start and the usages of certificates": those (a run's calendar is often before the
+//! day on which a file was made), and name constraints; a signature that is not made with RSA is accepted if the
+//! issuer's name fits.
 
 use std::fmt;
+use std::time::Duration;
+
+use x509_cert::der::DateTime;
 
 use super::Certificate;
 
@@ -11,6 +16,10 @@ use super::Certificate;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Refusal {
     UnknownAuthority,
+    Expired {
+        now: DateTime,
+        end: DateTime,
+    },
     /// It has only a common name, which is that of the host.
     CommonName,
     OtherHost {
@@ -24,12 +33,24 @@ impl fmt::Display for Refusal {
         f.write_str("tls: failed to verify certificate: x509: certificate ")?;
         match self {
             Refusal::UnknownAuthority => f.write_str("signed by unknown authority"),
+            Refusal::Expired { now, end } => {
+                write!(f, "has expired or is not yet valid: current time {now} is after {end}")
+            }
             Refusal::CommonName => f.write_str("relies on legacy Common Name field, use SANs instead"),
             Refusal::OtherHost { host, names } if names.is_empty() => {
                 write!(f, "is not valid for any names, but wanted to match {host}")
             }
             Refusal::OtherHost { host, names } => write!(f, "is valid for {}, not {host}", names.join(", ")),
         }
+    }
+}
+
+/// Refuses a certificate that has expired. `now`: [s since 1970]
+pub fn verify_end(certificate: &Certificate, now: i64) -> Result<(), Refusal> {
+    let end = certificate.0.tbs_certificate.validity.not_after.to_date_time();
+    match DateTime::from_unix_duration(Duration::from_secs(now.try_into().unwrap_or(0))) {
+        Ok(now) if now > end => Err(Refusal::Expired { now, end }),
+        _ => Ok(()),
     }
 }
 

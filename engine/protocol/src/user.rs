@@ -1,4 +1,4 @@
-//! The user of a request whose client names one: by the token of a ServiceAccount, or by impersonation.
+//! The user of a request whose client names one: by a ServiceAccount's token, a certificate, or impersonation.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/authentication/user/user.go,
 //! endpoints/filters/impersonation/mode.go (`ensureGroup`), authentication/serviceaccount/util.go.
@@ -22,6 +22,9 @@ pub struct User {
     pub token: Option<(i64, i64)>,
     /// The claims of its token, whose signature has been checked.
     pub claims: Option<Arc<Value>>,
+    /// The last moment at which its client certificate is valid. [s since the Unix epoch]
+    #[doc(hidden)]
+    pub certificate_end: Option<i64>,
     /// The user who acts as this one, unless that is the administrator.
     pub impersonator: Option<Arc<Impersonator>>,
 }
@@ -56,6 +59,7 @@ impl User {
             extra: given["extra"].as_object().cloned().unwrap_or_default(),
             token: given["issued"].as_i64().zip(given["expires"].as_i64()),
             claims: None,
+            certificate_end: given["notAfter"].as_i64(),
             impersonator: by,
         };
         user.complete();

@@ -1,7 +1,7 @@
 //! What kubeadm stores for nodes that join: configuration, the address of the API server, a bootstrap token, and roles.
 //!
 //! Models: kubernetes v1.36.2 cmd/kubeadm/app/phases/{uploadconfig,kubelet/config,bootstraptoken/{clusterinfo,node}}.
-//! Left out: certificates, whose place a text takes.
+//! Left out, in the limits as "certificates with keys of their own": certificates, which are placeholders.
 
 use serde_json::{Value, json};
 

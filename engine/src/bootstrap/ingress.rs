@@ -1,7 +1,7 @@
 //! The ingress controller as minikube's add-on `ingress` installs it.
 //!
-//! Models: minikube v1.38 deploy/addons/ingress/ingress-deploy.yaml.tmpl. Left out: ConfigMaps for TCP and UDP, roles
-//! that have no effect here.
+//! Models: minikube v1.38 deploy/addons/ingress/ingress-deploy.yaml.tmpl.
+//! Left out, in the limits as "ConfigMaps for TCP and UDP": those ConfigMaps, and roles that have no effect here.
 
 use serde_json::{Value, json};
 

@@ -5,10 +5,11 @@
 //! in the order of the installer's steps, and the controllers make pods of it.
 //!
 //! Models: kubernetes v1.36.2 pkg/controlplane/controller/systemnamespaces/system_namespaces_controller.go,
-//! controller/kubernetesservice/controller.go, cmd/kubeadm/app/cmd/phases/init. Left out: the other bootstrap objects
-//! (roles, priority classes, flow schemas), which the API server writes when they are first used; the leases by which
-//! several API servers find each other (`/registry/masterleases`): the Service always has the address of the first
-//! server.
+//! controller/kubernetesservice/controller.go, cmd/kubeadm/app/cmd/phases/init.
+//! Left out, in the limits as "are written when a kind is first used": roles, priority classes and flow schemas at the
+//! start.
+//! Left out, in the limits as "leases of API servers": the leases by which several API servers find each other. The
+//! Service always has the address of the first.
 
 mod addons;
 mod configuration;

@@ -4,7 +4,9 @@
 //! when it starts a pod, or when another node finds none.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/nodeipam/ipam/range_allocator.go; aws/amazon-vpc-cni-k8s with
-//! WARM_IP_TARGET. Left out: network interfaces, the time for which a released address is not used again.
+//! WARM_IP_TARGET.
+//! Left out, in the limits as "released address": network interfaces, and the time for which such an address is not
+//! used again.
 
 use std::collections::BTreeMap;
 

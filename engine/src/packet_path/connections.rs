@@ -1,7 +1,8 @@
 //! The network that programs in containers use: connections to Services, pods, nodes and the API server. It finds
 //! what has an address and a port; what a packet meets on the way there is in [`PacketPath::deliver`].
 //!
-//! Models: kubernetes v1.36.2 pkg/proxy. Left out: hosts outside the cluster, which do not exist.
+//! Models: kubernetes v1.36.2 pkg/proxy.
+//! Left out, with the assumption `outside-host`: hosts outside the cluster.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -26,11 +27,13 @@ use protocol::setup::node_of_address;
 const NO_HOST: Duration = Duration::from_secs(3);
 /// Time after which a connection fails whose packets are dropped. – Linux: tcp_syn_retries 6.
 const DROPPED: Duration = Duration::from_secs(127);
+const KUBELET_PORT: u16 = 10_250;
 
 /// What accepts a connection.
 pub(crate) enum Peer {
     Pod { node: u32, pod: Uid, port: u16 },
     ApiServer,
+    Kubelet,
 }
 
 /// A connection that a program has opened.
@@ -97,7 +100,7 @@ impl PacketPath {
                 request.headers.push((":client".to_owned(), cluster.setup.node_ip(0).to_string()));
                 self.arrival((node, pod, port), request, from, cluster)
             }
-            (Ok(Peer::ApiServer), Some(request)) => {
+            (Ok(Peer::ApiServer | Peer::Kubelet), Some(request)) => {
                 out.push(Action::CallApi { from, request, address });
                 return None;
             }
@@ -132,7 +135,7 @@ impl PacketPath {
         let rng = || cluster.setup.rng("container", "link", &place.pod.to_string(), id);
         let link = match peer {
             Peer::Pod { node, .. } => cluster.added_time(place.node, node, rng),
-            Peer::ApiServer => Duration::ZERO,
+            Peer::ApiServer | Peer::Kubelet => Duration::ZERO,
         };
         Ok(Reached { address, peer, lookup, link })
     }
@@ -278,6 +281,16 @@ impl PacketPath {
         }
     }
 
+    /// The kubelet of a node, if it accepts connections.
+    fn kubelet_peer(&self, from: Opening, node: u32, cluster: &Cluster<'_>, out: &mut Out) -> Result<Peer, Failure> {
+        let kubelet = Process::Kubelet(node);
+        let arrives = self.policies_allow_node(from.packet(), node, KUBELET_PORT, cluster, out);
+        if !arrives || cluster.health.is_hanging(kubelet) {
+            return Err(LOST);
+        }
+        if cluster.health.is_running(kubelet) { Ok(Peer::Kubelet) } else { Err(REFUSED) }
+    }
+
     /// Takes a connection to a pod.
     fn of_pod(
         &mut self,
@@ -296,7 +309,7 @@ impl PacketPath {
     }
 
     /// A port of a node, at its own or its loopback address: that of the API server, of a Service, of a pod with a
-    /// `hostPort`, or of one in the node's network.
+    /// `hostPort`, of the kubelet, or of a pod in the node's network.
     fn on_node(
         &mut self,
         from: Opening,
@@ -331,6 +344,10 @@ impl PacketPath {
         let kubelet = cluster.kubelets.get(node as usize).ok_or((NO_HOST, NetError::Unreachable))?;
         if let Some((pod, port)) = kubelet.pod_at_host_port(address, from.port(port)) {
             return self.of_pod(from, node, pod, from.port(port), cluster, out);
+        }
+
+        if protocol == Protocol::Tcp && port == KUBELET_PORT {
+            return self.kubelet_peer(from, node, cluster, out);
         }
 
         let port = Port { local: address.is_loopback(), ..from.port(port) };

@@ -2,7 +2,8 @@
 //! full. Datagrams are dropped then too. They do not count, as the kernel gives up their entries first.
 //!
 //! Models: kubernetes v1.36.2 pkg/proxy/apis/config/v1alpha1/defaults.go (the size); Linux
-//! net/netfilter/nf_conntrack_core.c. Left out: the entries of connections that stay open.
+//! net/netfilter/nf_conntrack_core.c.
+//! Left out, in the limits as "connections that stay open": their entries.
 
 use std::collections::{BTreeMap, VecDeque};
 

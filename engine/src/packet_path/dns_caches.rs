@@ -1,8 +1,8 @@
 //! NodeLocal DNSCache: its pod takes the queries of its node. It asks the cluster's DNS server for the names of the
 //! cluster that it does not have, and the node's own for all others.
 //!
-//! Models: kubernetes v1.36.2 cluster/addons/dns/nodelocaldns/nodelocaldns.yaml. Left out: its CPU and memory; an
-//! answer from the cache has the records of the present.
+//! Models: kubernetes v1.36.2 cluster/addons/dns/nodelocaldns/nodelocaldns.yaml.
+//! Left out, in the limits as "NodeLocal DNSCache has no limit": its CPU and memory; stale answers.
 
 use std::collections::BTreeMap;
 

@@ -3,7 +3,9 @@
 //!
 //! All queries of a lookup meet the cluster as it is when the lookup begins.
 //!
-//! Models: glibc resolv/res_query.c and res_send.c. Left out: further DNS servers of a resolver, answers over TCP.
+//! Models: glibc resolv/res_query.c and res_send.c.
+//! Left out, with the assumption `field`: further DNS servers of a resolver.
+//! Left out, in the limits as "DNS over TCP": the second query for a long answer.
 
 use std::net::Ipv4Addr;
 

@@ -1,7 +1,8 @@
 //! The records of the cluster's DNS server, and the lookups of programs in containers.
 //!
-//! Models: github.com/coredns/coredns plugin/kubernetes (the names of Services and pods). Left out: names outside the
-//! cluster, which do not exist; the CNAME record in an answer with the addresses of an `externalName`.
+//! Models: github.com/coredns/coredns plugin/kubernetes (the names of Services and pods).
+//! Left out, with the assumption `outside-host`: names outside the cluster.
+//! Left out, in the limits as "the CNAME beside the address": that record in an answer for an `externalName`.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;

@@ -4,7 +4,9 @@
 //! an API server it has the data of the last contact, and none if it has started since.
 //!
 //! Models: github.com/coredns/coredns plugin/kubernetes; the figures are those of coredns/deployment
-//! kubernetes/Scaling_CoreDNS.md. Left out: the CPU of other pods' requests, the time until informers are complete.
+//! kubernetes/Scaling_CoreDNS.md.
+//! Left out, in the limits as "CoreDNS does not compete": the CPU of other pods' requests, the time until informers are
+//! complete.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -298,7 +300,7 @@ impl Cluster<'_> {
     }
 
     /// Whether a node has a link to an API server that works.
-    pub(super) fn reaches_api(&self, node: u32) -> bool {
+    pub fn reaches_api(&self, node: u32) -> bool {
         self.working_api_servers()
             .any(|it| !is_cut_between(self.links, Endpoint::ApiServer(it), Endpoint::Kubelet(node)))
     }

@@ -3,7 +3,8 @@
 //! A flow finds its pod as a request of HTTP does, through [`PacketPath::reach`], and stays with it. All its packets
 //! take the same time, so they keep their order.
 //!
-//! Models: Linux' connection tracking. Left out: lost packets, keep-alive, the end of idle flows of UDP.
+//! Models: Linux' connection tracking.
+//! Left out, in the limits as "loses no single packets": lost packets, keep-alive, the end of idle flows of UDP.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

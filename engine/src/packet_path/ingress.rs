@@ -1,8 +1,9 @@
 //! Ingresses: to which Service an ingress controller sends a request.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/api/networking/v1/types.go (HTTPIngressPath); kubernetes/ingress-nginx
-//! docs/examples/rewrite. Left out: classes (all Ingresses belong to the controller that is asked), other annotations
-//! than `rewrite-target`.
+//! docs/examples/rewrite.
+//! Left out, with the assumption `field`: classes (all Ingresses belong to the controller that is asked), other
+//! annotations than `rewrite-target`.
 
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::networking::v1::{HTTPIngressPath, Ingress, IngressBackend};

@@ -4,8 +4,9 @@
 //! also have a ready pod on the node. If none is healthy, all get requests, as at Google and AWS.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cloud-provider/controllers/service/controller.go
-//! (stableNodeSetPredicates), pkg/proxy/healthcheck/{proxy_health,service_health}.go. Left out: the time that a cloud
-//! takes to change its list, load balancers that send to pods.
+//! (stableNodeSetPredicates), pkg/proxy/healthcheck/{proxy_health,service_health}.go.
+//! Left out, with the assumption `field`: load balancers that send to pods, as AWS's annotation asks for them.
+//! Left out, in the limits as "list of targets changes at once": the time that a cloud takes for that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;

@@ -26,7 +26,7 @@ pub(crate) enum Action {
     Deliver { after: Duration, event: Box<InsideEvent> },
     /// Let the host of the run answer a program that calls a client such as kubectl.
     RunClient { place: Place, id: u64, request: Request },
-    /// Pass on an HTTP request that has reached the API server at this address.
+    /// Pass on an HTTP request that has reached the API server or a kubelet at this address.
     CallApi { from: Caller, request: HttpRequest, address: Ipv4Addr },
 
     /// Inform the kubelet of a node.

@@ -2,7 +2,8 @@
 //!
 //! Models: the rules of kubernetes v1.36.2 staging/src/k8s.io/api/networking/v1/types.go. A pod is open in a direction
 //! until a policy selects it; then the sum of those policies is allowed. Both ends have to allow a connection.
-//! Left out: the time that a plugin takes to follow a change. Open connections are not looked at again.
+//! Left out, in the limits as "NetworkPolicies take effect at once": the time that a plugin takes to follow a change,
+//! and its effect on open connections, which Kubernetes leaves to the plugin.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -109,6 +110,19 @@ impl PacketPath {
         };
         let port = if is_saved { [6443].into_iter().find(is_open).unwrap_or(443) } else { port };
         cluster.allows(packet, (end, None, port), "the API server", out)
+    }
+
+    /// Whether a packet to a port of a node itself passes the policies of its sender.
+    pub(super) fn policies_allow_node(
+        &self,
+        packet: FirstPacket,
+        node: u32,
+        port: u16,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> bool {
+        let end = End::of(None, Some(cluster.setup.node_ip(node)));
+        !self.api.has_policies || cluster.allows(packet, (end, None, port), "a node", out)
     }
 
     /// Whether a lookup that goes to no pod of the DNS server passes the policies of its sender. A rule for the usual

@@ -26,7 +26,7 @@ const USUAL: i64 = 3_600;
 /// Age at which the kubelet replaces a token at the latest. [s]
 const MAX_AGE: i64 = 86_400;
 
-/// An HTTP request that has reached the API server's port.
+/// An HTTP request that has reached the port of the API server or of a kubelet.
 #[derive(Clone, Debug)]
 pub struct ApiRequest {
     pub from: Caller,
@@ -77,6 +77,15 @@ impl World {
     pub fn refusal_of_path(&self, user: &User, verb: &str, path: &str) -> Option<Status> {
         let (_, server) = (0..).zip(&self.apiservers).find(|(number, _)| self.api_server_answers(*number))?;
         server.admit_to_path(user, verb, path, self.setup.wall(self.now)).err()
+    }
+
+    /// What the kubelet of a node learns about its client: whether the user may use this subresource of the node. The
+    /// error is that of invalid credentials; `None` if no API server answers the kubelet.
+    #[doc(hidden)]
+    pub fn review_for_kubelet(&self, node: u32, user: &User, verb: &str, part: &str) -> Option<Result<bool, Status>> {
+        let (_, server) = (0..).zip(&self.apiservers).find(|(number, _)| self.api_server_answers(*number))?;
+        let name = &self.setup.nodes[node as usize].name;
+        self.view().reaches_api(node).then(|| server.allows_on_node(user, verb, name, part, self.setup.wall(self.now)))
     }
 
     /// A response that goes on has been ended for a client that reads only whole ones.

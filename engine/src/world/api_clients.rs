@@ -3,8 +3,9 @@
 //! Their requests are real ones, with the pod's ServiceAccount as the user, but the objects are not sent: nothing would
 //! read them. A client begins within two seconds of its pod's first container, and ends with it.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/cache/reflector.go. Left out: the memory of the
-//! cache in the pod; a link that is cut while a list is in progress, or to only some of the servers.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/cache/reflector.go.
+//! Left out, in the limits as "The caches of `api_clients`": their memory in the pod; a link that is cut while a list
+//! is in progress, or to only some of the servers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -10,8 +10,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/net/http.go (readIdleTimeoutSeconds 30,
 //! pingTimeoutSeconds 15); the HAProxy configuration in kubeadm's documentation of high availability (`inter 10s
 //! downinter 5s rise 2 fall 2`, `roundrobin`).
-//! Left out: connections that clients open beside the first, the balancer's own time and failures; with a single API
-//! server, which has no balancer, the 45 s.
+//! Left out, in the limits as "a client has one connection": further connections, the balancer's own time and failures;
+//! with a single API server, which has no balancer, the 45 s.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,8 +5,11 @@
 //! Tokens of ServiceAccounts do not depend on any of this.
 //!
 //! Models: kubernetes v1.36.2 cmd/kubeadm/app/constants/constants.go (CertificateValidityPeriod),
-//! staging/src/k8s.io/apiserver/pkg/authentication/request/x509/x509.go. Left out: the authorities, the certificates
-//! of etcd and for calls to kubelets, the clocks of clients, and a time before a certificate's beginning.
+//! staging/src/k8s.io/apiserver/pkg/authentication/request/x509/x509.go.
+//! Left out, with the assumption `certificates`: the end of the authorities, the clocks of clients, and a time before a
+//! certificate's beginning.
+//! Left out, in the limits as "Only those of the API server": the end of the certificates of etcd and for calls to
+//! kubelets.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,7 +6,8 @@
 //! Models: the texts of kubernetes v1.36.2 cmd/{kube-scheduler/app/server,kube-controller-manager/app/
 //! controllermanager,kube-apiserver/app/server}.go, pkg/registry/core/service/storage/alloc.go,
 //! staging/src/k8s.io/client-go/tools/leaderelection/leaderelection.go; klog's header; etcd v3.6
-//! server/etcdmain/etcd.go, raft. Left out: all lines about certificates, caches and single requests.
+//! server/etcdmain/etcd.go, raft.
+//! Left out, in the limits as "log lines of the control plane": those about certificates, caches and single requests.
 
 use super::World;
 use ::etcd::EtcdNote;

@@ -4,8 +4,8 @@
 //! Events for a hanging process are queued, including its timers, and handled at once when it continues. Others notice
 //! only its silence: leases expire, requests get no response, keepalives close connections.
 //!
-//! Left out: watches that the API server closes because their client reads nothing; and, where the control plane has no
-//! pods, the liveness probe by which the kubelet would end it after about two minutes.
+//! Left out, in the limits as "A component that hangs": watches that the API server closes because their client reads
+//! nothing; a liveness probe where the control plane has no pods.
 
 use std::collections::BTreeMap;
 

@@ -24,7 +24,7 @@ static PAIR: LazyLock<(String, String)> = LazyLock::new(|| {
     let mut extensions = Extensions::default();
     let keys = Issuer { subject_key: &public, issuer_key: None };
     extensions.set("subjectAltName", "DNS:gate.default.svc", keys).expect("a name");
-    let terms = Terms { serial: vec![1], extensions, ..Terms::default() };
+    let terms = Terms { serial: vec![1], until: i64::MAX, extensions, ..Terms::default() };
     (Certificate::issue(&name, &public, &name, &key, terms).to_pem(), key.to_pem(false))
 });
 

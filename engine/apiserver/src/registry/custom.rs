@@ -56,9 +56,6 @@ pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {
     {
         meta.name = Some(suffix::generate_name(prefix, &mut context.rng));
     }
-    if meta.resource_version.as_ref().is_some_and(|version| !version.is_empty()) {
-        return Err(Status::internal("resourceVersion should not be set on objects to be created"));
-    }
     meta.uid = Some(manifest::random_uid(context).to_string());
     let name = meta.name.clone().unwrap_or_default();
     if has_status(context) {

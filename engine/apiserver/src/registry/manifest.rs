@@ -52,9 +52,6 @@ pub fn created(context: &mut Context<'_>, value: &Value) -> Result<Object, Statu
     errors.extend(validation::create_in(&decoded, context.request.options.built_in_version()));
     context.mendable(refuse(kind, &name, &errors), || decoded.to_json())?;
     defaulting::read_back(&mut decoded);
-    if decoded.metadata().resource_version.as_ref().is_some_and(|version| !version.is_empty()) {
-        return Err(Status::internal("resourceVersion should not be set on objects to be created"));
-    }
     context.warnings.extend(validation::warnings(&decoded));
     remainder::created(context.cache, decoded)
 }

@@ -28,6 +28,7 @@ use std::sync::Arc;
 pub(super) use custom::defined;
 pub(super) use definition::{CLEANUP, DELETION_PENDING};
 
+use super::admission::{certificate_requests, node_restriction};
 use super::cache::WatchCache;
 use super::rbac::escalation;
 pub(super) use super::write::{Context, Write};
@@ -50,7 +51,7 @@ pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {
         _ if context.request.kind.definition().is_some() => custom::create(context)?,
         _ => create::create(context)?,
     };
-    check_escalation(context, None, &write)?;
+    check_user(context, None, &write)?;
     managers::record(context, None, &mut write);
     if let (Some(finalizer), Write::Put(object)) = (strategy::protection(context.request.kind), &mut write)
         && !object.meta().has_finalizer(finalizer)
@@ -64,12 +65,16 @@ pub fn create(context: &mut Context<'_>) -> Result<Write, Status> {
 pub fn change(context: &mut Context<'_>, current: &Arc<Object>) -> Result<Write, Status> {
     let mut write = changed(context, current)?;
     remainder::settle(context.request, &mut write);
-    check_escalation(context, Some(&**current), &write)?;
+    check_user(context, Some(&**current), &write)?;
     managers::record(context, Some(current), &mut write);
     Ok(write)
 }
 
-fn check_escalation(context: &mut Context<'_>, current: Option<&Object>, write: &Write) -> Result<(), Status> {
+/// Refuses a write that its user may make by the verb, but not with this content.
+fn check_user(context: &mut Context<'_>, current: Option<&Object>, write: &Write) -> Result<(), Status> {
+    node_restriction::admit_write(context, current, write)?;
+    certificate_requests::admit_write(context, current, write)?;
+
     let checked = escalation::check(context, current, write);
     if let Write::Put(next) = write { context.mendable(checked, || json::to_json(next)) } else { checked }
 }

@@ -4,7 +4,7 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/filters/impersonation
 //! (`processImpersonationHeaders`), pkg/authentication/request/bearertoken.
 
-use certificates::token;
+use certificates::{Certificate, token};
 use serde_json::{Map, Value, json};
 
 use crate::asked::status;
@@ -51,6 +51,16 @@ pub fn of_token(token: &str) -> String {
 pub fn of_claims(claims: &str) -> String {
     let claims = serde_json::from_str(claims).ok().filter(Value::is_object);
     claims.map_or_else(|| UNKNOWN.to_owned(), |claims| json!({"claims": claims}).to_string())
+}
+
+/// The user of a client certificate whose origin has been checked. The API server checks its end.
+pub fn of_certificate(certificate: &Certificate) -> String {
+    let subject = certificate.subject();
+    let (_, end) = certificate.validity();
+    let id = format!("X509SHA256={}", certificate.fingerprint());
+    let extra = json!({"authentication.kubernetes.io/credential-id": [id]});
+    json!({"username": subject.common_name(), "groups": subject.values("O"), "extra": extra, "notAfter": end})
+        .to_string()
 }
 
 /// The token in the value of a header `Authorization`.

@@ -14,6 +14,7 @@ use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
+use super::client_certificates::KeyHolder;
 use super::kubeconfig;
 pub use super::kubeconfig::MARK;
 
@@ -27,13 +28,13 @@ pub struct Access {
     etcd_tls: Arc<ServerConfig>,
     /// Certificate of the clients, and its key.
     client: (String, String),
-    /// Whether the API server takes that certificate, too.
-    takes_certificate: bool,
+    /// That certificate as DER, if the API server takes it too.
+    administrator: Option<Vec<u8>>,
 }
 
-/// Marks a request whose client has shown the certificate of this start.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Certified;
+/// The certificate of a request's client, as DER. The client has its key; nothing else has been checked.
+#[derive(Clone, Debug)]
+pub(crate) struct PeerCertificate(pub Arc<[u8]>);
 
 impl std::fmt::Debug for Access {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -74,7 +75,9 @@ impl Access {
 
         let client = certificate("wavetank-admin", Vec::new(), ExtendedKeyUsagePurpose::ClientAuth)?;
         let client_key = KeyPair::generate()?;
-        let client = (client.signed_by(&client_key, &issuer)?.pem(), client_key.serialize_pem());
+        let client = client.signed_by(&client_key, &issuer)?;
+        let administrator = takes_certificate.then(|| client.der().to_vec());
+        let client = (client.pem(), client_key.serialize_pem());
 
         #[expect(deprecated, reason = "the other provider needs CMake to build; these keys last only for a session")]
         let provider = ring::default_provider();
@@ -84,12 +87,9 @@ impl Access {
         let tls = || ServerConfig::builder_with_provider(provider.clone()).with_safe_default_protocol_versions();
         let verifier = WebPkiClientVerifier::builder_with_provider(clients.into(), provider.clone());
         let mut etcd_tls =
-            tls()?.with_client_cert_verifier(verifier.clone().build()?).with_single_cert(chain.clone(), private())?;
+            tls()?.with_client_cert_verifier(verifier.build()?).with_single_cert(chain.clone(), private())?;
         etcd_tls.alpn_protocols = vec![b"h2".to_vec()];
-        let optional = match takes_certificate {
-            true => verifier.allow_unauthenticated().build()?,
-            false => WebPkiClientVerifier::no_client_auth(),
-        };
+        let optional = Arc::new(KeyHolder(provider.signature_verification_algorithms));
         let mut tls = tls()?.with_client_cert_verifier(optional).with_single_cert(chain, private())?;
         tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let token = BASE64_URL_SAFE_NO_PAD.encode(token);
@@ -99,7 +99,7 @@ impl Access {
             tls: tls.into(),
             etcd_tls: etcd_tls.into(),
             client,
-            takes_certificate,
+            administrator,
         })
     }
 
@@ -119,10 +119,15 @@ impl Access {
         given.len() == self.token.len() && differences == 0
     }
 
+    /// Whether a certificate is that of the kubeconfig.
+    pub(crate) fn admits_certificate(&self, der: &[u8]) -> bool {
+        self.administrator.as_deref() == Some(der)
+    }
+
     /// The kubeconfig for clients of the server.
     pub fn kubeconfig(&self, server: SocketAddr) -> String {
         let mut user = serde_json::json!({"token": self.token});
-        if self.takes_certificate {
+        if self.administrator.is_some() {
             user["client-certificate-data"] = BASE64_STANDARD.encode(&self.client.0).into();
             user["client-key-data"] = BASE64_STANDARD.encode(&self.client.1).into();
         }

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::Message;
-use super::access::{Access, Certified};
+use super::access::{Access, PeerCertificate};
 use super::service::Service;
 use super::{etcd, page};
 
@@ -94,10 +94,11 @@ where
                         // What goes wrong concerns only the client, who sees it.
                         Some(tls) => {
                             if let Ok(Ok(stream)) = timeout(HEAD_TIMEOUT, tls.accept(stream)).await {
-                                let certified = stream.get_ref().1.peer_certificates().map(|_| Certified);
+                                let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+                                let shown = chain.first().map(|own| PeerCertificate(own.as_ref().into()));
                                 let marking = service_fn(move |mut request: Request<Incoming>| {
-                                    if let Some(mark) = certified {
-                                        request.extensions_mut().insert(mark);
+                                    if let Some(certificate) = &shown {
+                                        request.extensions_mut().insert(certificate.clone());
                                     }
                                     service.call(request)
                                 });

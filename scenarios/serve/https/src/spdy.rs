@@ -1,7 +1,7 @@
 //! Frames of SPDY/3.1 as clients of Kubernetes send them, and those that a server answers with.
 //!
-//! Models: moby/spdystream spdy/{types,read,write}.go. Left out: flow control. Clients neither send nor expect updates
-//! of windows.
+//! Models: moby/spdystream spdy/{types,read,write}.go.
+//! Left out, not visible in a run: flow control. Clients neither send nor expect updates of windows.
 
 use std::collections::BTreeMap;
 

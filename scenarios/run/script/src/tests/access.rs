@@ -135,7 +135,7 @@ fn a_user_grants_only_what_it_holds() {
         grant.call("patcher", "--verb=get,patch --resource=configmaps");
         let map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: e}}";
         expect(kubectl("apply --server-side -f - --as=ada", map).stderr.contains("cannot create"), "an apply");
-        let node = "auth can-i get nodes --as=system:node:worker-1 --as-group=system:nodes";
+        let node = "auth can-i get nodes/worker-1 --as=system:node:worker-1 --as-group=system:nodes";
         expect(kubectl(node).stdout == "yes\n", "the server decides");"#,
     );
 }

@@ -4,9 +4,10 @@
 //! by the number of the request that created them. When the stream ends, for whatever reason, its watches are
 //! cancelled.
 //!
-//! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{watch,lease}.go, server/storage/mvcc/watcher.go. Left out:
-//! fragments of a response, which clients ask for but do not need; the metadata `hasleader`, because every watch ends
-//! when its member has no leader.
+//! Models: etcd v3.6.13 server/etcdserver/api/v3rpc/{watch,lease}.go, server/storage/mvcc/watcher.go.
+//! Left out, not visible in a run: fragments of a response, which clients put together again.
+//! Left out, in the limits as "every watch of a real client": the metadata `hasleader`, without which a watch would
+//! outlast the leader.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;

@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/watch.go (`HandleWS`),
 //! pkg/authentication/request/websocket/protocol.go, staging/src/k8s.io/streaming/pkg/httpstream/wsstream/stream.go.
-//! Left out: events as protobuf.
+//! Left out, in the limits as "protobuf over a WebSocket": such events; they come as JSON.
 
 use std::pin::pin;
 

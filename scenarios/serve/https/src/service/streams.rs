@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/registry/core/pod/rest/subresources.go,
 //! staging/src/k8s.io/apimachinery/pkg/util/httpstream/{httpstream,spdy/upgrade}.go,
-//! staging/src/k8s.io/apimachinery/pkg/util/proxy/upgradeaware.go. Left out: WebSockets to programs in pods.
+//! staging/src/k8s.io/apimachinery/pkg/util/proxy/upgradeaware.go.
+//! Left out, with an error: WebSockets to programs in pods.
 
 use std::sync::Arc;
 

@@ -18,6 +18,7 @@ use crate::session::{ProcessId, etcd_http};
 
 /// Ports of the API server as kubeconfig files name them.
 const API_PORTS: [u16; 2] = [6443, 8443];
+const KUBELET_PORT: u16 = 10_250;
 /// The address of saved web pages, from the range for documentation.
 const SAVED: &str = "203.0.113.1";
 
@@ -146,6 +147,10 @@ impl Network<'_> {
             return Route::Listener { process, listener, http };
         }
         if let Some(address) = self.published(http.port) {
+            return self.send_to_cluster(id, address, Request::Http(http));
+        }
+        if http.port == KUBELET_PORT {
+            let address = self.hosts.world.setup().node_ip(self.hosts.current_node());
             return self.send_to_cluster(id, address, Request::Http(http));
         }
 
