@@ -15,9 +15,9 @@ use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
 
-/// Whether the manifest of a request has a resource version.
+/// Whether the manifest of a request has a resource version. An apply that creates its object ignores it.
 pub(super) fn names_version(request: &Request) -> bool {
-    let (Body::Json(manifest) | Body::Patch(Patch::Apply { manifest, .. })) = &request.body else { return false };
+    let Body::Json(manifest) = &request.body else { return false };
     manifest["metadata"]["resourceVersion"].as_str().is_some_and(|version| !matches!(version, "" | "0"))
 }
 
