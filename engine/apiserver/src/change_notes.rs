@@ -34,7 +34,7 @@ pub fn change_note(created: bool, new: &Option<Arc<Object>>, object: &Arc<Object
 
 fn pod_state(pod: &Pod) -> PodState {
     use objects::ContainerState;
-    let harmless = ["ContainerCreating", "PodInitializing", ""];
+    let harmless = ["ContainerCreating", "PodInitializing", "RestartingAllContainers", ""];
     let failing = pod.status.containers.iter().any(
         |container| matches!(&container.state, ContainerState::Waiting { reason, .. } if !harmless.contains(&&**reason)),
     );

@@ -1,19 +1,21 @@
 //! Admission of pods by the kubelet: repeats the scheduler's checks, for pods that bypassed it or were bound
-//! concurrently.
+//! concurrently. A new kubelet checks the pods that it finds running, too.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/lifecycle/predicate.go (generalFilter; a pod that does not fit the labels the
 //! kubelet knows is checked against the node as it is now), pkg/kubelet/kubelet.go (rejectPod),
 //! pkg/scheduler/scheduler.go (AdmissionCheck), pkg/kubelet/cm/node_container_manager_linux.go
 //! (GetNodeAllocatableReservation).
-//! Left out: the pod's operating system; devices that fail. The node's taints are those in the API server's last
-//! response about the node; if one of them would reject the pod, the node is read again.
+//! The node's taints are those in the API server's last response about the node; if one of them would reject the pod,
+//! the node is read again.
+//! Left out, not visible in a run: devices that fail (no fault makes one fail).
 
 use super::node::own_labels;
 use super::preemption::Short;
 use super::state::workers::Totals;
 use super::state::{PodWorker, Rejection, Stage};
-use super::{Context, Kubelet, Outcome, Purpose, memory, pod_of, static_pods, sysctls};
+use super::{Context, Kubelet, Outcome, Purpose, memory, phase, pod_of, static_pods, sysctls};
 use kernel::Duration;
+use kernel::sort::SharedSort;
 use objects::event::EventType;
 use objects::pod_terms::{Effect, Resources, Taint, tolerations};
 use objects::quantity::Quantity;
@@ -24,6 +26,9 @@ use protocol::kubelet::{KubeletConfiguration, Signal};
 use protocol::setup::{NodeSpec, Setup};
 use std::sync::Arc;
 
+/// The grace period of containers whose pod a new kubelet rejects; Kubernetes: HandlePodCleanups. [s]
+const ORPHAN_GRACE: u64 = 1;
+
 /// The resources of a node.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Offer {
@@ -31,7 +36,7 @@ pub(super) struct Offer {
     pub(super) capacity: Arc<[(Name, Name)]>,
     /// The capacity minus the reserve of hard eviction thresholds.
     pub(super) allocatable: Arc<[(Name, Name)]>,
-    resources: Resources,
+    pub(super) resources: Resources,
     pods: i64,
     labels: Labels,
 }
@@ -101,11 +106,7 @@ impl Kubelet {
         };
         let Some(worker) = self.pods.get(&uid) else { return };
         let pod = pod_of(&worker.object);
-        let foreign = pod.spec.api.os.as_ref().is_some_and(|os| !matches!(os.name.as_str(), "" | "linux"));
-        let foreign = foreign.then(|| Rejection {
-            reason: "PodOSNotSupported".to_owned(),
-            message: "Failed to admit pod as the OS field doesn't match node OS".to_owned(),
-        });
+        let foreign = Rejection::of_other_system(pod);
         // The kubelets of a saved cluster may allow more.
         let forbidden = || {
             sysctls::rejection(&pod.spec.api, &setup.kubelet.allowed_unsafe_sysctls)
@@ -120,9 +121,8 @@ impl Kubelet {
         if let Some(rejection) = rejection {
             return self.with_worker(uid, setup, out, |worker, ctx| worker.reject(rejection, ctx));
         }
-        let fits =
-            pod.spec.terms.required_nodes.as_ref().is_none_or(|nodes| nodes.matches(&self.name, &self.offer.labels));
-        if fits && bears(pod, &self.node.taints) {
+        let fits = |labels: &Labels| self.misfit(pod, labels).is_none();
+        if fits(&self.offer.labels) && self.node.labels.as_deref().is_none_or(fits) {
             let says = memory::declares_memory(pod);
             self.with_worker(uid, setup, out, PodWorker::admit);
             if says {
@@ -141,23 +141,53 @@ impl Kubelet {
         let pod = pod_of(&worker.object);
         let object = result.ok().and_then(|answer| answer.object().cloned());
         let node = object.as_ref().and_then(|object| object.as_node());
-        let nodes = pod.spec.terms.required_nodes.as_ref();
-        let fits = node.is_some_and(|node| nodes.is_none_or(|nodes| nodes.matches(&self.name, &node.meta.labels)));
-        let borne = node.is_none_or(|node| bears(pod, &node.taints));
         if let Some(node) = node {
-            self.node.taints = node.taints.clone();
+            self.node.learn(node);
         }
-        self.with_worker(uid, setup, out, |worker, ctx| {
-            if !fits {
-                let why = "node(s) didn't match Pod's node affinity/selector";
-                return worker.reject(Rejection::predicate("NodeAffinity", why), ctx);
-            }
-            if !borne {
-                let why = "node(s) had untolerated taint(s)";
-                return worker.reject(Rejection::predicate("TaintToleration", why), ctx);
-            }
-            worker.admit(ctx);
+        let rejection = self.misfit(pod, self.node.labels.as_deref().unwrap_or(&self.offer.labels));
+        self.with_worker(uid, setup, out, |worker, ctx| match rejection {
+            Some(rejection) => worker.reject(rejection, ctx),
+            None => worker.admit(ctx),
         });
+    }
+
+    /// Checks the pods that a new kubelet has found, once it knows them and its node. Of what admission looks at, only
+    /// labels, taints and `maxPods` can have changed since they were admitted.
+    pub(super) fn readmit(&mut self, setup: &Setup, out: &mut Effects) {
+        let Some(labels) = self.node.labels.clone().filter(|_| self.informer.synced()) else { return };
+        let found = std::mem::take(&mut self.to_readmit);
+        let runs = |worker: &&PodWorker| worker.stage == Stage::Containers && !phase::of(worker).terminal();
+        let mut pods: Vec<&Pod> =
+            found.iter().filter_map(|uid| self.pods.get(uid)).filter(runs).map(PodWorker::pod).collect();
+        // Critical pods would preempt older ones.
+        pods.shared_sort_by_key(|pod| (!static_pods::is_critical(pod), pod.meta.created));
+
+        let capacity = self.offer.pods;
+        let mut used = 0;
+        let mut rejected = Vec::new();
+        for pod in pods {
+            let short = (used >= capacity).then(|| Short { resource: "pods".into(), requested: 1, used, capacity });
+            let full = short.as_ref().map(Rejection::out_of);
+            match Rejection::of_other_system(pod).or(full).or_else(|| self.misfit(pod, &labels)) {
+                Some(rejection) => rejected.push((pod.meta.uid, rejection)),
+                None => used += 1,
+            }
+        }
+
+        let cause = out.cause();
+        for (uid, rejection) in rejected {
+            self.with_worker(uid, setup, out, |worker, ctx| worker.reject(rejection, ctx));
+            out.because(cause);
+        }
+    }
+
+    /// Why a pod does not fit the node's taints, or these labels.
+    fn misfit(&self, pod: &Pod, labels: &Labels) -> Option<Rejection> {
+        if pod.spec.terms.required_nodes.as_ref().is_some_and(|nodes| !nodes.matches(&self.name, labels)) {
+            return Some(Rejection::predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector"));
+        }
+        (!bears(pod, &self.node.taints))
+            .then(|| Rejection::predicate("TaintToleration", "node(s) had untolerated taint(s)"))
     }
 
     /// The admitted pods except one.
@@ -221,6 +251,18 @@ impl Rejection {
         }
     }
 
+    /// The rejection of a pod whose label or spec names another operating system than Linux.
+    fn of_other_system(pod: &Pod) -> Option<Self> {
+        let (reason, why) = if pod.meta.labels.get("kubernetes.io/os").is_some_and(|os| &**os != "linux") {
+            ("PodOSSelectorNodeLabelDoesNotMatch", "`kubernetes.io/os` label doesn't match node label")
+        } else if pod.spec.api.os.as_ref().is_some_and(|os| !matches!(os.name.as_str(), "" | "linux")) {
+            ("PodOSNotSupported", "OS field doesn't match node OS")
+        } else {
+            return None;
+        };
+        Some(Rejection { reason: reason.to_owned(), message: format!("Failed to admit pod as the {why}") })
+    }
+
     /// The rejection of a critical pod for which preemption is not possible.
     fn no_victims(short: &[Short]) -> Self {
         let missing: Vec<String> = short.iter().map(Short::text).collect();
@@ -246,8 +288,11 @@ impl PodWorker {
         let reason = objects::Text::from(rejection.reason.clone());
         let message = rejection.message.as_str().into();
         ctx.recorder.record(agent, regarding, EventType::Warning, reason, message, ctx.out);
-        self.admitted = Some(ctx.now());
         self.rejection = Some(Box::new(rejection));
+        if self.stage == Stage::Containers {
+            return self.stop_all(ORPHAN_GRACE, ctx);
+        }
+        self.admitted = Some(ctx.now());
         self.stage = Stage::Terminated;
         self.report_now(ctx);
     }

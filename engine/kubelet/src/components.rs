@@ -7,9 +7,8 @@
 //! Models: nothing of Kubernetes; it is what the container runtime does with the program.
 
 use super::Kubelet;
-use super::state::{Component, PodWorker, Reported, Run};
+use super::state::{Component, PodWorker, Reported, Run, START_ERROR};
 use super::static_pods::is_static;
-use super::status::START_ERROR;
 use kernel::{Duration, Instant};
 use objects::{Name, Pod, Uid};
 use protocol::distribution::{ContainerStep, KUBE_PROXY};

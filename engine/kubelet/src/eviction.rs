@@ -6,9 +6,11 @@
 //! declare (`memory`), and the disk is monitored if its size is given or programs have written much (`node_disk`).
 //! Without any of these nothing is monitored.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/eviction/{eviction_manager,helpers}.go. Left out: inodes, a separate image
-//! filesystem's own ranking, the threshold of the pods' common cgroup, the kernel's memory notification (off by
-//! default).
+//! Models: kubernetes v1.36.2 pkg/kubelet/eviction/{eviction_manager,helpers}.go.
+//! Left out, with the assumption `allocatable-memory`: the threshold of the pods' common cgroup.
+//! Left out, with an error: thresholds for inodes.
+//! Left out, with the assumption `node-setting`: the kernel's memory notification (off by default).
+//! Left out, not visible in a run: the ranking for a separate image filesystem (nodes have one disk).
 
 use protocol::kubelet::binary;
 use std::collections::BTreeMap;
@@ -20,7 +22,8 @@ use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::pod_terms::{Effect, QosClass, Taint, tolerations};
 use objects::quantity::{Format, Quantity};
-use objects::{Name, Pod, Uid};
+use objects::{Key, Kind, Name, Pod, Uid};
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::event::{Effects, Event};
 use protocol::kubelet::{Amount, Pressure, Signal, Threshold};
 use protocol::setup::Setup;
@@ -117,10 +120,22 @@ impl Kubelet {
             self.foresee_oom(setup, out);
             return self.look_after(CLEANUP.1, out);
         }
+        self.report_allocatable(setup, out);
         self.evictions.looks = self.may_be_short(setup);
         if self.evictions.looks {
             self.foresee_oom(setup, out);
             self.look_after(EVERY, out);
+        }
+    }
+
+    /// A real kubelet also evicts if the pods together exceed the allocatable memory.
+    fn report_allocatable(&self, setup: &Setup, out: &mut Effects) {
+        let has_reserve = setup.nodes.get(self.index as usize).is_some_and(|spec| !spec.allocatable.is_empty());
+        if has_reserve
+            && !self.evictions.under(Pressure::Memory)
+            && self.declared_memory(out.now()).is_some_and(|used| used > self.offer.resources.memory)
+        {
+            AssumptionKind::AllocatableMemory.about(object_name(Kind::Node, &Key::new("", &self.name))).report(out);
         }
     }
 

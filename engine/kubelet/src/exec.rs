@@ -4,7 +4,8 @@
 //! line may be `exit 3`. Without it the command is simulated, see `inside`. A cluster without programs of images
 //! (`image_programs: false`) answers a command that cannot fail, such as `echo`, without opening the container.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (GetExec), server/server.go. Left out: input, terminals.
+//! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (GetExec), server/server.go.
+//! Input and terminals are in `inside::commands`.
 
 use super::logs::MAX_LINES;
 use super::program;

@@ -4,15 +4,19 @@
 //! request goes through the cluster's network; any reply is a success, whatever its status.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/lifecycle/handlers.go, kuberuntime/kuberuntime_container.go (startContainer,
-//! executePreStopHook). Left out: redirects, TLS.
+//! executePreStopHook).
+//! Left out, with the assumption `redirect`: redirects.
+//! Left out, with the assumption `field`: TLS.
 
 use std::net::Ipv4Addr;
 
 use container::{HttpRequest, NetError, Reply, Request};
 use k8s_openapi::api::core::v1 as api;
+use protocol::assumption::AssumptionKind;
 use protocol::event::Event;
 use protocol::inside::{Caller, InsideEvent};
 use protocol::kubelet::PodEvent;
+use protocol::trace::note::ContainerStep;
 
 use super::Context;
 use super::health::describes_answers;
@@ -20,6 +24,7 @@ use super::inside::own_commands::Own;
 use super::listening::{DRAINS, LISTENS_AFTER};
 use super::probes;
 use super::program::{self, STOP, annotation_of};
+use super::records::{POST_START, hook_result};
 use super::state::{PodWorker, Run, Stage};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
@@ -78,6 +83,7 @@ impl PodWorker {
 
     /// Starts the n-th container's postStart hook. No other container of the pod is started until it ends.
     pub(super) fn begin_post_start(&mut self, n: usize, hook: Hook, ctx: &mut Context<'_, '_>) {
+        self.note_step(n, ContainerStep::HookStarted, POST_START, ctx);
         let program = &mut self.container_mut(n).program;
         program.hooked = true;
         let number = program.number;
@@ -115,13 +121,15 @@ impl PodWorker {
             Some(result) => result.code == 0 && result.refused.is_none(),
             None => self.post_start(n, begun).is_none_or(|hook| hook.ok),
         };
-        self.end_post_start(n, ok, ctx);
+        self.end_post_start(n, hook_result(ok), ctx);
     }
 
-    fn end_post_start(&mut self, n: usize, ok: bool, ctx: &mut Context<'_, '_>) {
+    pub(super) fn end_post_start(&mut self, n: usize, result: ContainerStep, ctx: &mut Context<'_, '_>) {
+        self.note_step(n, result, POST_START, ctx);
         self.container_mut(n).program.hooked = false;
         self.current = None;
-        if !ok {
+        if result == ContainerStep::HookFailed {
+            self.container_mut(n).program.hook_failed = true;
             self.event(EventType::Warning, "FailedPostStartHook", "PostStartHook failed".to_owned(), n, ctx);
             self.kill(n, Some("FailedPostStartHook".to_owned()), self.grace_of_spec().max(0) as u64, false, ctx);
         } else {
@@ -179,12 +187,18 @@ impl PodWorker {
 
     /// The request of a hook has a reply, or has failed.
     pub(super) fn hook_answered(&mut self, n: usize, own: Own, reply: &Reply, ctx: &mut Context<'_, '_>) {
-        let ok = matches!(reply, Reply::Http(_));
+        if let Reply::Http(reply) = reply
+            && let Some(target) = probes::redirect_of(reply)
+        {
+            self.assumption(n, AssumptionKind::UnfollowedRedirect).subject(target).report(ctx.out);
+        }
+
+        let result = hook_result(matches!(reply, Reply::Http(_)));
         match own {
             Own::PostStart if self.locate(n).1.program.hooked && self.stage < Stage::Terminating => {
-                self.end_post_start(n, ok, ctx)
+                self.end_post_start(n, result, ctx)
             }
-            Own::PreStop => self.end_pre_stop(n, !ok, ctx),
+            Own::PreStop => self.end_pre_stop(n, result, ctx),
             Own::PostStart | Own::Probe(_) => {}
         }
     }

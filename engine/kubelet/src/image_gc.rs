@@ -1,8 +1,9 @@
 //! Image garbage collection: deletes unused images when the disk fills up, the least recently used first.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/images/image_gc_manager.go, pkg/kubelet/kubelet.go (StartGarbageCollection).
-//! It is active if the size of the node's disk is given. Left out: a maximum age (none by default); that images share
-//! layers on the disk.
+//! It is active if the size of the node's disk is given.
+//! Left out, with the assumption `node-setting`: a maximum age (none by default).
+//! Left out, in the limits as "each image takes its full size": that images share layers on the disk.
 
 use super::state::{PodWorker, Stage};
 use super::{Kubelet, KubeletEvent, pod_of};

@@ -11,11 +11,12 @@
 //! terminated by the node in `eviction` with `ranking`, `local_storage`, `system_oom` and `image_gc`, `preemption`,
 //! `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
 //! `pod_network` has the network plugin and addresses, `name_server` the containers that answer lookups,
-//! `runtime` the container runtime as an operator sees it.
+//! `runtime` the container runtime as an operator sees it, `restart_all` the restart of a whole pod, `records` the
+//! trace records of containers.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
-//! config/config.go, images/image_manager.go. Left out: PLEG's polling (container states are known immediately, as with
-//! on-demand relist).
+//! config/config.go, images/image_manager.go.
+//! Left out, in the limits as "notices an exit at once": PLEG's polling, once a second.
 
 mod admission;
 mod adoption;
@@ -25,6 +26,7 @@ mod components;
 mod container_run;
 mod containers;
 mod cpu;
+mod csi_node;
 mod disks;
 mod ephemeral;
 mod eviction;
@@ -32,6 +34,7 @@ pub mod exec;
 pub mod health;
 mod hooks;
 mod image_gc;
+mod image_names;
 mod images;
 pub mod inside;
 pub mod listening;
@@ -57,10 +60,12 @@ pub mod program;
 pub mod program_override;
 mod pulls;
 mod ranking;
+mod records;
 mod report;
 mod resize;
 mod resources;
 mod restart;
+mod restart_all;
 mod runtime;
 pub mod serving;
 pub mod shutdown;
@@ -95,6 +100,7 @@ pub use self::static_pods::read as read_static_pod;
 use kernel::{Duration, Endpoint, Instant, Latency, Open};
 use objects::selector::FieldSelector;
 use objects::{Kind, Name, Object, Pod, Uid};
+use protocol::assumption::AssumptionKind;
 use protocol::client::informer::Change;
 use protocol::client::recorder::Verdict;
 use protocol::client::{Agent, Connection, Informer, Recorder, Store};
@@ -121,6 +127,8 @@ pub struct Kubelet {
     missed_events: Vec<(Uid, PodEvent)>,
     /// Containers that ended with the machine's power, as recorded on its disk.
     lost_containers: BTreeMap<Uid, LostContainers>,
+    /// Pods that this process has found on the node, until it has checked that they still fit.
+    to_readmit: Vec<Uid>,
     /// How often the machine has lost power.
     boots: u32,
     /// Whether its first process goes on where that of the saved cluster was.
@@ -151,6 +159,7 @@ pub struct Kubelet {
 #[derive(Clone, Copy, Debug)]
 enum Purpose {
     Register,
+    CsiNode,
     /// Reads the node's object, which existed at the registration.
     OwnNode,
     /// Reads the node's object after renewals have failed for a while.
@@ -159,6 +168,8 @@ enum Purpose {
     NodeFor(Uid),
     NodeStatus,
     LeaseGet,
+    /// Reads the node's object, which owns a new lease.
+    LeaseOwner,
     LeaseCreate,
     LeaseRenew,
     /// Reads the pod before its status is written.
@@ -212,6 +223,7 @@ impl Kubelet {
             pods: Workers::default(),
             missed_events: Vec::new(),
             lost_containers: BTreeMap::new(),
+            to_readmit: Vec::new(),
             boots: 0,
             resumes: false,
             offer: Arc::new(spec.map(|spec| Offer::of(spec, &setup.kubelet)).unwrap_or_default()),
@@ -256,6 +268,7 @@ impl Kubelet {
                 }
                 if self.informer.synced() && !before {
                     self.clean_up(setup, out);
+                    self.readmit(setup, out);
                     self.sync_mirrors(setup, out);
                 }
             }
@@ -265,6 +278,7 @@ impl Kubelet {
             }
             KubeletEvent::Delivery(Delivery::WatchEnded { .. }) => {}
             KubeletEvent::Register => self.register(setup, out),
+            KubeletEvent::CreateCsiNode => self.create_csi_node(setup, out),
             KubeletEvent::Rewatch => self.informer.start(self.agent(), &mut self.connection, out),
             KubeletEvent::NodeReady => self.node_ready(setup, out),
             KubeletEvent::StatusCheck => self.check_node_status(setup, out),
@@ -328,6 +342,11 @@ impl Kubelet {
     fn miss(&mut self, uid: Uid, event: PodEvent, setup: &Setup, out: &mut Effects) {
         if let Some(worker) = self.pods.get_mut(&uid) {
             worker.run_unobserved(event, out.now());
+            if let PodEvent::Probe(n, _) = event
+                && self.running
+            {
+                worker.assumption(n.into(), AssumptionKind::StoppedRuntime).report(out);
+            }
             if setup.traffic {
                 worker.choose_server(setup);
                 worker.report_server(self.index, out);
@@ -360,9 +379,11 @@ impl Kubelet {
         let Some(purpose) = self.requests.remove(reply.number) else { return };
         match purpose {
             Purpose::Register => self.registered(reply.result, setup, out),
+            Purpose::CsiNode => self.csi_node_created(&reply.result, out),
             Purpose::OwnNode => self.own_node_read(reply.result, setup, out),
             Purpose::NodeFor(uid) => self.node_read_for(uid, reply.result, setup, out),
             Purpose::NodeAgain => self.node_read_again(reply.result),
+            Purpose::LeaseOwner => self.lease_owner_read(&reply.result, setup, out),
             Purpose::NodeStatus => self.status_replied(reply.result),
             Purpose::LeaseGet | Purpose::LeaseCreate | Purpose::LeaseRenew => {
                 self.lease_replied(purpose, reply.result, setup, out)

@@ -12,10 +12,12 @@ use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::node::{NodeImage, NodeStatus, Taint};
 use objects::text::common;
-use objects::{Condition, Key, Kind, Labels, Lease, Name, Node, Object, ObjectMeta, ObjectReference};
+use objects::{
+    Condition, Key, Kind, Labels, Lease, Name, Node, Object, ObjectMeta, ObjectReference, OwnerReference, Uid,
+};
 use protocol::client::connection::Call;
 use protocol::event::{Effects, Event};
-use protocol::request::{Patch, Request};
+use protocol::request::{Answer, Patch, Request};
 use protocol::setup::{NodeSpec, Setup};
 
 /// The state of the node's registration, lease and status.
@@ -37,7 +39,8 @@ pub(super) struct NodeState {
     was_ready: bool,
     /// Whether only the network plugin keeps it from being ready.
     awaits_network: bool,
-    /// Its taints, as of the API server's last response.
+    /// Its labels and taints, as of the API server's last response; `None` before the first.
+    pub(super) labels: Option<Arc<Labels>>,
     pub(super) taints: Arc<[Taint]>,
     /// Each reported pressure condition, and the time of its last transition.
     pressures: [(bool, Instant); 3],
@@ -61,6 +64,7 @@ impl NodeState {
             last_renewal: None,
             was_ready: false,
             awaits_network: false,
+            labels: None,
             taints: Arc::new([]),
             pressures: [(false, Instant::START); 3],
             boots: 0,
@@ -71,6 +75,11 @@ impl NodeState {
     /// The process ended.
     pub(super) fn forget(&mut self) {
         *self = NodeState { renewals: self.renewals, boots: self.boots, saved: self.saved.take(), ..NodeState::new(0) };
+    }
+
+    pub(super) fn learn(&mut self, node: &Node) {
+        self.labels = Some(node.meta.labels.clone());
+        self.taints = node.taints.clone();
     }
 
     /// Records the boot count. Returns true if the last boot has not been reported yet.
@@ -154,10 +163,7 @@ impl Kubelet {
                 let wait = Duration::from_secs(1);
                 out.after(wait, Event::Kubelet(self.index, KubeletEvent::Register));
             }
-            Ok(answer) => {
-                self.static_pods.node = answer.object().map(|node| node.meta().uid);
-                self.is_registered(setup, out)
-            }
+            Ok(answer) => self.is_registered(&answer, setup, out),
         }
     }
 
@@ -165,16 +171,20 @@ impl Kubelet {
     pub(super) fn own_node_read(&mut self, result: Outcome, setup: &Setup, out: &mut Effects) {
         match result {
             Ok(answer) => {
-                self.static_pods.node = answer.object().map(|node| node.meta().uid);
                 self.node.was_ready = answer.object().and_then(|node| node.as_node()).is_some_and(Node::ready);
-                self.is_registered(setup, out);
+                self.is_registered(&answer, setup, out);
             }
             Err(_) => out.after(Duration::from_secs(1), Event::Kubelet(self.index, KubeletEvent::Register)),
         }
     }
 
-    fn is_registered(&mut self, setup: &Setup, out: &mut Effects) {
+    fn is_registered(&mut self, answer: &Answer, setup: &Setup, out: &mut Effects) {
+        if let Some(node) = answer.object().and_then(|node| node.as_node()) {
+            self.static_pods.node = Some(node.meta.uid);
+            self.node.learn(node);
+        }
         if !self.resumes {
+            self.create_csi_node(setup, out);
             let message = "Updated Node Allocatable limit across pods".to_owned();
             self.record_node_event(EventType::Normal, "NodeAllocatableEnforced", message, out);
             for reason in ["NodeHasSufficientMemory", "NodeHasNoDiskPressure", "NodeHasSufficientPID"] {
@@ -185,6 +195,7 @@ impl Kubelet {
         out.after(wait, Event::Kubelet(self.index, KubeletEvent::NodeReady));
         self.get_lease(out);
         self.sync_mirrors(setup, out);
+        self.readmit(setup, out);
     }
 
     /// Handles the response to a status report; after a failure the next check sends another.
@@ -193,7 +204,7 @@ impl Kubelet {
             Err(_) => self.node.reported = None,
             Ok(answer) => {
                 if let Some(node) = answer.object().and_then(|node| node.as_node()) {
-                    self.node.taints = node.taints.clone();
+                    self.node.learn(node);
                 }
             }
         }
@@ -315,19 +326,15 @@ impl Kubelet {
 
     pub(super) fn lease_replied(&mut self, purpose: Purpose, result: Outcome, setup: &Setup, out: &mut Effects) {
         match (purpose, result) {
-            (Purpose::LeaseGet, Err(status)) if status.is_not_found() => {
-                let lease = Lease {
-                    meta: ObjectMeta::of(self.lease_key()),
-                    holder: self.name.clone(),
-                    duration_seconds: 40,
-                    acquired: None,
-                    renewed: out.wall(),
-                    transitions: 0,
-                };
-                let number =
-                    self.connection.send(self.agent(), Call::create(Object::Lease(lease)), Duration::ZERO, out);
-                self.requests.insert(number, Purpose::LeaseCreate);
-            }
+            (Purpose::LeaseGet, Err(status)) if status.is_not_found() => match self.static_pods.node {
+                Some(node) if self.node.last_renewal.is_none() => self.create_lease(node, out),
+                // The lease may have been deleted with its node.
+                _ => {
+                    let call = Call::get(Kind::Node, Key::new("", &self.name));
+                    let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
+                    self.requests.insert(number, Purpose::LeaseOwner);
+                }
+            },
             (Purpose::LeaseGet, Ok(answer)) => {
                 self.node.lease = answer.object().cloned();
                 self.renew_lease(out);
@@ -346,6 +353,30 @@ impl Kubelet {
                 out.after(wait, Event::Kubelet(self.index, KubeletEvent::RenewLease));
             }
         }
+    }
+
+    /// Handles the node's object, read for a new lease. Without a node there is no lease.
+    pub(super) fn lease_owner_read(&mut self, result: &Outcome, setup: &Setup, out: &mut Effects) {
+        match result.as_ref().ok().and_then(Answer::object) {
+            Some(node) => self.create_lease(node.meta().uid, out),
+            None => out.after(setup.profile.kubelet.lease_renew, Event::Kubelet(self.index, KubeletEvent::RenewLease)),
+        }
+    }
+
+    fn create_lease(&mut self, node: Uid, out: &mut Effects) {
+        let mut meta = ObjectMeta::of(self.lease_key());
+        meta.owners = Arc::new([OwnerReference {
+            api_version: common("v1"),
+            kind: common("Node"),
+            name: self.name.clone(),
+            uid: node,
+            controller: false,
+            block_owner_deletion: false,
+        }]);
+        let holder = self.name.clone();
+        let lease = Lease { meta, holder, duration_seconds: 40, acquired: None, renewed: out.wall(), transitions: 0 };
+        let number = self.connection.send(self.agent(), Call::create(Object::Lease(lease)), Duration::ZERO, out);
+        self.requests.insert(number, Purpose::LeaseCreate);
     }
 
     /// Sets the timer of the next renewal.

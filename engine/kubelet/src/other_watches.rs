@@ -7,8 +7,9 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet.go (NewMainKubelet), volume_host.go,
 //! util/manager/watch_based_manager.go, pkg/api/v1/pod/util.go (VisitPodSecretNames, VisitPodConfigmapNames),
-//! client-go tools/cache/reflector.go (defaultMinWatchTimeout). Left out: secrets of storage drivers; immutable
-//! objects, whose watches are closed.
+//! client-go tools/cache/reflector.go (defaultMinWatchTimeout).
+//! Left out, with the assumption `field`: secrets of storage drivers.
+//! Left out, in the limits as "also of immutable ones": that the watches of immutable objects are closed.
 
 use k8s_openapi::api::core::v1 as api;
 

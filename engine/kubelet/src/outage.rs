@@ -1,9 +1,9 @@
 //! What remains after the end of the kubelet's process, and after a power failure of the machine.
 //!
 //! Containers keep running without their kubelet. The next process finds them, gets its pods from the API server,
-//! terminates those that are being deleted and removes those that no longer exist. A power failure ends all containers;
-//! the disk only records that they existed. After the boot each pod gets a new sandbox, runs its init containers again,
-//! and counts a restart of every container.
+//! admits them again, terminates those that are being deleted and removes those that no longer exist. A power failure
+//! ends all containers; the disk only records that they existed. After the boot each pod gets a new sandbox, runs its
+//! init containers again, and counts a restart of every container.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,kubelet_pods}.go (HandlePodCleanups),
 //! kuberuntime/kuberuntime_manager.go (computePodActions: a sandbox that is gone); exit code and reason of containers
@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use super::node::node_reference;
 use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage, UNKNOWN_EXIT};
-use super::{Kubelet, pod_of, static_pods, status};
+use super::{Kubelet, static_pods};
 use kernel::Instant;
 use objects::event::EventType;
 use objects::{Kind, Text, Uid};
@@ -85,6 +85,7 @@ impl Kubelet {
             self.record_node_event(EventType::Warning, "Rebooted", message, out);
         }
         let found = if self.resumes { Vec::new() } else { self.pods.keys().copied().collect::<Vec<Uid>>() };
+        self.to_readmit.clone_from(&found);
         for uid in found {
             self.with_worker(uid, setup, out, |worker, _| worker.found_again());
         }
@@ -129,9 +130,10 @@ impl Kubelet {
 }
 
 impl PodWorker {
-    /// Whether the pod's state does not depend on a kubelet: everything has been started, or it is terminating.
+    /// Whether the pod's state does not depend on a kubelet: a container has been started, or none will be.
     fn independent_of_kubelet(&self) -> bool {
-        self.stage >= Stage::Terminating || self.stage == Stage::Containers && self.next().is_none()
+        let has_begun = self.containers().any(|container| container.program.number > 0);
+        self.stage >= Stage::Terminating || self.stage == Stage::Containers && (has_begun || self.next().is_none())
     }
 
     /// Handles an event of a container while no kubelet runs.
@@ -146,22 +148,26 @@ impl PodWorker {
 
     /// Restores the containers that ended with the machine's power; the boot is at `now`.
     pub(super) fn remember(&mut self, lost: LostContainers, now: Instant) {
-        let policy = pod_of(&self.object).spec.api.restart_policy.as_deref().unwrap_or("Always");
-        let deleting = pod_of(&self.object).meta.deleting();
-        let again = |exit_code: i32| !deleting && (policy == "Always" || policy == "OnFailure" && exit_code != 0);
-        let dead: Vec<Container> =
-            lost.containers.into_iter().map(|container| container.after_power_loss(now)).collect();
-        let anew = |container: &Container| match container.run {
-            Run::Ended { exit_code, .. } => again(exit_code),
-            _ => !deleting,
-        };
+        let dead = |all: Vec<Container>| all.into_iter().map(|container| container.after_power_loss(now)).collect();
+        self.init_containers = dead(lost.init_containers);
+        self.containers = dead(lost.containers);
         for (new, old) in self.ephemeral.iter_mut().zip(lost.ephemeral) {
             new.container = old.container.after_power_loss(now);
         }
-        let any = dead.iter().any(anew);
-        self.containers = dead.into_iter().map(|it| if anew(&it) { it.anew() } else { it }).collect();
-        let dead = lost.init_containers.into_iter().map(|container| container.after_power_loss(now));
-        self.init_containers = dead.map(|container| if any { container.anew() } else { container }).collect();
+
+        let starts = |n: &usize| match self.locate(*n).1.run {
+            Run::Ended { exit_code, .. } => self.restarts_after(*n, exit_code),
+            _ => true,
+        };
+        let init = self.init_containers.len();
+        let starting: Vec<usize> = (init..self.first_ephemeral()).filter(starts).collect();
+        if starting.is_empty() || self.pod().meta.deleting() {
+            return;
+        }
+        for n in (0..init).chain(starting) {
+            self.container_mut(n).restart_after_boot();
+            self.take_image(n);
+        }
     }
 }
 
@@ -170,26 +176,20 @@ impl Container {
     fn after_power_loss(mut self, now: Instant) -> Self {
         if let Run::Running { started, id, .. } = self.run {
             self.run = Run::Ended { exit_code: UNKNOWN_EXIT, oom: false, started, finished: now, id };
+            self.program.ending = None;
+            self.program.hooked = false;
         }
+        self.program.stop = None;
         self
     }
 
-    /// The state in which it is started again, if it ever was.
-    fn anew(mut self) -> Self {
-        let ended = match self.run {
-            Run::Ended { exit_code, oom, started, finished, id } => {
-                self.last = Some(status::terminated(exit_code, oom, &self.program.message, (started, finished), id));
-                true
-            }
-            // Its end has been reported; the wait for its restart is unknown to a new kubelet.
-            _ => self.crashes.waits,
-        };
-        if ended {
+    /// Counts a restart, if it has ever run. A back-off is unknown to the new kubelet.
+    fn restart_after_boot(&mut self) {
+        if self.await_restart() || self.crashes.waits {
             self.restarts += 1;
             self.is_restarting = true;
             self.crashes = Default::default();
             self.run = Run::Waiting { reason: Text::default(), message: Text::default() };
         }
-        self
     }
 }

@@ -7,7 +7,7 @@ use objects::Phase;
 
 pub(super) fn of(worker: &PodWorker) -> Phase {
     let failed = |containers: &[Container]| {
-        containers.iter().any(|container| matches!(container.run, Run::Ended { exit_code, .. } if exit_code != 0))
+        containers.iter().any(|container| container.exit_code().is_some_and(|code| code != 0))
     };
     let never_started = |container: &Container| {
         // While the postStart hook runs, the kubelet still considers the container as waiting.
@@ -18,8 +18,9 @@ pub(super) fn of(worker: &PodWorker) -> Phase {
         return if lost || failed(&worker.containers) { Phase::Failed } else { Phase::Succeeded };
     }
     let init = worker.init_containers.len();
+    let restarts_all = worker.restarts_all();
     let for_good = |n: usize, container: &Container| match container.run {
-        Run::Ended { exit_code, .. } => !worker.restarts_after(n, exit_code),
+        Run::Ended { exit_code, .. } => !restarts_all && !worker.restarts_after(n, exit_code),
         _ => false,
     };
     let broken = |(n, container): (usize, &Container)| {
@@ -30,7 +31,8 @@ pub(super) fn of(worker: &PodWorker) -> Phase {
     if !worker.initialized && worker.init_containers.iter().enumerate().any(broken) {
         return if runs() { Phase::Pending } else { Phase::Failed };
     }
-    if worker.containers.iter().any(never_started) {
+    let initializes_again = |it: &Container| !it.sidecar && it.was_removed() && matches!(it.run, Run::Running { .. });
+    if worker.containers.iter().any(never_started) || worker.init_containers.iter().any(initializes_again) {
         return Phase::Pending;
     }
     let ended = worker.lasting_containers().enumerate().skip(init).all(|(n, container)| for_good(n, container));

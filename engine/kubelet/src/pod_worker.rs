@@ -16,7 +16,7 @@ use objects::pod::same;
 use objects::{Kind, Object};
 use protocol::event::Event;
 use protocol::metrics::{MetricsEvent, PodChange};
-use protocol::trace::note::PodStep;
+use protocol::trace::note::{ContainerStep, PodStep};
 use protocol::trace::{Note, What};
 
 impl PodWorker {
@@ -48,7 +48,7 @@ impl PodWorker {
                 && !self.pulling.lacks(n)
                 && !self.unconfigured.contains(&n)
         };
-        if self.finishing {
+        if self.finishing || !self.initialized && self.restarts_all() {
             return None;
         }
         if let Some(n) = self.next_ephemeral(due) {
@@ -72,6 +72,22 @@ impl PodWorker {
         self.forget_own_commands();
         let containers = self.init_containers.iter_mut().chain(&mut self.containers);
         containers.for_each(|container| container.crashes = container.crashes.forgotten());
+
+        // A start that was under way has ended with the earlier kubelet.
+        self.current = self.current.filter(|n| self.locate(*n).1.program.hooked);
+        self.configured = 0;
+        self.unconfigured.clear();
+        self.pulling.began = None;
+    }
+
+    /// A new kubelet starts the missing containers. It does not know of a postStart hook that still runs.
+    fn resume_starts(&mut self, ctx: &mut Context<'_, '_>) {
+        match self.current {
+            _ if self.stage != Stage::Containers => {}
+            Some(n) if self.locate(n).1.program.hooked => self.end_post_start(n, ContainerStep::HookAbandoned, ctx),
+            Some(_) => {}
+            None => self.start_next(ctx),
+        }
     }
 
     /// The start of the youngest running container, and whether the pod is ready.
@@ -111,6 +127,7 @@ impl PodWorker {
             self.begin_pulls_anew(ctx);
             self.restart_probers(ctx);
             self.resume_termination(ctx);
+            self.resume_starts(ctx);
             self.await_deadline(ctx);
         } else if !Arc::ptr_eq(&pod_of(&before).meta.annotations, &self.pod().meta.annotations) {
             self.look_at_health(ctx);
@@ -194,7 +211,7 @@ impl PodWorker {
             PodEvent::Started => self.started(ctx),
             PodEvent::PostStarted(n, number) => self.post_started(n.into(), number, ctx),
             PodEvent::Ready(n, number) => self.became_ready(n.into(), number, ctx),
-            PodEvent::Restart(n) => self.restart(n.into(), ctx),
+            PodEvent::Restart(n) => self.sync_restart(n.into(), ctx),
             PodEvent::Resize => self.resize_again(ctx),
             PodEvent::Deadline => self.deadline_passed(ctx),
         }
@@ -234,6 +251,11 @@ impl PodWorker {
             let (agent, regarding) = (ctx.agent(), self.object.reference());
             let message = "Pod sandbox changed, it will be killed and re-created.";
             ctx.recorder.record(agent, regarding, EventType::Normal, "SandboxChanged", message.into(), ctx.out);
+            let cause = ctx.out.cause();
+            for n in (0..self.first_ephemeral()).filter(|n| self.locate(*n).1.is_restarting) {
+                self.note_step(n, ContainerStep::Restarting, "SandboxChanged", ctx);
+                ctx.out.because(cause);
+            }
         }
         self.stage = Stage::Volumes;
         self.mount(ctx);

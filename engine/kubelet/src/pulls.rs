@@ -1,15 +1,15 @@
 //! Gets the image of a container: pull policy, queue, the registry's response, and failures.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/images/{image_manager,puller,helpers}.go (EnsureImageExists,
-//! throttledImageService), pkg/kubelet/kuberuntime/kuberuntime_container.go (startContainer). Left out: credentials and
-//! the checks that go with them.
+//! throttledImageService), pkg/kubelet/kuberuntime/kuberuntime_container.go (startContainer).
+//! Left out, with the assumption `field`: credentials and the checks that go with them.
 
 use protocol::kubelet::PodEvent;
 use protocol::kubelet::full_image_name;
 
 use super::Context;
 use super::images;
-use super::state::{PodWorker, Pulling, Run, Stage};
+use super::state::{PodWorker, Run, Stage};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Name, pod_terms};
@@ -91,8 +91,8 @@ impl PodWorker {
     /// A new kubelet does not know of earlier failures.
     pub(super) fn begin_pulls_anew(&mut self, ctx: &mut Context<'_, '_>) {
         if !self.pulling.lacking.is_empty() && self.stage == Stage::Containers {
-            self.pulling = Pulling { pulls: self.pulling.pulls, ..Pulling::default() };
-            self.start_next(ctx);
+            self.pulling.failed.clear();
+            self.pull_again(ctx);
         }
     }
 
@@ -106,7 +106,8 @@ impl PodWorker {
         if !ctx.images.may_pull(ctx.out.now()) {
             return self.pulled(Some("pull QPS exceeded"), ctx);
         }
-        let plan = images::plan(ctx.setup, ctx.images, &image, &self.pod().meta.name, self.pulling.pulls);
+        let outcome = self.pull_outcome(n, ctx);
+        let plan = images::plan(ctx.setup, ctx.images, &image, outcome, &self.pod().meta.name, self.pulling.pulls);
         self.pulling.size = plan.size;
         let request = PullRequest {
             node: ctx.index,
@@ -123,7 +124,8 @@ impl PodWorker {
 
     /// The pull has ended, with the image or with a failure.
     pub(super) fn pull_ended(&mut self, failure: Option<Failure>, ctx: &mut Context<'_, '_>) {
-        if self.stage < Stage::Terminating {
+        // An earlier kubelet may have asked for it.
+        if self.stage < Stage::Terminating && self.pulling.began.is_some() {
             let image = self.current.map(|n| self.locate(n).1.image.clone());
             let error = failure.zip(image).map(|(failure, image)| failure.text(&full_image_name(&image)));
             self.pulled(error.as_deref(), ctx);

@@ -2,8 +2,8 @@
 //! report without changes is skipped.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/status/status_manager.go (syncBatch, syncPod): GET, then PATCH if needed,
-//! then, once a terminated pod's last status is stored, DELETE without grace. Left out: the GET before a DELETE that is
-//! sent again.
+//! then, once a terminated pod's last status is stored, DELETE without grace.
+//! Left out, in the limits as "repeats a failed deletion": the GET before a DELETE that is sent again.
 
 use super::state::{PodWorker, Stage};
 use super::{Context, Outcome, Purpose, pod_of, status};

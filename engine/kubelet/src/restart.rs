@@ -2,23 +2,25 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/kuberuntime_manager.go (doBackOff, computePodActions), kubelet.go
 //! (limits), pod_workers.go (completeWork), pkg/kubelet/container/helpers.go (ShouldContainerBeRestarted),
-//! staging/src/k8s.io/client-go/util/ flowcontrol/backoff.go. Left out: rules that restart all containers of a pod
-//! (RestartAllContainers).
+//! staging/src/k8s.io/client-go/util/flowcontrol/backoff.go.
+//! Left out, in the limits as "`CrashLoopBackOff` shows one second": that the status shows a back-off only with the
+//! pod's next sync.
 
 use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
+use protocol::backoff::{CRASH_LOOP, CRASH_LOOP_FORGOTTEN};
 use protocol::kubelet::PodEvent;
+use protocol::trace::note::ContainerStep;
 
+use super::Context;
 use super::program::Program;
 use super::state::{Crashes, PodWorker, Run, Stage};
-use super::{Context, status};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
-use objects::{ContainerState, Name};
+use objects::{ContainerState, Name, Text};
 
-/// First wait, longest wait, and the time without a restart after which the back-off is reset.
-const BACKOFF: (Duration, Duration, Duration) =
-    (Duration::from_secs(10), Duration::from_secs(300), Duration::from_secs(600));
+/// Time from the beginning of a back-off until the status shows it, and no longer the exit.
+const BACKOFF_SEEN: Duration = Duration::from_secs(1);
 /// Interval of syncs of a pod in back-off; up to 50 % longer.
 const LOOK: Duration = Duration::from_secs(60);
 
@@ -45,13 +47,10 @@ impl PodWorker {
         if self.finishing || self.locate(n).1.sidecar {
             return !self.finishing;
         }
-        let own = self.spec_of(n).and_then(|spec| Some((spec, spec.restart_policy.as_deref()?)));
-        if let Some((spec, _)) = own
-            && spec.restart_policy_rules.iter().flatten().any(|rule| rule_restarts(rule, exit_code))
-        {
+        if self.rule_for(n, exit_code).is_some() {
             return true;
         }
-        match own.map_or(self.policy(), |(_, policy)| policy) {
+        match self.spec_of(n).and_then(|spec| spec.restart_policy.as_deref()).unwrap_or(self.policy()) {
             // An init container that succeeded is never restarted.
             "Always" => n >= self.init_containers.len() || exit_code != 0,
             "OnFailure" => exit_code != 0,
@@ -59,28 +58,56 @@ impl PodWorker {
         }
     }
 
-    /// The pod's images may have changed, the only field of a container that can. A running container is killed and
-    /// started with the new image whatever its restart policy; one that waits for its image uses the new one.
+    /// The action of the n-th container's first restart rule that matches an exit code.
+    pub(super) fn rule_for(&self, n: usize, exit_code: i32) -> Option<&str> {
+        let rules = self.spec_of(n)?.restart_policy_rules.as_ref()?;
+        rules.iter().find(|rule| rule_matches(rule, exit_code)).map(|rule| rule.action.as_str())
+    }
+
+    /// The pod's images may have changed. A running container is killed and started with the new image whatever its
+    /// restart policy; one that waits uses the new one at once.
     pub(super) fn look_at_images(&mut self, ctx: &mut Context<'_, '_>) {
-        for n in 0..self.init_containers.len() + self.containers.len() {
-            let Some(image) = self.spec_of(n).and_then(|spec| spec.image.as_deref()).map(Name::from) else { continue };
+        for n in 0..self.first_ephemeral() {
             let container = self.locate(n).1;
-            // Init containers that have completed are not run again.
-            if container.image == image || n < self.init_containers.len() && !container.sidecar {
+            if self.spec_of(n).and_then(|spec| spec.image.as_deref()).is_none_or(|image| *image == *container.image) {
                 continue;
             }
+
+            // An init container that runs may complete.
+            let lasts = container.sidecar || n >= self.init_containers.len();
             match container.run {
-                Run::Running { .. } if container.program.stop.is_none() => {
-                    let message = format!("Container {} definition changed, will be restarted", container.name);
-                    let grace = self.grace_of_spec().max(0) as u64;
-                    self.kill(n, Some(message), grace, true, ctx);
+                Run::Running { .. } if lasts && container.program.stop.is_none() => {
+                    let message = if container.sidecar {
+                        format!("Init container {} definition changed", container.name)
+                    } else {
+                        format!("Container {} definition changed, will be restarted", container.name)
+                    };
+                    self.kill(n, Some(message), self.grace_of_spec().max(0) as u64, true, ctx);
                 }
                 Run::Running { .. } | Run::Ended { .. } => {}
                 Run::Waiting { .. } => {
-                    self.container_mut(n).image = image;
+                    self.take_image(n);
                     self.begin_pulls_anew(ctx);
                 }
             }
+            self.reset_backoff(n, ctx);
+        }
+    }
+
+    /// The next run of the n-th container has the image of the present spec.
+    pub(super) fn take_image(&mut self, n: usize) {
+        if let Some(image) = self.spec_of(n).and_then(|spec| spec.image.as_deref()).map(Name::from) {
+            self.container_mut(n).image = image;
+        }
+    }
+
+    /// The n-th container has another image or other resources, to which its back-off belongs. Kubernetes:
+    /// GetBackoffKey.
+    pub(super) fn reset_backoff(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        let crashes = &mut self.container_mut(n).crashes;
+        *crashes = crashes.forgotten();
+        if crashes.waits {
+            ctx.after(Duration::ZERO, self.uid, PodEvent::Restart(n as u16));
         }
     }
 
@@ -99,66 +126,105 @@ impl PodWorker {
         }
     }
 
+    /// A sync of the pod looks at the n-th container, which may wait for its restart.
+    pub(super) fn sync_restart(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        if self.restarts_all() {
+            return self.finish_restart_of_all(ctx);
+        }
+
+        let container = self.locate(n).1;
+        match container.run {
+            Run::Ended { exit_code, .. } if self.restarts_after(n, exit_code) => self.restart(n, ctx),
+            _ if !container.crashes.waits || self.finishing => {}
+            _ if ctx.out.now() < container.crashes.next_look => {
+                self.show_backoff(n);
+                self.report_now(ctx);
+            }
+            _ => {
+                let finished = end_of(container.last.as_ref()).unwrap_or(ctx.out.wall());
+                self.restart_as_of(n, finished, ctx);
+            }
+        }
+    }
+
     /// Restarts a container that has ended, unless it is in back-off.
     pub(super) fn restart(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
-        self.restart_as_of(n, None, ctx);
+        let container = self.container_mut(n);
+        container.await_restart();
+        let finished = end_of(container.last.as_ref()).expect("only a container that has ended is restarted");
+
+        // A later report might find the next run, and the exit would never show.
+        self.report_now(ctx);
+        self.restart_as_of(n, finished, ctx);
+        if self.locate(n).1.crashes.waits {
+            ctx.after(BACKOFF_SEEN, self.uid, PodEvent::Restart(n as u16));
+        }
     }
 
     /// Restarts a container that the kubelet has killed in order to restart it. The sync that killed it also starts it,
     /// and only knows of the end before that one.
     pub(super) fn restart_killed(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
-        let before = match self.locate(n).1.last {
-            Some(ContainerState::Terminated { finished, .. }) => Some(finished),
-            _ => None,
-        };
-        self.restart_as_of(n, Some(before), ctx);
+        let container = self.container_mut(n);
+        container.await_restart();
+        // If it has never ended before, there is no wait, and the back-off does not grow.
+        let Some(finished) = end_of(container.before_last.as_deref()) else { return self.start_again(n, ctx) };
+
+        self.restart_as_of(n, finished, ctx);
+        if self.locate(n).1.crashes.waits {
+            self.show_backoff(n);
+        }
     }
 
-    /// `known`: the last end of the container that a sync knows, if it is not the real one.
-    fn restart_as_of(&mut self, n: usize, known: Option<Option<Instant>>, ctx: &mut Context<'_, '_>) {
+    /// Restarts the n-th container if its back-off, which counts from `finished`, is over.
+    fn restart_as_of(&mut self, n: usize, finished: Instant, ctx: &mut Context<'_, '_>) {
         let now = ctx.out.wall();
-        let (first, longest, forgotten) = BACKOFF;
-        let container = self.container_mut(n);
-        if let Run::Ended { exit_code, oom, started, finished, id } = container.run {
-            container.last =
-                Some(status::terminated(exit_code, oom, &container.program.message, (started, finished), id));
-        } else if !container.crashes.waits {
-            return;
-        }
-        let finished = match container.last {
-            Some(ContainerState::Terminated { finished, .. }) => finished,
-            _ => now,
-        };
-        let finished = match known {
-            // For the kubelet it has never ended: no wait, and the back-off does not grow.
-            Some(None) => return self.start_again(n, ctx),
-            Some(Some(before)) => before,
-            None => finished,
-        };
-        let container = self.container_mut(n);
-        let crashes = &mut container.crashes;
-        if finished.since(crashes.grew) > forgotten {
+        let crashes = &mut self.container_mut(n).crashes;
+        if finished.since(crashes.grew) > CRASH_LOOP_FORGOTTEN {
             crashes.wait = Duration::ZERO;
         }
+
         let left = (finished + crashes.wait).since(now);
-        if crashes.wait == Duration::ZERO || left == Duration::ZERO {
-            let next = if crashes.wait == Duration::ZERO { first } else { crashes.wait.times(2).min(longest) };
-            *crashes = Crashes { wait: next, grew: now, waits: false };
-            return self.start_again(n, ctx);
+        if crashes.wait > Duration::ZERO && left > Duration::ZERO {
+            return self.back_off(n, left, ctx);
         }
-        crashes.waits = true;
-        let (wait, name) = (crashes.wait, container.name.clone());
-        let (pod, uid) = (&self.pod().meta, self.uid);
-        let place = format!("{}_{}({uid})", pod.name, pod.namespace);
-        let message = format!("back-off {} restarting failed container={name} pod={place}", minutes(wait));
-        let event = format!("Back-off restarting failed container {name} in pod {place}");
-        self.container_mut(n).run = Run::Waiting { reason: "CrashLoopBackOff".into(), message: message.into() };
-        self.event(EventType::Warning, "BackOff", event, n, ctx);
+
+        let wait = crashes.wait.times(2).max(CRASH_LOOP.0).min(ctx.setup.kubelet.max_container_restart_period);
+        *crashes = Crashes { wait, grew: now, ..Crashes::default() };
+        self.start_again(n, ctx);
+    }
+
+    /// The n-th container has to wait for the time that is `left`.
+    fn back_off(&mut self, n: usize, left: Duration, ctx: &mut Context<'_, '_>) {
+        let container = self.locate(n).1;
+        if !container.crashes.waits {
+            self.note_period(n, ContainerStep::BackOff, Text::default(), container.crashes.wait, ctx);
+        }
+        let message = format!("Back-off restarting failed container {} in pod {}", container.name, self.log_name());
+        self.event(EventType::Warning, "BackOff", message, n, ctx);
         self.report_soon(ctx);
+
         self.reports += 1;
-        let rng = ctx.setup.rng("kubelet", "restart", &self.pod().meta.name, self.reports).below(1_000_000);
+        let jitter = ctx.setup.rng("kubelet", "restart", &self.pod().meta.name, self.reports).below(1_000_000);
         let look = left.min(LOOK);
-        ctx.after(look + look.fraction(rng, 2_000_000), self.uid, PodEvent::Restart(n as u16));
+        let look = look + look.fraction(jitter, 2_000_000);
+        let crashes = &mut self.container_mut(n).crashes;
+        crashes.waits = true;
+        crashes.next_look = ctx.out.now() + look;
+        ctx.after(look, self.uid, PodEvent::Restart(n as u16));
+    }
+
+    fn show_backoff(&mut self, n: usize) {
+        let pod = self.log_name();
+        let container = self.container_mut(n);
+        let wait = go::time::format_duration(container.crashes.wait.as_nanos());
+        let message = format!("back-off {wait} restarting failed container={} pod={pod}", container.name);
+        container.run = Run::Waiting { reason: "CrashLoopBackOff".into(), message: message.into() };
+    }
+
+    /// `web_default(UID)`
+    fn log_name(&self) -> String {
+        let meta = &self.pod().meta;
+        format!("{}_{}({})", meta.name, meta.namespace, self.uid)
     }
 
     /// Restarts the n-th container now if it is in back-off.
@@ -169,15 +235,13 @@ impl PodWorker {
         }
     }
 
+    /// The reason of its wait stays in the status until it runs.
     fn start_again(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
-        let image = self.spec_of(n).and_then(|spec| spec.image.as_deref()).map(Name::from);
+        self.note_step(n, ContainerStep::Restarting, "", ctx);
+        self.take_image(n);
         let container = self.container_mut(n);
         container.restarts = container.restarts.saturating_add(1);
         container.is_restarting = true;
-        if let Some(image) = image {
-            container.image = image;
-        }
-        container.run = Run::Waiting { reason: Default::default(), message: Default::default() };
         if self.current.is_none() {
             self.start_next(ctx);
         }
@@ -185,8 +249,8 @@ impl PodWorker {
 }
 
 /// Whether a container's restart rule matches an exit code.
-fn rule_restarts(rule: &api::ContainerRestartRule, exit_code: i32) -> bool {
-    let Some(codes) = rule.exit_codes.as_ref().filter(|_| rule.action == "Restart") else { return false };
+fn rule_matches(rule: &api::ContainerRestartRule, exit_code: i32) -> bool {
+    let Some(codes) = &rule.exit_codes else { return false };
     let listed = codes.values.iter().flatten().any(|code| *code == exit_code);
     match codes.operator.as_str() {
         "In" => listed,
@@ -195,18 +259,9 @@ fn rule_restarts(rule: &api::ContainerRestartRule, exit_code: i32) -> bool {
     }
 }
 
-/// Formats whole seconds like Go: `10s`, `1m20s`.
-fn minutes(duration: Duration) -> String {
-    let seconds = duration.as_nanos() / 1_000_000_000;
-    if seconds < 60 { format!("{seconds}s") } else { format!("{}m{}s", seconds / 60, seconds % 60) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn waits_are_printed_as_go_does() {
-        assert_eq!([10, 80, 300].map(|s| minutes(Duration::from_secs(s))), ["10s", "1m20s", "5m0s"]);
+fn end_of(state: Option<&ContainerState>) -> Option<Instant> {
+    match state? {
+        ContainerState::Terminated { finished, .. } => Some(*finished),
+        _ => None,
     }
 }

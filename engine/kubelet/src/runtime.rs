@@ -2,8 +2,9 @@
 //! the API server.
 //!
 //! Containers go on without their runtime, but none starts or is removed. Models: kubernetes v1.36.2
-//! pkg/kubelet/runtime.go (runtimeErrors), kubelet.go (syncLoop). Left out: the error about PLEG that follows after
-//! three minutes; probes pause as well.
+//! pkg/kubelet/runtime.go (runtimeErrors), kubelet.go (syncLoop).
+//! Left out, with the assumption `stopped-runtime`: probes while it is stopped.
+//! Left out, in the limits as "the message about PLEG": the error that is added after three minutes.
 
 use std::sync::Arc;
 

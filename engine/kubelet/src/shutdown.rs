@@ -3,7 +3,10 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/nodeshutdown/{nodeshutdown_manager,nodeshutdown_manager_linux}.go. Without a
 //! grace period (shutdownGracePeriod 0, the default) the kubelet does not take part, and the machine powers off with
-//! its pods running. Left out: grace periods by priority, the wait for volumes, a cancelled shutdown.
+//! its pods running.
+//! Left out, with the assumption `node-setting`: grace periods by priority.
+//! Left out, not visible in a run: the wait for volumes (unmounting takes no time), a cancelled shutdown (nothing
+//! cancels one).
 //!
 //! A hanging kubelet delays the machine for the grace period at most, for which it holds logind's inhibitor lock; one
 //! that ends does not delay it (`world/machines.rs`).

@@ -2,8 +2,9 @@
 //! pods in the API, which only display them.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/config/{common,file,file_linux}.go,
-//! pkg/kubelet/pod/{pod_manager,mirror_client}.go, pkg/kubelet/kubelet.go (tryReconcileMirrorPods). Left out: manifests
-//! from a URL, several pods in a file; the hash differs from upstream's.
+//! pkg/kubelet/pod/{pod_manager,mirror_client}.go, pkg/kubelet/kubelet.go (tryReconcileMirrorPods).
+//! Left out, with the assumption `node-setting`: manifests from a URL.
+//! Left out, in the limits as "the hash of a static pod": upstream's hash.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -99,20 +100,27 @@ pub fn read(manifest: &Value) -> Result<api::Pod, String> {
     if pod.metadata.name.as_ref().is_none_or(String::is_empty) || spec.containers.is_empty() {
         return Err("a static pod needs metadata.name and at least one container".to_owned());
     }
-    let volumes = spec.volumes.iter().flatten();
-    let refers = volumes.clone().any(|volume| {
-        volume.secret.is_some() || volume.config_map.is_some() || volume.persistent_volume_claim.is_some()
-    });
-    let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
-    let mut sources = containers.clone().flat_map(|container| container.env_from.iter().flatten());
-    let whole = sources.any(|source| source.config_map_ref.is_some() || source.secret_ref.is_some());
-    let variables = containers.flat_map(|container| container.env.iter().flatten());
-    let reads = variables.filter_map(|variable| variable.value_from.as_ref());
-    let reads = reads.into_iter().any(|from| from.config_map_key_ref.is_some() || from.secret_key_ref.is_some());
-    if refers || reads || whole || spec.service_account_name.as_ref().is_some_and(|name| !name.is_empty()) {
+    if refers_to_objects(spec) {
         return Err("a static pod may not refer to ServiceAccounts, Secrets, ConfigMaps or claims".to_owned());
     }
     Ok(*pod)
+}
+
+/// Whether a pod needs other objects of the API. Kubernetes: HasAPIObjectReference.
+fn refers_to_objects(spec: &api::PodSpec) -> bool {
+    let mut has_configuration = false;
+    super::other_watches::visit(spec, &mut |_, _| has_configuration = true);
+
+    let needs_object = |volume: &api::Volume| {
+        let mut sources = volume.projected.iter().flat_map(|all| all.sources.iter().flatten());
+        let has_claim = volume.persistent_volume_claim.is_some() || volume.ephemeral.is_some();
+        let has_driver = volume.csi.is_some() || volume.glusterfs.is_some() || volume.azure_file.is_some();
+        has_claim || has_driver || sources.any(|source| source.downward_api.is_none())
+    };
+    has_configuration
+        || spec.volumes.iter().flatten().any(needs_object)
+        || spec.service_account_name.as_ref().is_some_and(|name| !name.is_empty())
+        || spec.resource_claims.as_ref().is_some_and(|claims| !claims.is_empty())
 }
 
 impl Kubelet {

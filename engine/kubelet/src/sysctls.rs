@@ -1,7 +1,8 @@
 //! The kernel's settings of a pod: which ones a kubelet allows, and their files below `/proc/sys`.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/sysctl/{allowlist,safe_sysctls}.go; the defaults of Linux 6.1 and of
-//! containerd 2. Left out: any effect of a setting.
+//! containerd 2.
+//! Left out, with the assumption `field`: any effect of a setting.
 
 use std::sync::{Arc, OnceLock};
 

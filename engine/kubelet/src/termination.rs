@@ -4,19 +4,20 @@
 //! period, at least two seconds, SIGKILL. Sidecars are stopped after the regular containers, in reverse order.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/pod_workers.go, kubelet.go (SyncTerminatingPod),
-//! kuberuntime/{kuberuntime_container, kuberuntime_termination_order}.go, active_deadline.go. Left out: a runtime that
-//! fails to stop a container (ExceededGracePeriod).
+//! kuberuntime/{kuberuntime_container, kuberuntime_termination_order}.go, active_deadline.go.
+//! Left out, not visible in a run: a runtime that fails to stop a container (ExceededGracePeriod; no fault makes it
+//! fail).
 
 use super::Context;
 use super::inside::own_commands::Own;
-use super::state::{Container, Ending, KILLED, PodWorker, Rejection, Run, Stage, Stop, StopStep};
+use super::records::{PRE_STOP, hook_result};
+use super::state::{Container, Ending, KILLED, MIN_GRACE, PodWorker, Rejection, Run, Stage, Stop, StopStep};
 use kernel::Duration;
+use objects::Text;
 use objects::event::EventType;
 use protocol::kubelet::PodEvent;
-use protocol::trace::note::PodStep;
+use protocol::trace::note::{ContainerStep, PodStep};
 
-/// Minimum time between SIGTERM and SIGKILL; Kubernetes: minimumGracePeriodInSeconds. [s]
-const MIN_GRACE: u64 = 2;
 /// Time to terminate a pod without running containers: from the recordings' simulated kubelets, not from upstream.
 const NOTHING_TO_STOP: Duration = Duration::from_millis(30);
 
@@ -61,6 +62,7 @@ impl PodWorker {
                 let (at, code) = (ctx.out.now() + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
                 self.ends_by(n, Ending { at, code, oom: false }, ctx);
             } else {
+                self.note_abandoned_pre_stop(n, ctx);
                 self.after_hook(n, ctx);
             }
         }
@@ -94,9 +96,16 @@ impl PodWorker {
         again: bool,
         ctx: &mut Context<'_, '_>,
     ) {
+        let cause = ctx.out.cause();
+        let reason = message.clone().map_or_else(Text::default, Text::from);
+        self.note_period(n, ContainerStep::Stopping, reason, Duration::from_secs(grace), ctx);
+
         let message = message.unwrap_or_else(|| format!("Stopping container {}", self.locate(n).1.name));
         self.event(EventType::Normal, "Killing", message, n, ctx);
         self.begin_stop(n, grace, again, ctx);
+
+        // The stop of one container is not the cause of the next.
+        ctx.out.because(cause);
     }
 
     fn begin_stop(&mut self, n: usize, grace: u64, again: bool, ctx: &mut Context<'_, '_>) {
@@ -108,10 +117,12 @@ impl PodWorker {
             let (at, code) = (now + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
             return self.ends_by(n, Ending { at, code, oom: false }, ctx);
         }
+        self.note_abandoned_pre_stop(n, ctx);
         let program = &mut self.container_mut(n).program;
         program.stop = Some(Stop { since: now, grace, again, step: StopStep::Hook });
         let number = program.number;
         let Some(hook) = hook else { return self.after_hook(n, ctx) };
+        self.note_step(n, ContainerStep::HookStarted, PRE_STOP, ctx);
         let executes = self.executes(n, Own::PreStop) || self.requests(n, Own::PreStop, ctx);
         let takes = if executes { Duration::from_secs(grace) } else { hook.takes.min(Duration::from_secs(grace)) };
         ctx.after(takes, self.uid, PodEvent::PreStopped(n as u16, number));
@@ -129,22 +140,23 @@ impl PodWorker {
         else {
             return;
         };
-        let failed = match self.take_own_result(n, Own::PreStop) {
-            Some(result) => result.code != 0 || result.refused.is_some(),
-            None if self.executes(n, Own::PreStop) || self.requests(n, Own::PreStop, ctx) => false,
+        let ok = match self.take_own_result(n, Own::PreStop) {
+            Some(result) => Some(result.code == 0 && result.refused.is_none()),
+            None if self.executes(n, Own::PreStop) || self.requests(n, Own::PreStop, ctx) => None,
             None => {
                 let hook = self.pre_stop(n, stop.since);
-                hook.is_some_and(|hook| !hook.ok && hook.takes <= Duration::from_secs(stop.grace))
+                hook.filter(|hook| hook.takes <= Duration::from_secs(stop.grace)).map(|hook| hook.ok)
             }
         };
-        self.end_pre_stop(n, failed, ctx);
+        self.end_pre_stop(n, ok.map_or(ContainerStep::HookAbandoned, hook_result), ctx);
     }
 
-    pub(super) fn end_pre_stop(&mut self, n: usize, failed: bool, ctx: &mut Context<'_, '_>) {
+    pub(super) fn end_pre_stop(&mut self, n: usize, result: ContainerStep, ctx: &mut Context<'_, '_>) {
         if self.locate(n).1.program.stop.is_none_or(|stop| stop.step != StopStep::Hook) {
             return;
         }
-        if failed {
+        self.note_step(n, result, PRE_STOP, ctx);
+        if result == ContainerStep::HookFailed {
             self.event(EventType::Warning, "FailedPreStopHook", "PreStopHook failed".to_owned(), n, ctx);
         }
         self.after_hook(n, ctx);
@@ -212,7 +224,7 @@ impl PodWorker {
     }
 
     pub(super) fn deadline_passed(&mut self, ctx: &mut Context<'_, '_>) {
-        let over = self.stage == Stage::Containers && self.finished(self.containers.iter());
+        let over = self.stage == Stage::Containers && self.finished(self.containers.iter()) && !self.restarts_all();
         if self.stage >= Stage::Terminating || over {
             return;
         }

@@ -516,7 +516,8 @@ pub mod protocol {
         #[doc(hidden)]
         pub mod note {
             pub use protocol::trace::note::{
-                Change, Note, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall, What,
+                Change, ContainerNote, ContainerStep, Note, Passing, PodState, PodStep, Scaling, Scheduling,
+                TrafficStep, WebhookCall, What,
             };
         }
         #[doc(hidden)]

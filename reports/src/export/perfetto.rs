@@ -19,7 +19,7 @@ use kernel::out::RecordId;
 use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::setup::Setup;
-use protocol::trace::note::PodStep;
+use protocol::trace::note::{ContainerNote, PodStep};
 use protocol::trace::{Record, What};
 use trace_file::jsonl;
 
@@ -179,6 +179,7 @@ impl<'a, W: Write> Perfetto<'a, W> {
                 self.begin(of, by, "faults", fault, BTreeMap::new(), record, at).map(Some)
             }
             What::FaultEnded { fault } => self.end(&Of::Fault(fault.to_string()), at, None),
+            What::Container(note) => self.container(record, note, at),
             What::Mark { text } => self.moment(by, text, at),
             What::Event { reason, message, .. } => {
                 let track = self.thread(by, "events")?;
@@ -238,6 +239,16 @@ impl<'a, W: Write> Perfetto<'a, W> {
         // A step within a span is shown by that span.
         let around = ["start", "sandbox", "run"].into_iter().find_map(|what| Some(self.open.get(&of(what))?.track));
         Ok(around.or(track))
+    }
+
+    /// A step of a container is a moment in the span of its pod, if that runs.
+    fn container(&mut self, record: &Record, note: &ContainerNote, at: u64) -> io::Result<Option<Track>> {
+        let run = record.note.object.as_ref().map(|(_, key)| Of::Pod(record.note.by, key.clone(), "run"));
+        let Some(track) = run.and_then(|run| Some(self.open.get(&run)?.track)) else { return Ok(None) };
+
+        let name = format!("{}: {} {}", note.container, note.step.as_str(), note.detail);
+        self.event(Event { s: Some("t"), ..event("i", track, at, name.trim_end()) })?;
+        Ok(Some(track))
     }
 
     fn begin(

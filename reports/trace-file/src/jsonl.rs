@@ -12,7 +12,7 @@ use kernel::{Duration, Instant};
 use protocol::client::Agent;
 use protocol::process::Process;
 use protocol::setup::Setup;
-use protocol::trace::note::{Change, Passing, TrafficStep, What};
+use protocol::trace::note::{Change, ContainerNote, Passing, TrafficStep, What};
 use protocol::trace::tracer::Record;
 use protocol::traffic::Loss;
 
@@ -158,6 +158,7 @@ pub fn what_name(what: &What) -> &'static str {
         What::Rules { .. } => "rules",
         What::Traffic(_) => "traffic",
         What::Webhook(_) => "webhook",
+        What::Container(_) => "container",
     }
 }
 
@@ -177,6 +178,7 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
             json.value("slices", slices);
         }
         What::Traffic(passing) => passing_fields(passing, json),
+        What::Container(note) => container_fields(note, json),
         What::Scaling(scaling) => {
             json.value("current", scaling.current);
             json.value("proposed", scaling.proposed);
@@ -227,6 +229,18 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
             json.text("step", step.as_str());
             json.text_if_any("detail", detail);
         }
+    }
+}
+
+fn container_fields(note: &ContainerNote, json: &mut Json) {
+    json.text("container", &note.container);
+    json.text("step", note.step.as_str());
+    json.text_if_any("detail", &note.detail);
+    if let Some(code) = note.code {
+        json.value("code", code);
+    }
+    if let Some(period) = note.period {
+        json.value("period", period.as_nanos());
     }
 }
 

@@ -1,7 +1,6 @@
 //! Evaluates a program's response to a probe, and formats the message of a failure.
 //!
-//! Models: kubernetes v1.36.2 pkg/probe/{http,tcp,exec,grpc}, pkg/kubelet/prober/prober.go. Left out: redirects to
-//! other hosts, whose warnings.
+//! Models: kubernetes v1.36.2 pkg/probe/{http,tcp,exec,grpc}, pkg/kubelet/prober/prober.go.
 
 use k8s_openapi::api::core::v1 as api;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;

@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/prober/{prober,worker,prober_manager}.go: tickers that start with the pod and
 //! not with the container, a readiness probe immediately after the container's start, liveness and readiness only after
-//! startup. Left out: metrics of probes.
+//! startup.
+//! Left out, with an error: metrics of probes.
 
 mod answers;
 mod network;
@@ -11,13 +12,13 @@ pub use protocol::kubelet::ProbeKind;
 use protocol::kubelet::{Outcome, PodEvent};
 
 pub(crate) use self::answers::{limit, port};
-pub(crate) use self::network::{port_of, request_of};
+pub(crate) use self::network::{port_of, redirect_of, request_of};
 use super::inside::own_commands::{self, Own};
 use super::state::{PodWorker, Prober, Probes, Run, Stage};
 use super::{Context, second};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
-use protocol::trace::note::PodStep;
+use protocol::trace::note::{ContainerStep, PodStep};
 
 /// What an Event says of a probe that could not be carried out.
 const ERRORED: &str = "errored and resulted in unknown state";
@@ -218,8 +219,15 @@ impl PodWorker {
         } else if which != ProbeKind::Startup || !ok {
             self.plan(n, which, next, true, ctx);
         }
+        if changed {
+            self.result_changed(n, which, ok, ctx);
+        }
+    }
+
+    fn result_changed(&mut self, n: usize, which: ProbeKind, ok: bool, ctx: &mut Context<'_, '_>) {
+        let step = if ok { ContainerStep::ProbeSucceeded } else { ContainerStep::ProbeFailed };
+        self.note_step(n, step, which.name(), ctx);
         match which {
-            _ if !changed => {}
             ProbeKind::Readiness => self.readiness_changed(n, ok, ctx),
             ProbeKind::Startup if ok => self.startup_succeeded(n, ctx),
             ProbeKind::Liveness if ok => {}

@@ -3,8 +3,9 @@
 //! If the program of an image is known to answer with success, its container stays closed, and its probes cost no
 //! events. Where annotations describe the answers of a program, it is asked only if its image is described, too.
 //!
-//! Models: kubernetes v1.36.2 pkg/probe/http/{http,request}.go, pkg/probe/tcp/tcp.go, pkg/probe/grpc/grpc.go. Left out:
-//! redirects to other hosts, TLS, hosts other than the pod.
+//! Models: kubernetes v1.36.2 pkg/probe/http/{http,request}.go, pkg/probe/tcp/tcp.go, pkg/probe/grpc/grpc.go.
+//! Left out, with the assumption `redirect`: redirects to HTTPS or to a relative path, too many redirects.
+//! Left out, with the assumption `field`: TLS, hosts other than the pod.
 
 use std::collections::VecDeque;
 use std::net::Ipv4Addr;
@@ -13,6 +14,8 @@ use container::images::grpc::{self, Health};
 use container::images::{Asks, Question};
 use container::{HttpReply, HttpRequest};
 use k8s_openapi::api::core::v1 as api;
+use objects::event::EventType;
+use protocol::assumption::AssumptionKind;
 use protocol::event::Event;
 use protocol::inside::{InsideEvent, Place};
 use protocol::kubelet::{Outcome, PodEvent, ProbeKind};
@@ -85,14 +88,20 @@ pub(crate) fn request_of(
     HttpRequest { method: "GET".to_owned(), tls, host, port, path: path_of(get), headers, body: Vec::new() }
 }
 
+/// Where a reply redirects to.
+pub(crate) fn redirect_of(reply: &HttpReply) -> Option<&str> {
+    let (_, target) = reply.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("Location"))?;
+    matches!(reply.status, 301..=303 | 307 | 308).then_some(target.as_str())
+}
+
 impl ProbeRequest {
     /// The request to which a reply redirects, if that is on the same host.
     fn followed(&self, reply: &HttpReply) -> Option<ProbeRequest> {
-        let redirects = self.redirects.checked_sub(1).filter(|_| matches!(reply.status, 301..=303 | 307 | 308))?;
-        let (_, target) = reply.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("Location"))?;
+        let redirects = self.redirects.checked_sub(1)?;
+        let target = redirect_of(reply)?;
         let mut request = self.request.clone();
         if target.starts_with('/') {
-            request.path.clone_from(target);
+            target.clone_into(&mut request.path);
         } else {
             let rest = target.strip_prefix("http://")?.strip_prefix(request.host.as_str())?;
             let (port, path) = rest.find('/').map_or((rest, "/"), |at| rest.split_at(at));
@@ -264,8 +273,28 @@ impl PodWorker {
                     self.answered(asked, outcome_of(health), ctx);
                 }
             }
-            None => self.answered(asked, reply.map_or(Outcome::Refused, |it| Outcome::Status(it.status)), ctx),
+            None => {
+                if let Some(reply) = reply {
+                    self.report_redirect(asked, reply, ctx);
+                }
+                self.answered(asked, reply.map_or(Outcome::Refused, |it| Outcome::Status(it.status)), ctx);
+            }
         }
+    }
+
+    /// A redirect that is not followed is a success. A real kubelet follows all but those to other hosts.
+    fn report_redirect(&self, asked: &ProbeRequest, reply: &HttpReply, ctx: &mut Context<'_, '_>) {
+        let Some(target) = redirect_of(reply) else { return };
+        let n = asked.container.into();
+        let host = target.split_once("://").and_then(|(_, rest)| rest.split([':', '/']).next());
+        if host.is_none_or(|host| host == asked.request.host) {
+            return self.assumption(n, AssumptionKind::UnfollowedRedirect).subject(target).report(ctx.out);
+        }
+
+        let body = String::from_utf8_lossy(&reply.body);
+        let message =
+            format!("{} probe warning: Probe terminated redirects, Response body: {body}", asked.which.name());
+        self.event(EventType::Warning, "ProbeWarning", message, n, ctx);
     }
 
     /// The outcome of a question that has no answer in time.

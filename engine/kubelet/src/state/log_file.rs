@@ -2,7 +2,8 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/logs/container_log_manager.go with containerLogMaxSize 10Mi, and
 //! staging/src/k8s.io/cri-client/pkg/logs/logs.go, which reads no rotated file. So the four others of
-//! containerLogMaxFiles are not kept. Left out: the kubelet looks at the size only every 10 s.
+//! containerLogMaxFiles are not kept.
+//! Left out, in the limits as "logs are rotated at their maximum size": the kubelet looks at the size only every 10 s.
 
 use std::sync::Arc;
 

@@ -13,13 +13,13 @@ mod probes;
 mod resize;
 pub(crate) mod workers;
 
-pub(crate) use self::container::{Container, Crashes, EphemeralContainer, Run};
-pub(crate) use self::container_run::{ContainerRun, Ending, KILLED, Log, Stop, StopStep, UNKNOWN_EXIT};
+pub(crate) use self::container::{Container, Crashes, EphemeralContainer, REMOVED, Run};
+pub(crate) use self::container_run::{
+    ContainerRun, Ending, KILLED, Log, MIN_GRACE, NOT_STARTED, START_ERROR, Stop, StopStep, UNKNOWN_EXIT, exit_reason,
+};
 pub(crate) use self::inside::{Inside, ObjectsRead, OpenCommand, ProbeRequest, Shared};
 pub(crate) use self::log_file::LogFile;
-pub(crate) use self::pod::{
-    Component, PodTermination, PodWorker, Pulling, Rejection, Reported, Reporting, Service, Stage,
-};
+pub(crate) use self::pod::{Component, PodTermination, PodWorker, Rejection, Reported, Reporting, Service, Stage};
 pub(crate) use self::prober::Prober;
 pub(crate) use self::probes::{Health, HealthOverride, Probes};
 pub(crate) use self::resize::Resize;

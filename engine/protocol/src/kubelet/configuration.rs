@@ -1,8 +1,8 @@
 //! KubeletConfiguration, as far as it is modelled: shared by all nodes of a cluster.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/apis/config/v1beta1/{defaults,defaults_linux}.go,
-//! pkg/kubelet/eviction/{defaults_linux,helpers}.go (ParseThresholdConfig). Left out: thresholds of inodes and of a
-//! separate container filesystem.
+//! pkg/kubelet/eviction/{defaults_linux,helpers}.go (ParseThresholdConfig).
+//! Left out, with an error: thresholds of inodes and of a separate container filesystem.
 
 use container_data::images::Images;
 use kernel::Duration;
@@ -45,6 +45,8 @@ pub struct KubeletConfiguration {
     pub shutdown_grace: Duration,
     /// Part of it reserved for critical pods. – shutdownGracePeriodCriticalPods, 0.
     pub shutdown_grace_critical: Duration,
+    /// Longest back-off of a container that exits again and again. – crashLoopBackOff.maxContainerRestartPeriod, 5 min.
+    pub max_container_restart_period: Duration,
 }
 
 /// An eviction threshold.
@@ -114,6 +116,7 @@ impl Default for KubeletConfiguration {
             pressure_transition: Duration::from_secs(300),
             shutdown_grace: Duration::ZERO,
             shutdown_grace_critical: Duration::ZERO,
+            max_container_restart_period: crate::backoff::CRASH_LOOP.1,
         }
     }
 }

@@ -124,6 +124,73 @@ pub enum What {
     Traffic(Box<Passing>),
     /// The API server called an admission webhook.
     Webhook(Box<WebhookCall>),
+    /// A hook, signal, probe result, exit or restart of one container of a pod.
+    Container(Box<ContainerNote>),
+}
+
+/// A step in the life of a container. Its creation, start and readiness are [`PodStep`]s.
+#[derive(Clone, Debug, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct ContainerNote {
+    /// The container's name.
+    pub container: Arc<str>,
+    pub step: ContainerStep,
+    /// The hook, probe, signal or reason, as the step says; may be empty.
+    pub detail: Text,
+    /// The exit code.
+    pub code: Option<i32>,
+    /// The length of a grace period or back-off.
+    pub period: Option<Duration>,
+}
+
+impl ContainerNote {
+    pub fn new(container: Arc<str>, step: ContainerStep, detail: Text) -> Self {
+        ContainerNote { container, step, detail, code: None, period: None }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ContainerStep {
+    /// The detail is `postStart` or `preStop`, also in the next three.
+    HookStarted,
+    HookSucceeded,
+    HookFailed,
+    /// The kubelet no longer waits for the hook.
+    HookAbandoned,
+    /// A probe has reached its threshold with a first or new result. The detail is `Startup`, `Readiness` or
+    /// `Liveness`.
+    ProbeSucceeded,
+    ProbeFailed,
+    /// The grace period begins. The detail is the reason, unless the whole pod stops.
+    Stopping,
+    /// The detail is the signal, such as `SIGTERM`, and the period the time until SIGKILL.
+    Signalled,
+    /// The detail is the reason in the container's status, such as `OOMKilled`.
+    Exited,
+    /// The restart has to wait for the period.
+    BackOff,
+    /// The kubelet begins to start the container again. The detail is the reason, unless it is the restart policy.
+    Restarting,
+}
+
+impl ContainerStep {
+    /// The spelling in the trace.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            ContainerStep::HookStarted => "hook-started",
+            ContainerStep::HookSucceeded => "hook-succeeded",
+            ContainerStep::HookFailed => "hook-failed",
+            ContainerStep::HookAbandoned => "hook-abandoned",
+            ContainerStep::ProbeSucceeded => "probe-succeeded",
+            ContainerStep::ProbeFailed => "probe-failed",
+            ContainerStep::Stopping => "stopping",
+            ContainerStep::Signalled => "signalled",
+            ContainerStep::Exited => "exited",
+            ContainerStep::BackOff => "back-off",
+            ContainerStep::Restarting => "restarting",
+        }
+    }
 }
 
 /// A change of a stream of requests. Single requests are not in the trace.

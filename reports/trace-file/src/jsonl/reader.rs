@@ -18,7 +18,9 @@ use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
-use protocol::trace::note::{Change, Passing, PodState, PodStep, Scaling, TrafficStep, WebhookCall};
+use protocol::trace::note::{
+    Change, ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, TrafficStep, WebhookCall,
+};
 use protocol::trace::{Note, Record, What};
 use protocol::traffic::Loss;
 
@@ -62,6 +64,7 @@ struct Words {
     verbs: Vec<Verb>,
     subresources: Vec<Subresource>,
     steps: Vec<PodStep>,
+    container_steps: Vec<ContainerStep>,
     endings: Vec<Ending>,
     phases: Vec<Phase>,
     traffic: Vec<TrafficStep>,
@@ -88,6 +91,7 @@ impl Reader {
                 verbs: variants(),
                 subresources: variants(),
                 steps: variants(),
+                container_steps: variants(),
                 endings: variants(),
                 phases: variants(),
                 traffic: variants(),
@@ -173,6 +177,7 @@ impl Reader {
             "pod" => {
                 What::Pod { step: word(&words.steps, PodStep::as_str, &fields.step)?, detail: text(&fields.detail) }
             }
+            "container" => What::Container(Box::new(self.container(fields)?)),
             "leading" => What::Leading,
             "ended" => What::Ended { how: word(&words.endings, Ending::as_str, &fields.how)? },
             "restarting" => What::Restarting { after: nanos(fields.after) },
@@ -197,6 +202,14 @@ impl Reader {
             })),
             _ => What::Etcd(etcd(fields)?),
         })
+    }
+
+    fn container(&self, fields: &Fields<'_>) -> Result<ContainerNote, Missing> {
+        let step = word(&self.words.container_steps, ContainerStep::as_str, &fields.step)?;
+        let mut note = ContainerNote::new((*fields.container).into(), step, shared(&fields.detail));
+        note.code = fields.code.map(|code| fields.number(Some(code), "code")).transpose()?;
+        note.period = fields.period.map(Duration::from_nanos);
+        Ok(note)
     }
 
     fn change(&self, fields: &Fields<'_>) -> Result<Change, Missing> {

@@ -16,7 +16,9 @@ use protocol::profiles;
 use protocol::request::{Subresource, Verb};
 use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
 use protocol::trace::Note;
-use protocol::trace::note::{Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall};
+use protocol::trace::note::{
+    ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall,
+};
 use protocol::traffic::Loss;
 
 const SCHEMA: &str = include_str!("../SCHEMA.md");
@@ -198,6 +200,7 @@ fn the_schema_lists_every_value() {
     words.extend([Subresource::Status, Subresource::Scale].iter().chain(&parts).map(|part| part.as_str()));
     words.extend([Ending::Killed, Ending::Terminated, Ending::LeaseLost, Ending::DiskFull].map(Ending::as_str));
     words.push(Ending::OutOfMemory.as_str());
+    words.extend(crate::packed::variants().into_iter().map(ContainerStep::as_str));
     for word in words {
         assert!(SCHEMA.contains(&format!("`{word}`")), "{word} is not in the schema");
     }
@@ -360,7 +363,13 @@ fn next(what: &What) -> Option<What> {
             outcome: "changed".into(),
             took: Duration::from_millis(20),
         })),
-        What::Webhook(_) => return None,
+        What::Webhook(_) => {
+            let mut note = ContainerNote::new("app".into(), ContainerStep::Exited, "OOMKilled".into());
+            note.code = Some(137);
+            note.period = Some(Duration::from_secs(10));
+            What::Container(Box::new(note))
+        }
+        What::Container(_) => return None,
     })
 }
 
@@ -403,6 +412,9 @@ fn without_optional_fields(what: &What) -> Option<What> {
             What::Schedule(Box::new(Scheduling { node: None, message: none(), evaluated: 0, explanation: None }))
         }
         What::Pod { step, .. } => What::Pod { step, detail: none() },
+        What::Container(note) => {
+            What::Container(Box::new(ContainerNote::new(note.container, ContainerStep::Restarting, "".into())))
+        }
         What::Ended { .. } => What::Ended { how: Ending::Terminated },
         What::Scaling(scaling) => {
             What::Scaling(Box::new(Scaling { held: Default::default(), measured: "".into(), age: None, ..*scaling }))

@@ -11,7 +11,10 @@ use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
-use protocol::trace::note::{Change, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall, What};
+use protocol::trace::note::{
+    Change, ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall,
+    What,
+};
 use protocol::traffic::Loss;
 
 /// Variants without a value, with one (`Name(x)`), or with named fields; each with its number.
@@ -83,6 +86,7 @@ variants!(What:
     21 Rules { services, slices },
     22 Traffic(passing),
     23 Webhook(call),
+    24 Container(note),
 );
 
 variants!(EtcdNote:
@@ -148,6 +152,7 @@ variants!(Agent:
     41 ServiceController,
     42 IngressController,
     43 EndpointSliceMirroringController,
+    44 EphemeralVolumeController,
 );
 
 variants!(Change:
@@ -204,6 +209,49 @@ fields!(InVainNodes: reasons, count, nodes);
 fields!(Explanation:
     profile, attempt, woken, nodes, fitting, plugins, scores, rejected, refused, nominated, victims, candidates, in_vain
 );
+
+/// The steps by their numbers. The type is non-exhaustive, so the compiler does not notice a missing one.
+const CONTAINER_STEPS: [ContainerStep; 11] = [
+    ContainerStep::HookStarted,
+    ContainerStep::HookSucceeded,
+    ContainerStep::HookFailed,
+    ContainerStep::HookAbandoned,
+    ContainerStep::ProbeSucceeded,
+    ContainerStep::ProbeFailed,
+    ContainerStep::Stopping,
+    ContainerStep::Signalled,
+    ContainerStep::Exited,
+    ContainerStep::BackOff,
+    ContainerStep::Restarting,
+];
+
+impl Packed for ContainerStep {
+    fn pack(&self, out: &mut Packer) {
+        assert_eq!(CONTAINER_STEPS.get(*self as usize), Some(self), "every step is listed at its number");
+        out.byte(*self as u8);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        CONTAINER_STEPS.get(usize::from(from.byte()?)).copied()
+    }
+}
+
+impl Packed for ContainerNote {
+    fn pack(&self, out: &mut Packer) {
+        self.container.pack(out);
+        self.step.pack(out);
+        self.detail.pack(out);
+        self.code.pack(out);
+        self.period.pack(out);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        let mut note = ContainerNote::new(Packed::unpack(from)?, Packed::unpack(from)?, Packed::unpack(from)?);
+        note.code = Packed::unpack(from)?;
+        note.period = Packed::unpack(from)?;
+        Some(note)
+    }
+}
 
 impl Packed for LeaseId {
     fn pack(&self, out: &mut Packer) {

@@ -59,6 +59,8 @@ pub struct Fields<'a> {
     #[serde(borrow)]
     pub detail: Text<'a>,
     #[serde(borrow)]
+    pub container: Text<'a>,
+    #[serde(borrow)]
     pub how: Text<'a>,
     #[serde(borrow)]
     pub held: Text<'a>,
@@ -92,6 +94,7 @@ pub struct Fields<'a> {
     pub deleting: bool,
     pub failing: bool,
     pub after: Option<u64>,
+    pub period: Option<u64>,
     pub pods: Option<u64>,
     pub current: Option<i64>,
     pub proposed: Option<i64>,

@@ -96,14 +96,24 @@ fn masked<'a>(command: &str, lines: impl Iterator<Item = &'a str>, masks: &Masks
 
     let mut reader = Reader::new(verb == "top", &mask);
     let line = |line: &str| match reader.masked(&plain(line)) {
-        // A failing pod alternates between these states.
-        row if is_table => {
-            row.replace("ErrImagePull  ", "ImagePullBackOff  ").replace("  Error  …  …", "  CrashLoopBackOff  …  …")
-        }
+        row if is_table => as_back_off(&row),
         line if verb == "describe" => masks::described(&line),
         line => line,
     };
     lines.map(line).collect()
+}
+
+/// A failing pod alternates between its error and the back-off. The two masks are its restarts, if any, and its age.
+fn as_back_off(row: &str) -> String {
+    let mut row = row.replace("ErrImagePull  ", "ImagePullBackOff  ");
+    for start in ["  ", "  Init:"] {
+        for error in ["Error", "OOMKilled", "RunContainerError", "PostStartHookError"] {
+            if row.contains(error) {
+                row = row.replace(&format!("{start}{error}  …  …"), &format!("{start}CrashLoopBackOff  …  …"));
+            }
+        }
+    }
+    row
 }
 
 /// Whether an object has changed may hang on a label.

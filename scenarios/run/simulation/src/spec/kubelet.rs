@@ -52,6 +52,13 @@ pub(super) fn configure(
             "image_gc_high" => into.image_gc.0 = percent(key, value)?,
             "image_gc_low" => into.image_gc.1 = percent(key, value)?,
             "image_minimum_age" => into.image_minimum_age = Duration::from_nanos(time(key, value)?),
+            "max_container_restart_period" => {
+                let period = Duration::from_nanos(time(key, value)?);
+                if !(Duration::from_secs(1)..=Duration::from_secs(300)).contains(&period) {
+                    return Err(format!("`{key}` is a time from 1s to 5m, not {value}"));
+                }
+                into.max_container_restart_period = period;
+            }
             "eviction_max_pod_grace_period" => into.eviction_max_pod_grace = time(key, value)? / 1_000_000_000,
             "eviction_pressure_transition_period" => {
                 into.pressure_transition = Duration::from_nanos(time(key, value)?);

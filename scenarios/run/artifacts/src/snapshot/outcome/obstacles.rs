@@ -170,7 +170,7 @@ fn is_probe(reason: &Reason) -> bool {
 }
 
 fn is_exit(reason: &Reason) -> bool {
-    let exits = ["CrashLoopBackOff", "Error", "OOMKilled", "StartError", "RunContainerError"];
+    let exits = ["CrashLoopBackOff", "Error", "OOMKilled", "StartError", "RunContainerError", "PostStartHookError"];
     matches!(reason, Reason::NotReady { reason, .. } if exits.contains(&reason.as_str()))
 }
 

@@ -1,0 +1,72 @@
+//! The trace records of a container's hooks, probes, signals, exits and restarts. Each is the cause of what follows it.
+//!
+//! Models: nothing of Kubernetes.
+
+use kernel::Duration;
+use objects::{Kind, Text};
+use protocol::trace::note::{ContainerNote, ContainerStep};
+use protocol::trace::{Note, What};
+
+use super::Context;
+use super::state::{Ending, KILLED, MIN_GRACE, PodWorker, StopStep, exit_reason};
+
+pub(super) const POST_START: &str = "postStart";
+pub(super) const PRE_STOP: &str = "preStop";
+
+impl PodWorker {
+    pub(super) fn note_step(&self, n: usize, step: ContainerStep, detail: &'static str, ctx: &mut Context<'_, '_>) {
+        self.write(ContainerNote::new(self.locate(n).1.name.clone(), step, detail.into()), ctx);
+    }
+
+    /// A step with which a grace period or a back-off begins.
+    pub(super) fn note_period(
+        &self,
+        n: usize,
+        step: ContainerStep,
+        detail: Text,
+        period: Duration,
+        ctx: &mut Context<'_, '_>,
+    ) {
+        let mut note = ContainerNote::new(self.locate(n).1.name.clone(), step, detail);
+        note.period = Some(period);
+        self.write(note, ctx);
+    }
+
+    /// The end of the n-th container, and of a hook that still runs in it.
+    pub(super) fn note_exit(&self, n: usize, ending: Ending, ctx: &mut Context<'_, '_>) {
+        let container = self.locate(n).1;
+        let program = &container.program;
+        let is_overdue = program.signalled.is_some_and(|at| ending.at >= at + Duration::from_secs(MIN_GRACE));
+        if is_overdue && ending.code == KILLED && !ending.oom {
+            self.note_step(n, ContainerStep::Signalled, "SIGKILL", ctx);
+        }
+
+        let reason = exit_reason(ending.code, ending.oom, &program.message);
+        let mut note = ContainerNote::new(container.name.clone(), ContainerStep::Exited, reason.into());
+        note.code = Some(ending.code);
+        self.write(note, ctx);
+
+        let exit = ctx.out.cause();
+        if program.hooked {
+            self.note_step(n, ContainerStep::HookAbandoned, POST_START, ctx);
+        }
+        self.note_abandoned_pre_stop(n, ctx);
+        ctx.out.because(exit);
+    }
+
+    /// The end of the wait for the n-th container's preStop hook, if that still runs.
+    pub(super) fn note_abandoned_pre_stop(&self, n: usize, ctx: &mut Context<'_, '_>) {
+        if self.locate(n).1.program.stop.is_some_and(|stop| stop.step == StopStep::Hook) {
+            self.note_step(n, ContainerStep::HookAbandoned, PRE_STOP, ctx);
+        }
+    }
+
+    fn write(&self, note: ContainerNote, ctx: &mut Context<'_, '_>) {
+        ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), What::Container(Box::new(note))));
+    }
+}
+
+/// The step that ends a hook with a result.
+pub(super) fn hook_result(ok: bool) -> ContainerStep {
+    if ok { ContainerStep::HookSucceeded } else { ContainerStep::HookFailed }
+}
