@@ -83,6 +83,32 @@ pub enum AssumptionKind {
     DuplicateManifest,
     /// A connection comes to a port that its pod does not declare, and the ports of the program are not known.
     UnknownPort,
+    /// A command has a flag that is accepted and has no effect.
+    IgnoredFlag,
+    /// A cluster tool creates a cluster for the second time.
+    SecondCluster,
+    /// `etcdctl lock` or `elect` is interrupted.
+    KeptLock,
+    /// What an image does is guessed from its name, its tag or its registry.
+    ImageName,
+    /// A simulated program goes on without an option, a directive or another feature that it is asked for.
+    ProgramFeature,
+    /// A probe or hook gets a redirect that a real kubelet may follow.
+    UnfollowedRedirect,
+    /// A probe is due while the container runtime is stopped.
+    StoppedRuntime,
+    /// A budget or an autoscaler needs the scale of a custom resource that a saved cluster lacks.
+    UnsavedScale,
+    /// Pods of a DaemonSet belong to another revision with the current template.
+    DuplicateRevision,
+    /// A variable comes from a file that a program would write which is not simulated.
+    EnvFile,
+    /// Pods use more memory than is allocatable on their node, which has enough left.
+    AllocatableMemory,
+    /// A policy or a webhook applies to a request in a way that is not simulated.
+    AdmissionStep,
+    /// A rule of a definition has no estimated cost.
+    RuleCost,
 }
 
 /// An assumption that a run has made.

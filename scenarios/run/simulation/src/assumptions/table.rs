@@ -18,7 +18,7 @@ pub(super) fn row(kind: AssumptionKind) -> &'static Row {
 }
 
 /// In the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::UnknownPort as usize + 1] = [
+pub(super) const ROWS: [Row; AssumptionKind::RuleCost as usize + 1] = [
     Row {
         kind: AssumptionKind::UnknownImage,
         id: "unknown-image",
@@ -412,6 +412,148 @@ pub(super) const ROWS: [Row; AssumptionKind::UnknownPort as usize + 1] = [
         what: "{object} does not declare port {detail}, and the ports of its program are not known",
         assumed: "it is assumed to listen there",
         setting: Some("`ports` in `images` of `cluster`, or a `containerPort`"),
+    },
+    Row {
+        kind: AssumptionKind::IgnoredFlag,
+        id: "ignored-flag",
+        manual: (
+            "kubectl, etcdutl or a cluster tool gets a flag that is only accepted, such as `kind create \
+                cluster --config`",
+            "it has no effect",
+        ),
+        what: "`{subject}` is not simulated",
+        assumed: "the flag is assumed to have no effect",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::SecondCluster,
+        id: "second-cluster",
+        manual: (
+            "`kind`, `k3d` or `minikube` creates a second cluster, or a deleted one again",
+            "it is the first one, with its objects",
+        ),
+        what: "{object} is not the first that is created, and only one is simulated",
+        assumed: "it is assumed to be the first one, with its objects",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::KeptLock,
+        id: "kept-lock",
+        manual: ("`etcdctl lock` or `elect` is interrupted", "its key stays until the lease expires, as after SIGKILL"),
+        what: "`{object}` is interrupted, and its handling of signals is not simulated",
+        assumed: "its key is assumed to stay until the lease expires",
+        setting: Some("`etcdctl lease revoke`"),
+    },
+    Row {
+        kind: AssumptionKind::ImageName,
+        id: "image-name",
+        manual: (
+            "the [name of an image](../guides/containers.md#image-pulls) decides, as for `shop/api:broken`, \
+                `slow/app` or `shop/python`",
+            "it does not exist, its pull takes a day, or it ends at once like the known image of that name",
+        ),
+        what: "the behaviour of the image {subject} of {object} is guessed from its name",
+        assumed: "it is assumed {detail}",
+        setting: Some("`pull` or a description in `images` of `cluster`"),
+    },
+    Row {
+        kind: AssumptionKind::ProgramFeature,
+        id: "program-feature",
+        manual: (
+            "a simulated program accepts something that it does not simulate, such as `rm -i` or `auth_basic` \
+                of nginx",
+            "it has no effect, or what the message says",
+        ),
+        what: "{subject} in {object} is not simulated",
+        assumed: "it is assumed to {detail}",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::UnfollowedRedirect,
+        id: "redirect",
+        manual: (
+            "a hook is redirected, or a probe to HTTPS, to a relative path or for the tenth time",
+            "it succeeds without following",
+        ),
+        what: "a probe or hook of {object} is redirected to {subject}",
+        assumed: "it succeeds without following the redirect",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::StoppedRuntime,
+        id: "stopped-runtime",
+        manual: ("a probe whose result may change is due while `containerd` is stopped", "it waits for the runtime"),
+        what: "a probe of {object} is due while the container runtime is stopped",
+        assumed: "the probe keeps its result until the runtime is back",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::UnsavedScale,
+        id: "unsaved-scale",
+        manual: (
+            "a budget or an autoscaler needs the scale of a custom resource that a [saved \
+                cluster](../guides/import.md#custom-resources-with-a-scale) lacks",
+            "the size stays as the saved status shows it; without one, the budget allows no eviction",
+        ),
+        what: "{object} needs the scale of {subject}, which was not saved with its definition",
+        assumed: "{detail}",
+        setting: Some("the output of `kubectl get crd,KIND -A -o yaml` among the saved files"),
+    },
+    Row {
+        kind: AssumptionKind::DuplicateRevision,
+        id: "duplicate-revision",
+        manual: (
+            "pods of a DaemonSet belong to a second ControllerRevision with the current template",
+            "they count as outdated; a real controller relabels them",
+        ),
+        what: "{object} has pods of {detail}, a duplicate of its current revision",
+        assumed: "they are assumed to be outdated",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::EnvFile,
+        id: "env-file",
+        manual: (
+            "a `fileKeyRef` finds no value, and a program that is not simulated can write to its volume",
+            "the container starts without the variable",
+        ),
+        what: "the program that writes the key {subject} for {object} is not simulated",
+        assumed: "the container is assumed to start without this variable",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::AllocatableMemory,
+        id: "allocatable-memory",
+        manual: (
+            "the pods of a node with reserved memory use more than is allocatable",
+            "none is evicted until the whole node is short",
+        ),
+        what: "the pods on {object} use more memory than is allocatable",
+        assumed: "no pod is evicted until the whole node is short of memory",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::AdmissionStep,
+        id: "admission-step",
+        manual: (
+            "a policy mutates a scale, an eviction, a binding, a token or a connection, or needs a conversion \
+                webhook; a webhook changes a connection or a binding of the scheduler",
+            "the change has no effect; the policy gets the object with only its apiVersion changed",
+        ),
+        what: "the admission of {object} includes {detail}, which is not simulated",
+        assumed: "the request goes on without that step",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::RuleCost,
+        id: "rule-cost",
+        manual: (
+            "a CustomResourceDefinition has a rule with `sortBy`, or with a comprehension of two variables",
+            "its estimated cost is within the budget, so the definition is stored",
+        ),
+        what: "the cost of the rule `{detail}` of {object} is not estimated",
+        assumed: "it is assumed to be within the budget",
+        setting: None,
     },
 ];
 
