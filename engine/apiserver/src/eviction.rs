@@ -61,8 +61,9 @@ fn delete_options(options: &Value) -> DeleteOptions {
     let preconditions = &options["preconditions"];
     DeleteOptions {
         grace: options["gracePeriodSeconds"].as_i64(),
-        uid: preconditions["uid"].as_str().and_then(Uid::parse),
-        resource_version: preconditions["resourceVersion"].as_str().and_then(|text| text.parse().ok()),
+        // A precondition that cannot be read matches no pod.
+        uid: preconditions["uid"].as_str().map(|text| Uid::parse(text).unwrap_or_default()),
+        resource_version: preconditions["resourceVersion"].as_str().map(|text| text.parse().unwrap_or_default()),
         propagation: None,
     }
 }

@@ -1,4 +1,4 @@
-//! An option of a client has its effect, or the user hears that it has none.
+//! An option of a client has its effect, or the run reports that it has none.
 
 use crate::folder::{Folder, Outcome};
 
@@ -22,6 +22,21 @@ fn a_malformed_precondition_keeps_the_object() {
         } });
         run_for("2s");"#;
     Folder::new("options-precondition").script(script).ends(0).says("uid 409").says("version 409");
+}
+
+#[test]
+fn an_eviction_with_a_malformed_precondition_keeps_the_pod() {
+    let eviction = serde_json::json!({
+        "apiVersion": "policy/v1",
+        "kind": "Eviction",
+        "metadata": {"name": "web"},
+        "deleteOptions": {"preconditions": {"uid": "other"}},
+    });
+    let commands = format!(
+        "kubectl run web --image=nginx
+        echo '{eviction}' | kubectl create --raw /api/v1/namespaces/default/pods/web/eviction -f -"
+    );
+    typed("options-eviction", &commands).says("(Conflict)");
 }
 
 #[test]
