@@ -13,10 +13,11 @@ reference() {
   cmp -s "$scratch" "docs/reference/$1" || cp "$scratch" "docs/reference/$1"
 }
 
-# These two are compiled into the program, so they come first.
+# These are compiled into the program, so they come first.
 messages=(cargo test --quiet --package wavetank-etcd-api --test messages)
 "${messages[@]}" || WAVETANK_UPDATE=1 "${messages[@]}" --features generator
 WAVETANK_UPDATE=1 cargo test --quiet --package wavetank-script --lib examples_run -- --include-ignored
+WAVETANK_UPDATE=1 cargo test --quiet --package wavetank --test all built_in_types
 
 cargo build --bin wavetank
 reference script.md

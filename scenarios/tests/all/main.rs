@@ -5,6 +5,7 @@ mod account;
 mod admission;
 mod architecture;
 mod assumptions;
+mod built_in_types;
 mod check;
 mod client_options;
 mod clusters;

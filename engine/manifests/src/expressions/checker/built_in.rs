@@ -1,7 +1,7 @@
 //! The schemas of built-in kinds, as far as the types of expressions need them.
 //!
-//! `built_in.py` writes `built_in.txt`, in which a line is `TYPE FIELD:TYPE…`. A field without a type is a string, `[]`
-//! begins a list and `{}` a map. Quantities are `untyped`, so the checker knows no such fields, as upstream's does not.
+//! `tests/update.sh` writes `built_in.txt`, in which a line is `TYPE FIELD:TYPE…`. A field without a type is a string,
+//! `[]` begins a list and `{}` a map. Quantities are `untyped`, so the checker knows no such fields, as upstream.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/openapi/resolver.
 
