@@ -123,12 +123,7 @@ impl Kubelet {
         }
         let fits = |labels: &Labels| self.misfit(pod, labels).is_none();
         if fits(&self.offer.labels) && self.node.labels.as_deref().is_none_or(fits) {
-            let says = memory::declares_memory(pod);
-            self.with_worker(uid, setup, out, PodWorker::admit);
-            if says {
-                self.watch_pressure(setup, out);
-            }
-            return;
+            return self.admit(uid, setup, out);
         }
         let key = Key { namespace: "".into(), name: self.name.clone() };
         let number = self.connection.send(self.agent(), Call::get(Kind::Node, key), Duration::ZERO, out);
@@ -145,10 +140,17 @@ impl Kubelet {
             self.node.learn(node);
         }
         let rejection = self.misfit(pod, self.node.labels.as_deref().unwrap_or(&self.offer.labels));
-        self.with_worker(uid, setup, out, |worker, ctx| match rejection {
-            Some(rejection) => worker.reject(rejection, ctx),
-            None => worker.admit(ctx),
-        });
+        match rejection {
+            Some(rejection) => self.with_worker(uid, setup, out, |worker, ctx| worker.reject(rejection, ctx)),
+            None => self.admit(uid, setup, out),
+        }
+    }
+
+    fn admit(&mut self, uid: Uid, setup: &Setup, out: &mut Effects) {
+        self.with_worker(uid, setup, out, PodWorker::admit);
+        if self.pods.get(&uid).is_some_and(|worker| memory::declares_memory(worker.pod())) {
+            self.watch_pressure(setup, out);
+        }
     }
 
     /// Checks the pods that a new kubelet has found, once it knows them and its node. Of what admission looks at, only

@@ -12,7 +12,7 @@ use protocol::setup::Setup;
 use crate::images::{any_tag, is_from_its_makers};
 use crate::program::images::observed_as;
 
-/// Nobody calls a real image so.
+/// No real image has such a name.
 const STATEMENTS: [&str; 8] = [
     "does-not-exist",
     "doesnotexist",

@@ -194,10 +194,22 @@ fn a_new_kubelet_keeps_the_containers_of_a_pod_that_is_half_started() {
 }
 
 #[test]
+fn a_pod_that_is_admitted_by_a_later_label_is_evicted_for_its_memory() {
+    let script = r#"
+        let selector = `{"spec": {"nodeSelector": {"tier": "gold"}}}`;
+        kubectl(`run big --image=nginx:1.27 --annotations=wavetank.dev/memory=8150Mi --overrides='${selector}'`);
+        run_for("1m");"#;
+    let run = Run::of("evict", json!({"containers": [shell("main", "sleep 1d")]}), script);
+    assert!(run.records.iter().any(|record| record["reason"] == "Evicted" && record["object"] == "Pod/default/big"));
+}
+
+#[test]
 fn a_lease_is_deleted_with_its_node_and_returns_with_it() {
     let script = r#"
         fn owner() { kubectl("get lease -n kube-node-lease -o jsonpath='{..ownerReferences[0].uid}'").stdout }
+        crash("kube-controller-manager");
         kubectl("delete node worker-1");
+        restart("kube-controller-manager");
         run_for("1m");
         expect(kubectl("get lease -n kube-node-lease worker-1").code == 1, "the lease is gone");
         new_kubelet();

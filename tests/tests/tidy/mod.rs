@@ -3,6 +3,7 @@
 mod circles;
 mod dependencies;
 mod files;
+mod left_out;
 mod machine;
 mod modules;
 mod sources;

@@ -1,4 +1,4 @@
-//! Who may approve and sign CertificateSigningRequests, and that nobody asks for the group `system:masters`.
+//! Who may approve and sign CertificateSigningRequests, and that no client asks for the group `system:masters`.
 //!
 //! Models: kubernetes v1.36.2 plugin/pkg/admission/certificates/{approval,signing,subjectrestriction}.
 

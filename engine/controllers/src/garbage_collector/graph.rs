@@ -49,8 +49,19 @@ impl GarbageCollector {
             // Some objects refer to this uid as an owner with another name or kind.
             self.enqueue_dependents(meta.uid, caches, cause);
         }
-        self.enqueue_absent_owners(object, meta.owners.iter(), caches, cause);
+        if self.started || object.kind() != Kind::Lease {
+            self.enqueue_absent_owners(object, meta.owners.iter(), caches, cause);
+        }
         self.deletion_started(None, object, caches, cause);
+    }
+
+    /// All caches are synced. Only now are the owners of leases looked up: if their list had overtaken that of the
+    /// nodes, each start would read every node.
+    pub(super) fn start(&mut self, caches: &Caches, cause: RecordId) {
+        self.started = true;
+        for lease in caches.store(Kind::Lease).iter() {
+            self.enqueue_absent_owners(lease, lease.meta().owners.iter(), caches, cause);
+        }
     }
 
     fn changed(&mut self, old: &ObjectMeta, object: &Arc<Object>, caches: &Caches, cause: RecordId) {

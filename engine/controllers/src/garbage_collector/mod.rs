@@ -138,7 +138,9 @@ impl GarbageCollector {
 
     /// Assigns items to idle workers, once the caches are synced.
     pub fn work(&mut self, ctx: &mut Context<'_, '_>) {
-        self.started = self.started || Caches::kinds().iter().all(|kind| synced(ctx.caches, *kind));
+        if !self.started && Caches::kinds().iter().all(|kind| synced(ctx.caches, *kind)) {
+            self.start(ctx.caches, ctx.out.cause());
+        }
         if !self.started {
             return;
         }

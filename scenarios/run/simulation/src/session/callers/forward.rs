@@ -27,7 +27,7 @@ fn unavailable(message: &str) -> Value {
 }
 
 impl Session {
-    /// Opens a forwarded connection to its pod, or sends its HTTP request. Without either the client only asks for the pod.
+    /// Opens a forwarded connection, or sends its HTTP request. Without either the client only asks for the pod.
     pub(super) fn forward(&mut self, number: u64, place: &Value) {
         let at = wall(&self.world, self.world.now());
         let Some(caller) = self.callers.open.get_mut(&number) else { return };
