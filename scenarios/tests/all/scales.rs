@@ -112,3 +112,17 @@ fn a_saved_autoscaler_keeps_its_size() {
     from(r#""usual.json""#).says("assumed to stay at 2");
     from(r#""usual.json", "crd.json", "fleets.json""#);
 }
+
+#[test]
+fn kubectl_autoscales_a_custom_resource_only_if_it_has_a_scale() {
+    for (has_scale, answer) in [(true, "north autoscaled"), (false, "could not find scale subresource")] {
+        play(&Folder::new("scales-kubectl"), has_scale, r#"kubectl("autoscale fleet/north --max=4");"#).says(answer);
+    }
+}
+
+#[test]
+fn what_if_says_which_custom_resources_it_scales() {
+    let question = "what-if --cluster usual.json --cluster crd.json --cluster fleets.json scale fleet/north 5";
+    let refused = saved("question", true, "").run(question).ends(2);
+    assert!(refused.stderr.contains("`fleet/north` cannot be scaled"), "{}", refused.stderr);
+}

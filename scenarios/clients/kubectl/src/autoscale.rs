@@ -88,9 +88,21 @@ fn target(text: &str, name: &str, unit: &str) -> Result<Value, Failure> {
     Ok(json!({"averageValue": amount, "type": "AverageValue"}))
 }
 
+/// The real kubectl finds this in discovery.
+fn has_scale(session: &mut Session, info: &Info) -> Step<bool> {
+    if info.resource.custom.is_none() {
+        return Ok(matches!(
+            info.resource.plural,
+            "deployments" | "replicasets" | "statefulsets" | "replicationcontrollers"
+        ));
+    }
+    let read = ApiCall { subresource: Some("scale".into()), ..info.call(ApiVerb::Get) };
+    Ok(attempt(session.call(read))?.is_ok())
+}
+
 fn autoscale_one(session: &mut Session, args: &Args, info: &Info, metrics: &[Value], dry_run: DryRun) -> Step<()> {
     let resource = info.resource;
-    if !matches!(resource.plural, "deployments" | "replicasets" | "statefulsets" | "replicationcontrollers") {
+    if !has_scale(session, info)? {
         let (group, version, plural) = (resource.group, resource.version, resource.plural);
         return Err(Failure::message(format!(
             "cannot autoscale a {}: could not find scale subresource for {group}/{version}, Resource={plural} in \

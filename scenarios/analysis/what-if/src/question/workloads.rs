@@ -100,7 +100,12 @@ pub(super) fn scale(
         Some(full) => only(named(saved, kind, name, namespace), &full.to_lowercase(), name)?,
         None if kinds::kind_of(kind, &[]).is_ok() => return Err(QuestionError::NotScalable(kind.to_owned())),
         None => {
-            let set = only(sets_of(saved, kind, name, namespace), &format!("replicaset of a {kind}"), name)?;
+            let sets = sets_of(saved, kind, name, namespace);
+            if sets.is_empty() && !named(saved, kind, name, namespace).is_empty() {
+                return Err(QuestionError::NotScalable(workload.to_owned()));
+            }
+
+            let set = only(sets, &format!("replicaset of a {kind}"), name)?;
             assumed.push(format!("{workload} scales its largest ReplicaSet, {}", text(&set["metadata"]["name"])));
             set
         }
