@@ -81,10 +81,11 @@ impl PodWorker {
 
     /// `None` for an optional key that is missing or empty.
     fn read_key(&self, selector: &FileKeySelector) -> Result<Option<String>, EnvFileError> {
-        let FileKeySelector { volume_name, path, key, optional } = selector;
+        let FileKeySelector { volume_name, key, .. } = selector;
+        let path = &selector.path;
         let text = self.file_in(volume_name, path).ok_or(EnvFileError::Unreadable)?;
         match value_in(&text, key)? {
-            "" if *optional == Some(true) => Ok(None),
+            "" if selector.optional == Some(true) => Ok(None),
             "" => {
                 let path =
                     format!("/var/lib/kubelet/pods/{}/volumes/kubernetes.io~empty-dir/{volume_name}/{path}", self.uid);

@@ -60,8 +60,8 @@ fields:
     assumed: only the first name server is asked, and only the cluster's own knows any names
 
   - name: spec.resources.limits
-    paths: resources.limits
-    assumed: a container is killed if it alone exceeds the pod's memory limit, but not if several do so together
+    paths: resources.limits[memory]
+    assumed: the sum of the containers' memory is not limited, only that of each container
   - name: lifecycle.stopSignal
     paths: LASTING.lifecycle.stopSignal
     assumed: the container gets the stop signal of its image

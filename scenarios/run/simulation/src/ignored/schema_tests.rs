@@ -252,12 +252,13 @@ fn the_files_of_a_row_read_its_fields() {
 }
 
 /// Fields that always raise, of which the engine gives a part of the effect.
-const IN_PART: &str = "allowVolumeExpansion externalName hostIP imagePullSecrets ingressClassName medium nameservers privileged \
-     resourceClaims";
+const IN_PART: &str = "allowVolumeExpansion azureFile externalName glusterfs hostIP imagePullSecrets ingressClassName \
+                       medium nameservers privileged resourceClaims sysctls volumeAttributesClassName";
 
 /// Such fields with a name that other types have as well.
 const AMBIGUOUS: &str = "awsElasticBlockStore azureDisk cinder claims csi expirationSeconds gcePersistentDisk \
-                         handler image limits maxUnavailable nfs readOnly resource secretRef tls type vsphereVolume";
+                         handler image limits maxUnavailable nfs readOnly resource secretRef stopSignal tls type \
+                         vsphereVolume";
 
 #[test]
 fn no_component_reads_the_fields_that_always_raise() {

@@ -92,7 +92,7 @@ fields:
   - {read_in: kubelet/src/pulls.rs, paths: CONTAINER.imagePullPolicy}
   - read_in: kubelet/src/restart.rs
     paths: restartPolicy LASTING.restartPolicy LASTING.restartPolicyRules.{action,exitCodes.{operator,values}}
-  - {read_in: objects/src/effective.rs, paths: LASTING.resources.limits}
+  - {read_in: objects/src/effective.rs, paths: resources.limits LASTING.resources.limits}
   - {read_in: kubelet/src/local_storage.rs, paths: volumes.emptyDir.sizeLimit}
   - read_in: kubelet/src/resize.rs
     paths: LASTING.resizePolicy.{resourceName,restartPolicy}
