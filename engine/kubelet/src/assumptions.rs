@@ -6,6 +6,7 @@
 
 use container::images::{Images, PullOutcome, Start};
 use k8s_openapi::api::core::v1 as api;
+use kernel::Duration;
 use objects::Kind;
 use objects::pod_terms::with_tag;
 use objects::quantity::Quantity;
@@ -17,11 +18,13 @@ use super::inside::own_commands::Own;
 use super::inside::sockets::Port;
 use super::memory::MEMORY;
 use super::program::{self, Program};
-use super::state::PodWorker;
+use super::state::{Ending, PodWorker};
 use super::{Context, image_names, images, probes};
 
 /// Beginning of the annotations that describe a program.
 const ANNOTATIONS: &str = "wavetank.dev/";
+/// A program that ends within this time has not begun to serve.
+const AT_ONCE: Duration = Duration::from_secs(5);
 
 impl PodWorker {
     /// An assumption for the n-th container.
@@ -86,7 +89,6 @@ impl PodWorker {
             Some(false) => self.assumption(n, AssumptionKind::UnknownTag).subject(image).report(ctx.out),
             Some(true) => {}
         }
-        self.report_namesake(n, spec, ctx);
         self.report_checks(n, spec, ctx);
     }
 
@@ -166,14 +168,20 @@ impl PodWorker {
         self.meta_of(n).annotations.iter().any(|(key, _)| key.starts_with(ANNOTATIONS))
     }
 
-    /// Reports a container that ends at once because its image is called like a shell's or an interpreter's.
-    fn report_namesake(&self, n: usize, spec: &api::Container, ctx: &mut Context<'_, '_>) {
-        let image = &*self.locate(n).1.image;
+    /// The n-th container has ended. Reports it if that is only because its image is called like a known one.
+    pub(super) fn report_namesake(&self, n: usize, ending: Ending, ctx: &mut Context<'_, '_>) {
+        let container = self.locate(n).1;
+        if ending.oom || container.program.stop.is_some() || ending.at > container.program.begun + AT_ONCE {
+            return;
+        }
+        let Some(spec) = self.undescribed_spec(n, ctx).filter(|_| !self.is_made_up(n, ctx)) else { return };
+
+        let image = &*container.image;
         let table = &ctx.setup.kubelet.images;
         let is_namesake = !images::is_from_its_makers(image)
             && spec.stdin != Some(true)
             && program::words(spec).is_empty()
-            && table.outline(image).is_some_and(|outline| outline.start == Start::Reads)
+            && table.outline(image).is_some_and(|outline| outline.start != Start::Serves || outline.needs.is_some())
             && table.outline_of_own(image).is_none()
             && table
                 .find(image)

@@ -3,10 +3,12 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/{kuberuntime_manager,kuberuntime_container}.go (SyncPod,
 //! startContainer).
 
+use super::records::POST_START;
 use super::state::{Container, ContainerRun, Ending, NOT_STARTED, PodWorker, Probes, Run, START_ERROR, Stage};
 use super::{Context, program};
 use objects::event::EventType;
 use protocol::kubelet::{PodEvent, ProbeKind};
+use protocol::trace::note::ContainerStep;
 use protocol::trace::note::PodStep;
 
 impl PodWorker {
@@ -47,6 +49,7 @@ impl PodWorker {
         let begun = ctx.out.now();
         let container = self.container_mut(n);
         container.is_restarting = false;
+        container.last_image = None;
         container.earlier = container.program.log(container.last.as_ref());
         container.run = Run::Running { started: ctx.now(), id, ready: false };
         container.program = ContainerRun { begun, number: *ctx.containers as u32, ..ContainerRun::default() };
@@ -61,9 +64,15 @@ impl PodWorker {
         self.event(EventType::Normal, "Started", "Container started".to_owned(), n, ctx);
         self.check_annotations(n, ctx);
         self.begin_listening(n, ctx);
-        self.open_for_kubelet(n, ctx);
+
         // The saved container passed its hook, whatever is predicted for it.
-        match self.post_start(n, begun).filter(|hook| hook.succeeds() || !self.repeats(n, ctx)) {
+        let has_hook = self.post_start(n, begun).is_some_and(|hook| hook.succeeds() || !self.repeats(n, ctx));
+        if has_hook {
+            // Opening the container runs the hook's command, whose result needs this as its cause.
+            self.note_step(n, ContainerStep::HookStarted, POST_START, ctx);
+        }
+        self.open_for_kubelet(n, ctx);
+        match self.post_start(n, begun).filter(|_| has_hook) {
             Some(hook) => self.begin_post_start(n, hook, ctx),
             None => self.container_started(n, ctx),
         }
@@ -158,6 +167,7 @@ impl PodWorker {
     pub(super) fn ended(&mut self, n: usize, number: u32, ctx: &mut Context<'_, '_>) {
         let Some(ending) = self.has_ended(n, number, ctx.out.now()) else { return };
         self.note_exit(n, ending, ctx);
+        self.report_namesake(n, ending, ctx);
 
         let Ending { at, code: exit_code, oom } = ending;
         // In the time of the machine's clock, which may be wrong.

@@ -83,7 +83,6 @@ impl PodWorker {
 
     /// Starts the n-th container's postStart hook. No other container of the pod is started until it ends.
     pub(super) fn begin_post_start(&mut self, n: usize, hook: Hook, ctx: &mut Context<'_, '_>) {
-        self.note_step(n, ContainerStep::HookStarted, POST_START, ctx);
         let program = &mut self.container_mut(n).program;
         program.hooked = true;
         let number = program.number;

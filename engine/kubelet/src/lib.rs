@@ -97,6 +97,7 @@ use self::state::workers::Workers;
 use self::state::{PodWorker, Stage};
 use self::static_pods::StaticPods;
 pub use self::static_pods::read as read_static_pod;
+use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Latency, Open};
 use objects::selector::FieldSelector;
 use objects::{Kind, Name, Object, Pod, Uid};
@@ -260,7 +261,12 @@ impl Kubelet {
                 for event in events {
                     self.informer.take(event, &mut changes);
                 }
-                for change in changes {
+                let delivery = out.cause();
+                for mut change in changes {
+                    // The pods of a list have no write as their cause.
+                    if change.cause == RecordId::default() {
+                        change.cause = delivery;
+                    }
                     self.pod_changed(change, setup, out);
                 }
                 if self.resizes {

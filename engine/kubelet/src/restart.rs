@@ -97,7 +97,9 @@ impl PodWorker {
     /// The next run of the n-th container has the image of the present spec.
     pub(super) fn take_image(&mut self, n: usize) {
         if let Some(image) = self.spec_of(n).and_then(|spec| spec.image.as_deref()).map(Name::from) {
-            self.container_mut(n).image = image;
+            let container = self.container_mut(n);
+            let before = std::mem::replace(&mut container.image, image);
+            container.last_image.get_or_insert(before);
         }
     }
 

@@ -187,10 +187,11 @@ pub(super) fn statuses<'a>(
             let is_uncounted = container.is_restarting || earlier.is_some() && container.program.hooked;
             let last = if earlier.is_some() { container.before_last.as_deref() } else { container.last.as_ref() };
             let (state, id) = earlier.unwrap_or_else(|| present_run(container, waiting));
+            let image_of_run = id.map(|_| container.last_image.as_ref().unwrap_or(&container.image));
             ContainerStatus {
                 name: container.name.clone(),
-                image: if id.is_some() { common(&full_image_name(&container.image)) } else { container.image.clone() },
-                image_id: if id.is_some() { common(&image_id(&container.image)).into() } else { Text::default() },
+                image: image_of_run.map_or_else(|| container.image.clone(), |image| common(&full_image_name(image))),
+                image_id: image_of_run.map_or_else(Text::default, |image| common(&image_id(image)).into()),
                 container_id: id,
                 user: container.user.clone().filter(|_| id.is_some()),
                 state,

@@ -228,3 +228,26 @@ fn a_probe_that_is_redirected_to_another_host_succeeds_with_a_warning() {
     assert_eq!(run.steps("probe-succeeded"), ["probe-succeeded Readiness"]);
     assert!(run.records.iter().any(|record| record["reason"] == "ProbeWarning"));
 }
+
+#[test]
+fn the_status_keeps_the_old_image_until_the_new_one_runs() {
+    let script = r#"
+        run_for("20s");
+        kubectl("set image pod/app main=nginx:does-not-exist");
+        run_for("20s");
+        shows("containerStatuses[0].image", "docker.io/library/nginx:1.27");
+        kubectl("set image pod/app main=nginx:1.26");
+        run_for("20s");
+        shows("containerStatuses[0].image", "docker.io/library/nginx:1.26");"#;
+    Run::of("image", json!({"containers": [{"name": "main", "image": "nginx:1.27"}]}), script);
+}
+
+#[test]
+fn a_failed_hook_and_the_restart_by_a_new_kubelet_have_causes() {
+    let main =
+        json!({"name": "main", "image": "nginx:1.27", "lifecycle": {"postStart": {"exec": {"command": ["false"]}}}});
+    let run = Run::of("hook-causes", json!({"containers": [main]}), r#"run_for("2m"); new_kubelet();"#);
+
+    assert_eq!(run.chain_to("hook-failed"), "hook-started postStart, hook-failed postStart");
+    assert_eq!(run.records.iter().find(|it| it["what"] == "container" && it["cause"] == 0), None);
+}

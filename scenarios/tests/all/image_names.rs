@@ -39,6 +39,9 @@ fn a_word_counts_only_if_it_is_about_the_image() {
         ("registry.test:5000/api", "ImagePull", true),
         ("python:3.12", "Completed", false),
         ("shop/python", "Completed", true),
+        ("shop/hello-world", "Completed", true),
+        ("shop/postgres:16", "Error", true),
+        ("postgres:16", "Error", false),
         ("slow/api", "ContainerCreating", true),
     ];
     check("image-names", "", &rows);

@@ -18,6 +18,8 @@ pub(crate) const REMOVED: &str = "RestartingAllContainers";
 pub(crate) struct Container {
     pub(crate) name: Name,
     pub(crate) image: Name,
+    /// The image of its last run, while it waits for the next. The status shows this one until then.
+    pub(crate) last_image: Option<Name>,
     pub(crate) run: Run,
     /// Number of restarts.
     pub(crate) restarts: i32,
@@ -54,6 +56,7 @@ impl Container {
         Container {
             name,
             image,
+            last_image: None,
             run,
             restarts: 0,
             is_restarting: false,
