@@ -9,6 +9,7 @@ const DOCUMENTS: &[u8] = include_bytes!("../../clients/api/data/openapi-v3.json.
 const TABLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../engine/manifests/src/expressions/checker/built_in.txt");
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the table is a source file")]
 fn the_table_is_up_to_date() {
     let file: Value = serde_json::from_reader(GzDecoder::new(DOCUMENTS)).unwrap();
     let documents = file["documents"].as_object().unwrap().values().filter_map(Value::as_object);
