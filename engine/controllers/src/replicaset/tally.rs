@@ -16,7 +16,7 @@ use protocol::client::informer::Change;
 /// The counted pods, by the uid of their controller.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tallies {
-    owners: BTreeMap<Uid, Groups>,
+    owners: Lookup<Uid, Groups>,
     /// For whom each pod counts, with which labels, and as what.
     pods: Lookup<Uid, (Uid, Arc<Labels>, State)>,
 }
@@ -78,7 +78,7 @@ impl Tallies {
             groups.remove(&labels);
         }
         if groups.is_empty() {
-            self.owners.remove(&owner);
+            self.owners.swap_remove(&owner);
         }
     }
 

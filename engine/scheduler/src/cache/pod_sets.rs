@@ -5,10 +5,10 @@
 //! number of its pods on every node. The most recently used sets are kept, and each group lists the sets it belongs to,
 //! so that adding or removing a pod costs a few additions.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::pod_info::PodInfo;
+use kernel::{Lookup, hash_bytes};
 use objects::labels::Labels;
 use objects::meta::Name;
 use objects::selector::Selector;
@@ -45,7 +45,7 @@ pub struct NodeCounts(Vec<(u32, u32)>);
 
 #[derive(Clone, Debug, Default)]
 pub struct PodSets {
-    ids: BTreeMap<GroupKey, u32>,
+    ids: Lookup<GroupKey, u32>,
     groups: Vec<Group>,
     by_label: LabelIndex<u32>,
     free: Vec<u32>,
@@ -66,6 +66,8 @@ struct Group {
 #[derive(Clone, Debug)]
 struct Set {
     query: PodQuery,
+    /// The [`value_bits`] of the labels that its query requires.
+    required: u64,
     /// Number of pods by node index.
     counts: Vec<u32>,
     pods: u64,
@@ -136,19 +138,20 @@ impl PodSets {
         if group.by_node.is_empty() {
             group.sets = Vec::new();
             self.by_label.remove(&id, &key.0, &key.1);
-            self.ids.remove(&key);
+            self.ids.swap_remove(&key);
             self.free.push(id);
         }
     }
 
     /// The index of the set for `query`, which is created if necessary. Valid until the next cycle at least.
     pub fn find(&mut self, query: PodQuery, cycle: u64) -> usize {
-        if let Some(place) = self.sets.iter().position(|set| set.query == query) {
+        let required = value_bits(query.terms.iter().flat_map(|term| term.selector.exact_labels()));
+        if let Some(place) = self.sets.iter().position(|set| set.required == required && set.query == query) {
             self.sets[place].used = cycle;
             return place;
         }
         let place = self.place(cycle);
-        let mut set = Set { query, counts: Vec::new(), pods: 0, used: cycle };
+        let mut set = Set { query, required, counts: Vec::new(), pods: 0, used: cycle };
         for id in self.candidates(&set.query) {
             let group = &mut self.groups[id as usize];
             if set.query.matches(&group.key) {
@@ -205,7 +208,9 @@ impl PodSets {
     }
 
     fn new_group(&mut self, key: GroupKey) -> u32 {
-        let sets = self.sets.iter().enumerate().filter(|(_, set)| set.query.matches(&key)).map(|(at, _)| at as u32);
+        let present = value_bits(key.1.iter());
+        let selects = |set: &Set| set.required & !present == 0 && set.query.matches(&key);
+        let sets = self.sets.iter().enumerate().filter(|(_, set)| selects(set)).map(|(at, _)| at as u32);
         let group = Group { sets: sets.collect(), by_node: NodeCounts::default(), key: key.clone() };
         let id = match self.free.pop() {
             Some(id) => {
@@ -221,6 +226,11 @@ impl PodSets {
         self.ids.insert(key, id);
         id
     }
+}
+
+/// A Bloom filter of the values of labels. It rules out most sets without a comparison of texts.
+fn value_bits<'a>(labels: impl Iterator<Item = (&'a Name, &'a Name)>) -> u64 {
+    labels.fold(0, |bits, (_, value)| bits | 1 << (hash_bytes(value.as_bytes()) % 64))
 }
 
 impl Set {
@@ -266,6 +276,18 @@ mod tests {
         assert_eq!((counts(&sets), sets.pods(all)), ([0, 0, 0], 0));
         sets.change(7, &pod("web", false), 1);
         assert_eq!(counts(&sets), [0, 0, 1], "a group that comes again belongs to its sets");
+    }
+
+    #[test]
+    fn a_new_group_joins_the_sets_that_select_it_with_any_operator() {
+        let mut sets = PodSets::default();
+        let places = ["app=web", "app in (db,web)", "app!=db", "app", "app=db", "tier=web"].map(|text| {
+            let term = QueryTerm { namespaces: Namespaces::All, selector: text.parse().expect("a selector") };
+            sets.find(PodQuery { terms: vec![term], live: false }, 1)
+        });
+
+        sets.change(0, &pod("web", false), 1);
+        assert_eq!(places.map(|place| sets.pods(place)), [1, 1, 1, 1, 0, 0]);
     }
 
     #[test]
