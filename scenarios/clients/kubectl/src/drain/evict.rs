@@ -6,6 +6,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/drain/drain.go (`evictPods`, `deletePods`,
 //! `waitForDelete`).
 
+use std::sync::Arc;
+
 use api::json::{is_deleting, list, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
@@ -34,7 +36,7 @@ type Planned = (i64, usize, NextStep);
 /// The pods of one node that are being evicted or deleted.
 #[derive(Clone, Debug)]
 pub(super) struct Wait {
-    pods: Vec<PodDelete>,
+    pods: Arc<[PodDelete]>,
     steps: Vec<Planned>,
     errors: Vec<String>,
     /// [ns since the Unix epoch]
@@ -64,7 +66,7 @@ pub(super) fn begin(session: &mut Session, pods: Vec<PodDelete>, options: &Optio
         }
     }
     let deadline = (options.timeout > 0).then(|| session.now().saturating_add(options.timeout));
-    Ok(Wait { pods, steps, errors, deadline })
+    Ok(Wait { pods: pods.into(), steps, errors, deadline })
 }
 
 /// Carries out the steps until every pod is gone or has failed; returns the errors.
@@ -123,7 +125,7 @@ fn try_to_evict(
     if refused.reason() == "TooManyRequests" {
         session.error_line(&format!("{evicting} (will retry after 5s): {}", refused.text()));
     } else if in_terminating_namespace(&refused) {
-        if get_same_pod(session, pod)?.is_some_and(|pod| is_deleting(&pod)) {
+        if get_same_pod(session, pod)?.is_some_and(is_deleting) {
             return Ok(Ok(Some((session.now(), NextStep::Check))));
         }
         session.error_line(&format!(
@@ -175,10 +177,10 @@ fn in_terminating_namespace(failure: &Failure) -> bool {
         && list(status, "/details/causes").iter().any(|cause| text(cause, "/reason") == "NamespaceTerminating")
 }
 
-/// The pod, unless it is gone or has been replaced by another of the same name.
-fn get_same_pod(session: &mut Session, pod: &PodDelete) -> Step<Option<Value>> {
-    match attempt(session.get(&Resource::PODS, Some(&pod.namespace), &pod.name))? {
-        Ok(live) if text(live, "/metadata/uid") == pod.uid => Ok(Some(live.clone())),
+/// The pod with only its metadata, unless it is gone or has been replaced by another of the same name.
+fn get_same_pod<'a>(session: &mut Session<'a, '_>, pod: &PodDelete) -> Step<Option<&'a Value>> {
+    match attempt(session.get_metadata(&Resource::PODS, Some(&pod.namespace), &pod.name))? {
+        Ok(live) if text(live, "/metadata/uid") == pod.uid => Ok(Some(live)),
         Ok(_) => Ok(None),
         Err(failure) if failure.is_not_found() => Ok(None),
         Err(failure) => Err(failure.into()),
@@ -205,7 +207,7 @@ fn check_gone(
             session.print_line(&format!("pod/{} {done}{}", pod.name, options.dry_run.suffix()));
             Ok(None)
         }
-        Ok(Some(live)) if is_skipped(session.now(), &live, options) => {
+        Ok(Some(live)) if is_skipped(session.now(), live, options) => {
             session.print_line(&format!(
                 "pod \"{}\" has DeletionTimestamp older than {} seconds, skipping",
                 pod.name, options.skip_wait

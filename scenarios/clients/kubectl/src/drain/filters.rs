@@ -51,7 +51,7 @@ fn daemon_set(session: &mut Session, pod: &Value, options: &Options) -> Step<Pod
     let Some(owner) = controller(pod).filter(|owner| text(owner, "/kind") == "DaemonSet" && !has_ended(pod)) else {
         return Ok(PodDeleteStatus::Okay);
     };
-    let found = session.get(&Resource::DAEMONSETS, Some(namespace(pod)), text(owner, "/name"));
+    let found = session.get_metadata(&Resource::DAEMONSETS, Some(namespace(pod)), text(owner, "/name"));
     Ok(match attempt(found)? {
         // An orphan: its DaemonSet has been deleted.
         Err(failure) if failure.is_not_found() && options.force => PodDeleteStatus::DeleteWithWarning(failure.text()),

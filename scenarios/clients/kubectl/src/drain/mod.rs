@@ -85,8 +85,9 @@ pub(crate) fn drain(session: &mut Session, args: &Args) -> Step<()> {
         Some(Loop::Drain(state)) => (**state).clone(),
         _ => start(session, args, &options)?,
     };
-    while let Some(node) = state.nodes.get(state.done).cloned() {
-        match drain_one(session, &node, &mut state, &options)? {
+    let nodes = state.nodes.clone();
+    while let Some(node) = nodes.get(state.done) {
+        match drain_one(session, node, &mut state, &options)? {
             Ok(()) => session.print_line(&format!("{} drained{}", node.full_name(), options.dry_run.suffix())),
             Err(errors) => {
                 let (name, text) = (&node.name, aggregate(&errors));

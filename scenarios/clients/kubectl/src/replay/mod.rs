@@ -302,6 +302,11 @@ impl<'a, 'f> Session<'a, 'f> {
         self.call(ApiCall { name: Some(name.into()), ..resource.call(ApiVerb::Get, namespace) })
     }
 
+    /// The same request for a caller that reads only `metadata`, which saves making JSON of the rest.
+    pub fn get_metadata(&mut self, resource: &Resource, namespace: Option<&str>, name: &str) -> Step<&'a Value> {
+        self.call(ApiCall { name: Some(name.into()), metadata_only: true, ..resource.call(ApiVerb::Get, namespace) })
+    }
+
     /// `Info.Get`: when the object is not found outside of `default`, a missing namespace is the better answer.
     pub fn get_info(&mut self, resource: &Resource, namespace: Option<&str>, name: &str) -> Step<&'a Value> {
         let failure = match attempt(self.get(resource, namespace, name))? {
