@@ -516,6 +516,11 @@ impl<'v> SeqAccess<'v> for Items<'_, 'v> {
         self.context.path.pop();
         result.map(Some)
     }
+
+    /// Without it a list gets spare room, and a container or a volume takes kilobytes.
+    fn size_hint(&self) -> Option<usize> {
+        Some(self.items.len() - self.next)
+    }
 }
 
 /// The content of null in place of a struct or map.

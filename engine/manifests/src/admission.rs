@@ -183,7 +183,10 @@ fn service_account(spec: &mut PodSpec, token_suffix: &str, account: Option<&Serv
         mounted |= mount_token(container, &name);
     }
     if mounted && existing.is_none() {
-        spec.volumes.get_or_insert_default().push(token_volume(name));
+        // A plain push would double the list, and a volume takes kilobytes.
+        let volumes = spec.volumes.get_or_insert_default();
+        volumes.reserve_exact(1);
+        volumes.push(token_volume(name));
     }
 }
 
@@ -193,6 +196,7 @@ fn mount_token(container: &mut Container, volume: &str) -> bool {
     if mounts.iter().any(|mount| mount.mount_path == TOKEN_PATH) {
         return false;
     }
+    mounts.reserve_exact(1);
     mounts.push(VolumeMount {
         name: volume.to_owned(),
         mount_path: TOKEN_PATH.to_owned(),

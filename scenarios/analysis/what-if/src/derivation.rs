@@ -70,7 +70,7 @@ impl Derivation {
                 )
             }
         };
-        self.applied.objects = [manifests.clone(), described_nodes(spec)?].concat();
+        self.applied.objects = manifests.iter().cloned().chain(described_nodes(spec)?).collect();
         Ok(())
     }
 }

@@ -46,6 +46,13 @@ pub fn is_deleting(object: &Value) -> bool {
     object.pointer("/metadata/deletionTimestamp").is_some_and(|t| !t.is_null())
 }
 
+/// The text of a `List` of these objects. It copies none of them: as values, they take many times the memory.
+#[doc(hidden)]
+pub fn list_text(objects: &[&Value]) -> String {
+    let items = Vec::from_iter(objects.iter().map(ToString::to_string)).join(",");
+    format!(r#"{{"apiVersion":"v1","items":[{items}],"kind":"List"}}"#)
+}
+
 /// A scalar as text; other values as JSON.
 pub fn scalar(value: &Value) -> String {
     match value {

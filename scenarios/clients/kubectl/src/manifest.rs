@@ -5,7 +5,7 @@
 //! Left out, not visible in a run: schema validation on the client (kubectl leaves it to a server that validates
 //! fields).
 
-use api::json::{list, text};
+use api::json::text;
 use api::resources::Resource;
 use api::yaml;
 use serde_json::Value;
@@ -100,7 +100,7 @@ fn read_document(session: &Session, source: &str, document: Value, found: &mut M
 }
 
 /// The items of a List or of a list of one kind, such as a ConfigMapList; other objects as they are.
-fn flattened(session: &Session, document: Value) -> Vec<Value> {
+fn flattened(session: &Session, mut document: Value) -> Vec<Value> {
     let (version, kind) = (text(&document, "/apiVersion").to_string(), text(&document, "/kind").to_string());
     let Some(item_kind) = kind.strip_suffix("List").filter(|_| document.get("items").is_some()) else {
         return vec![document];
@@ -109,15 +109,15 @@ fn flattened(session: &Session, document: Value) -> Vec<Value> {
     if !item_kind.is_empty() && !is_known() {
         return vec![document];
     }
-    let item = |item: &Value| {
-        let mut item = item.clone();
+    let item = |mut item: Value| {
         if text(&item, "/kind").is_empty() && text(&item, "/apiVersion").is_empty() && item.is_object() {
             item["kind"] = item_kind.into();
             item["apiVersion"] = version.as_str().into();
         }
         flattened(session, item)
     };
-    list(&document, "/items").iter().flat_map(item).collect()
+    let Value::Array(items) = document["items"].take() else { return Vec::new() };
+    items.into_iter().flat_map(item).collect()
 }
 
 fn validate(source: &str, document: &Value) -> Result<(), Failure> {

@@ -41,8 +41,13 @@ impl RealDisk {
 
 impl Disk for RealDisk {
     fn read(&self, path: &Path, maximum: u64) -> io::Result<Vec<u8>> {
+        let file = File::open(path)?;
+        let length = file.metadata().map_or(0, |about| about.len().min(maximum));
+
+        // A buffer that grows takes several times the memory of a large file.
         let mut bytes = Vec::new();
-        File::open(path)?.take(maximum).read_to_end(&mut bytes)?;
+        bytes.try_reserve_exact(usize::try_from(length).unwrap_or(usize::MAX))?;
+        file.take(maximum).read_to_end(&mut bytes)?;
         Ok(bytes)
     }
 

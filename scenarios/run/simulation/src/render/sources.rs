@@ -90,7 +90,7 @@ impl Rendered {
         let mut paths: Vec<PathBuf> = self.unread.iter().map(|unread| unread.path.clone()).collect();
         paths.extend((paths.is_empty() || !objects.is_empty()).then(|| RENDERED.into()));
 
-        let rendered = serde_json::json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
+        let rendered = api::json::list_text(&objects);
         let mut saved = read(&paths, &Sources { unread: &self.unread, rendered, outputs: RefCell::default() })?;
 
         let unrendered = self.unrendered.iter().map(|missing| (UNRENDERED, missing.to_string()));

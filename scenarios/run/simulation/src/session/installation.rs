@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use import::derive::{Inert, Stage, is_decisive, stage};
 use objects::{Kind, json};
-use serde_json::{Value, json};
+use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::kernel::Duration;
 
@@ -130,9 +130,9 @@ impl Session {
         let steps = [("apply --server-side -f -", large), ("apply -f -", small)];
 
         for (words, items) in steps.into_iter().filter(|(_, items)| !items.is_empty()) {
-            let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+            let list = api::json::list_text(&items);
             let words = format!("{words} --validate={validation}");
-            let process = self.start_kubectl(words.split(' ').map(str::to_owned).collect(), Some(list.to_string()));
+            let process = self.start_kubectl(words.split(' ').map(str::to_owned).collect(), Some(list));
             let exit = loop {
                 match self.poll(process) {
                     Some(exit) => break exit,
