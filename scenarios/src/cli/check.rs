@@ -243,7 +243,7 @@ fn forget_rendered(files: &Environment, cluster: &mut Cluster) {
 /// Runs the command; returns the exit code.
 pub(super) fn check(args: &CheckArgs) -> u8 {
     let meter = Meter::new();
-    let code = checked(args, &meter).unwrap_or_else(|problem| {
+    let code = threads::in_pool(|| checked(args, &meter)).unwrap_or_else(|problem| {
         meter.clear();
         write_stderr(&format!("error: {problem}"));
         error_code(&problem.to_string())
@@ -305,10 +305,9 @@ fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Rev
     }
 
     meter.catch_signals()?;
-    let pool = threads::pool(None)?;
     let mut checks = Vec::<Check>::new();
     for (options, cluster) in tasks {
-        match (pool.install(|| Check::of(&cluster, &options)), checks.last_mut()) {
+        match (Check::of(&cluster, &options), checks.last_mut()) {
             (Err(CheckError::Answer(AnswerError::Interrupted)), Some(last)) => {
                 last.interrupted.get_or_insert(format!("Interrupted before {}.", options.environment));
             }

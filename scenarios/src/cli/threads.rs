@@ -28,6 +28,12 @@ pub(super) fn pool_for_tests(jobs: Option<usize>, runs: usize) -> Result<rayon::
     build(count, MAIN_STACK).or_else(|_| build(count, SMALLEST_STACK))
 }
 
+/// Runs a whole command in a pool with a thread for each core. Each thread has its own heap, so the runs can then use
+/// the memory that reading their files has freed.
+pub(super) fn in_pool<T: Send, E: Send + From<String>>(command: impl FnOnce() -> Result<T, E> + Send) -> Result<T, E> {
+    pool(None)?.install(|| panics::contain(command)).unwrap_or_else(|crash| crash.resume())
+}
+
 fn or_cores(jobs: usize) -> usize {
     if jobs > 0 { jobs } else { std::thread::available_parallelism().map_or(1, usize::from) }
 }

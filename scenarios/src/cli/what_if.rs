@@ -66,7 +66,7 @@ pub(super) struct WhatIfArgs {
     /// Print the script that answers the question, instead of running it; `wavetank sweep` takes it
     #[arg(long)]
     print: bool,
-    /// Draw the available pods with and without the change, for the first seed, into this file: .svg or .png
+    /// Draw the available pods with and without the change, for the worst seed, into this file: .svg or .png
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
     /// List every finding and every change of a remedy, and tables of the workloads and where their pods went
@@ -169,7 +169,7 @@ fn price(text: &str) -> Result<(String, f64), String> {
 /// Runs the command; returns the exit code.
 pub(super) fn what_if(args: &WhatIfArgs) -> u8 {
     let meter = Meter::new();
-    let answered = answered(args, &meter);
+    let answered = super::threads::in_pool(|| answered(args, &meter));
     meter.clear();
     meter.exit_code(match answered {
         Ok(code) => code,
@@ -214,7 +214,7 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
     }
 
     meter.catch_signals()?;
-    super::threads::pool(None)?.install(|| ask(args, &cluster, &asked, before.as_deref(), meter))
+    ask(args, &cluster, &asked, before.as_deref(), meter)
 }
 
 /// `before` are the statements of `--patch`.
