@@ -45,5 +45,9 @@ pub use signal::Signal;
 pub use streams::{Output, Read};
 pub use tools::applications::coredns::Corefile;
 
+/// The body of the reply to a request for which a pod's queue has no room.
+#[doc(hidden)]
+pub const QUEUE_IS_FULL: &[u8] = b"Service Unavailable\n";
+
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,7 @@
 use super::rules::target_port;
 use super::{Cluster, PacketPath};
 use container::tls::HANDSHAKE;
-use container::{HttpReply, HttpRequest, Reply};
+use container::{HttpReply, HttpRequest, QUEUE_IS_FULL, Reply};
 use kernel::Duration;
 use objects::Uid;
 use protocol::inside::{Caller, InsideEvent};
@@ -37,7 +37,7 @@ impl PacketPath {
         }
 
         let headers = Vec::from_iter(request.tls.then(|| (HANDSHAKE.to_owned(), String::new())));
-        let reply = HttpReply { status: 503, headers, body: b"Service Unavailable\n".into(), ..HttpReply::default() };
+        let reply = HttpReply { status: 503, headers, body: QUEUE_IS_FULL.into(), ..HttpReply::default() };
         (Duration::ZERO, InsideEvent::Answer(from, Reply::Http(reply)))
     }
 }

@@ -132,6 +132,21 @@ fn hey_and_ab_report_what_became_of_their_requests() {
 }
 
 #[test]
+fn behind_an_ingress_an_application_keeps_its_own_status() {
+    let script = r#"cluster(#{ like: "minikube",
+            images: #{ shop: #{ ports: [80], pages: #{ "/ok": "", "/a": 502, "/b": 503 } } } });
+        shell("minikube addons enable ingress; kubectl create deployment web --image=shop; sleep 60");
+        shell("kubectl expose deployment web --port=80; kubectl create ingress web --class=nginx --rule='/*=web:80'");
+        shell("sleep 5; url=http://$(minikube ip); hey -n 4 -c 1 $url/a; hey -n 5 -c 1 $url/b; ab -n 6 $url/b");
+        shell("kubectl scale deployment web --replicas=0; sleep 40");
+        shell("(sleep 1; kubectl scale deployment web --replicas=1) & hey -z 20s -c 1 -q 1 $url/ok");
+    "#;
+    let outcome = Folder::outside_of_repositories().script(script).ends(0);
+    let outcome = outcome.says("[502]\t4 responses").says("[503]\t5 responses").says("Non-2xx responses:      6");
+    outcome.says("[200]").says("did not answer the first request");
+}
+
+#[test]
 fn a_loop_in_a_pod_is_one_stream_and_each_call_has_its_own_results() {
     typed(&[
         WEB,

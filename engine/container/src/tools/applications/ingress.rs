@@ -104,8 +104,23 @@ fn end(replay: &mut Replay<'_, '_>, message: &str, error: Option<&ApiError>) -> 
     i32::from(error.is_some())
 }
 
+/// Whether the controller has replied in place of a pod that did not.
+pub(crate) fn is_own_failure(reply: &HttpReply) -> bool {
+    let own = undated_page(reply.status);
+    // A reply to HEAD has no body.
+    matches!(reply.status, 503 | 504)
+        && (reply.body.is_empty() || reply.body == own.body)
+        && own.headers.iter().all(|header| reply.headers.contains(header))
+}
+
 /// A page of nginx for a status.
 fn page(system: &System<'_>, status: u16) -> HttpReply {
+    let mut reply = undated_page(status);
+    reply.headers.insert(0, date(system));
+    reply
+}
+
+fn undated_page(status: u16) -> HttpReply {
     let reason = match status {
         404 => "Not Found",
         504 => "Gateway Time-out",
@@ -115,7 +130,5 @@ fn page(system: &System<'_>, status: u16) -> HttpReply {
         "<html>\r\n<head><title>{status} {reason}</title></head>\r\n<body>\r\n<center><h1>{status} {reason}</h1></center>\r\n\
          <hr><center>nginx</center>\r\n</body>\r\n</html>\r\n"
     );
-    let mut reply = typed(status, "text/html", body);
-    reply.headers.insert(0, date(system));
-    reply
+    typed(status, "text/html", body)
 }

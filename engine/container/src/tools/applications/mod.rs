@@ -10,7 +10,7 @@ pub mod grpc;
 mod health_checking;
 mod httpd;
 mod in_cluster;
-mod ingress;
+pub(crate) mod ingress;
 mod interpreters;
 mod nginx;
 mod pi;

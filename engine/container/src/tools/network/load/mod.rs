@@ -17,9 +17,10 @@ use kernel::{Duration, Instant};
 
 use super::lookup;
 use super::url::Url;
+use crate::tools::applications::ingress;
 use crate::tools::options::Options;
 use crate::tools::replay::{Journal, Replay, Stop};
-use crate::{Disposition, HttpReply, NetError, Program, Reply, Request, Signal, Step, System, Wait};
+use crate::{Disposition, HttpReply, NetError, Program, QUEUE_IS_FULL, Reply, Request, Signal, Step, System, Wait};
 
 /// The variable with further settings of `traffic`.
 const SETTINGS: &str = "WAVETANK_TRAFFIC";
@@ -116,6 +117,9 @@ impl Generator {
             let answer = self.journal.replay(system, |replay| ask(replay, &call))?;
             if let Answer::Ended(results) = answer {
                 outcome.results = results;
+                if outcome.results.served > 0 && outcome.reply().is_none() {
+                    system.assume("the status of pods that did not answer the first request", "be 200");
+                }
                 return Ok((self.report)(system, plan, outcome));
             }
 
@@ -227,7 +231,11 @@ fn ask(replay: &mut Replay<'_, '_>, call: &Call) -> Result<Answer, Stop> {
 impl Outcome {
     /// What the pods reply, if the single request has reached one.
     fn reply(&self) -> Option<&HttpReply> {
-        self.sample.as_ref().ok().filter(|reply| !self.through_ingress || reply.status < 502)
+        let reply = self.sample.as_ref().ok()?;
+        let is_of_ingress = self.through_ingress && ingress::is_own_failure(reply);
+        // A full queue rejects a request before the application sees it, and so without the headers of a server.
+        let is_of_queue = reply.body == QUEUE_IS_FULL && reply.headers.iter().all(|(name, _)| name.starts_with(':'));
+        (!is_of_ingress && !is_of_queue).then_some(reply)
     }
 
     /// The numbers of replies by status. An ingress controller replies for the pods that do not.
