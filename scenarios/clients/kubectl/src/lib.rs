@@ -206,6 +206,7 @@ pub enum Call {
 
 /// An editor that kubectl runs on a temporary file.
 #[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
 pub struct Editor {
     /// With the path.
     pub argv: Vec<String>,

@@ -144,7 +144,7 @@ impl Session {
     /// Runs the editor of a kubectl where that was called.
     pub(in crate::session) fn run_editor(&mut self, process: ProcessId, editor: kubectl::Editor) {
         if let Some(caller) = self.client_io().caller_of(process) {
-            let kubectl::Editor { argv, path, text } = editor;
+            let kubectl::Editor { argv, path, text, .. } = editor;
             return self.client_io().reply_to(caller, Reply::OpenEditor { argv, path, text });
         }
 

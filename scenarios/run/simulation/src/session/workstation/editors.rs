@@ -70,7 +70,7 @@ impl Editors {
 }
 
 /// Runs the editor of a kubectl that a script has started without a terminal.
-pub(super) fn run_alone(kubectl::Editor { argv, path, text }: kubectl::Editor) -> Result<String, EditorError> {
+pub(super) fn run_alone(kubectl::Editor { argv, path, text, .. }: kubectl::Editor) -> Result<String, EditorError> {
     // That is kubectl's default, and it needs a person.
     if argv == ["vi", path.as_str()] {
         return Ok(text);
