@@ -134,15 +134,16 @@ impl Visit {
 
         // It notes how long the picture wants to show each step, which does not depend on this machine's speed.
         reader.browser.eval(&format!(
-            "window.pauses = 0; {{ const frame = {frame}, wait = frame.setTimeout.bind(frame);
+            "window.pauses = []; {{ const frame = {frame}, wait = frame.setTimeout.bind(frame);
              frame.setTimeout = (work, time) => {{
-               if (String(work).includes('follower')) window.pauses += Math.max(0, time);
+               if (String(work).includes('follower')) window.pauses.push(Math.max(0, time));
                return wait(work, time);
              }}; }} 0"
         ));
         reader.enter("kubectl scale deployment mine --replicas=4 && sleep 20");
         reader.browser.wait_for(&format!("{caption}.match(/Step (\\d+) of \\1,/)?.[1] > {before} + 10"));
-        assert_eq!(reader.browser.eval("window.pauses < 2500"), true);
+        assert_eq!(reader.browser.eval("window.pauses.length > 0"), true, "no pause was measured");
+        assert_eq!(reader.browser.eval("window.pauses.reduce((sum, pause) => sum + pause) < 2500"), true);
         reader.enter("play");
     }
 
