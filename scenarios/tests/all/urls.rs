@@ -222,3 +222,15 @@ fn usual_urls_install_the_built_in_add_ons() {
     folder.write("lab.md", &format!("<!-- wavetank: cluster: like: \"kubeadm\" -->\n{}", folder.read("lab.md")));
     run(&folder).says("CPU(cores)");
 }
+
+#[test]
+fn scripts_of_the_setup_and_of_other_scripts_are_read() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("wavetank.toml", "[course]\nsetup = \"bash tools/a.sh\"\n");
+    folder.write("labs/lab.md", "```sh\nkubectl get pods\n```\n");
+    folder.write("tools/a.sh", "bash tools/b.sh\n");
+    folder.write("tools/b.sh", "source \"$(dirname \"$0\")/c.sh\"\n");
+    folder.write("tools/c.sh", "kubectl apply -f http://127.0.0.1/c.yaml || bash ../tools/a.sh\n");
+
+    urls(&folder, "--check").ends(1).says("tools/c.sh:1").says("1 missing");
+}

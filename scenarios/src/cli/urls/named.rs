@@ -1,6 +1,6 @@
 //! Finds the URLs of pages, of scripts, and of the shell scripts that they call.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
 use page::{Directive, Page, Step, UrlFinder, UrlUse};
@@ -119,13 +119,14 @@ fn mentions(files: &UserFiles, script: &Script, project: &ProjectFile) -> Result
         reader.read_page(&page, script);
     } else {
         reader.read(&script.text, &path, 1);
+        reader.shell_scripts.extend(scripts_in(&script.text));
     }
 
-    let folders = [script.folder.clone(), start_folder(files, script)];
-    for name in std::mem::take(&mut reader.shell_scripts) {
-        if let Some(text) = folders.iter().find_map(|folder| files.folder(folder).read(&name).ok()) {
-            reader.read(&text, Path::new(&name), 1);
-        }
+    let of_page = std::mem::take(&mut reader.shell_scripts);
+    let of_setup = std::mem::take(&mut reader.setup_scripts);
+    reader.read_scripts(of_page, files, &[script.folder.clone(), start_folder(files, script)]);
+    if !of_setup.is_empty() {
+        reader.read_scripts(of_setup, files, std::slice::from_ref(&project.course_folder().path));
     }
 
     let ingress_hosts = hosts::of_ingresses(&script.text);
@@ -138,6 +139,8 @@ struct Reader {
     finder: UrlFinder,
     found: Vec<Mention>,
     shell_scripts: BTreeSet<String>,
+    /// Those of the course's set-up, which runs in the project's folder.
+    setup_scripts: BTreeSet<String>,
 }
 
 impl Reader {
@@ -161,6 +164,35 @@ impl Reader {
             };
             let (file, line) = page.origins.place(step.line()).unwrap_or((&script.name, step.line()));
             self.read(&text, &script.folder.join(file), line);
+
+            let is_setup =
+                matches!(step, Step::Directive { directive: Directive::Opening(_) | Directive::CourseSetup(_), .. });
+            let scripts = if is_setup { &mut self.setup_scripts } else { &mut self.shell_scripts };
+            scripts.extend(scripts_in(&text));
+        }
+    }
+
+    /// Reads shell scripts and those that they call, each from the first of the folders that has it.
+    fn read_scripts(&mut self, names: BTreeSet<String>, files: &UserFiles, folders: &[PathBuf]) {
+        let find = |name: PathBuf| {
+            folders.iter().find_map(|folder| {
+                let text = files.folder(folder).read(name.to_str()?).ok()?;
+                Some((name.clone(), files.resolved(&folder.join(&name)), text))
+            })
+        };
+
+        let mut open: VecDeque<_> = names.into_iter().filter_map(|name| find(name.into())).collect();
+        let mut seen = BTreeSet::new();
+        while let Some((name, real, text)) = open.pop_front() {
+            if !seen.insert(real) {
+                continue;
+            }
+            self.read(&text, &name, 1);
+
+            for called in scripts_in(&text) {
+                let beside = name.with_file_name(without_computed_folder(&called));
+                open.extend(find(called.into()).or_else(|| find(beside)));
+            }
         }
     }
 
@@ -170,8 +202,17 @@ impl Reader {
         for (offset, url, used) in self.finder.find(text) {
             self.found.push(Mention { url, used: Some(used), place: format!("{file}:{}", line + offset) });
         }
-
-        let words = text.split(|c: char| c.is_whitespace() || "\"';".contains(c));
-        self.shell_scripts.extend(words.filter(|word| word.ends_with(".sh")).map(str::to_owned));
     }
+}
+
+fn scripts_in(text: &str) -> impl Iterator<Item = String> {
+    let code = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let words = code.flat_map(|line| line.split(|c: char| c.is_whitespace() || "\"';".contains(c)));
+    words.filter(|word| word.ends_with(".sh")).map(str::to_owned)
+}
+
+/// `b.sh` for the last word of `$DIR/b.sh`, `"$DIR"/b.sh` or `$(dirname "$0")/b.sh`.
+fn without_computed_folder(word: &str) -> &str {
+    let parts = word.split_once('/').filter(|(folder, _)| folder.is_empty() || folder.contains(['$', ')']));
+    parts.map_or(word, |(_, rest)| rest)
 }
