@@ -42,6 +42,8 @@ pub(in crate::lesson) struct Command {
     pub is_real: bool,
     /// What it has watched first, or else read.
     reads: Option<(Verb, Kind)>,
+    /// Whether it has begun to watch before any write. `helm --wait` watches only what it has written.
+    watches_first: bool,
     /// `scale`, `set image`.
     pub verb: String,
     /// The words behind the verb, without flags.
@@ -103,6 +105,7 @@ impl Command {
             tool: tool.to_owned(),
             is_real: false,
             reads: None,
+            watches_first: false,
             changes: !is_trial && (among(CHANGING, &first) || CHANGING_PAIRS.contains(&verb.as_str())),
             waits: among(WAITING, &first) || follows && tool == "kubectl",
             verb,
@@ -121,9 +124,10 @@ impl Command {
         Command { is_real: true, changes: false, waits: true, ..Command::new(at, tool, line) }
     }
 
-    /// Whether it is a real program that has followed the cluster until it was stopped.
+    /// Whether it is a real program that has followed the cluster from its start, or until it was stopped.
     pub fn is_controller(&self) -> bool {
-        self.is_real && self.reads.is_some() && self.code.is_none_or(|code| code == 130)
+        let was_stopped = self.code.is_none_or(|code| code == 130);
+        self.is_real && self.reads.is_some() && (was_stopped || self.watches_first && self.tool != "kubectl")
     }
 
     /// `watches pods`.
@@ -184,6 +188,7 @@ impl Reader {
                 let Some(command) = self.running.get(from).map(|place| &mut self.commands[*place]) else { return };
                 if !matches!(command.reads, Some((Verb::Watch, _))) {
                     command.reads = Some((*verb, *kind));
+                    command.watches_first = *verb == Verb::Watch && !command.changes;
                 }
             }
             (What::Command { line }, _) => {
@@ -203,6 +208,7 @@ impl Reader {
                 let (kind, eviction) = (*kind, *subresource == Subresource::Eviction);
                 if *code >= 400 && command.refusals.len() < REQUESTS {
                     command.refusals.push(Refusal { at, code: *code, reason: reason.to_string(), kind, eviction });
+                    command.changes |= command.is_real && !command.line.contains("--dry-run=server");
                 } else if *code < 400 && command.writes.len() < REQUESTS && !command.line.contains("--dry-run=server") {
                     command.writes.push(Write {
                         at,

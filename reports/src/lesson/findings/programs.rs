@@ -15,9 +15,14 @@ fn finding(facts: &Facts, command: &Command, period: Period) -> Finding {
     let changed = facts.own_workloads().filter(|(_, workload)| workload.changes(period).next().is_some());
     let changed = changed.map(|(place, _)| place);
 
+    let refused = count(command.refusals.len(), "write");
+    if let Some(last) = command.refusals.last().filter(|_| command.writes.is_empty()) {
+        let text = format!("The API server refuses {refused} of {}: {} {}", command.name(), last.code, last.reason);
+        return Finding::new(text, 46, Topic::Command, (period.0, last.at.min(period.1))).about(changed);
+    }
     if command.writes.is_empty() {
-        let text =
-            format!("{} {} for {} and changes nothing", command.name(), command.activity(), time(period.1 - period.0));
+        let outcome = if command.failed() { "fails" } else { "changes nothing" };
+        let text = format!("{} {} for {} and {outcome}", command.name(), command.activity(), time(period.1 - period.0));
         return Finding::new(text, 44, Topic::Command, period).measured().about(changed);
     }
 
@@ -33,9 +38,12 @@ fn finding(facts: &Facts, command: &Command, period: Period) -> Finding {
         let objects: std::collections::BTreeSet<_> = same.map(|write| &write.key).collect();
         format!("{deed} {}", count(objects.len(), noun(kind)))
     });
-    let phrases: Vec<String> = phrases.collect();
+    let mut phrases: Vec<String> = phrases.collect();
+    phrases.extend((!command.refusals.is_empty()).then(|| format!("has {refused} refused")));
+    phrases.extend(command.failed().then(|| "fails".to_owned()));
 
     let text = format!("{} {}", command.name(), list(&phrases.iter().map(String::as_str).collect::<Vec<_>>()));
-    let last = command.writes.last().map_or(period.1, |write| write.at.min(period.1));
+    let times = command.writes.iter().map(|write| write.at).chain(command.refusals.iter().map(|refusal| refusal.at));
+    let last = times.max().filter(|_| !command.failed()).map_or(period.1, |at| at.min(period.1));
     Finding::new(text, 46, Topic::Command, (period.0, last)).about(changed)
 }

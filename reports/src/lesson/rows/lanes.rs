@@ -109,7 +109,7 @@ fn real_programs(commands: &[Command]) -> BTreeSet<&str> {
     active.map(|command| command.tool.as_str()).filter(|tool| !TOOLS.contains(tool)).collect()
 }
 
-/// A program that ends is one step. Of a controller each write is shown, or that there is none.
+/// Of a controller each write and refusal is shown, or that there is none. Any other program is one step.
 fn program_lane(choice: &Choice<'_>, tool: &str) -> Row {
     let own = choice.frame.own;
     let mut moments = Vec::new();
@@ -119,15 +119,25 @@ fn program_lane(choice: &Choice<'_>, tool: &str) -> Row {
         let lasting = |labels| Moment { failed: command.failed(), waits, ..Moment::new(period, labels) };
 
         if !command.is_controller() {
-            let outcome = if command.failed() { " fails" } else { "" };
+            let outcome = if command.failed() {
+                " fails"
+            } else if command.writes.is_empty() {
+                " is refused"
+            } else {
+                ""
+            };
             let name = command.operands.first().map(|name| format!("{} {name}{outcome}", command.verb));
             let labels = name.into_iter().chain([format!("{}{outcome}", command.verb)]).collect();
             moments.extend(command.changes.then(|| lasting(labels)));
-        } else if command.writes.is_empty() {
-            moments.push(lasting(vec![format!("{}, writes nothing", command.activity()), command.activity()]));
+        } else if command.writes.is_empty() && command.refusals.is_empty() {
+            let outcome = if command.failed() { "fails" } else { "writes nothing" };
+            moments.push(lasting(vec![format!("{}, {outcome}", command.activity()), command.activity()]));
         } else {
             moments.extend(within(command.start, own).then(|| moment(command.start, &[&command.activity()])));
-            moments.extend(writes(command, choice.near).filter(|moment| within(moment.period.0, own)));
+
+            let exit = command.failed().then(|| failure(command.end, &["fails"]));
+            let steps = writes(command, choice.near).chain(refused_writes(command, choice.near)).chain(exit);
+            moments.extend(steps.filter(|moment| within(moment.period.0, own)));
         }
     }
 
@@ -143,6 +153,17 @@ fn writes(command: &Command, near: u64) -> impl Iterator<Item = Moment> {
         let object = if same.len() == 1 { first.key.name.to_string() } else { first.kind.plural().to_string() };
         let labels = vec![format!("{} {object}", first.deed), first.deed.to_owned()];
         Moment::new((first.at, same[same.len() - 1].at), labels)
+    })
+}
+
+/// The same for the writes that the API server has refused.
+fn refused_writes(command: &Command, near: u64) -> impl Iterator<Item = Moment> {
+    let groups = command.refusals.chunk_by(move |a, b| a.code == b.code && a.kind == b.kind && b.at - a.at < near);
+    groups.map(|same| {
+        let first = &same[0];
+        let status = format!("{} {}", first.code, first.reason);
+        let labels = vec![format!("{} refused: {status}", noun(first.kind)), status, first.code.to_string()];
+        Moment { failed: true, ..Moment::new((first.at, same[same.len() - 1].at), labels) }
     })
 }
 
