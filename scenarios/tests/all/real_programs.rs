@@ -3,6 +3,10 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use script::console::{Console, Input, Record, Start};
+use serde_json::{Value, json};
+use simulation::files::{InputRecord, UserFiles};
+
 use crate::folder::{Folder, Outcome};
 
 const PAGE: &str = "lab/a.md";
@@ -255,4 +259,92 @@ fn a_review_asks_to_record_a_stale_command_again() {
 #[test]
 fn the_summary_names_the_programs_to_record() {
     replay(&lab("", &["python3 a.py", "helm list", "terraform plan"])).says("--record-programs helm,python3\n");
+}
+
+/// A page with these commands, in which `python3 -m labeller` takes these steps.
+fn with_steps(commands: &[&str], steps: &[Value]) -> Folder {
+    let header = json!({"format": "wavetank-recording", "version": 1, "lines": steps.len() + 1});
+    let run = include_str!("real_programs/version-1.recording").lines().nth(1).unwrap();
+    let steps: Vec<String> = steps.iter().map(Value::to_string).collect();
+
+    let folder = lab("", commands);
+    folder.write(RECORDING, &format!("{header}\n{run}\n{}\n", steps.join("\n")));
+    folder
+}
+
+fn labelling() -> Value {
+    json!({"ms": 1000, "request": {
+        "id": 2, "method": "PATCH", "target": "/api/v1/namespaces/default/configmaps/web",
+        "type": "application/merge-patch+json", "body": r#"{"metadata":{"labels":{"seen":"yes"}}}"#,
+    }})
+}
+
+#[test]
+fn the_answer_to_a_write_is_compared_if_its_digest_is_stored() {
+    for (digest, code) in [("1ea1c9df21d9cfd2", 1), ("", 0)] {
+        let object = json!({"name": "configmaps/default/web", "content": digest});
+        let answer = json!({"ms": 1100, "answer": {"id": 2, "code": 200, "version": "", "objects": [object]}});
+        let commands = ["kubectl create configmap web --from-literal=a=1", "python3 -m labeller"];
+        let folder = with_steps(&commands, &[labelling(), answer, json!({"ms": 1200, "exit": 0})]);
+
+        replay(&folder).ends(0);
+        replay_edited(&folder, PAGE, "a=1", "a=2").ends(code);
+    }
+}
+
+#[test]
+fn a_controller_that_exits_is_drawn_with_its_refused_writes() {
+    let watch = json!({"ms": 10, "request": {"id": 1, "method": "GET", "target": "/api/v1/limitranges?watch=true"}});
+    let exit = json!({"ms": 3000, "exit": 0});
+    for (steps, title, label) in [
+        (vec![watch.clone(), exit.clone()], "changes nothing", "writes nothing"),
+        (vec![watch, labelling(), exit], "refuses 1 write", "ConfigMap refused: 404"),
+    ] {
+        let folder = with_steps(&["python3 -m labeller"], &steps);
+        folder.run("run lab/a.md --format svg").ends(0);
+
+        let chart = folder.read("out/a/timeline.svg");
+        assert!(chart.contains(title) && chart.contains(label), "{chart}");
+    }
+}
+
+#[test]
+fn only_the_page_itself_may_change() {
+    let folder = lab("cat a.md chart/a.md .env > /dev/null", &["tool a"]);
+    folder.write("lab/chart/a.md", "one");
+    folder.write("lab/.env", "A=1");
+    record(&folder, "tool").ends(0);
+
+    replay_edited(&folder, PAGE, "# Lab", "# Lesson").ends(0);
+    replay_edited(&folder, "lab/chart/a.md", "one", "two").ends(1).says("the file chart/a.md has changed");
+    fs::remove_file(folder.0.join("lab/.env")).unwrap();
+    replay(&folder).ends(1).says("the file .env is missing");
+}
+
+#[test]
+fn a_broken_kubeconfig_is_reported() {
+    let folder = lab("true", &["tool a"]);
+    assert!(!record(&folder, "tool").ends(0).stdout.contains("kubeconfig"));
+    for broken in ["KUBECONFIG=none tool", "echo [ > ~/.kube/config; tool"] {
+        replay_edited(&folder, PAGE, "tool", broken).ends(0).says("missing or unusable kubeconfig");
+    }
+}
+
+#[test]
+fn a_live_site_replays_without_hidden_files_and_says_what_a_reader_can_type() {
+    let folder = lab("cat .env", &["tool a"]);
+    folder.write("lab/.env", "A=1\n");
+    record(&folder, "tool").ends(0);
+
+    let lesson = script::Script::read(&folder.0.join(PAGE)).unwrap();
+    let read = InputRecord::default();
+    let files = UserFiles::real().recorded_in(&read);
+    let options = script::Options::default();
+    script::run_with(&files, &lesson, &options, Box::new(script::Unwatched));
+
+    let source = browser::Bundle::of(&files, &read.inputs(), &lesson, &options).unwrap().source();
+    let inputs = vec![Input::Line("tool b".to_owned())];
+    let (_, reply) = Console::open(source, Record { start: Start::End, inputs, ..Record::default() }).unwrap();
+    let says = |part: &str| reply.lines.iter().any(|(_, text)| text.contains(part));
+    assert!(says("A=1") && says("only the lesson's own tool commands") && !says("--record-programs"), "{reply:?}");
 }

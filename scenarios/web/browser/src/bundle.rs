@@ -109,7 +109,7 @@ impl Bundle {
         options.overrides.profile.clone_from(&self.profile);
         options.overrides.seed = self.seed.as_ref().and_then(|seed| seed.parse().ok());
         let script = Script { name: self.name.clone(), folder, text: self.text.clone() };
-        Source { files: UserFiles::on(disk), script, options }
+        Source { files: UserFiles::on(disk).lacking_hidden_files(), script, options }
     }
 }
 

@@ -138,6 +138,7 @@ impl Stage {
         self.written = Written::new(&source.script, self.page().as_deref(), record, self.next_line);
         self.with_call(terminal::open);
         self.take_terminal();
+        borrow(&self.host).is_interactive = true;
         Ok(())
     }
 

@@ -84,6 +84,8 @@ pub(super) struct Host {
     pub warnings: Vec<String>,
     pub charts: Vec<Chart>,
     pub noticing: Noticing,
+    /// Whether the user of a console has taken over.
+    pub is_interactive: bool,
     /// Processes in the background that have not ended yet.
     pub jobs: Vec<ProcessId>,
     pub reading: Reading,
@@ -244,6 +246,7 @@ impl Host {
             warnings: Vec::new(),
             charts: Vec::new(),
             noticing: Noticing::default(),
+            is_interactive: false,
             jobs: Vec::new(),
             reading: Reading::default(),
             page: None,

@@ -101,12 +101,22 @@ impl Host {
     }
 
     /// A recording that does not fit is a failed expectation, so that a pipe or `|| true` does not hide it.
+    /// The user of a console is told what works instead: only the author can record.
     pub fn report_stale_recordings(&mut self) -> Fallible<()> {
         for stale in self.session.as_mut().map(Session::take_stale_recordings).unwrap_or_default() {
             let place = stale.typed.and_then(|typed| self.processes.get(&typed)?.typed_at.clone());
             let file = self.program.as_ref().map(|program| program.main.to_string()).unwrap_or_default();
 
             self.noticing.stale.push(stale.command.line());
+
+            if self.is_interactive {
+                let program = &stale.command.program;
+                let text = format!(
+                    "wavetank: {program} is not simulated; only the lesson's own {program} commands work, in order"
+                );
+                self.say(Line::Failed, &text)?;
+                continue;
+            }
 
             let expected = format!("the recording of `{}`", stale.command.line());
             let remedy = format!("record it again with --record-programs {}", stale.command.program);
@@ -120,7 +130,7 @@ impl Host {
     pub fn why_missing(&mut self, name: &str) -> Fallible<String> {
         self.report_stale_recordings()?;
         let is_stale = self.noticing.stale.iter().any(|line| line == name);
-        Ok(if is_stale { format!("`{name}` {STALE_RECORDING}") } else { of_program(name) })
+        Ok(if is_stale && !self.is_interactive { format!("`{name}` {STALE_RECORDING}") } else { of_program(name) })
     }
 
     /// Adds the notice about an assumption, unless it is known.

@@ -50,12 +50,21 @@ pub struct UserFiles {
     /// Each of them gets all that is read.
     records: Vec<InputRecord>,
     recorder: Option<Arc<Recorder>>,
+    pub(crate) lacks_hidden_files: bool,
 }
 
 impl UserFiles {
     pub fn on(disk: impl Disk + 'static) -> Self {
         let disk = Arc::new(disk);
-        UserFiles { disk, top: None, project: None, saved_cluster: None, records: Vec::new(), recorder: None }
+        UserFiles {
+            disk,
+            top: None,
+            project: None,
+            saved_cluster: None,
+            records: Vec::new(),
+            recorder: None,
+            lacks_hidden_files: false,
+        }
     }
 
     /// The files of the machine.
@@ -74,6 +83,12 @@ impl UserFiles {
     #[doc(hidden)]
     pub fn with_recorder(self, recorder: Arc<Recorder>) -> Self {
         UserFiles { recorder: Some(recorder), ..self }
+    }
+
+    /// Marks the files as a copy from which the hidden ones were left out, as in a live site.
+    #[doc(hidden)]
+    pub fn lacking_hidden_files(self) -> Self {
+        UserFiles { lacks_hidden_files: true, ..self }
     }
 
     pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {

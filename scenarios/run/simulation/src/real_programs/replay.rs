@@ -207,7 +207,7 @@ impl Replay {
             Action::Answer { id, code, version, objects } => {
                 let request = self.sent.get(id).map(|(it, _)| format!("{} {}", it.method, it.path()));
                 let request = request.unwrap_or_else(|| format!("request {id}"));
-                let Some(Action::Answer { code: now, version: own, objects: found, .. }) =
+                let Some(Action::Answer { code: now, version: own, objects: mut found, .. }) =
                     self.answers.get(id).cloned()
                 else {
                     return Err(Misfit::Unanswered(request));
@@ -216,6 +216,12 @@ impl Replay {
                 if !is_superseded {
                     if now != *code {
                         return Err(Misfit::Code { request, recorded: *code, now });
+                    }
+                    if let ([recorded], [found]) = (&objects[..], &mut found[..])
+                        && !self.compares_content(*id, recorded)
+                    {
+                        found.content.clone_from(&recorded.content);
+                        found.status.clone_from(&recorded.status);
                     }
                     compare(objects, &found, &self.repeated)?;
                     objects.iter().zip(&found).for_each(|(recorded, found)| self.learn(recorded, found));
@@ -239,6 +245,18 @@ impl Replay {
         Ok(())
     }
 
+    /// A write to a watched object races with the cluster's controllers, and cannot be sent again. The events of the
+    /// object are compared instead.
+    fn compares_content(&self, id: u32, recorded: &Seen) -> bool {
+        let is_write = self.sent.get(&id).is_some_and(|(request, _)| request.writes());
+        let is_left_to_events = is_write && self.has_events_of(&recorded.name);
+        !recorded.content.is_empty() && !is_left_to_events
+    }
+
+    fn has_events_of(&self, name: &str) -> bool {
+        self.known.range((name.to_owned(), String::new())..).next().is_some_and(|(known, _)| known == name)
+    }
+
     fn find_event(&mut self, id: u32, recorded: &Seen) -> Result<Seen, Change> {
         let states = self.events.get_mut(&(id, recorded.name.clone())).ok_or(Change::Missing)?;
         let is_like = |state: &Seen| state.is_like(recorded, &self.repeated);
@@ -259,8 +277,7 @@ impl Replay {
             return;
         }
 
-        let first_known = self.known.range((object.name.clone(), String::new())..).next();
-        let change = if first_known.is_none_or(|(name, _)| *name != object.name) {
+        let change = if !self.has_events_of(&object.name) {
             Change::New
         } else if object.content == DELETED {
             Change::Missing

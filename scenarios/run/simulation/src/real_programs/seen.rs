@@ -29,7 +29,7 @@ pub(super) const DELETED: &str = "deleted";
 pub struct Seen {
     /// `pods/default/web`; the second one with a generated name is `pods/default/web-#2`.
     pub name: String,
-    /// The digest of all but its status.
+    /// The digest of all but its status. Older recordings have no digests for the answer to a write.
     pub content: String,
     pub status: String,
     /// Its generated name, node and addresses. They are in no digest, and count only if the program repeats them.
@@ -104,7 +104,6 @@ impl Answers {
         let mut seen = |object| Seen::of(resource, object, &mut self.generated);
         match verb {
             ApiVerb::Watch => Vec::new(),
-            ApiVerb::Get => vec![seen(body)],
             ApiVerb::List => {
                 // `helm --wait` lists the pods of a workload at each of its events, in a race with its controller.
                 let watches_workload = self.open.values().any(Open::watches_workload);
@@ -112,9 +111,9 @@ impl Answers {
                 let kept = items.filter(|item| !watches_workload || item["metadata"]["ownerReferences"].is_null());
                 kept.map(seen).collect()
             }
-            // The status of a review is its result.
-            _ if resource.ends_with("reviews") => vec![seen(body)],
-            _ => vec![Seen { content: String::new(), status: String::new(), ..seen(body) }],
+            // A token contains the time at which it was made.
+            _ if body["kind"] == "TokenRequest" => vec![Seen { status: String::new(), ..seen(body) }],
+            _ => vec![seen(body)],
         }
     }
 }

@@ -88,7 +88,7 @@ impl Session {
             let mut action = match event {
                 Event::Did(action) => action,
                 // `helm install web .` reads the page too, whose text may change freely.
-                Event::Read(path) if path.rsplit('/').next() == self.real_programs.page.as_deref() => continue,
+                Event::Read(path) if self.real_programs.page.as_ref() == Some(&path) => continue,
                 Event::Read(path) => {
                     let digest = process.files.digest(&path);
                     live.record(|run| drop(run.files.insert(process.files.relative(&path), digest)));

@@ -37,7 +37,7 @@ const INTERRUPTED: i32 = 130;
 
 #[derive(Clone, Default)]
 pub(super) struct RealPrograms {
-    /// The file name of the page; `None` until its recording was looked for.
+    /// The path of the page on the learner's machine; `None` until its recording was looked for.
     page: Option<String>,
     names: BTreeSet<String>,
     recording: Arc<Recording>,
@@ -127,7 +127,8 @@ impl Session {
             self.expect_hosts().machine().leave_to_host(name);
         }
 
-        let page = Some(page.to_owned());
+        let on_disk = self.files().resolved(&self.folder.path).join(page);
+        let page = Some(self.expect_hosts().path_on_machine(&on_disk));
         self.real_programs = RealPrograms { page, names, recording: recording.into(), ..RealPrograms::default() };
         Ok(())
     }

@@ -31,9 +31,9 @@ impl Session {
         let has_input = stdin.is_some() || hosts.machine().has_own_input(request);
 
         let context = files.context(&env);
-        if let Some(user) = &context.user {
+        if let Some(user) = context.user {
             let assumption = AssumptionKind::ProgramFeature.about(format!("`{name}`"));
-            self.world.report_assumption(assumption.subject(format!("the user {user}")).detail("be the administrator"));
+            self.world.report_assumption(assumption.subject(user).detail("be the administrator"));
         }
 
         let command = Command {
@@ -92,6 +92,7 @@ impl Session {
         wanted: &ProgramRun,
         api: &ApiState,
     ) -> Result<Arc<ProgramRun>, Misfit> {
+        let lacks_hidden_files = self.files().lacks_hidden_files;
         let programs = &mut self.real_programs;
         let command = &wanted.command;
         let distance = |place: usize, run: &ProgramRun| {
@@ -102,7 +103,7 @@ impl Session {
         };
         let fit = |run: &ProgramRun| {
             check_command(&run.command, command)?;
-            process.files.check(&command.arguments, &run.files)?;
+            process.files.check(&command.arguments, &run.files, lacks_hidden_files)?;
             run.api.as_ref().map_or(Ok(()), |recorded| check_api(recorded, api))
         };
 

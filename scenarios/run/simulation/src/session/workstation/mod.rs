@@ -70,6 +70,8 @@ pub(super) struct Workstation {
     machine: Container,
     /// The folder in which terminals start.
     folder: String,
+    /// The folder of the user's disk of which that is a copy.
+    source: Option<std::path::PathBuf>,
     /// The terminals, the first one first.
     terminals: Vec<Terminal>,
     /// The numbers of requests to the cluster's network, with those of the machine's programs.
@@ -118,6 +120,7 @@ pub enum Awaited {
 
 impl Workstation {
     fn new(desk: Desk, world: &World, files: &UserFiles, kubeconfigs: &Arc<Kubeconfigs>) -> Self {
+        let source = desk.project.source.clone();
         let (mut machine, folder) = machine::set_up(desk.project, world, files);
         let web = Web::new(files.clone(), desk.web);
         let kubeconfigs = KubeconfigFiles::install(kubeconfigs, &mut machine);
@@ -125,6 +128,7 @@ impl Workstation {
         Workstation {
             machine,
             folder,
+            source,
             terminals: Vec::new(),
             requests: BTreeMap::new(),
             web,

@@ -1,6 +1,7 @@
 //! What a real program gets from the learner's machine: its variables, its context and its files.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use serde_json::Value;
 use wavetank_engine::container::files::{FileKind, Files, Node};
@@ -28,10 +29,9 @@ pub(in crate::session) struct ProgramFiles {
 }
 
 /// kubectl's current context.
-#[derive(Default)]
 pub(in crate::session) struct Context {
     pub namespace: String,
-    /// `None` for the administrator.
+    /// Who a reader would be, as a phrase; `None` for the administrator.
     pub user: Option<String>,
 }
 
@@ -45,6 +45,12 @@ impl Hosts<'_> {
         let files = self.files_of(node, cwd);
         let folder = files.canonical(cwd).unwrap_or_else(|_| cwd.to_owned());
         ProgramFiles { files, folder, start: self.station.folder.clone(), node }
+    }
+
+    /// Where the copy of a file of the project is.
+    pub(in crate::session) fn path_on_machine(&self, on_disk: &Path) -> String {
+        let below = self.station.source.as_ref().and_then(|source| on_disk.strip_prefix(source).ok());
+        absolute(&self.station.folder, &below.unwrap_or(on_disk).to_string_lossy().replace('\\', "/"))
     }
 
     /// The typed command that has made a request.
@@ -102,13 +108,14 @@ impl ProgramFiles {
         let named = env.iter().find(|(name, path)| name == "KUBECONFIG" && !path.is_empty());
         let paths = named.map_or_else(|| format!("{KUBE_FOLDER}/config"), |(_, paths)| paths.clone());
         let Some(context) = paths.split(':').find_map(|path| self.current_context(path)) else {
-            return Context::default();
+            let user = format!("the user of the missing or unusable kubeconfig {paths}");
+            return Context { namespace: String::new(), user: Some(user) };
         };
 
         let is_admin = self.current_context(ADMIN_CONFIG).is_some_and(|admin| admin["user"] == context["user"]);
         Context {
             namespace: context["namespace"].as_str().filter(|name| *name != "default").unwrap_or("").to_owned(),
-            user: context["user"].as_str().filter(|_| !is_admin).map(str::to_owned),
+            user: context["user"].as_str().filter(|_| !is_admin).map(|name| format!("the user {name}")),
         }
     }
 
@@ -150,12 +157,16 @@ impl ProgramFiles {
     }
 
     /// Compares the files with those of a recorded run.
-    pub fn check(&self, arguments: &[String], recorded: &BTreeMap<String, Option<String>>) -> Result<(), Misfit> {
+    pub fn check(
+        &self,
+        arguments: &[String],
+        recorded: &BTreeMap<String, Option<String>>,
+        lacks_hidden_files: bool,
+    ) -> Result<(), Misfit> {
         for (path, digest) in recorded.iter().filter(|(_, digest)| digest.is_some()) {
             let is_hidden = path.split('/').any(|name| name.starts_with('.'));
             match self.digest(path) {
-                // A live site has no hidden files.
-                None if is_hidden => {}
+                None if is_hidden && lacks_hidden_files => {}
                 None => return Err(Misfit::File(path.clone(), Change::Missing)),
                 now if now != *digest => return Err(Misfit::File(path.clone(), Change::Differs)),
                 Some(_) => {}
@@ -180,5 +191,5 @@ impl ProgramFiles {
 }
 
 fn is_shared(path: &str) -> bool {
-    SHARED_FOLDERS.iter().any(|folder| std::path::Path::new(path).starts_with(folder))
+    SHARED_FOLDERS.iter().any(|folder| Path::new(path).starts_with(folder))
 }
