@@ -5,8 +5,8 @@ use std::path::Path;
 
 use artifacts::{Written, files, writer};
 use page::{Command, Directive, Page, Place, Step};
+use script::PageRun;
 use script::page::Form;
-use script::{PageRun, Script};
 
 use super::{page_sources, write_stderr};
 
@@ -46,8 +46,11 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> 
         let (file, line) = run.page.origins.place(command.line).unwrap_or((&own, command.line));
         write_stderr(&format!("note: {file}:{line}: {why}, so the output stays; delete it to have it written"));
     }
+    if let Some(outputs) = inline_outputs(run) {
+        write_stderr(&format!("note: {}: not written: {outputs}", path.display()));
+    }
     if !run.page.origins.is_empty() {
-        let script = Script::read(path)?;
+        let script = super::mix_ups::read_script(path)?;
         let (page, outputs) = with_outputs(run, &script.text).map_err(|why| cannot(&why))?;
         let edits = page::edits(&page, &outputs);
         return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run))
@@ -60,6 +63,18 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> 
         return Ok(false);
     }
     writer::update(path, new).map(|()| true).map_err(|error| cannot(&error))
+}
+
+/// The outputs for which the page has no place, and what to do about it, as a phrase.
+pub(super) fn inline_outputs(run: &PageRun) -> Option<String> {
+    let has_printed = |number: &usize| run.outcomes.get(number).is_some_and(|it| !it.output.trim().is_empty());
+    let inline = run.page.commands().enumerate().filter(|(_, command)| command.inline && command.shown.is_none());
+    let commands = match inline.filter(|(number, _)| has_printed(number)).count() {
+        0 => return None,
+        1 => "1 inline command".to_owned(),
+        several => format!("{several} inline commands"),
+    };
+    Some(format!("the output of {commands}; move a command into a code block, and --update writes its output"))
 }
 
 /// Checks that outputs can be written into a page; the error is a sentence.

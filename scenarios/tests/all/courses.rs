@@ -201,3 +201,58 @@ fn a_service_without_pods_is_no_page_error_after_a_command_that_did_not_run() {
     review("kubectl get nodes").says("page error: the Service `web` selects no pod");
     review("helm install shop ./chart").says("not known: the Service `web` selects no pod");
 }
+
+#[test]
+fn a_left_out_command_may_change_the_namespace_or_write_a_file() {
+    let elsewhere = "kubectl create ns shop\nkubectl create cm a -n shop\nkubectl get cm a";
+    for (first, rest) in [
+        ("kubectl config set-context --current --namespace=shop", elsewhere),
+        ("helm install a ./chart", elsewhere),
+        ("aws s3 sync s3://course .", "kubectl apply -f web.yaml"),
+    ] {
+        let rule = format!(r#"{{ command = "{first}", run = "show" }}"#);
+        course(&rule, &[("Steps", &format!("{first}\n{rest}"))]).run("book").says("line 4 did not run as for a reader");
+        course("", &[("Steps", rest)]).run("book").says("page error 1");
+    }
+}
+
+#[test]
+fn a_comment_in_a_continued_cluster_hides_no_keys() {
+    let folder =
+        course(r#"{ pages = "a.md", continues = "b.md" }"#, &[("Steps", "echo n=$(kubectl get no -o name | wc -l)")]);
+    let cluster = "<!-- wavetank:\ncluster: images: #{ //none\n  }, nodes: 5 //enough\n-->\n";
+    folder.write("b.md", &format!("{cluster}{}", folder.read("a.md")));
+
+    folder.run("run b.md").ends(0).says("n=5");
+    folder.run("run a.md").ends(0).says("n=5");
+}
+
+fn scenario(step: &str) -> Folder {
+    let folder = Folder::outside_of_repositories();
+    folder.write("index.json", r#"{"title": "A", "details": {"steps": [{"title": "B", "text": "step.md"}]}}"#);
+    folder.write("step.md", step);
+    folder
+}
+
+#[test]
+fn a_click_on_katacodas_code_writes_a_file() {
+    let click = |target: &str, text: &str| {
+        let tag = format!(r#"<pre class="file" data-filename="a.txt" data-target="{target}" data-marker="two">"#);
+        format!("{tag}{text}</pre>\n\n`cat a.txt | xargs`{{{{execute}}}}\n\n")
+    };
+    let steps = [click("replace", "\n&lt;one\n"), click("append", "two"), click("prepend", "0"), click("insert", "2")];
+    scenario(&steps.concat()).run("run index.json").ends(0).says("<one\n").says("<one two").says("0 <one 2");
+}
+
+#[test]
+fn outputs_of_inline_commands_are_not_left_out_silently() {
+    let folder = scenario("Type `echo hi`{{execute}}.\n");
+    folder.run("run step.md --update").ends(0).prints_error("not written: the output of 1 inline command");
+    folder.run("test step.md").ends(0).prints_error("no output was compared");
+}
+
+#[test]
+fn a_doubt_names_the_likeliest_line_of_the_step() {
+    let folder = scenario("`helm install a b`{{exec}}\n\n`lynx a`{{exec}}\n\n`kubectl get cm web`{{exec}}\n");
+    folder.run("book .").says("; step.md:1 did not run");
+}

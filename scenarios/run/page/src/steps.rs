@@ -5,6 +5,7 @@ use std::iter::Peekable;
 use std::vec::IntoIter;
 
 use crate::directive::{self, Directive, DirectiveError};
+use crate::markup::editor_files;
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::{Command, Place, Shown, Step, files, shown};
@@ -39,7 +40,7 @@ pub(crate) fn of(reading: &Reading<'_>) -> Result<Vec<Step>, Vec<DirectiveError>
     Ok(steps.steps)
 }
 
-/// Headings, files of shortcodes and directives, with their lines.
+/// Headings, files of shortcodes and of HTML, and directives, with their lines.
 fn between_blocks(reading: &Reading<'_>) -> Vec<(usize, Step)> {
     let outline = &reading.outline;
     let mut steps: Vec<(usize, Step)> = Vec::new();
@@ -52,6 +53,7 @@ fn between_blocks(reading: &Reading<'_>) -> Vec<(usize, Step)> {
         let language = String::new();
         steps.push((*line, Step::File { line: *line, names, example, text: String::new(), language, named: false }));
     }
+    steps.extend(editor_files(reading.cleaned, &outline.lines).into_iter().map(|step| (step.line(), step)));
     for (line, directive) in &reading.directives {
         steps.push((*line, Step::Directive { line: *line, directive: directive.clone() }));
     }

@@ -78,12 +78,12 @@ impl<'a> Tag<'a> {
 
     /// The value of the first of these arguments that it has.
     pub fn named(&self, names: &[&str]) -> Option<&'a str> {
-        names.iter().find_map(|name| self.arguments().find(|(key, _)| key == name).map(|(_, value)| value))
+        names.iter().find_map(|name| arguments(self.arguments).find(|(key, _)| key == name).map(|(_, value)| value))
     }
 
     /// The arguments without a name.
     pub fn positional(&self) -> impl Iterator<Item = &'a str> + use<'a> {
-        self.arguments().filter(|(key, _)| key.is_empty()).map(|(_, value)| value)
+        arguments(self.arguments).filter(|(key, _)| key.is_empty()).map(|(_, value)| value)
     }
 
     /// What a tab or an admonition is called.
@@ -91,21 +91,21 @@ impl<'a> Tag<'a> {
         let named = self.named(&["label", "title", "name", "header", "tabName", "summary", "value", "type"]);
         named.or_else(|| self.positional().next())
     }
+}
 
-    fn arguments(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
-        let mut rest = self.arguments;
-        std::iter::from_fn(move || {
-            rest = rest.trim_start();
-            let length = rest.find(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_')).unwrap_or(rest.len());
-            let (key, value) = rest[length..].strip_prefix('=').map_or(("", rest), |value| (&rest[..length], value));
-            let (value, behind) = match value.chars().next()? {
-                quote @ ('"' | '\'' | '`') => value[1..].split_once(quote).unwrap_or((&value[1..], "")),
-                _ => value.split_once(char::is_whitespace).unwrap_or((value, "")),
-            };
-            rest = behind;
-            Some((key, value))
-        })
-    }
+/// Names and values; a name is empty if there is none.
+pub(super) fn arguments(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
+    std::iter::from_fn(move || {
+        rest = rest.trim_start();
+        let length = rest.find(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_')).unwrap_or(rest.len());
+        let (key, value) = rest[length..].strip_prefix('=').map_or(("", rest), |value| (&rest[..length], value));
+        let (value, behind) = match value.chars().next()? {
+            quote @ ('"' | '\'' | '`') => value[1..].split_once(quote).unwrap_or((&value[1..], "")),
+            _ => value.split_once(char::is_whitespace).unwrap_or((value, "")),
+        };
+        rest = behind;
+        Some((key, value))
+    })
 }
 
 /// Whether a name is that of a component of MDX, and not a placeholder in capitals.
@@ -116,7 +116,7 @@ pub(super) fn is_component(name: &str) -> bool {
 }
 
 /// The `>` that is neither in quotes nor in braces.
-fn end_of_element(inside: &str) -> Option<usize> {
+pub(super) fn end_of_element(inside: &str) -> Option<usize> {
     let (mut quoted, mut braces) = (false, 0_usize);
     inside.bytes().position(|byte| {
         match byte {

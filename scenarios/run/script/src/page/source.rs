@@ -1,6 +1,9 @@
 //! The Rhai script of a page.
 
+use std::sync::LazyLock;
+
 use page::{Directive, Page, Step};
+use regex::Regex;
 
 use super::cluster::Key;
 use crate::project::map_entries;
@@ -100,16 +103,25 @@ fn start(page: &Page, guessed: &[Key], lines: &mut Lines<'_>) {
     }
     let seed = page.seed().map_or_else(String::new, |seed| format!(", seed: {seed}"));
     let described = directives().find_map(|(line, it)| match it {
-        Directive::Cluster(keys) => Some((line, keys.trim().trim_end_matches(','))),
+        Directive::Cluster(keys) => Some((line, without_comments(keys))),
         _ => None,
     });
     let further = map_entries(guessed) + seed.as_str();
     let further = further.trim_start_matches(", ");
-    match described.unwrap_or((1, "")) {
+    match described.as_ref().map_or((1, ""), |(line, keys)| (*line, keys.trim_end().trim_end_matches(','))) {
         (line, "") => lines.add(line, &format!("cluster(#{{ {further} }});")),
         (line, keys) if further.is_empty() => lines.add_as_written(line, "cluster(#{ ", keys, " });"),
         (line, keys) => lines.add_as_written(line, "cluster(#{ ", keys, &format!(", {further} }});")),
     }
+}
+
+/// Code without its `//` comments, which would hide what is put behind them.
+pub(super) fn without_comments(code: &str) -> String {
+    // Strings and block comments are kept, whatever they contain.
+    static PARTS: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"("(?:\\.|[^"\\])*"|`[^`]*`|/\*(?s:.*?)\*/)|//.*"#).expect("the pattern is valid")
+    });
+    if code.contains("//") { PARTS.replace_all(code, "$1").into_owned() } else { code.to_owned() }
 }
 
 impl Lines<'_> {

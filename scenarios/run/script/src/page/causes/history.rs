@@ -17,6 +17,8 @@ const CREATING: [&str; 14] = [
     "apply", "autoscale", "bootstrap", "create", "deploy", "enable", "expose", "init", "install", "replace", "restore",
     "run", "sync", "upgrade",
 ];
+/// Words of commands that change the current namespace.
+const SWITCHING: [&str; 4] = ["kubectx", "kubens", "set-context", "use-context"];
 /// Programs that may do anything.
 const OPAQUE: [&str; 11] =
     ["bash", "java", "make", "node", "npx", "python", "python3", "ruby", "sh", "source", "terraform"];
@@ -28,6 +30,7 @@ const DECLARED: [&str; 9] =
 /// Kinds whose objects come with a cluster.
 const OF_CLUSTER: [&str; 6] =
     ["apiservices", "csidrivers", "ingressclasses", "nodes", "runtimeclasses", "storageclasses"];
+const EARLIER_GAPS: &str = "the page that this one continues did not run in full";
 const POD_SECRETS: &str = "/var/run/secrets/kubernetes.io/";
 /// Exit codes of curl, which with `-s` says no more.
 const NO_HOST: i32 = 6;
@@ -89,6 +92,15 @@ impl History<'_> {
         let cause = self.of_variable().or_else(of_message).or_else(|| self.explain(outcome.sign.clone()?));
         let cause = cause.or_else(|| self.of_input()).or_else(|| self.of_search());
         Some(cause.unwrap_or_else(|| Cause::new(Owner::Unknown, "the run has no evidence of a cause").at(outcome.line)))
+    }
+
+    /// `line 3`, or `step1.md:3` in a page of several files.
+    fn place(&self, line: usize) -> String {
+        self.run
+            .page
+            .origins
+            .place(line)
+            .map_or_else(|| format!("line {line}"), |(file, line)| format!("{file}:{line}"))
     }
 
     /// The commands whose effects this one sees, the latest first.
@@ -196,11 +208,18 @@ impl History<'_> {
         let names_it = |turn: &Turn<'_>| mentions(&turn.text, name) || mentions(&turn.outcome.stderr, name);
         let creator = self.past().find(|turn| turn.creates(kind, name));
         if let Some(creator) = creator {
-            let text = format!("{object}: created in line {}, but not where the command looks", creator.command.line);
+            let text =
+                format!("{object}: created in {}, but not where the command looks", self.place(creator.command.line));
             let last = self.own.text.rsplit('|').find(|part| part.contains("kubectl")).unwrap_or_default();
             let is_elsewhere = creator.namespace().is_some_and(|there| Some(there) != namespace(last))
                 || own_namespace != namespace(last);
-            return Cause::new(if is_elsewhere && !last.contains('$') { Owner::Page } else { Owner::Unknown }, text);
+            if !is_elsewhere || last.contains('$') {
+                return Cause::new(Owner::Unknown, text);
+            }
+            return match self.left_out(|command| SWITCHING.iter().any(|word| mentions(command, word))) {
+                Some(doubt) => Cause::new(Owner::Unknown, format!("{text}; {doubt}")),
+                None => self.unless_gap(text),
+            };
         }
         if let Some(cause) = self.follows(|turn| turn.may_have_made(kind) && names_it(turn)) {
             return cause;
@@ -209,7 +228,7 @@ impl History<'_> {
         if let Some(later) = self.after.iter().find(|turn| turn.creates(kind, name)) {
             let heading = self.section_apart(self.own, later).filter(|_| kind == "namespaces");
             let setup = Some(format!("kubectl create namespace {name}"));
-            let cause = self.unless_gap(format!("{object}: used before line {} creates it", later.command.line));
+            let cause = self.unless_gap(format!("{object}: used before {} creates it", self.place(later.command.line)));
             return cause.with(heading.map(|heading| Remedy::Fork { heading, setup }));
         }
 
@@ -237,7 +256,8 @@ impl History<'_> {
         let mut since = self.past().take_while(|turn| turn.number != last.number);
         let gap = since.find(|turn| turn.is_gap() && turn.may_have_made(kind) && !turn.outcome.stderr.contains(name));
         if let Some(gap) = gap {
-            let text = format!("this deletes `{name}`; line {} may bring it back for a reader", gap.command.line);
+            let text =
+                format!("this deletes `{name}`; {} may bring it back for a reader", self.place(gap.command.line));
             return Some(Cause::new(Owner::Unknown, text).at(last.command.line));
         }
 
@@ -292,12 +312,8 @@ impl History<'_> {
         let mut parts = words(path).filter(|part| !part.starts_with('.'));
         let first = parts.next().unwrap_or(path);
         let name = parts.last().unwrap_or(first);
-        let may_write = |turn: &Turn<'_>| {
-            let is_reader = ["aws", "az", "cat", "gcloud", "kubectl", "kustomize", "ls"].contains(&program(&turn.text));
-            !HARMLESS.contains(&program(&turn.text)) && (!is_reader || turn.text.contains(" > "))
-        };
         let names_it = |turn: &Turn<'_>| mentions(&turn.text, name) || mentions(&turn.text, first);
-        if let Some(cause) = self.follows(|turn| may_write(turn) && names_it(turn)) {
+        if let Some(cause) = self.follows(|turn| may_write(&turn.text) && names_it(turn)) {
             return cause;
         }
 
@@ -306,8 +322,8 @@ impl History<'_> {
         if path.starts_with(['/', '~']) {
             return doubt("the reader's machine may have it");
         }
-        if let Some(gap) = self.past().find(|turn| turn.is_gap() && may_write(turn)) {
-            return doubt(&format!("line {} did not run as for a reader", gap.command.line));
+        if let Some(why) = self.left_out(may_write) {
+            return doubt(&why);
         }
 
         let is_typed = |line: usize| self.run.page.commands().any(|it| (it.line..=it.end).contains(&line));
@@ -320,8 +336,11 @@ impl History<'_> {
         let mut above = (1..self.own.command.line).zip(self.run.page.text.lines());
         match above.find(|(line, text)| name.contains('.') && mentions(text, name) && may_ask(text) && !is_typed(*line))
         {
-            Some((line, _)) => doubt(&format!("line {line} may ask the reader to write it")),
-            None if self.past().any(|turn| may_write(turn) && mentions(&turn.text, name) && name.contains('.')) => {
+            Some((line, _)) => doubt(&format!("{} may ask the reader to write it", self.place(line))),
+            None if self
+                .past()
+                .any(|turn| may_write(&turn.text) && mentions(&turn.text, name) && name.contains('.')) =>
+            {
                 doubt("an earlier command names it")
             }
             None => Cause::new(Owner::Page, format!("{missing}, and the page does not write it")),
@@ -351,7 +370,7 @@ impl History<'_> {
         match self.after.iter().find(adds).filter(|_| !self.past().any(|turn| adds(&turn))) {
             Some(later) => Cause::new(
                 Owner::Page,
-                format!("`{host}` is used before line {} adds it to /etc/hosts", later.command.line),
+                format!("`{host}` is used before {} adds it to /etc/hosts", self.place(later.command.line)),
             ),
             None => Cause::new(Owner::Unknown, format!("the host `{host}` is not in the simulation")),
         }
@@ -374,10 +393,11 @@ impl History<'_> {
 
     /// Something is missing: the page's error, unless a reader may have it from what did not run here.
     fn unless_gap(&self, text: String) -> Cause {
-        let may_add = |turn: &Turn<'_>| may_create(&turn.text) || turn.outcome.stderr.contains(": command not found");
-        let doubt = match self.past().find(|turn| turn.is_gap() && may_add(turn)) {
-            Some(gap) => format!("line {} did not run as for a reader", gap.command.line),
-            None if self.run.follows_gaps => "the page that this one continues did not run in full".to_owned(),
+        let gaps = || self.past().filter(|turn| turn.is_gap());
+        let unknown_program = || gaps().find(|turn| turn.outcome.stderr.contains(": command not found"));
+        let doubt = match gaps().find(|turn| may_create(&turn.text)).or_else(unknown_program) {
+            Some(gap) => format!("{} did not run as for a reader", self.place(gap.command.line)),
+            None if self.run.follows_gaps => EARLIER_GAPS.to_owned(),
             None if mentions(&self.own.text, "kube-system") => "the reader's cluster may differ".to_owned(),
             None if let Some(doubt) = self.other_source() => doubt,
             None => return Cause::new(Owner::Page, text),
@@ -385,23 +405,35 @@ impl History<'_> {
         Cause::new(Owner::Unknown, format!("{text}; {doubt}"))
     }
 
-    /// What may give a reader more objects, although no command has failed.
-    fn other_source(&self) -> Option<String> {
+    /// Why such a command may have had an effect for a reader that it has not had here.
+    fn left_out(&self, is_meant: fn(&str) -> bool) -> Option<String> {
+        if let Some(gap) = self.past().find(|turn| turn.is_gap() && is_meant(&turn.text)) {
+            return Some(format!("{} did not run as for a reader", self.place(gap.command.line)));
+        }
+        self.untyped(is_meant).or_else(|| self.run.follows_gaps.then(|| EARLIER_GAPS.to_owned()))
+    }
+
+    /// Names the last such command above that only a reader types.
+    fn untyped(&self, is_meant: fn(&str) -> bool) -> Option<String> {
         let page = &self.run.page;
         let untyped = page.untyped.iter().rfind(|it| {
             let is_for_reader = !matches!(it.reason, Omission::Tab(_)) && !page.plan.is_replaced(it.line);
-            let creates = it.command.as_deref().is_some_and(|text| may_create(text) && !mentions(text, "get"));
-            it.line < self.own.command.line && is_for_reader && creates
-        });
-        if let Some(untyped) = untyped {
-            return Some(format!("line {} was not typed", untyped.line));
+            it.line < self.own.command.line && is_for_reader && it.command.as_deref().is_some_and(is_meant)
+        })?;
+        Some(format!("{} was not typed", self.place(untyped.line)))
+    }
+
+    /// What may give a reader more objects, although no command has failed.
+    fn other_source(&self) -> Option<String> {
+        if let Some(doubt) = self.untyped(|command| may_create(command) && !mentions(command, "get")) {
+            return Some(doubt);
         }
         if let Some(editor) = self.past().find(|turn| turn.outcome.stdout.contains(" as the page says")) {
-            return Some(format!("a reader edits a file in line {}", editor.command.line));
+            return Some(format!("a reader edits a file in {}", self.place(editor.command.line)));
         }
 
         let operator = self.past().find(|turn| turn.installs_operator())?;
-        Some(format!("line {} installs an operator, which may not be simulated", operator.command.line))
+        Some(format!("{} installs an operator, which may not be simulated", self.place(operator.command.line)))
     }
 
     /// The state of an object is not the page's error if a reader would have edited it.
@@ -410,7 +442,7 @@ impl History<'_> {
         let edit =
             self.past().find(|turn| turn.outcome.output.contains("Edit cancelled") && mentions(&turn.text, name));
         let Some(edit) = edit.filter(|_| cause.owner == Owner::Page) else { return cause };
-        Cause::new(Owner::Unknown, format!("{}; a reader edits it in line {}", cause.text, edit.command.line))
+        Cause::new(Owner::Unknown, format!("{}; a reader edits it in {}", cause.text, self.place(edit.command.line)))
     }
 
     /// Whether a manifest that the reader may be meant to apply has a text. One in another section is an illustration.
@@ -486,6 +518,17 @@ impl Turn<'_> {
 
 fn program(command: &str) -> &str {
     command.split_whitespace().find(|word| *word != "sudo").unwrap_or_default()
+}
+
+/// Whether a command may leave new files on the reader's machine.
+fn may_write(command: &str) -> bool {
+    let program = program(command);
+    let is_reader = ["aws", "az", "cat", "gcloud", "kubectl", "kustomize", "ls"].contains(&program);
+    let saves = |word: &str| {
+        let is_redirection = word.starts_with('>') && !word.starts_with(">/dev/") && !word.starts_with(">&");
+        is_redirection || ["cp", "download", "sync", "tee"].contains(&word)
+    };
+    !HARMLESS.contains(&program) && (!is_reader || command.split_whitespace().any(saves))
 }
 
 /// Whether a command may leave new objects in the cluster.

@@ -7,6 +7,7 @@ use page::{Directive, Page, Step};
 use simulation::project::{ProjectError, ProjectFile};
 
 use super::{apply, path_in, rules_for};
+use crate::page::source::without_comments;
 use crate::script::Script;
 
 /// Maximum number of pages before one: all of them run for it.
@@ -88,8 +89,8 @@ pub(in crate::page) fn inherit_cluster(earlier: &[Earlier], page: &mut Page) {
     let Some((_, Directive::Cluster(keys))) = directives.find(|(_, it)| matches!(it, Directive::Cluster(_))) else {
         return;
     };
-    let code = keys.lines().flat_map(|line| [line.split("// ").next().unwrap_or(line), " "]);
-    page.steps.insert(0, Step::Directive { line: 1, directive: Directive::Cluster(code.collect()) });
+    let code = without_comments(keys).replace('\n', " ");
+    page.steps.insert(0, Step::Directive { line: 1, directive: Directive::Cluster(code) });
 }
 
 /// The pages as one, without what is only shown: their cluster has to suit all that runs.
