@@ -68,6 +68,7 @@ pub(super) struct Origin {
 impl ClusterOptions {
     /// Finds the project of the first of the `named` files; for none, or for a pipe, that of the working directory.
     pub fn origin(&self, named: &[PathBuf]) -> Result<Origin, String> {
+        super::mix_ups::expect_manifests(named)?;
         let files = UserFiles::real();
         let folder = match named.first() {
             Some(path) if files.has_folder(path) => path,
@@ -113,8 +114,11 @@ impl ClusterOptions {
         paths: &[PathBuf],
         meter: &Arc<Meter>,
     ) -> Result<Cluster, String> {
-        let saved =
-            if paths.is_empty() || !rendered.unrendered.is_empty() { rendered.saved()? } else { rendered.whole()? };
+        let saved = if paths.is_empty() || !rendered.unrendered.is_empty() {
+            rendered.saved()?
+        } else {
+            rendered.whole().map_err(|error| format!("{error}{}", super::mix_ups::help_for_scripts(&paths[0])))?
+        };
         let mut keys = project.cluster_around(&saved);
         // A printed script reads the files again.
         let namespace = options.namespace.clone().filter(|_| saved.objects.is_empty());

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use artifacts::charts;
 use artifacts::{Output, Place, Source, Written};
 use clap::Args;
-use script::{Options, Script, Unwatched};
+use script::{Options, Unwatched};
 use serde_json::{Value, json};
 use simulation::chart_request::{Picture, named_scenes};
 use simulation::measures;
@@ -94,7 +94,7 @@ pub(super) fn compare(args: &CompareArgs) -> u8 {
 }
 
 fn compared(args: &CompareArgs) -> Result<u8, String> {
-    let script = Script::read(&args.script)?;
+    let script = super::mix_ups::read_script(&args.script)?;
     let place = Place::of_script(&script, args.out.as_deref(), "-compared");
     place.check()?;
     let theme = charts::theme(&script.folder, &args.font)?;

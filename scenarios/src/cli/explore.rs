@@ -116,7 +116,7 @@ pub(super) fn explore(args: &ExploreArgs) -> u8 {
 
 fn prepare(args: &ExploreArgs) -> Result<(Script, Options, Place, rayon::ThreadPool), String> {
     args.allowed.apply()?;
-    let script = Script::read(&args.script)?;
+    let script = super::mix_ups::read_script(&args.script)?;
     if script.is_page() {
         let what = "a page has commands, not expectations; write a script, for example with `wavetank new`";
         return Err(format!("cannot explore the page {}: {what}", args.script.display()));

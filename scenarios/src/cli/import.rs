@@ -60,6 +60,7 @@ fn imported(args: &ImportArgs) -> Result<(), String> {
     if args.output.is_some() && args.files.iter().any(|path| saved_cluster::is_standard_input(path)) {
         return Err("a script cannot read standard input; save the cluster in a file, and import that".to_owned());
     }
+    super::mix_ups::expect_manifests(&args.files)?;
     let saved = saved_cluster::read(&args.files)?;
     if !args.json {
         print(&summary(&saved, args.verbose));

@@ -26,6 +26,7 @@ mod import;
 mod json_flag;
 mod manual;
 mod merge;
+mod mix_ups;
 mod new;
 mod next_steps;
 mod object;
@@ -117,7 +118,7 @@ enum Command {
     Export(export::ExportArgs),
     /// Make a small web site of a folder of pages and scripts
     Book(book::BookArgs),
-    /// List the URLs that pages read; with --fetch, save them for runs without a network
+    /// List or download the URLs that lessons read, as in `kubectl apply -f URL`
     Urls(urls::UrlsArgs),
     /// Show what a saved cluster contains, or write a script that starts from it
     Import(import::ImportArgs),
@@ -143,7 +144,7 @@ enum Command {
     Test(test::TestArgs),
     /// Search for a timing that breaks an expectation, and for the smallest such script
     Explore(explore::ExploreArgs),
-    /// Run random clusters with random workloads and faults, and check invariants
+    /// Test the simulator itself on random clusters with random workloads and faults
     Swarm(swarm::SwarmArgs),
     /// Measure how fast this machine simulates clusters
     Bench(bench::BenchArgs),
@@ -186,6 +187,7 @@ pub fn main() -> ExitCode {
         Err(answer) => {
             // Help and version come this way as well; their code is 0.
             terminal::note_failure(help::print(&answer));
+            mix_ups::help_for_command(&answer).iter().for_each(|help| write_stderr(help));
             u8::try_from(answer.exit_code()).unwrap_or(ERROR)
         }
     };

@@ -155,7 +155,7 @@ struct Prepared {
 }
 
 fn prepare(args: &RunArgs) -> Result<Prepared, String> {
-    let script = Script::read(&args.script)?;
+    let script = super::mix_ups::read_script(&args.script)?;
     super::book::course::warn_of_unmatched_rules([&script.folder.join(&script.name)]);
     let for_pages = [
         (args.update, "--update", ""),

@@ -110,7 +110,7 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     signals::catch_hang_up(&interrupt)?;
     args.allowed.apply()?;
     let script = match &args.script {
-        Some(path) => Script::read(path)?,
+        Some(path) => super::mix_ups::read_script(path)?,
         None => Script {
             name: "serve.rhai".into(),
             folder: ".".into(),

@@ -166,7 +166,7 @@ pub(super) fn sweep(args: &SweepArgs) -> u8 {
 }
 
 fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
-    let script = Script::read(&args.script)?;
+    let script = super::mix_ups::read_script(&args.script)?;
     let place = Place::of_script(&script, args.out.as_deref(), "-sweep");
     place.check()?;
     let theme = args.charts.theme(&script.folder)?;

@@ -35,6 +35,7 @@ mod left_out;
 mod library;
 mod library_example;
 mod load;
+mod mix_ups;
 mod mutations;
 mod next_steps;
 mod node_terminal;

@@ -11,6 +11,7 @@ use simulation::saved_cluster::is_standard_input;
 use what_if::cluster::Cluster;
 
 use super::{ClusterOptions, Failure, Meter, Origin, check_standard_input};
+use crate::cli::mix_ups;
 
 /// Number of characters by which a commit is shown.
 const SHORT_COMMIT: usize = 7;
@@ -64,6 +65,7 @@ impl ClusterOptions {
 
     fn without_base(&self, named: &Named<'_>) -> Result<Inputs, Failure> {
         let files = UserFiles::real();
+        mix_ups::expect_manifests(named.change)?;
         let origin = self.origin(&[named.paths, named.cluster].concat())?;
         let options = self.charts.options(&[&origin.paths, named.change, named.deleted].concat(), named.namespace)?;
 

@@ -9,6 +9,7 @@ use simulation::files::{Folder, UserFiles, common_folder};
 use simulation::project::ProjectError;
 
 use super::super::folder::entries;
+use super::super::mix_ups::help_for_manifests;
 use super::super::write_stderr;
 use super::course::project_of;
 
@@ -22,9 +23,9 @@ pub(in crate::cli) struct Found {
 pub(in crate::cli) enum NotFound {
     #[error("there is no file or folder {}", .0.display())]
     Missing(PathBuf),
-    #[error("{} is neither a page (*.md) nor a script (*.rhai)", .0.display())]
+    #[error("{} is neither a page (*.md) nor a script (*.rhai){}", .0.display(), help_for_manifests(.0))]
     OtherFile(PathBuf),
-    #[error("there is no page (*.md) or script (*.rhai) in {}", .0.display())]
+    #[error("there is no page (*.md) or script (*.rhai) in {}{}", .0.display(), help_for_manifests(.0))]
     Empty(PathBuf),
     #[error("{0}")]
     Unreadable(String),

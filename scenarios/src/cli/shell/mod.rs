@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::Args;
-use script::Script;
 use script::console::{Action, Console, Input, LinkError, OpenError, Pace, Record, Reply, Source, Start};
 use simulation::files::UserFiles;
 use simulation::transcript::{Kind, Line};
@@ -87,7 +86,7 @@ fn run(args: &ShellArgs) -> Result<bool, Error> {
         options.interrupt = signals::catch_each_interrupt()?;
     }
     let interrupt = options.interrupt.clone();
-    let source = match args.script.as_deref().map(Script::read).transpose().map_err(Error::Arguments)? {
+    let source = match args.script.as_deref().map(super::mix_ups::read_script).transpose().map_err(Error::Arguments)? {
         Some(script) => Source { files: UserFiles::real(), script, options },
         None => Source::empty(UserFiles::real(), options),
     };

@@ -11,6 +11,7 @@ use simulation::files::{Folder, Refusal, UserFiles};
 use super::super::book::course::project_of;
 use super::super::book::sources::{NotFound, chapters_in};
 use super::super::folder::entries;
+use super::super::mix_ups::help_for_manifests;
 use super::super::write_stderr;
 
 /// Files found below the paths.
@@ -50,16 +51,18 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, String> {
             }
             false if path.is_file() => {
                 return Err(format!(
-                    "{} is not a script or a page: the name must end in .rhai, .md, .mdx or .adoc",
-                    path.display()
+                    "{} is not a script or a page: the name must end in .rhai, .md, .mdx or .adoc{}",
+                    path.display(),
+                    help_for_manifests(path)
                 ));
             }
             false => return Err(format!("there is no file or folder {}", path.display())),
         }
     }
     if found.scripts.is_empty() && found.refused.is_empty() {
+        let help = paths.first().map(|path| help_for_manifests(path)).unwrap_or_default();
         let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
-        return Err(format!("there is no script (*.rhai) or page for wavetank (*.md) in {}", paths.join(", ")));
+        return Err(format!("there is no script (*.rhai) or page for wavetank (*.md) in {}{help}", paths.join(", ")));
     }
     Ok(found)
 }

@@ -1,0 +1,122 @@
+//! Says which command takes a file that was given to the wrong one.
+
+use std::path::{Path, PathBuf};
+
+use clap::error::{ContextKind, ErrorKind};
+use host_files::Entry;
+use script::Script;
+use script::page::is_page;
+use simulation::files::UserFiles;
+
+use super::folder::entries;
+use super::shell_words::path_word;
+
+/// How many levels of folders are searched for a hint. Three reach the files of `overlays/prod`.
+const DEPTH: usize = 3;
+const KUBECTL_WORDS: [&str; 8] = ["kubectl", "get", "apply", "create", "describe", "delete", "logs", "rollout"];
+
+/// As [`Script::read`], for a path of the command line.
+pub(super) fn read_script(path: &Path) -> Result<Script, String> {
+    let read = Script::read(path);
+    // A dump may be compressed, or too large for a script.
+    let is_data = read.as_ref().map_or_else(
+        |_| has(path, is_manifest, DEPTH) && !has(path, is_script, DEPTH) && !has(path, is_lesson, DEPTH),
+        |script| !is_runnable(path) && !script.is_page() && begins_as_data(&script.text),
+    );
+    if is_data {
+        let help = commands_for_manifests(path);
+        return Err(format!(
+            "{} looks like manifests or a saved cluster, not a script or a page{help}",
+            path.display()
+        ));
+    }
+    read
+}
+
+/// An error if all that should be manifests is scripts and pages. Among manifests, they are skipped.
+pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), String> {
+    let are_runnable = paths.iter().all(|path| has(path, is_runnable, 0));
+    let Some(path) = paths.first().filter(|_| are_runnable) else { return Ok(()) };
+
+    let what = if is_script(path) { "a script" } else { "a page" };
+    Err(format!("{} is {what}, not manifests or a saved cluster{}", path.display(), help_for_scripts(path)))
+}
+
+/// Lines to append to an error; empty unless the path has manifests.
+pub(super) fn help_for_manifests(path: &Path) -> String {
+    if has(path, is_manifest, DEPTH) { commands_for_manifests(path) } else { String::new() }
+}
+
+/// The same for scripts and pages.
+pub(super) fn help_for_scripts(path: &Path) -> String {
+    let word = path_word(path);
+    if has(path, is_runnable, 0) {
+        format!("\nhelp: `wavetank run {word}` runs it, and `wavetank test {word}` checks its results")
+    } else if (has(path, is_script, 1) || has(path, is_lesson, 1)) && !has(path, is_manifest, DEPTH) {
+        format!("\nhelp: {word} has scripts or pages; `wavetank run FILE` runs one")
+    } else {
+        String::new()
+    }
+}
+
+/// For a file or a command of kubectl in the place of a command.
+pub(super) fn help_for_command(error: &clap::Error) -> Option<String> {
+    let typed = error.get(ContextKind::InvalidSubcommand).filter(|_| error.kind() == ErrorKind::InvalidSubcommand)?;
+    let typed = typed.to_string();
+    if KUBECTL_WORDS.contains(&typed.as_str()) {
+        return Some("\nhelp: `wavetank shell` opens a terminal with kubectl on a simulated cluster".to_owned());
+    }
+    [help_for_scripts(typed.as_ref()), help_for_manifests(typed.as_ref())].into_iter().find(|help| !help.is_empty())
+}
+
+fn commands_for_manifests(path: &Path) -> String {
+    let word = path_word(path);
+    format!(
+        "\nhelp: `wavetank check {word}` tests manifests or a saved cluster against failures\
+         \nhelp: `wavetank import {word} -o start.rhai` writes a script that starts from them\
+         \nhelp: `wavetank new --tests-for {word}` writes snapshot tests for manifests"
+    )
+}
+
+/// Whether a text begins as YAML or JSON does, and as no script can.
+fn begins_as_data(text: &str) -> bool {
+    let mut lines = text.lines().map(|line| line.trim_start_matches(['{', '[', '-', ' ', '\t']));
+    let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
+    let Some((key, value)) = first.and_then(|line| line.split_once(':')) else { return false };
+    key.trim_matches('"').chars().all(char::is_alphanumeric) && !value.starts_with(':')
+}
+
+/// Whether the path is such a file, or a folder with one at most so many levels down.
+fn has(path: &Path, is_wanted: fn(&Path) -> bool, depth: usize) -> bool {
+    let files = UserFiles::real().unrecorded();
+    if depth == 0 || !files.has_folder(path) {
+        return is_wanted(path) && files.has_file(path);
+    }
+
+    let is_skipped =
+        |path: &Path| path.file_name().is_some_and(|it| it == "out" || it.as_encoded_bytes().starts_with(b"."));
+    entries(&files.folder(path), Path::new("")).unwrap_or_default().iter().any(|(below, entry)| {
+        matches!(entry, Ok(Entry::File { .. } | Entry::Folder))
+            && !is_skipped(below)
+            && has(below, is_wanted, depth - 1)
+    })
+}
+
+fn is_manifest(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+    [".yaml", ".yml", ".json"].iter().any(|ending| name.trim_end_matches(".gz").ends_with(ending)) && !is_page(&name)
+}
+
+fn is_script(path: &Path) -> bool {
+    path.extension().is_some_and(|ending| ending == "rhai")
+}
+
+/// Manifests may have the name of a scenario's `index.json`.
+fn is_runnable(path: &Path) -> bool {
+    is_script(path) || is_page(&path.to_string_lossy()) && !path.ends_with("index.json")
+}
+
+/// Folders of manifests have a README too.
+fn is_lesson(path: &Path) -> bool {
+    is_page(&path.to_string_lossy()) && !path.ends_with("README.md")
+}
