@@ -324,6 +324,21 @@ fn the_next_pod_and_the_next_job_miss_a_deleted_key() {
 }
 
 #[test]
+fn the_next_pod_misses_a_deleted_binary_key() {
+    let store = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "store"},
+        "binaryData": {"trust": "AAEC", "unused": "AAEC"}});
+    let mut web = deployment("web", 1);
+    container(&mut web)["volumeMounts"] = json!([{"name": "store", "mountPath": "/store"}]);
+    web["spec"]["template"]["spec"]["volumes"] =
+        json!([{"name": "store", "configMap": {"name": "store", "items": [{"key": "trust", "path": "trust"}]}}]);
+    let all = [store, web];
+    let without = |key: &str| format!("kubectl(`patch configmap store -p '{}'`);", json!({"binaryData": {key: null}}));
+
+    derived("unused-binary-key", &all, &without("unused")).says("Safe: ");
+    derived("used-binary-key", &all, &without("trust")).says("Blocked: ").says("deployment/web");
+}
+
+#[test]
 fn a_script_names_a_refused_manifest_as_not_judged() {
     let mut wrong = deployment("wrong", 1);
     wrong["spec"]["selector"]["matchLabels"]["app"] = "other".into();

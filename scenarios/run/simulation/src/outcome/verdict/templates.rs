@@ -13,6 +13,8 @@ use crate::session::trial::{Failure, Trial};
 
 /// The reasons of a Job whose program ends with an error.
 const EXITS: [&str; 3] = ["Error", "CrashLoopBackOff", "BackoffLimitExceeded"];
+/// The fields of a ConfigMap or Secret that have keys. A key that moves counts as deleted: `env` reads only `data`.
+const DATA: [&str; 2] = ["data", "binaryData"];
 
 impl Session {
     /// Starts pods from each such template in a copy of its own, and takes the results into the verdict.
@@ -145,7 +147,7 @@ fn users_of_deleted(inventory: &Inventory) -> Vec<Subject> {
     let mut deleted = Vec::new();
     for kind in [Kind::ConfigMap, Kind::Secret, Kind::ServiceAccount] {
         deleted.extend(inventory.deleted(kind).into_iter().map(|who| (who, String::new())));
-        for who in inventory.changed(kind, "/data") {
+        for who in DATA.into_iter().flat_map(|field| inventory.changed(kind, &format!("/{field}"))) {
             let keys = deleted_keys(inventory, kind, &who);
             deleted.extend(keys.iter().map(|key| (who.clone(), format!("\"key\":\"{key}\""))));
         }
@@ -171,6 +173,10 @@ fn deleted_keys(inventory: &Inventory, kind: Kind, who: &Subject) -> Vec<String>
     let new = inventory.session.world().object(kind, &who.key()).map(|new| json::to_json(&new));
     let Some((old, new)) = old.zip(new) else { return Vec::new() };
 
-    let keys = old["data"].as_object().into_iter().flat_map(|data| data.keys());
-    keys.filter(|key| new["data"].get(key.as_str()).is_none()).cloned().collect()
+    let mut deleted = Vec::new();
+    for field in DATA {
+        let keys = old[field].as_object().into_iter().flat_map(|data| data.keys());
+        deleted.extend(keys.filter(|key| new[field].get(key.as_str()).is_none()).cloned());
+    }
+    deleted
 }
