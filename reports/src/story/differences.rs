@@ -126,9 +126,20 @@ impl Differences {
         let mut table = Table::new(columns);
         for Row { name, values: [one, two] } in &self.rows {
             let differs = one != two && one != UNKNOWN && two != UNKNOWN;
-            table.row([*name, one.as_str(), two.as_str(), if differs { "≠" } else { "" }]);
+            table.row([label(name), one.as_str(), two.as_str(), if differs { "≠" } else { "" }]);
         }
         out + "\n" + &table.to_string()
+    }
+}
+
+/// The words for a row in the table. Its name stays, because programs look it up in the JSON.
+fn label(name: &str) -> &str {
+    match name {
+        "pods that failed at times" => "pods that had an error",
+        "processes ended" => "component crashes and stops",
+        "nodes not ready at times" => "nodes that became NotReady",
+        "changes of leadership" => "leader elections won",
+        other => other,
     }
 }
 

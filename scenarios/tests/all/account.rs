@@ -134,6 +134,8 @@ fn scripts_diff_and_compare_state_an_outage_at_every_level_of_tracing() {
         let compared: Value = serde_json::from_str(&folder.read("c/comparison.json")).unwrap();
         assert_eq!(compared["variants"][1]["runs"][0][1]["requests_lost"].to_string(), lost);
     }
+    folder.run("diff b b").says("pods that had an error").says("component crashes and stops");
+    folder.run("diff b b --json").says("pods that failed at times").says("processes ended");
     folder.run("diff b b").says("Single objects are not compared").says("unknown");
 }
 
