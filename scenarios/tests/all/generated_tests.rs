@@ -83,3 +83,15 @@ fn a_refusal_names_its_cause_and_writes_nothing() {
         assert_eq!((folder.files(), folder.read(name)), (before, text.to_owned()));
     }
 }
+
+#[test]
+fn a_missing_service_and_a_recorded_outage_are_pointed_out() {
+    let folder = Folder::outside_of_repositories();
+    let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {a: b}}, \
+        template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: nginx}]}}}}";
+    folder.write("web.yaml", web);
+
+    folder.run("new --tests-for web.yaml").ends(0).says("no Service to send requests to");
+    let updated = folder.run("test tests/4-drain.rhai --update").ends(0);
+    updated.says("1 written").prints_error("no pod of deployment/web was available");
+}

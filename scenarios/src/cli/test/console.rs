@@ -61,8 +61,13 @@ impl Console {
 
         let failed = count(|outcome| outcome.result.is_err());
         let mut totals = vec![format!("{} passed, {failed} failed", outcomes.len() - failed)];
-        let others =
-            [(count(Outcome::is_flaky), "of them flaky"), (not_run, "not run"), (not_selected, "not selected")];
+        let written = count(|outcome| matches!(outcome.result, Ok(Verdict::Updated)));
+        let others = [
+            (written, "written"),
+            (count(Outcome::is_flaky), "of them flaky"),
+            (not_run, "not run"),
+            (not_selected, "not selected"),
+        ];
         totals.extend(others.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
 
         self.say(&format!("\n{}{older}{}\n", assumption_lines(outcomes), totals.join(", ")));

@@ -5,13 +5,15 @@ use std::path::Path;
 use artifacts::snapshot::{self, Snapshot};
 use script::page::HOLDS_BEFORE;
 use script::{Options, PageRun, Run, Script, Unwatched};
+use simulation::outcome::verdict::text::names;
+use wavetank_reports::account::Workload;
 
 use super::failure::{Failure, Kind};
 use super::outcome::{Outcome, Verdict};
 use super::page;
 use super::parallel::Stop;
 use super::plan::Test;
-use crate::cli::page::write_outputs;
+use crate::cli::page::{inline_outputs, write_outputs};
 use crate::cli::run::clock;
 
 pub(super) struct Trial {
@@ -101,6 +103,9 @@ impl Check<'_> {
         if self.update {
             // An unreadable snapshot, for example after a merge conflict, is replaced.
             let is_current = stored.ok().flatten().is_some_and(|stored| stored.text == new.text());
+            if !is_current {
+                self.warn_of_outages(&run);
+            }
             self.trial.change = (!is_current).then_some(Change::Snapshot { new, diff: None });
             return Ok(Verdict::Passed);
         }
@@ -122,10 +127,29 @@ impl Check<'_> {
         self.fail(run, failure)
     }
 
+    /// A test passes with whatever its snapshot has, and `fewest 0` is easy to miss there.
+    fn warn_of_outages(&mut self, run: &Run) {
+        let Some(account) = run.session.as_ref().map(|session| session.account()) else { return };
+        let has_run = |workload: &&Workload| workload.pods.changes().iter().any(|(_, pods)| pods.available > 0);
+        let down = account.workloads.iter().filter(has_run).filter(|it| it.downtime(account.end) > Some(0));
+
+        let down = names(down.map(|workload| workload.subject.to_string()));
+        if !down.is_empty() {
+            let path = self.test.path.display();
+            self.trial.warnings.push(format!("{path}: the recorded run has an outage: no pod of {down} was available"));
+        }
+    }
+
     fn compare_page(&mut self, run: Run) -> Result<Verdict, Failure> {
         self.trial.warnings.extend(run.warnings.iter().filter(|warning| warning.ends_with(HOLDS_BEFORE)).cloned());
         let Some(page_run) = &run.page else { return Ok(Verdict::Passed) };
         self.check_other_values(page_run)?;
+
+        let compares_nothing = !self.update && page_run.page.commands().all(|command| command.shown.is_none());
+        if compares_nothing && let Some(outputs) = inline_outputs(page_run) {
+            let path = self.test.path.display();
+            self.trial.warnings.push(format!("{path}: no output was compared. The page lacks {outputs}"));
+        }
 
         let failure = if self.update { None } else { page::differences(page_run, &self.script.name) };
         if self.update || failure.is_some() {
