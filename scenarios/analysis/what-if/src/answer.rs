@@ -1,6 +1,6 @@
 //! The answer to one question over all seeds, and its words.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 use simulation::assumptions::Assumptions;
@@ -9,6 +9,7 @@ use simulation::outcome::range::Ranges;
 use simulation::outcome::verdict::seeds::Verdicts;
 use simulation::outcome::verdict::{self, Verdict};
 use simulation::outcome::{Outcome, chart, text};
+use wavetank_engine::objects::Pod;
 use wavetank_reports::series::Chart;
 
 use crate::cluster::{Fork, Progress};
@@ -26,11 +27,13 @@ pub struct Answer {
     pub ranges: Ranges,
     /// All nodes by instance type, before and after, with the first seed.
     pub types: BTreeMap<String, (usize, usize)>,
-    /// The available pods with the first seed; `None` if no workload was affected.
+    /// The available pods with the seed of the worst finding, if any; `None` if no workload was affected.
     pub chart: Option<Chart>,
     /// The line about custom resources that the change has, and the cluster does not serve.
     pub left_out: Option<String>,
     pub assumptions: Assumptions,
+    /// Number of seeds that are safe because the nodes of the question are empty.
+    on_empty_nodes: usize,
 }
 
 impl Answer {
@@ -38,17 +41,19 @@ impl Answer {
     pub fn of(asked: &Asked, forks: &[Fork], progress: &dyn Progress) -> Result<Self, AnswerError> {
         progress.begin("seeds", forks.len());
         let title = format!("What if: {}", asked.question.text);
-        let one = |(place, fork): (usize, &Fork)| {
+        let one = |fork: &Fork| {
             let (ran, after) = fork.ask(asked)?;
             let before = fork.session();
             let outcome = Outcome::of(&before, &after);
-            let chart = (place == 0).then(|| chart::of(&outcome, &before, &after, &title)).flatten();
+            let chart = chart::of(&outcome, &before, &after, &title);
             progress.end();
             Ok((ran, outcome, chart))
         };
-        let runs: Vec<Result<_, AnswerError>> = forks.par_iter().enumerate().map(one).collect();
+        let runs: Vec<Result<_, AnswerError>> = forks.par_iter().map(one).collect();
         let (mut by_seed, mut outcomes, mut assumptions) = (Vec::new(), Vec::new(), Assumptions::default());
-        let (mut chart, mut left_out) = (None, None);
+        let mut charts = BTreeMap::new();
+        let mut left_out = None;
+        let mut on_empty_nodes = 0;
         let has_any = runs.iter().any(Result::is_ok);
         for (fork, run) in forks.iter().zip(runs) {
             if has_any && matches!(run, Err(AnswerError::Interrupted)) {
@@ -56,13 +61,17 @@ impl Answer {
             }
             let (ran, outcome, drawn) = run?;
             assumptions.extend(ran.assumptions.all().iter().cloned());
+            on_empty_nodes += usize::from(ran.verdict.findings.is_empty() && hits_only_empty_nodes(asked, fork));
             by_seed.push((fork.seed, ran.verdict));
             outcomes.push(outcome);
-            (chart, left_out) = (chart.or(drawn), left_out.or(ran.left_out));
+            charts.extend(drawn.map(|chart| (fork.seed, chart)));
+            left_out = left_out.or(ran.left_out);
         }
         let types = outcomes.first().map(|outcome| outcome.nodes.types.clone()).unwrap_or_default();
         let (verdicts, ranges) = (Verdicts::of(&by_seed), Ranges::of(&outcomes));
-        Ok(Answer { by_seed, verdicts, ranges, types, chart, left_out, assumptions })
+        let of_worst = verdicts.findings.first().and_then(|worst| charts.remove(&worst.seed));
+        let chart = of_worst.or_else(|| charts.into_values().next());
+        Ok(Answer { by_seed, verdicts, ranges, types, chart, left_out, assumptions, on_empty_nodes })
     }
 
     /// The verdict, the question and the findings.
@@ -83,8 +92,12 @@ impl Answer {
                 (findings, more) => (findings, format!("\n--details lists {}.\n", counted(more, "more finding"))),
             },
         };
+        let empty = match self.on_empty_nodes {
+            0 => String::new(),
+            count => format!("In {}, the chosen nodes had no pod that would have to move.\n", counted(count, "seed")),
+        };
         let gap = if findings.is_empty() { "" } else { "\n" };
-        format!("{headline}\n\nWhat if: {question}   ({seeds}): {counts}.{nodes}\n{gap}{findings}{rest}")
+        format!("{headline}\n\nWhat if: {question}   ({seeds}): {counts}.{nodes}\n{empty}{gap}{findings}{rest}")
     }
 
     /// The price of all nodes before and after, and the instance types that have none. `None` if no type has one.
@@ -95,4 +108,11 @@ impl Answer {
         let unknown = self.types.keys().map(String::as_str).filter(|name| price(name).is_none());
         Some((sums.reduce(|all, one| (all.0 + one.0, all.1 + one.1))?, unknown.collect()))
     }
+}
+
+/// Whether a question takes nodes away that have only daemons and static pods, so that "safe" says little.
+pub fn hits_only_empty_nodes(asked: &Asked, fork: &Fork) -> bool {
+    let nodes = BTreeSet::from_iter(asked.nodes.iter().map(String::as_str));
+    let is_hit = |pod: &Pod| pod.active() && pod.node.as_deref().is_some_and(|node| nodes.contains(node));
+    !nodes.is_empty() && !fork.session().followed_pods().any(|(who, pod)| !who.is_per_node() && is_hit(pod))
 }
