@@ -106,7 +106,8 @@ impl Remedies {
 
         let is_open = |who: &Subject| {
             let is_cured = after.findings(who).is_empty() || before.findings(who).iter().any(rules::hangs_on_disk);
-            wanted.contains(who) && !(helps.contains(who) && is_cured)
+            let may_save_nodes = patch.nodes() > 0 && before.findings(who).iter().any(rules::hangs_on_pods);
+            wanted.contains(who) && (may_save_nodes || !(helps.contains(who) && is_cured))
         };
         let for_open = |(text, all): (&String, &BTreeSet<Subject>)| Advice {
             who: all.iter().filter(|who| is_open(who)).cloned().collect(),
@@ -259,7 +260,8 @@ impl Search<'_> {
         let mut steps = Vec::new();
         for (who, findings) in now.0.iter().filter(|(who, _)| !self.ignored.contains(who)) {
             // Its pods need a place first: without one, a looser budget only lets more of them go.
-            let needs_node = now.lacks_node(who) && !findings.iter().any(rules::hangs_on_disk);
+            let blocks_itself = findings.iter().any(|it| rules::hangs_on_disk(it) || rules::hangs_on_pods(it));
+            let needs_node = now.lacks_node(who) && !blocks_itself;
             if needs_node && self.untried_model(now, who).is_some() {
                 continue;
             }

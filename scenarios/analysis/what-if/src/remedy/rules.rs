@@ -35,6 +35,12 @@ pub(super) fn proposals(finding: &Finding, facts: &Facts, earlier: &[Change], as
             workload.recreate(),
             Proposal::advise("set `strategy: {type: Recreate}` in its manifest, so that the old pod frees the disk"),
         ],
+        (_, Some(workload)) if hangs_on_pods(finding) && workload.surges_first() => {
+            vec![
+                workload.stop_one_first(),
+                Proposal::advise("to need no spare node, set `maxSurge: 0` and `maxUnavailable: 1` in its manifest"),
+            ]
+        }
         (effect, Some(workload)) if *effect == Effect::Down || finding.needed.is_some() => {
             against_loss(finding, workload, facts, asked)
         }
@@ -52,6 +58,13 @@ pub(super) fn hangs_on_disk(finding: &Finding) -> bool {
     };
     let is_rollout = finding.who.kind == "Deployment" && matches!(finding.effect, Effect::RolloutStuck { .. });
     is_rollout && finding.reasons.iter().any(is_in_use)
+}
+
+/// Whether other pods, likely the old ones, keep the new pod of a rollout off their nodes.
+pub(super) fn hangs_on_pods(finding: &Finding) -> bool {
+    let names_pods = |message: &str| message.contains("anti-affinity") || message.contains("free ports");
+    let is_kept_off = |reason: &Reason| matches!(reason, Reason::Unschedulable { message } if names_pods(message));
+    matches!(finding.effect, Effect::RolloutStuck { .. }) && finding.reasons.iter().any(is_kept_off)
 }
 
 /// An operator would undo the patch of an object that it has made.

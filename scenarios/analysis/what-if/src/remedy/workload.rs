@@ -112,6 +112,18 @@ impl<'a> Workload<'a> {
         self.edit(spec, "strategy Recreate, so that the old pod frees the disk; each rollout is a short outage".into())
     }
 
+    /// Whether it has several pods, and its rollout stops none before a new one is ready.
+    pub fn surges_first(&self) -> bool {
+        let limit = &self.object["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"];
+        let percent = limit.as_str().and_then(|text| text.strip_suffix('%')?.parse::<i64>().ok());
+        self.replicas > 1 && percent.map(|percent| percent * self.replicas / 100).or(limit.as_i64()) == Some(0)
+    }
+
+    pub fn stop_one_first(&self) -> Proposal {
+        let spec = json!({"strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}});
+        self.edit(spec, "maxSurge: 0 and maxUnavailable: 1, so that an old pod frees its node first".to_owned())
+    }
+
     /// A budget for a workload that has none.
     pub fn budget(&self) -> Option<Proposal> {
         let of_pods = labels(&self.object["spec"]["template"]["metadata"]["labels"]);
