@@ -1,5 +1,7 @@
 //! `wavetank check`, and what it shares with `what-if` on the command line: patches, folders of changes, sweeps.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use crate::folder::Folder;
@@ -128,6 +130,70 @@ fn the_node_of_a_single_replica_is_left_out_only_once_its_outage_is_shown() {
 
     folder.write("wavetank.toml", "[[accept]]\nobject = \"*\"\nduring = \"drain\"\nreason = \"at night\"\n");
     assert_eq!(each(&check("node,upgrade")["findings"], "/status"), ["open"; 25]);
+}
+
+/// Checks 25 applications on 25 nodes, and expects that a failure of a single node gives each of them the finding.
+fn each_is_hit(only: &str, finding: &str, application: impl Fn(&str) -> Vec<Value>) {
+    let folder = Folder::outside_of_repositories();
+    folder.write("all.json", &list((1..=25).flat_map(|number| application(&format!("app-{number}")))));
+    let report = folder.run(&format!("check all.json --nodes 25 --no-remedies --json --only {only}")).ends(0).json();
+
+    let failures = report["failures"].as_array().unwrap().iter().filter(|tried| tried["kind"] != "upgrade");
+    let findings = failures.flat_map(|tried| tried["verdict"]["findings"].as_array().unwrap());
+    let hit = BTreeSet::from_iter(findings.filter(|it| it["name"] == finding).map(|it| it["who"]["name"].as_str()));
+    assert_eq!(hit.len(), 25, "{hit:?}");
+}
+
+#[test]
+fn a_pod_that_stays_on_a_lost_node_loses_it() {
+    let mut spec = plain();
+    spec["tolerations"] = json!([{"key": "node.kubernetes.io/unreachable", "operator": "Exists"}]);
+    each_is_hit("node,upgrade", "single-replica", |name| vec![deployment(name, 1, &spec)]);
+}
+
+#[test]
+fn a_workload_that_needs_all_its_pods_loses_one() {
+    each_is_hit("drain,upgrade", "too-few-pods", |name| {
+        let mut workload = deployment(name, 2, &plain());
+        workload["metadata"]["annotations"] = json!({"wavetank.dev/needs": "2"});
+        vec![workload]
+    });
+}
+
+#[test]
+fn without_an_upgrade_each_workload_loses_a_pod() {
+    each_is_hit("drain", "fewer-pods", |name| vec![deployment(name, 2, &plain())]);
+}
+
+#[test]
+fn the_pod_that_an_autoscaler_leaves_loses_its_node() {
+    each_is_hit("drain", "single-replica", |name| {
+        let target = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": name});
+        let autoscaler = json!({"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler",
+            "metadata": {"name": name}, "spec": {"minReplicas": 1, "maxReplicas": 2, "scaleTargetRef": target}});
+        vec![deployment(name, 2, &plain()), autoscaler]
+    });
+}
+
+#[test]
+fn a_service_that_a_probe_names_loses_its_only_pod() {
+    each_is_hit("drain,upgrade", "single-replica", |name| {
+        let mut spec = plain();
+        spec["containers"][0]["readinessProbe"] = json!({"exec": {"command": ["echo", name]}});
+        let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
+            "spec": {"selector": {"app": name}, "ports": [{"port": 80}]}});
+        vec![deployment(name, 1, &spec), service]
+    });
+}
+
+#[test]
+fn pods_that_a_change_pins_to_a_node_are_not_there_by_chance() {
+    let folder = Folder::new("check-node-name");
+    let mut pinned = plain();
+    pinned["nodeName"] = "worker-1".into();
+    folder.write("all.json", &deployment("web", 2, &plain()).to_string());
+    folder.write("new.json", &deployment("web", 2, &pinned).to_string());
+    folder.run("check all.json -f new.json --only node --no-remedies --fail-on outage").ends(1).says("Worse: ");
 }
 
 #[test]
@@ -272,4 +338,30 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
         "uid": "11111111-2222-3333-4444-555555555555"});
     folder.write("exported.json", &exported.to_string());
     folder.run("what-if --cluster shop.yaml --seed 1 apply -f exported.json").ends(0).says("deployment/cart (shop)");
+}
+
+#[test]
+fn empty_nodes_are_named_and_the_worst_is_drawn_and_ranked_first() {
+    let folder = Folder::new("check-empty-nodes");
+    folder.write("all.json", &deployment("web", 2, &plain()).to_string());
+    folder.run("check all.json --nodes 3 --only node,drain").says("in 2 safe failures, the nodes had no pod");
+
+    // One of them is empty with the first seed.
+    for node in ["worker-1", "worker-2", "worker-3"] {
+        let answer = folder.run(&format!("what-if --cluster all.json drain {node} --seeds 1..12 -o {node}.svg"));
+        answer.says("the chosen nodes had no pod");
+        assert!(folder.read(&format!("{node}.svg")).contains("deployment/web"));
+    }
+    folder.run("check all.json --only node,upgrade").says("The worst is lose ");
+}
+
+#[test]
+fn a_rollout_that_its_own_pods_block_may_stop_one_first() {
+    let folder = Folder::new("check-surge");
+    let mut spec = plain();
+    spec["containers"][0]["ports"] = json!([{"containerPort": 80, "hostPort": 80}]);
+    folder.write("all.json", &deployment("web", 3, &spec).to_string());
+    spec["containers"][0]["image"] = "nginx:1.28".into();
+    folder.write("new.json", &deployment("web", 3, &spec).to_string());
+    folder.run("what-if --cluster all.json --nodes 3 apply -f new.json --seed 1").says("an old pod frees its node");
 }

@@ -1,10 +1,11 @@
 //! `what-if` and `check` report what they have when they are interrupted.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use check::change::Change;
 use check::check::{Check, Options};
+use check::plan::{Kind, Scope};
 use check::report::{self, Length};
 use check::review::Review;
 use script::Interrupt;
@@ -13,13 +14,14 @@ use what_if::cluster::{Cluster, Progress, Settings};
 
 use crate::folder::Folder;
 
-/// Presses Ctrl-C after the first run.
-#[derive(Default)]
-struct Impatient(Interrupt);
+/// Presses Ctrl-C after so many runs.
+struct Impatient(Interrupt, AtomicUsize);
 
 impl Progress for Impatient {
     fn end(&self) {
-        self.0.cell().store(2, Ordering::Relaxed);
+        if self.1.fetch_sub(1, Ordering::Relaxed) == 1 {
+            self.0.cell().store(2, Ordering::Relaxed);
+        }
     }
 
     fn interrupt(&self) -> Interrupt {
@@ -27,18 +29,19 @@ impl Progress for Impatient {
     }
 }
 
-fn with_cluster<T: Send>(ask: impl FnOnce(&Cluster) -> T + Send) -> T {
+fn with_cluster<T: Send>(runs: usize, ask: impl FnOnce(&Cluster) -> T + Send) -> T {
     let folder = Folder::outside_of_repositories();
     folder.run("new cluster --template sample-cluster").ends(0);
     let paths = [folder.0.join("cluster.yaml")];
     let saved = wavetank::saved_cluster::read(&paths).unwrap();
-    let cluster = Cluster::new(saved, &paths, Settings::default(), Arc::new(Impatient::default())).unwrap();
+    let progress = Arc::new(Impatient(Interrupt::default(), runs.into()));
+    let cluster = Cluster::new(saved, &paths, Settings::default(), progress).unwrap();
     rayon::ThreadPoolBuilder::new().num_threads(1).stack_size(64 << 20).build().unwrap().install(|| ask(&cluster))
 }
 
 #[test]
 fn an_answer_has_the_seeds_that_were_done() {
-    let answer = with_cluster(|cluster| {
+    let answer = with_cluster(1, |cluster| {
         let asked = cluster.read(&["drain", "1", "of", "workers"]).unwrap();
         Answer::of(&asked, &cluster.start(&[1, 2, 3], &[]).unwrap(), &*cluster.progress).unwrap()
     });
@@ -49,9 +52,22 @@ fn an_answer_has_the_seeds_that_were_done() {
 fn a_check_has_the_failures_that_were_done_and_compares_nothing() {
     let change = Some(Change::default());
     let options = Options { seeds: vec![1], remedies: true, change, ..Options::default() };
-    let check = with_cluster(|cluster| Check::of(cluster, &options).unwrap());
+    let check = with_cluster(1, |cluster| Check::of(cluster, &options).unwrap());
 
     let text = report::text(&Review::of(vec![check.clone()], None, &Default::default(), None), Length::Screen);
     assert!(text.starts_with("Interrupted after 1 of") && text.contains("without the change"), "{text}");
     assert!(check.change.is_none() && check.survey.unanswered.is_empty());
+}
+
+#[test]
+fn a_check_that_compares_nothing_does_not_count_the_comparisons_that_it_has_saved() {
+    let mut change = Change::default();
+    change.delivery.manifests.push(serde_json::json!({"apiVersion": "v1", "kind": "ConfigMap",
+        "metadata": {"name": "unused", "namespace": "default"}}));
+    let scope = Scope { kinds: vec![Kind::Drain], ..Scope::default() };
+    let options = Options { seeds: vec![1], scope, change: Some(change), ..Options::default() };
+    let check = with_cluster(2, |cluster| Check::of(cluster, &options).unwrap());
+
+    assert!(check.interrupted.unwrap().contains("with the change"));
+    assert!(!check.assumed.concat().contains("tried only with"), "{:?}", check.assumed);
 }

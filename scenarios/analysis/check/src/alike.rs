@@ -1,24 +1,31 @@
 //! Chooses the nodes of a large cluster that stand for the others.
 //!
 //! A node is left out only if every risk of its pods is also one of a chosen node. What remains are pods of Deployments
-//! that have replicas elsewhere and may run anywhere. They can only lack room, which shows without the node that needs
-//! most of it, or without the one that has most of it.
+//! that have enough replicas elsewhere and may run anywhere. They can lack room, which shows without the node that
+//! needs most of it, or without the one that has most of it.
 //!
-//! Such a Deployment with one replica is down without its node. Trying the nodes of all of them would take time with
-//! the square of the cluster, so the plan takes those only as far as the other failures leave a doubt.
+//! Such a Deployment may also be unable to start a pod, and with one replica it is down without its node. Trying a node
+//! for each would take time with the square of the cluster, so that is done only where the upgrade leaves a doubt.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use objects::pod_terms::tolerations::UNREACHABLE;
+use objects::pod_terms::{Effect, Taint};
 use simulation::clouds;
 use simulation::outcome::verdict::Subject;
 use simulation::session::Session;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Kind, Name, Node, Pod};
 
+use crate::placement::names_node;
+
 /// A drain gives up on pods that take longer to end. [s]
 const DRAIN_LIMIT: i64 = 600;
+
+/// How long a pod stays on an unreachable node by default. [s]
+const USUAL_TOLERATION: i64 = 300;
 
 /// Where a bound workload has up to so many nodes, each may be the only one with room for the pods of another.
 const FEW: usize = 10;
@@ -33,6 +40,8 @@ enum Risk<'a> {
     Claim(&'a Subject, &'a Name),
     /// So many pods in this zone, of a workload that is not replaced as freely as the usual Deployment.
     Special(&'a Subject, usize, Option<&'a Name>),
+    /// It has a pod of this workload, and without it the need with this index lacks so many pods.
+    TooFew(&'a Subject, usize, i64),
     /// Among the nodes of its pool, zone, size and taints, it has the highest of one of the amounts of [`load`].
     Extreme(&'a Name),
 }
@@ -40,11 +49,73 @@ enum Risk<'a> {
 /// Nodes, each with the Deployments that may run anywhere and have their only pod on it.
 pub(crate) type SingleReplicas = BTreeMap<String, BTreeSet<Subject>>;
 
+/// The active pods of each workload, by node.
+type Workloads<'a> = BTreeMap<&'a Subject, BTreeMap<&'a Name, Vec<&'a Pod>>>;
+
+/// By node.
+type Risks<'a> = BTreeMap<&'a Name, BTreeSet<Risk<'a>>>;
+
 /// The nodes to try in any case. Adds to `singles` what is no reason for that.
 pub(crate) fn representatives(session: &Session, singles: &mut SingleReplicas) -> BTreeSet<String> {
-    let world = session.world();
-    let (objects, budgets) = (world.objects(Kind::Node), world.objects(Kind::PodDisruptionBudget));
+    let objects = session.world().objects(Kind::Node);
     let nodes: Vec<&Node> = objects.iter().filter_map(|object| object.as_node()).filter(|it| it.ready()).collect();
+    let mut workloads = Workloads::new();
+    for (who, pod) in session.followed_pods().filter(|(_, pod)| pod.active()) {
+        let Some(node) = &pod.node else { continue };
+        workloads.entry(who).or_default().entry(node).or_default().push(pod);
+    }
+
+    let mut risks = of_workloads(session, &workloads, &nodes, singles);
+    add_held(session, &workloads, &mut risks);
+    add_shortages(session, &workloads, &mut risks);
+    add_extremes(&workloads, &nodes, &mut risks);
+    for node in nodes.iter().filter(|node| clouds::is_control_plane(&node.meta.labels)) {
+        risks.entry(&node.meta.name).or_default().insert(Risk::Unique(&node.meta.name));
+    }
+    covering(nodes.iter().filter_map(|node| risks.remove_entry(&node.meta.name)).collect())
+}
+
+/// The risks that each workload has by itself.
+fn of_workloads<'a>(
+    session: &Session,
+    workloads: &Workloads<'a>,
+    nodes: &[&'a Node],
+    singles: &mut SingleReplicas,
+) -> Risks<'a> {
+    let zones: BTreeMap<&Name, &Name> =
+        nodes.iter().filter_map(|node| Some((&node.meta.name, clouds::zone(&node.meta.labels)?.1))).collect();
+
+    let mut risks = Risks::new();
+    for (&who, places) in workloads {
+        let moves = !who.is_per_node();
+        // Pods differ during a rollout.
+        let any_pod = |has: fn(&Pod) -> bool| moves && places.values().flatten().any(|pod| has(pod));
+        let has_bound = any_pod(is_bound) || names_node(session.world(), who);
+        let is_special = moves && who.kind != "Deployment" || has_bound || any_pod(stays_on_lost_node);
+        let serving = places.values().filter(|pods| ready(pods) > 0).count();
+
+        for (&node, here) in places {
+            let is_single = moves && !is_special && places.len() == 1 && here.len() == 1;
+            if is_single {
+                singles.entry(node.to_string()).or_default().insert(who.clone());
+            }
+
+            let is_unique = has_bound && places.len() <= FEW
+                || serving == 1 && ready(here) > 0 && !is_single
+                || moves && here.iter().any(|pod| !pod.ready());
+            let claims = here.iter().flat_map(|pod| pod.spec.terms.claims.iter()).filter(|_| moves);
+            let risks = risks.entry(node).or_default();
+            risks.extend(is_unique.then_some(Risk::Unique(node)));
+            risks.extend(is_special.then(|| Risk::Special(who, here.len(), zones.get(node).copied())));
+            risks.extend(claims.map(|claim| Risk::Claim(who, claim)));
+        }
+    }
+    risks
+}
+
+/// Marks the nodes with a pod that budgets do not let go.
+fn add_held<'a>(session: &Session, workloads: &Workloads<'a>, risks: &mut Risks<'a>) {
+    let budgets = session.world().objects(Kind::PodDisruptionBudget);
     let mut by_namespace = BTreeMap::<&str, Vec<_>>::new();
     for budget in budgets.iter().filter_map(|object| object.as_resource::<PodDisruptionBudget>()) {
         by_namespace.entry(&budget.meta.namespace).or_default().push(budget);
@@ -57,53 +128,52 @@ pub(crate) fn representatives(session: &Session, singles: &mut SingleReplicas) -
         !matches!(allowed[..], [] | [Some(1..)])
     };
 
-    let mut workloads = BTreeMap::<&Subject, BTreeMap<&Name, Vec<&Pod>>>::new();
+    // A budget may select only some pods of a workload, such as its leader.
+    for (_, places) in workloads.iter().filter(|(who, _)| !who.is_per_node()) {
+        let pods = Vec::from_iter(places.values().flatten().copied());
+        let held = pods.chunk_by(|a, b| a.meta.labels == b.meta.labels).filter(|alike| is_held(alike[0]));
+        for node in held.flatten().filter_map(|pod| pod.node.as_ref()) {
+            risks.entry(node).or_default().insert(Risk::Unique(node));
+        }
+    }
+}
+
+/// Marks the nodes without which fewer pods are left than are needed.
+fn add_shortages<'a>(session: &Session, workloads: &Workloads<'a>, risks: &mut Risks<'a>) {
+    for (index, (members, needed)) in session.clone().needed_pods().into_iter().enumerate() {
+        let mut by_node = BTreeMap::<&Name, Vec<(&Subject, i64)>>::new();
+        for (&who, places) in members.iter().filter_map(|who| workloads.get_key_value::<Subject>(who)) {
+            places.iter().for_each(|(&node, here)| by_node.entry(node).or_default().push((who, ready(here))));
+        }
+
+        let spare = by_node.values().flatten().map(|(_, pods)| pods).sum::<i64>() - needed;
+        for (node, here) in by_node {
+            if let lacking @ 1.. = here.iter().map(|(_, pods)| pods).sum::<i64>() - spare {
+                risks.entry(node).or_default().extend(here.iter().map(|&(who, _)| Risk::TooFew(who, index, lacking)));
+            }
+        }
+    }
+}
+
+/// Marks the nodes whose loss leaves the least room.
+fn add_extremes<'a>(workloads: &Workloads<'a>, nodes: &[&'a Node], risks: &mut Risks<'a>) {
     let mut pods = BTreeMap::<&Name, Vec<&Pod>>::new();
-    for (who, pod) in session.followed_pods().filter(|(_, pod)| pod.active()) {
-        let Some(node) = &pod.node else { continue };
-        workloads.entry(who).or_default().entry(node).or_default().push(pod);
-        pods.entry(node).or_default().extend(Some(pod).filter(|_| !who.is_per_node()));
+    for (node, here) in workloads.iter().filter(|(who, _)| !who.is_per_node()).flat_map(|(_, places)| places) {
+        pods.entry(node).or_default().extend(here);
     }
-    let zones: BTreeMap<&Name, &Name> =
-        nodes.iter().filter_map(|node| Some((&node.meta.name, clouds::zone(&node.meta.labels)?.1))).collect();
-    let mut risks = BTreeMap::<&Name, BTreeSet<Risk<'_>>>::new();
-    for (who, places) in &workloads {
-        let serving = places.values().filter(|pods| pods.iter().any(|pod| pod.ready())).count();
-        let first = places.values().flatten().next().filter(|_| !who.is_per_node());
-        let is_special = first.is_some_and(|pod| who.kind != "Deployment" || is_bound(pod));
-        let needs_each = first.is_some_and(|pod| is_held(pod) || places.len() <= FEW && is_bound(pod));
-        for (node, here) in places {
-            let risks = risks.entry(node).or_default();
-            let is_ready = |pod: &&Pod| pod.ready();
-            let is_single = first.is_some() && !is_special && places.len() == 1 && here.len() == 1;
-            if is_single {
-                singles.entry(node.to_string()).or_default().insert((*who).clone());
-            }
-            if needs_each
-                || serving == 1 && here.iter().any(is_ready) && !is_single
-                || !who.is_per_node() && !here.iter().all(is_ready)
-            {
-                risks.insert(Risk::Unique(node));
-            }
-            risks.extend(is_special.then(|| Risk::Special(who, here.len(), zones.get(node).copied())));
-            let claims = here.iter().flat_map(|pod| pod.spec.terms.claims.iter()).filter(|_| !who.is_per_node());
-            risks.extend(claims.map(|claim| Risk::Claim(who, claim)));
-        }
-    }
+
     let mut extremes = BTreeMap::new();
-    for node in &nodes {
-        let (name, labels) = (&node.meta.name, &node.meta.labels);
-        if clouds::is_control_plane(labels) {
-            risks.entry(name).or_default().insert(Risk::Unique(name));
-        }
-        let taints: Vec<&Name> = node.taints.iter().map(|taint| &taint.key).collect();
-        let cpu = node.status.capacity.iter().find(|(resource, _)| &**resource == "cpu");
+    for node in nodes {
+        let name = &node.meta.name;
+        let labels = &node.meta.labels;
+        // The autoscaler's own taints have times as their values.
+        let taints = node.taints.iter().map(|it| (&it.key, (&*it.effect != "PreferNoSchedule").then_some(&it.value)));
         let class = (
             clouds::pool(labels),
             clouds::zone(labels),
             labels.get(clouds::INSTANCE_TYPE),
-            cpu,
-            taints,
+            node.status.capacity.iter().find(|(resource, _)| &**resource == "cpu"),
+            Vec::from_iter(taints),
             node.unschedulable,
         );
         let maximum = extremes.entry(class).or_insert([(i64::MIN, name); 7]);
@@ -116,7 +186,17 @@ pub(crate) fn representatives(session: &Session, singles: &mut SingleReplicas) -
     for (_, name) in extremes.into_values().flatten() {
         risks.entry(name).or_default().insert(Risk::Extreme(name));
     }
-    covering(nodes.iter().filter_map(|node| risks.remove_entry(&node.meta.name)).collect())
+}
+
+fn ready(pods: &[&Pod]) -> i64 {
+    pods.iter().map(|pod| i64::from(pod.ready())).sum()
+}
+
+/// Whether it may do so for longer than usual, which no drain shows.
+fn stays_on_lost_node(pod: &Pod) -> bool {
+    let taint = Taint { key: UNREACHABLE.into(), value: "".into(), effect: Effect::NoExecute };
+    let mut tolerations = pod.spec.terms.tolerations.iter().filter(|it| it.tolerates(&taint));
+    tolerations.any(|it| it.seconds.is_none_or(|seconds| seconds > USUAL_TOLERATION))
 }
 
 /// Whether a pod cannot go everywhere, or not quickly.
@@ -151,7 +231,7 @@ fn load(pods: &[&Pod]) -> [i64; 7] {
 
 /// Few nodes that together have all risks. Those that must be tried anyway come first.
 fn covering(mut nodes: Vec<(&Name, BTreeSet<Risk<'_>>)>) -> BTreeSet<String> {
-    let is_own = |risk: &Risk<'_>| !matches!(risk, Risk::Special(..));
+    let is_own = |risk: &Risk<'_>| !matches!(risk, Risk::Special(..) | Risk::TooFew(..));
     nodes.shared_sort_by_key(|(_, risks)| Reverse((risks.iter().any(is_own), risks.len())));
     let mut covered = BTreeSet::new();
     let mut adds = |risks: &BTreeSet<_>| {

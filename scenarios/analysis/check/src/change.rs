@@ -111,12 +111,14 @@ fn without_change(
     reach: &Reach,
     after: &mut Survey,
 ) -> Result<Survey, CheckError> {
-    let omitted = after.plan.omitted_singles();
+    let omitted = BTreeSet::from_iter(after.plan.only_on_alike.iter().chain(after.plan.omitted_singles()));
     let shortcuts = Shortcuts { may_omit: &|who| omitted.contains(who), known: reach.unaltered(after) };
     let before = Survey::with(cluster, old, scope, &shortcuts)?;
 
     let all = &before.plan.failures;
-    if let count @ 1.. = all.iter().filter(|it| shortcuts.known.contains_key(&*it.question)).count() {
+    let count = all.iter().filter(|it| shortcuts.known.contains_key(&*it.question)).count();
+    // An interrupted check compares nothing.
+    if count > 0 && after.not_reached + before.not_reached == 0 {
         after.plan.assumed.push(format!(
             "tried only with the change: {count} of {} failures, which hit no pod that it concerns",
             all.len()

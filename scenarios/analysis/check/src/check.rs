@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
+use simulation::number::counted;
 use simulation::outcome::verdict::coverage::Coverage;
 use simulation::outcome::verdict::seeds::Recurring;
 use simulation::outcome::verdict::{Level, Subject};
 use wavetank_reports::series::Chart;
+use what_if::answer::hits_only_empty_nodes;
 use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::patch::Patch;
@@ -90,6 +92,7 @@ impl Check {
         assumptions.extend(of_runs.flat_map(|own| own.all().iter().cloned()));
         let mut assumed = Vec::from_iter(options.change.iter().flat_map(|change| change.assumed.clone()));
         assumed.extend(survey.plan.assumed.iter().cloned().chain(of_questions(&survey)).chain(cluster.assumed()));
+        assumed.extend(of_empty_nodes(&survey));
         let mut seen = BTreeSet::new();
         assumed.retain(|line| seen.insert(line.clone()));
 
@@ -199,6 +202,13 @@ fn timeline(survey: &Survey, findings: &[Entry]) -> Result<Option<Chart>, Answer
     };
     let hit = first.map(|entry| &entry.who).into_iter().chain(tried.findings().map(|one| &one.worst.who));
     Ok(survey::timeline(&tried.failure, hit, &after))
+}
+
+/// Says how many failures are safe only because of where the pods happen to be.
+fn of_empty_nodes(survey: &Survey) -> Option<String> {
+    let safe = survey.failures.iter().filter(|tried| tried.verdict.level == Level::Safe);
+    let count = safe.filter(|tried| tried.forks.iter().all(|fork| hits_only_empty_nodes(&tried.asked, fork))).count();
+    (count > 0).then(|| format!("in {}, the nodes had no pod that would have to move", counted(count, "safe failure")))
 }
 
 /// What the questions assume, once for each kind.

@@ -15,6 +15,7 @@ use objects::{Pod, labels};
 use serde_json::{Value, json};
 use simulation::outcome::verdict::{Finding, FindingName, Reason, Subject};
 use wavetank_engine::World;
+use wavetank_engine::objects::json::to_json;
 use what_if::cluster::Fork;
 
 use crate::plan::Kind;
@@ -71,7 +72,9 @@ impl Placement {
         let mut samples = Samples::new();
         for (who, own) in pods {
             let newest = own.iter().max_by_key(|pod| pod.meta.created).expect("a workload is listed with a pod");
-            workloads.insert(who.clone(), Rules::of(newest, own.len()));
+            let mut rules = Rules::of(newest, own.len());
+            rules.ties.extend(names_node(world, who).then(|| "node name".to_owned()));
+            workloads.insert(who.clone(), rules);
             for label in newest.meta.labels.iter().map(|(key, value)| Some((&**key, &**value))).chain([None]) {
                 samples.entry((&who.namespace, label)).or_default().push((who, newest));
             }
@@ -190,6 +193,15 @@ impl Step<'_> {
     }
 }
 
+/// Whether a workload's template has a `nodeName`. Its pods do not tell, since each gets one when it is scheduled.
+pub(crate) fn names_node(world: &World, who: &Subject) -> bool {
+    let kinds = [objects::Kind::Deployment, objects::Kind::StatefulSet, objects::Kind::ReplicaSet];
+    let object = kinds.into_iter().find(|kind| kind.name() == who.kind).and_then(|kind| world.object(kind, &who.key()));
+    object.is_some_and(|it| {
+        to_json(&it)["spec"]["template"]["spec"]["nodeName"].as_str().is_some_and(|name| !name.is_empty())
+    })
+}
+
 /// One pod of each workload, by namespace and by each of its labels; under `None`, all of the namespace.
 type Samples<'a> = BTreeMap<(&'a str, Option<(&'a str, &'a str)>), Vec<(&'a Subject, &'a Pod)>>;
 
@@ -221,7 +233,6 @@ impl Rules {
             ties.extend(terms("nodeAffinity").into_iter().map(text));
         }
         ties.extend(spec.node_selector.iter().flatten().map(|(label, value)| format!("{label}={value}")));
-        ties.extend(spec.node_name.iter().map(|_| "node name".to_owned()));
         let claims = spec.volumes.iter().flatten().filter(|volume| volume.persistent_volume_claim.is_some());
         ties.extend(claims.map(|volume| format!("claim {}", volume.name)));
 

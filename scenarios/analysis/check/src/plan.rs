@@ -92,6 +92,9 @@ pub struct Plan {
     /// The single replicas on those nodes.
     #[serde(skip)]
     pub(crate) singles: SingleReplicas,
+    /// The workloads that no tried node has a pod of, each with its nodes.
+    #[serde(skip)]
+    untouched: BTreeMap<Subject, BTreeSet<String>>,
     /// Workloads that have pods only on those nodes.
     pub only_on_alike: BTreeSet<Subject>,
     /// What is left out, or tried in a particular way.
@@ -120,6 +123,7 @@ impl Plan {
             let chosen = if scope.every_node || nodes.0.len() <= SMALL {
                 plan.alike.iter().cloned().collect()
             } else {
+                plan.note_workloads(forks);
                 plan.representatives(forks)
             };
             plan.add_nodes(&chosen, nodes, scope);
@@ -141,6 +145,21 @@ impl Plan {
 
         let left_out = BTreeSet::from_iter(&self.alike);
         self.singles.retain(|node, _| left_out.contains(node));
+        self.untouched.retain(|_, own| own.is_disjoint(chosen));
+    }
+
+    /// Adds few nodes to the `chosen` ones, so that each workload that is in doubt loses a pod.
+    pub(crate) fn add_one_of_each(&self, is_in_doubt: impl Fn(&Subject) -> bool, chosen: &mut BTreeSet<String>) {
+        let mut open = Vec::from_iter(self.untouched.iter().filter(|(who, _)| is_in_doubt(who)).map(|(_, own)| own));
+        let mut workloads = BTreeMap::<&String, usize>::new();
+        open.iter().copied().flatten().for_each(|node| *workloads.entry(node).or_default() += 1);
+
+        open.shared_sort_by_key(|own| own.len());
+        for own in open {
+            if own.is_disjoint(chosen) {
+                chosen.extend(own.iter().max_by_key(|node| workloads[node]).cloned());
+            }
+        }
     }
 
     /// The single replicas whose node is not tried.
@@ -149,21 +168,12 @@ impl Plan {
     }
 
     /// Notes what is left out, once no more nodes are added.
-    pub(crate) fn conclude(&mut self, nodes: &Nodes, forks: &[Fork]) {
+    pub(crate) fn conclude(&mut self, nodes: &Nodes) {
         if self.alike.is_empty() {
             return;
         }
 
-        let left_out = BTreeSet::from_iter(self.alike.iter().map(String::as_str));
-        let mut is_hit = BTreeMap::<Subject, bool>::new();
-        for fork in forks {
-            for (who, pod) in fork.session().followed_pods() {
-                let Some(node) = pod.node.as_deref().filter(|_| pod.active()) else { continue };
-                *is_hit.entry(who.clone()).or_default() |= !left_out.contains(node);
-            }
-        }
-        self.only_on_alike = is_hit.into_iter().filter(|(_, is_hit)| !is_hit).map(|(who, _)| who).collect();
-
+        self.only_on_alike = self.untouched.keys().cloned().collect();
         let singles = match self.omitted_singles().len() {
             0 => String::new(),
             count => format!(", but for {} whose outage the upgrade shows", counted(count, "single replica")),
@@ -176,10 +186,21 @@ impl Plan {
         ));
     }
 
+    fn note_workloads(&mut self, forks: &[Fork]) {
+        let ready = BTreeSet::from_iter(self.alike.iter().map(String::as_str));
+        for fork in forks {
+            for (who, pod) in fork.session().followed_pods().filter(|(_, pod)| pod.active()) {
+                let Some(node) = pod.node.as_deref().filter(|node| ready.contains(node)) else { continue };
+                self.untouched.entry(who.clone()).or_default().insert(node.to_owned());
+            }
+        }
+    }
+
     /// The nodes of a large cluster that are tried first.
     fn representatives(&mut self, forks: &[Fork]) -> BTreeSet<String> {
         let of_fork = |fork: &Fork| alike::representatives(&fork.session(), &mut self.singles);
-        let mut chosen: BTreeSet<String> = forks.iter().flat_map(of_fork).collect();
+        let at_minimum = forks.iter().filter_map(Fork::at_minimum);
+        let mut chosen: BTreeSet<String> = forks.iter().chain(at_minimum).flat_map(of_fork).collect();
 
         let mut others = Vec::from_iter(self.singles.iter().filter(|(node, _)| !chosen.contains(*node)));
         others.shared_sort_by_key(|(_, singles)| Reverse(singles.len()));

@@ -32,8 +32,10 @@ type Side<'a> = (&'a [Fork], &'a Placement);
 
 impl Reach {
     pub fn of(changed: &BTreeSet<Subject>, (old, before): Side<'_>, (new, after): Side<'_>) -> Self {
-        // An autoscaler or an operator may have passed the change on.
-        let altered = BTreeSet::from_iter(changed.iter().chain(after.differing_from(before)).cloned());
+        let pods = Vec::from_iter(old.iter().zip(new).map(|(old, new)| (placed_pods(old), placed_pods(new))));
+        // An autoscaler or an operator may have passed the change on, and it may have displaced or broken other pods.
+        let displaced = pods.iter().flat_map(|(was, is)| was.symmetric_difference(is)).map(|pod| &pod.who);
+        let altered = BTreeSet::from_iter(changed.iter().chain(after.differing_from(before)).chain(displaced).cloned());
         let mut workloads = altered.clone();
         for (object, members) in before.groups.iter().chain(&after.groups) {
             if changed.contains(object) || members.iter().any(|who| altered.contains(who)) {
@@ -49,14 +51,9 @@ impl Reach {
         }
 
         let namespaces = BTreeSet::from_iter(others.iter().map(|object| &object.namespace));
-        let mut nodes = BTreeSet::new();
-        for (old, new) in old.iter().zip(new) {
-            let is_concerned = |who: &Subject| workloads.contains(who) || namespaces.contains(&who.namespace);
-            let was = placed_pods(old, &is_concerned);
-            let is = placed_pods(new, &is_concerned);
-            let altered = was.symmetric_difference(&is).chain(is.iter().filter(|pod| pod.is_concerned));
-            nodes.extend(altered.map(|pod| pod.node.clone()));
-        }
+        let all = pods.iter().flat_map(|(was, is)| was.union(is));
+        let concerned = all.filter(|pod| workloads.contains(&pod.who) || namespaces.contains(&pod.who.namespace));
+        let nodes = concerned.map(|pod| pod.node.clone()).collect();
         Reach { workloads, nodes: Some(nodes) }
     }
 
@@ -69,16 +66,17 @@ impl Reach {
         let Some(nodes) = &self.nodes else { return BTreeMap::new() };
         let with_room = Vec::from_iter(Kind::ALL.into_iter().filter(|kind| !after.lacks_room(*kind)));
 
-        // A pod that stays away, or fails a probe, may do so because of any other.
+        // A pod that stays away, is refused or fails a probe may do so because of any other.
         let is_unrelated = |it: &Finding| {
             let is_hit_directly = it.reasons.iter().any(Reason::is_trigger);
-            let has_failed = it.reasons.iter().any(|reason| matches!(reason, Reason::NotReady { .. }));
+            let has_failed =
+                it.reasons.iter().any(|reason| matches!(reason, Reason::NotReady { .. } | Reason::Refused { .. }));
             is_hit_directly && !has_failed && !it.until_end && !it.lacks_node() && !self.has_workload(&it.who)
         };
         let is_unaltered = |tried: &&Tried| {
             with_room.contains(&tried.failure.kind)
                 && !tried.asked.nodes.iter().any(|node| nodes.contains(node.as_str()))
-                && tried.findings().all(|one| is_unrelated(&one.worst))
+                && tried.findings_of_all_seeds().all(is_unrelated)
         };
         after.failures.iter().filter(is_unaltered).map(|tried| (&*tried.failure.question, tried)).collect()
     }
@@ -89,14 +87,14 @@ struct PlacedPod {
     uid: Uid,
     node: Name,
     is_ready: bool,
-    is_concerned: bool,
+    who: Subject,
 }
 
-fn placed_pods(fork: &Fork, is_concerned: &dyn Fn(&Subject) -> bool) -> BTreeSet<PlacedPod> {
+fn placed_pods(fork: &Fork) -> BTreeSet<PlacedPod> {
     let session = fork.session();
     let placed = session.followed_pods().filter(|(_, pod)| pod.active()).filter_map(|(who, pod)| {
         let node = pod.node.clone()?;
-        Some(PlacedPod { uid: pod.meta.uid, node, is_ready: pod.ready(), is_concerned: is_concerned(who) })
+        Some(PlacedPod { uid: pod.meta.uid, node, is_ready: pod.ready(), who: who.clone() })
     });
     placed.collect()
 }

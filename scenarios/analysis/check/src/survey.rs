@@ -59,7 +59,7 @@ pub struct Tried {
 
 /// What a survey need not ask.
 pub(crate) struct Shortcuts<'a> {
-    /// Whether the node of a single replica may be left out, once other failures have shown its outage.
+    /// Whether all nodes of a workload may be left out, once other failures have shown how it fares.
     pub may_omit: &'a dyn Fn(&Subject) -> bool,
     /// Answers that hold here too, by their questions.
     pub known: BTreeMap<&'a str, &'a Tried>,
@@ -97,12 +97,12 @@ impl Survey {
         shortcuts: &Shortcuts<'_>,
     ) -> Result<Self, CheckError> {
         let nodes = still_there(&cluster.nodes, forks);
-        let mut plan = Plan::of(&nodes, forks, scope);
+        let prepared = forks.iter().map(Fork::for_many_questions).collect::<Result<Vec<_>, _>>()?;
+        let mut plan = Plan::of(&nodes, &prepared, scope);
         if plan.failures.is_empty() {
             return Err(CheckError::NothingToTry(plan.assumed));
         }
 
-        let prepared = forks.iter().map(Fork::for_many_questions).collect::<Result<Vec<_>, _>>()?;
         let mut survey = Survey::default();
         let mut done = 0;
         while done < plan.failures.len() {
@@ -118,13 +118,10 @@ impl Survey {
             survey.ask(open, &prepared, &*cluster.progress);
             done = plan.failures.len();
 
-            let shown = survey.shown_singles();
-            let is_in_doubt = |who: &Subject| !shown.contains(who) || !(shortcuts.may_omit)(who);
-            let in_doubt = plan.singles.iter().filter(|(_, singles)| singles.iter().any(is_in_doubt));
-            let more = in_doubt.map(|(node, _)| node.clone()).collect();
+            let more = survey.nodes_in_doubt(&plan, shortcuts.may_omit);
             plan.add_nodes(&more, &nodes, scope);
         }
-        plan.conclude(&nodes, forks);
+        plan.conclude(&nodes);
 
         let mut ranked = Vec::from_iter(survey.failures.drain(..).map(|tried| (Reverse(tried.harm()), tried)));
         ranked.shared_sort_by(|a, b| a.0.cmp(&b.0));
@@ -163,19 +160,33 @@ impl Survey {
         }
     }
 
-    /// The single replicas of which the loss or the drain of their node would tell nothing new: the upgrade has moved
-    /// them with an outage, and there is room.
-    fn shown_singles(&self) -> BTreeSet<&Subject> {
+    /// The nodes that the failures so far give no reason to leave out.
+    fn nodes_in_doubt(&self, plan: &Plan, may_omit: &dyn Fn(&Subject) -> bool) -> BTreeSet<String> {
+        let down = self
+            .shown(|finding| finding.name == FindingName::SingleReplica && finding.importance <= Importance::Normal);
+        let singles = plan.singles.iter().filter(|(_, all)| !all.iter().all(|who| down.contains(who) && may_omit(who)));
+        let mut nodes = singles.map(|(node, _)| node.clone()).collect();
+
+        let moved = self.shown(|_| true);
+        plan.add_one_of_each(|who| !moved.contains(who) || !may_omit(who), &mut nodes);
+        nodes
+    }
+
+    /// The workloads of which the loss or the drain of a node would tell nothing new: the upgrade has moved them with
+    /// the expected finding, their pods have come back, and there is room.
+    fn shown(&self, is_expected: fn(&Finding) -> bool) -> BTreeSet<&Subject> {
         if [Kind::Upgrade, Kind::Node, Kind::Drain].into_iter().any(|kind| self.lacks_room(kind)) {
             return BTreeSet::new();
         }
 
-        let outages = |kind| self.findings(kind).filter(|finding| finding.name == FindingName::SingleReplica);
-        let lost = BTreeSet::from_iter(outages(Kind::Zone).map(|finding| &finding.who));
-        let is_usual = |it: &&Finding| !it.until_end && !it.lacks_node() && it.importance <= Importance::Normal;
+        let expected = |kind| self.findings(kind).filter(move |finding| is_expected(finding));
+        let lost = BTreeSet::from_iter(expected(Kind::Zone).map(|finding| &finding.who));
         // What is accepted in a drain may count in a loss.
         let is_decided = |it: &&Finding| it.accepted.is_none() || lost.contains(&it.who);
-        outages(Kind::Upgrade).filter(is_usual).filter(is_decided).map(|finding| &finding.who).collect()
+        let moved = BTreeSet::from_iter(expected(Kind::Upgrade).filter(is_decided).map(|finding| &finding.who));
+
+        let stuck = self.findings(Kind::Upgrade).filter(|it| it.until_end || it.lacks_node());
+        &moved - &stuck.map(|finding| &finding.who).collect()
     }
 
     /// Whether pods compete for room in any failure of a kind, so that each may alter the fate of any other.
@@ -186,7 +197,7 @@ impl Survey {
 
     fn findings(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
         let failures = self.failures.iter().filter(move |tried| tried.failure.kind == kind);
-        failures.flat_map(Tried::findings).map(|one| &one.worst)
+        failures.flat_map(Tried::findings_of_all_seeds)
     }
 
     /// The worst verdict of the failures.
@@ -232,6 +243,11 @@ impl Tried {
         self.verdict.findings.iter().chain(&self.verdict.accepted)
     }
 
+    /// A seed that is not the worst may have other reasons.
+    pub(crate) fn findings_of_all_seeds(&self) -> impl Iterator<Item = &Finding> {
+        self.by_seed.iter().flat_map(|(_, verdict)| verdict.findings.iter().chain(&verdict.accepted))
+    }
+
     /// Numbers of the workloads whose worst finding is an outage, blocked, and degraded.
     pub fn counts(&self) -> [usize; 3] {
         let mut counts = [0; 3];
@@ -245,12 +261,16 @@ impl Tried {
 
     /// Higher for more harm: by the verdict, the control plane, the importance of the worst hit workload, the workloads
     /// that are down for good, the time of all outages together, and the number of the other findings.
+    /// If these only degrade, their time decides last.
     fn harm(&self) -> impl Ord + use<> {
         let outages = || self.verdict.findings.iter().map(|one| &one.worst).filter(|it| it.level == Level::Outage);
         let stops_all = outages().any(|finding| finding.reasons.contains(&Reason::ControlPlaneKeptRunning));
         let importance = self.verdict.findings.first().map(|one| one.worst.importance);
         let seconds = outages().map(|finding| finding.seconds).sum::<f64>() as u64;
-        (self.verdict.level, stops_all, importance, outages().filter(|it| it.until_end).count(), seconds, self.counts())
+        let shortages = self.verdict.findings.iter().filter(|_| self.verdict.level == Level::Degraded);
+        let degraded = shortages.map(|one| one.worst.seconds).sum::<f64>() as u64;
+        let lasting = outages().filter(|it| it.until_end).count();
+        (self.verdict.level, stops_all, importance, lasting, seconds, self.counts(), degraded)
     }
 }
 

@@ -4,7 +4,7 @@
 //!
 //! * `inventory` – the workloads, with their Services and budgets; `roles` – what is known of common programs.
 //! * `judge` – the findings of each workload, with `periods`, `rollout` and `selectors`.
-//! * `service` – counts the pods of a service together, against what it needs.
+//! * `service` – counts the pods of a service together, against what it needs; `needs` – tells that before a run.
 //! * `templates` – tries those that the cluster would use only later.
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
 
@@ -12,6 +12,7 @@ mod acceptance;
 mod evidence;
 mod inventory;
 mod judge;
+mod needs;
 mod periods;
 mod roles;
 mod rollout;

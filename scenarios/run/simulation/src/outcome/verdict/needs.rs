@@ -1,0 +1,67 @@
+//! What the workloads of a cluster need, for choosing the failures that are worth a run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::core::v1::Container;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+
+use super::inventory::Inventory;
+use super::{Subject, roles};
+use crate::session::Session;
+use crate::session::follower::causes::Causes;
+
+impl Session {
+    /// Workloads whose pods may be counted together, with the number that the team, a quorum, a budget or a calling pod
+    /// needs. In doubt a need is listed: only a run tells whether it matters.
+    #[doc(hidden)]
+    pub fn needed_pods(mut self) -> BTreeMap<Vec<Subject>, i64> {
+        self.follow_anew();
+        let causes = Causes::of(&self).expect("it is followed");
+        let inventory = Inventory::of(&self, &causes);
+
+        let mut all = BTreeMap::<Vec<Subject>, i64>::new();
+        let mut add = |members: &[&Subject], pods: i64| {
+            let needed = all.entry(members.iter().copied().cloned().collect()).or_default();
+            *needed = pods.max(*needed);
+        };
+
+        for who in inventory.followed.keys() {
+            let Some(needs) = inventory.stated(who).needs.or_else(|| roles::needs(&inventory, who)) else { continue };
+            add(&[who], needs.of(inventory.desired(who)));
+            for group in inventory.groups_of(who) {
+                add(&group.members, needs.of(group.members.iter().map(|who| inventory.desired(who)).sum()));
+            }
+        }
+
+        let specs = inventory.pods.values().map(|pods| &pods[0].spec.api);
+        let containers = specs.flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+        let called: BTreeSet<&str> = containers.flat_map(possible_hosts).collect();
+        for group in &inventory.groups {
+            if let Some(budget) = group.object.as_resource::<PodDisruptionBudget>() {
+                add(&group.members, budget.api.status.as_ref().and_then(|it| it.desired_healthy).unwrap_or(0).into());
+            } else if called.contains(group.who.name.as_str()) {
+                add(&group.members, 1);
+            }
+        }
+        all
+    }
+}
+
+/// The words of a container's command, of the commands of its probes, and of the variables that these name.
+fn possible_hosts(container: &Container) -> Vec<&str> {
+    let probes = [&container.startup_probe, &container.readiness_probe, &container.liveness_probe];
+    let of_probes = probes.into_iter().flatten().filter_map(|probe| probe.exec.as_ref()?.command.as_ref());
+    let commands = container.command.iter().chain(&container.args).chain(of_probes);
+    let mut all = Vec::from_iter(commands.flatten().flat_map(|text| words(text)));
+
+    for variable in container.env.iter().flatten() {
+        if all.contains(&variable.name.as_str()) {
+            all.extend(words(variable.value.as_deref().unwrap_or_default()));
+        }
+    }
+    all
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '_')
+}
