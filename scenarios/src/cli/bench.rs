@@ -25,8 +25,8 @@ use super::{ERROR, FINE, print, write_stderr};
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct BenchArgs {
-    /// Workloads to run [default: all that take seconds]
-    #[arg(value_name = "WORKLOAD", value_parser = WORKLOADS.map(|one| one.name))]
+    /// Benchmarks to run, from the list below [default: all but the slow ones]
+    #[arg(value_name = "BENCHMARK", hide_possible_values = true, value_parser = WORKLOADS.map(|one| one.name))]
     workloads: Vec<String>,
     /// Print the figures as JSON
     #[arg(long)]
@@ -55,7 +55,7 @@ enum Work {
 const WORKLOADS: [Workload; 17] = [
     Workload {
         name: "production",
-        what: "500 nodes, 300 Services, 10,000 pods: a rollout, a lost zone, a quiet hour",
+        what: "500 nodes, 300 Services, 10,000 pods: rollout, lost zone, idle hour",
         work: Work::Script(wavetank_scripts::PRODUCTION.text),
         long: true,
     },
@@ -109,7 +109,7 @@ const WORKLOADS: [Workload; 17] = [
     },
     Workload {
         name: "quiet-etcd",
-        what: "100 nodes with 1,000 pods and 3 etcd members, 6 quiet hours",
+        what: "100 nodes with 1,000 pods and 3 etcd members, idle for 6 hours",
         work: Work::Script(
             "cluster(#{ nodes: 100, etcd: 3, trace: \"fingerprint\" });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"6h\");",
@@ -118,7 +118,7 @@ const WORKLOADS: [Workload; 17] = [
     },
     Workload {
         name: "quiet-hour",
-        what: "100 nodes with 1,000 pods, a quiet hour",
+        what: "100 nodes with 1,000 pods, idle for an hour",
         work: Work::Script(
             "cluster(#{ nodes: 100, trace: \"fingerprint\" });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"61m\");",
@@ -138,7 +138,7 @@ const WORKLOADS: [Workload; 17] = [
     },
     Workload {
         name: "quiet-day",
-        what: "100 nodes with 1,000 pods, a quiet day",
+        what: "100 nodes with 1,000 pods, idle for a day",
         work: Work::Script(
             "cluster(#{ nodes: 100, trace: \"fingerprint\" });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"1441m\");",
@@ -147,7 +147,7 @@ const WORKLOADS: [Workload; 17] = [
     },
     Workload {
         name: "quiet-day-outcomes",
-        what: "100 nodes with 1,000 pods, a quiet day, outcomes only",
+        what: "100 nodes with 1,000 pods, idle for a day, skipping heartbeats",
         work: Work::Script(
             "cluster(#{ nodes: 100, trace: \"fingerprint\", outcomes_only: true });\n\
             kubectl(\"create deployment web --image=nginx:1.25 --replicas=1000\");\nrun_for(\"1441m\");",
@@ -189,7 +189,7 @@ const WORKLOADS: [Workload; 17] = [
     },
     Workload {
         name: "limit",
-        what: "150,000 pods start on 5,000 nodes, and a zone is lost for 10 minutes",
+        what: "150,000 pods start on 5,000 nodes; a zone is lost for 10 minutes",
         work: Work::Script(
             "let nodes = [];\nfor n in 1..=5000 { nodes.push(#{ labels: #{ \"topology.kubernetes.io/zone\": `z${n % 3}` } }); }\n\
             cluster(#{ nodes: nodes, profile: \"production\", trace: \"fingerprint\" });\n\
@@ -204,9 +204,12 @@ const WORKLOADS: [Workload; 17] = [
 const HORIZON: u64 = 2 * 86_400 * 1_000_000_000;
 
 fn help() -> String {
-    let line = |one: &Workload| format!("  {:<20}{}{}\n", one.name, one.what, if one.long { " (minutes)" } else { "" });
+    let line = |one: &Workload| format!("  {:<20}{}{}\n", one.name, one.what, if one.long { " (slow)" } else { "" });
     format!(
-        "Workloads:\n{}\nTimes vary between machines and days; compare ratios.",
+        "Runs built-in simulations, and prints the time and memory that each takes. No real cluster is involved.\n\n\
+         Benchmarks (durations are simulated time; slow ones take minutes of real time):\n{}\n\
+         To compare two versions of wavetank, run both on the same idle machine.\n\n\
+         Examples:\n  wavetank bench rollout-100 check-5",
         WORKLOADS.iter().map(line).collect::<String>()
     )
 }

@@ -20,8 +20,9 @@ use super::write_stderr;
 
 #[derive(Debug, Args)]
 pub(super) struct RecordPrograms {
-    /// Really run these programs on the PATH, such as helm,python3, and record them beside the page for all later runs.
-    /// They have your permissions, so use this only for pages that you trust
+    /// Run these programs of your machine, such as helm,python3, against the simulated cluster when the lesson calls
+    /// them. Their requests and output are saved next to the lesson, and later runs replay that without the programs.
+    /// They run with your permissions, so use this only for lessons that you trust
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = program)]
     record_programs: Vec<(String, PathBuf)>,
 }

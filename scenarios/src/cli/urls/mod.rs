@@ -28,8 +28,11 @@ use super::{ERROR, FAILED, FINE, print, print_json, write_stderr};
 const MAX_DOWNLOADS: usize = 1_000;
 
 const HELP: &str = "\
-Runs never use the network: they read a URL from _urls/HOST/PATH. --fetch saves it there, and its checksum in
-_urls/SHA256SUMS. URLs of your own repository and of built-in add-ons need no download.
+A simulation never uses the network. If a lesson has `kubectl apply -f https://HOST/PATH` or `curl`, it reads the file \
+_urls/HOST/PATH instead. --fetch downloads these files, and writes their checksums to _urls/SHA256SUMS. Commit that folder.
+
+URLs of files in your own git repository need no download. Nor do those of add-ons that wavetank simulates, such as \
+metrics-server.
 
 Examples:
   wavetank urls labs/            list the URLs; uses no network
@@ -39,25 +42,25 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(super) struct UrlsArgs {
-    /// Pages, scripts or folders
+    /// Lessons (Markdown pages), scripts, or folders with them
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
     /// Download the missing URLs into `_urls`
     #[arg(long)]
     fetch: bool,
-    /// Download the fetched ones again, and accept new content
+    /// With --fetch: also download the saved URLs again, and replace files that have changed
     #[arg(long, requires = "fetch")]
     update: bool,
-    /// Fail if a URL is missing
+    /// Exit with code 1 if a URL still needs to be downloaded
     #[arg(long)]
     check: bool,
-    /// Use this URL instead of those in the pages, even if it is built in; may be repeated
+    /// List or download only this URL, even if it is that of a simulated add-on; may be repeated
     #[arg(long, value_name = "URL")]
     url: Vec<String>,
     /// Download from this host although it is local or in a private network; may be repeated
     #[arg(long, value_name = "HOST")]
     allow_host: Vec<String>,
-    /// Maximum wall time of each download
+    /// Timeout for each download
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration::parse)]
     timeout: Nanos,
     /// Print the list as JSON
