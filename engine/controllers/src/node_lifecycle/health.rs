@@ -8,11 +8,14 @@
 //! tryUpdateNodeHealth, processTaintBaseEviction). A node without heartbeats is queued for its NoExecute taint by the
 //! same check, as recorded.
 
+mod calm;
+
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::iter::Peekable;
 use std::sync::Arc;
 
+pub(super) use self::calm::CalmNodes;
 use super::zones::{Count, Verdict};
 use super::{MONITOR_PERIOD, NodeLifecycleController, Work, health_key, taints};
 use crate::caches::Caches;
@@ -102,11 +105,6 @@ impl Health {
         !self.rests && now > self.seen + grace
     }
 
-    /// Whether time alone changes nothing that a check finds.
-    pub(super) fn stays_the_same(&self, now: Instant) -> bool {
-        self.rests || self.silent(now)
-    }
-
     fn reference(&self) -> ObjectReference {
         super::marking::reference(&self.name, self.uid)
     }
@@ -117,13 +115,42 @@ impl NodeLifecycleController {
     pub(super) fn monitor(&mut self, caches: &Caches, wake: &mut Wake<'_>) {
         let now = wake.now();
         self.checked = now;
+
+        let quiet = self.retry.is_empty() && !self.zones.waiting();
+        let counts = match self.calm.take() {
+            Some(calm) if quiet => self.check_all_but(calm, caches, wake),
+            _ => self.check_all(quiet, caches, wake),
+        };
+
+        match self.zones.judge(&counts, wake) {
+            Verdict::Same => {}
+            Verdict::AllFail => {
+                for (node, one) in caches.nodes().iter().filter_map(super::node).zip(&self.health) {
+                    self.zones.drop(&one.zone, &one.name);
+                    self.silent.remove(&one.name);
+                    if no_execute(node) {
+                        let work = self.pass.entry(one.name.clone()).or_default();
+                        *work = Work { reachable: true, swap: None, ..*work };
+                    }
+                }
+            }
+            Verdict::SomeAreBack => self.health.iter_mut().for_each(|one| one.seen = now),
+        }
+
+        for name in self.pass.keys() {
+            wake.key(health_key(name));
+        }
+    }
+
+    /// Returns the numbers of nodes by zone. `quiet`: no node waits for a taint or a retry.
+    fn check_all(&mut self, quiet: bool, caches: &Caches, wake: &mut Wake<'_>) -> BTreeMap<Name, Count> {
+        let now = wake.now();
         let mut known = std::mem::take(&mut self.health).into_iter();
         let namespace: Name = LEASES.into();
         let mut leases = caches.store(Kind::Lease).in_namespace(&namespace).peekable();
         let mut health = Vec::with_capacity(caches.nodes().len());
         let mut counts: BTreeMap<Name, Count> = BTreeMap::new();
         let mut gone = Vec::new();
-        let quiet = self.retry.is_empty() && !self.zones.waiting();
         for object in caches.nodes().iter() {
             if known.as_slice().first().is_some_and(|known| known.has_read(object)) {
                 health.extend(known.next());
@@ -148,23 +175,8 @@ impl NodeLifecycleController {
                 health.push(one);
             }
             let Some(one) = health.last_mut() else { continue };
-            if let Some(Object::Lease(lease)) = find(&mut leases, &one.name)
-                && Some(lease.renewed) > one.renewed
-            {
-                (one.renewed, one.seen) = (Some(lease.renewed), now);
-            }
-            let silent = one.silent(now);
-            let ready = one.ready;
-            let current = if silent { Some(ConditionStatus::Unknown) } else { ready };
-            if one.counts {
-                count(&mut counts, &one.zone, current == Some(ConditionStatus::True));
-            }
-            let healthy = current == Some(ConditionStatus::True) && !one.tainted;
-            if (!healthy || !quiet)
-                && let Some(node) = object.as_node()
-            {
-                self.check_node(node, &one.zone, ready, current, wake);
-            }
+            let lease = find(&mut leases, &one.name);
+            self.check_heartbeats(one, lease, quiet, &mut counts, wake);
         }
         gone.extend(known);
         for one in &gone {
@@ -176,28 +188,44 @@ impl NodeLifecycleController {
             self.silent.remove(name);
             self.retry.remove(name);
         }
-        match self.zones.judge(&counts, wake) {
-            Verdict::Same => {}
-            Verdict::AllFail => {
-                for (node, one) in caches.nodes().iter().filter_map(super::node).zip(&health) {
-                    self.zones.drop(&one.zone, &one.name);
-                    self.silent.remove(&one.name);
-                    if no_execute(node) {
-                        let work = self.pass.entry(one.name.clone()).or_default();
-                        *work = Work { reachable: true, swap: None, ..*work };
-                    }
-                }
-            }
-            Verdict::SomeAreBack => health.iter_mut().for_each(|one| one.seen = now),
-        }
+        self.calm = (quiet && self.have_nodes_rested).then(|| CalmNodes::among(&health));
         self.health = health;
-        for name in self.pass.keys() {
-            wake.key(health_key(name));
+        counts
+    }
+
+    /// Checks a node whose present version has been observed, and counts it for its zone.
+    #[inline]
+    fn check_heartbeats(
+        &mut self,
+        one: &mut Health,
+        lease: Option<&Object>,
+        quiet: bool,
+        counts: &mut BTreeMap<Name, Count>,
+        wake: &mut Wake<'_>,
+    ) {
+        if let Some(Object::Lease(lease)) = lease
+            && Some(lease.renewed) > one.renewed
+        {
+            one.renewed = Some(lease.renewed);
+            one.seen = wake.now();
+        }
+
+        let current = if one.silent(wake.now()) { Some(ConditionStatus::Unknown) } else { one.ready };
+        let is_ready = current == Some(ConditionStatus::True);
+        if one.counts {
+            count(counts, &one.zone, is_ready);
+        }
+
+        if (!is_ready || one.tainted || !quiet)
+            && let Some(node) = one.read.as_deref().and_then(Object::as_node)
+        {
+            self.check_node(node, &one.zone, one.ready, current, wake);
         }
     }
 
     /// Counts a node as alive from now on, if a check has seen this renewal. Returns whether one has.
     pub(crate) fn count_on_heartbeats(&mut self, lease: &Lease) -> bool {
+        self.have_nodes_rested = true;
         let Some(node) = self.health_of(&lease.meta.name) else { return false };
         node.rests = node.renewed == Some(lease.renewed);
         node.rests
@@ -208,6 +236,7 @@ impl NodeLifecycleController {
         let period = MONITOR_PERIOD.as_nanos() as i64;
         let since_check = (heard.signed_nanos() - self.checked.signed_nanos()).rem_euclid(period);
 
+        self.look_again_at(name);
         let Some(node) = self.health_of(name) else { return };
         node.rests = false;
         node.renewed = Some(renewed);
@@ -215,8 +244,12 @@ impl NodeLifecycleController {
     }
 
     fn health_of(&mut self, name: &str) -> Option<&mut Health> {
-        let place = self.health.binary_search_by(|node| (*node.name).cmp(name)).ok()?;
+        let place = self.place_of(name)?;
         self.health.get_mut(place)
+    }
+
+    fn place_of(&self, name: &str) -> Option<usize> {
+        self.health.binary_search_by(|node| (*node.name).cmp(name)).ok()
     }
 
     /// Determines what to do about a node. `ready` is the stored status of its condition Ready, `current` the one found

@@ -44,6 +44,9 @@ const ZONE: &str = "zone";
 pub struct NodeLifecycleController {
     /// The state of each node as of the last check, ordered by name.
     health: Vec<Health>,
+    /// The nodes that the next check can pass over. They are only looked for once nodes have rested.
+    calm: Option<health::CalmNodes>,
+    have_nodes_rested: bool,
     zones: Zones,
     /// The remaining updates of the current check.
     pass: BTreeMap<Name, Work>,
@@ -99,7 +102,12 @@ impl Controller for NodeLifecycleController {
     }
 
     fn concerns(&mut self, kind: Kind, change: &Change, _caches: &Caches, wake: &mut Wake<'_>) {
+        if kind == Kind::Node && change.new.is_none() {
+            self.calm = None;
+        }
+
         let (Kind::Node, Some(node)) = (kind, change.new.as_deref().and_then(Object::as_node)) else { return };
+        self.look_again_at(&node.meta.name);
         wake.key(node.meta.key());
         if !node.ready() && self.silent.remove(&node.meta.name) {
             self.zones.add(&health::zone(&node.meta.labels), &node.meta.name, wake);
@@ -114,7 +122,7 @@ impl Controller for NodeLifecycleController {
 
     fn can_sleep(&self, _caches: &Caches) -> bool {
         let has_work = !self.pass.is_empty() || !self.retry.is_empty() || self.zones.waiting();
-        !has_work && self.health.iter().all(|node| node.stays_the_same(self.checked))
+        !has_work && self.nodes_stay_the_same()
     }
 
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Inputs> {

@@ -48,7 +48,11 @@ impl Kubelet {
                 self.node.reported_at = at;
                 self.connection.skip(self.agent(), 1);
             }
-            setup.profile.kubelet.status_check
+
+            // The checks before the next report do nothing.
+            let timing = &setup.profile.kubelet;
+            let idle_until = (self.node.reported_at + timing.status_report).moved(-1).clamp(at, now);
+            at.next_period(timing.status_check, idle_until).since(at)
         });
     }
 
