@@ -79,6 +79,13 @@ pub trait Controller {
         None
     }
 
+    /// A reconcile has only enqueued its key again, with the rate limit: whether all further ones will do the same
+    /// until these inputs change.
+    #[doc(hidden)]
+    fn rechecks_in_vain(_inputs: &Self::Inputs) -> bool {
+        false
+    }
+
     /// Captures the inputs of a reconcile of `key`. `None` if there is nothing to reconcile.
     fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Self::Inputs>;
 

@@ -238,6 +238,17 @@ impl ControllerManager {
         self.controllers.pod_autoscaler.controller_mut().may_sleep = may_sleep;
     }
 
+    /// Whether Deployments that check for a past deadline may do so without events.
+    #[doc(hidden)]
+    pub fn let_rechecks_rest(&mut self, may_rest: bool) {
+        self.controllers.deployment.let_rechecks_rest(may_rest);
+    }
+
+    #[doc(hidden)]
+    pub fn wake_rechecks(&mut self, out: &mut Effects) {
+        self.controllers.deployment.wake_rechecks(out);
+    }
+
     /// Wakes all sleeping HorizontalPodAutoscalers.
     #[doc(hidden)]
     pub fn wake_autoscalers(&mut self, out: &mut Effects) {

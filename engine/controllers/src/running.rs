@@ -17,7 +17,7 @@ use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::{Key, Kind};
 use protocol::client::informer::Change;
-use protocol::client::routine::Interrupt;
+use protocol::client::routine::{Effect, Interrupt};
 use protocol::client::{Agent, Connection, WorkQueue};
 use protocol::event::Effects;
 use protocol::request::Reply;
@@ -100,6 +100,15 @@ impl<C: Controller> Running<C> {
         }
     }
 
+    pub(crate) fn let_rechecks_rest(&mut self, may_rest: bool) {
+        self.runtime.rechecks.may_rest = may_rest;
+    }
+
+    pub(crate) fn wake_rechecks(&mut self, out: &mut Effects) {
+        self.let_rechecks_rest(false);
+        self.runtime.wake_rechecks(out);
+    }
+
     /// Calls [`Controller::tick`] and schedules the next call.
     pub fn tick(&mut self, ctx: &mut Context<'_, '_>) {
         let Some(period) = C::PERIOD else { return };
@@ -171,10 +180,12 @@ impl<C: Controller> Running<C> {
     }
 
     fn take(&mut self, key: Key, cause: RecordId, ctx: &mut Context<'_, '_>) {
-        if ctx.setup.outcomes_only
-            && let Some(pause) = self.controller.pause(&key, self.runtime.turns(&key), self.runtime.view(ctx))
-        {
-            return self.runtime.pause(key, pause, ctx.out);
+        if ctx.setup.outcomes_only {
+            self.runtime.wake_rechecks(ctx.out);
+            self.runtime.rechecks.idle.remove(&key);
+            if let Some(pause) = self.controller.pause(&key, self.runtime.turns(&key), self.runtime.view(ctx)) {
+                return self.runtime.pause(key, pause, ctx.out);
+            }
         }
         if !self.runtime.begin(&key, cause, Self::RULES, ctx) {
             return;
@@ -200,8 +211,14 @@ impl<C: Controller> Running<C> {
         let effects = routine.new_effects();
         let calls = std::mem::take(&mut routine.calls);
         let waits = matches!(result, Err(Interrupt::Waiting));
+        let is_idle = ctx.setup.outcomes_only
+            && matches!(effects[..], [Effect::RequeueRateLimited])
+            && C::rechecks_in_vain(inputs);
         let Some(key) = self.runtime.proceed(id, effects, calls, waits, Self::RULES, ctx) else { return };
         self.inputs[place] = None;
+        if is_idle {
+            self.runtime.rechecks.idle.insert(key.clone());
+        }
         let (outcome, result) = match result {
             Ok(outcome) => {
                 C::shortcuts(&outcome).iter().for_each(|report| report.clone().report(ctx.out));

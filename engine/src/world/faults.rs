@@ -268,7 +268,7 @@ impl World {
                 }
             }
             Fault::WatchDelay { client, .. } | Fault::WatchDrop { client, .. } => {
-                self.disturb(Part::of(client));
+                self.disturb(Part::of_watches(client));
                 let Faults { watches, active, .. } = &mut self.faults;
                 let every = match begins {
                     true => watches.begin(client, part, self.now),

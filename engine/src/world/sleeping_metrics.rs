@@ -48,12 +48,16 @@ impl World {
         }
     }
 
-    /// A key of a controller is due. Autoscalers fall asleep only while their requests meet no trouble.
+    /// A key of a controller is due. It falls asleep only while its process and its requests meet no trouble.
     pub(super) fn allow_sleep(&mut self, manager: u8, controller: Agent) {
-        if controller == Agent::HorizontalPodAutoscaler {
-            let may_sleep = self.may_rest(Endpoint::ControllerManager(manager));
-            self.controller_managers[usize::from(manager)].let_autoscalers_sleep(may_sleep);
-        }
+        let allow = match controller {
+            Agent::HorizontalPodAutoscaler => ControllerManager::let_autoscalers_sleep,
+            Agent::DeploymentController => ControllerManager::let_rechecks_rest,
+            _ => return,
+        };
+
+        let may_sleep = self.may_rest(Endpoint::ControllerManager(manager));
+        allow(&mut self.controller_managers[usize::from(manager)], may_sleep);
     }
 
     pub(super) fn wake_autoscalers(&mut self) {
@@ -62,7 +66,7 @@ impl World {
         }
     }
 
-    fn tell_managers(&mut self, tell: impl Fn(&mut ControllerManager, &mut Effects)) {
+    pub(super) fn tell_managers(&mut self, tell: impl Fn(&mut ControllerManager, &mut Effects)) {
         for number in 0..self.controller_managers.len() {
             let to = Endpoint::ControllerManager(number as u8);
             self.pass(to, RecordId(0), |world, out| tell(&mut world.controller_managers[number], out));

@@ -48,7 +48,6 @@ pub struct Inputs {
     with_pods: Vec<Uid>,
     /// The ReplicaSets with the current template. Those of a saved cluster take long to compare.
     current: Vec<Uid>,
-    outcomes_only: bool,
 }
 
 /// A ReplicaSet to create.
@@ -81,7 +80,7 @@ impl Controller for DeploymentController {
         }
     }
 
-    fn inputs(&mut self, key: &Key, caches: &Caches, view: View<'_>) -> Option<Inputs> {
+    fn inputs(&mut self, key: &Key, caches: &Caches, _view: View<'_>) -> Option<Inputs> {
         let deployment = caches.deployment(key)?;
         let meta = &deployment.meta;
         let mut sets: Vec<(Arc<Object>, Claim)> = caches
@@ -107,8 +106,17 @@ impl Controller for DeploymentController {
             Strategy::Recreate => sets_with_pods(&sets, caches),
             Strategy::RollingUpdate { .. } => Vec::new(),
         };
-        let outcomes_only = view.setup.outcomes_only;
-        Some(Inputs { deployment: Arc::new(deployment.clone()), sets, fresh, with_pods, current, outcomes_only })
+        Some(Inputs { deployment: Arc::new(deployment.clone()), sets, fresh, with_pods, current })
+    }
+
+    /// While pods are missing long after a rollout, upstream checks ten times a second for a deadline that no longer
+    /// applies.
+    fn rechecks_in_vain(inputs: &Inputs) -> bool {
+        let deployment = &inputs.deployment;
+        let progressing = deployment.condition(status::PROGRESSING);
+        let has_ended = progressing.is_some_and(|it| &*it.reason == progress::NEW_REPLICA_SET_AVAILABLE);
+
+        has_ended && inputs.fresh.is_none() && deployment.status.replicas == deployment.status.updated
     }
 
     fn reconcile(&self, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {

@@ -12,7 +12,7 @@ use objects::{Condition, ConditionStatus, condition};
 use protocol::client::routine::{Effect, Routine, Step};
 
 const AVAILABLE: &str = "Available";
-const PROGRESSING: &str = "Progressing";
+pub(super) const PROGRESSING: &str = "Progressing";
 const REPLICA_FAILURE: &str = "ReplicaFailure";
 
 impl Syncing<'_> {
@@ -76,13 +76,6 @@ impl Syncing<'_> {
         if status != self.deployment.status {
             self.deployment.status = status;
             self.update_status(routine)??;
-            return Ok(());
-        }
-
-        // While pods are missing long after a rollout, upstream checks ten times a second for a deadline that no longer
-        // applies.
-        let has_ended = current.as_ref().is_some_and(|it| &*it.reason == progress::NEW_REPLICA_SET_AVAILABLE);
-        if self.inputs.outcomes_only && has_ended && new.is_some() && status.replicas == status.updated {
             return Ok(());
         }
 

@@ -1,7 +1,10 @@
 //! The part of running a controller that does not depend on its type, and so is compiled once for all of them.
 
+mod rechecks;
+
 use std::collections::BTreeMap;
 
+use self::rechecks::Rechecks;
 use super::{Context, draw, synced, work_before};
 use crate::ControllerManagerEvent;
 use crate::caches::{Caches, RESYNC};
@@ -33,6 +36,7 @@ pub(super) struct Runtime {
     pub(super) expectations: Expectations,
     /// Delayed keys, and when they are enqueued. A key has only one entry, the earliest.
     waiting: Lookup<Key, Instant>,
+    pub(super) rechecks: Rechecks,
     /// Versions of the controller's last writes, by key and kind.
     wrote: Lookup<Key, Vec<(Kind, u64)>>,
     /// Busy workers by task number.
@@ -89,6 +93,7 @@ impl Runtime {
             queue,
             expectations: Expectations::default(),
             waiting: Lookup::default(),
+            rechecks: Rechecks::default(),
             wrote: Lookup::default(),
             tasks: BTreeMap::new(),
             next_task: 0,
@@ -170,12 +175,14 @@ impl Runtime {
         self.tasks.len()
     }
 
-    /// Enqueues a delayed key if it is due, and returns whether it was.
+    /// Enqueues a delayed key if it is due, unless it comes to rest. Returns whether it was due.
     pub(super) fn requeue(&mut self, key: Key, out: &Effects) -> bool {
         let due = self.waiting.get(&key).is_some_and(|at| *at <= out.now());
         if due {
             self.waiting.swap_remove(&key);
-            self.queue.add(key, out.cause());
+            if !self.rest_recheck(&key, out.now()) {
+                self.queue.add(key, out.cause());
+            }
         }
         due
     }
@@ -202,6 +209,10 @@ impl Runtime {
 
     /// Sends the next event, if no other one is in flight.
     pub(super) fn send_events(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.recorder.is_idle() {
+            return;
+        }
+
         let Context { connection, setup, out, .. } = ctx;
         let posted = self.recorder.posted();
         let work = draw(setup, "event", self.agent.name(), String::new, posted);
@@ -369,7 +380,10 @@ impl Runtime {
         if delay == Duration::ZERO {
             return self.queue.add(key, out.cause());
         }
-        let at = out.now() + delay;
+        self.add_at(key, out.now() + delay, out);
+    }
+
+    fn add_at(&mut self, key: Key, at: Instant, out: &mut Effects) {
         if self.waiting.get(&key).is_some_and(|waiting| *waiting <= at) {
             return;
         }

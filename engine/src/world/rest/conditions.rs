@@ -71,10 +71,10 @@ impl World {
     }
 
     fn has_fault(&self, part: Part) -> bool {
-        let processes = self.hanging.keys().chain(self.starved.keys()).chain(self.faults.clocks.keys());
-        let mut endpoints = processes.map(|process| process.endpoint()).chain(self.faults.watches.clients());
+        let mut processes = self.hanging.keys().chain(self.starved.keys()).chain(self.faults.clocks.keys());
 
-        endpoints.any(|endpoint| Part::of(endpoint) == part)
+        processes.any(|process| Part::of(process.endpoint()) == part)
+            || self.faults.watches.clients().any(|client| Part::of_watches(client) == part)
             || self.network.unhealthy().into_iter().any(|(from, to)| Part::of_link(from, to) == Some(part))
     }
 

@@ -20,13 +20,13 @@ use self::elections::RestingElection;
 use self::nodes::RestingNode;
 use self::progress::RestingProgress;
 use super::World;
-use controllers::ControllerManagerEvent;
 use controllers::custom::CustomEvent;
+use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::event::{EtcdEvent, ProcessEvent};
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use kubelet::KubeletEvent;
-use objects::{Key, Lease, Object};
+use objects::{Key, Lease, Name, Object};
 use protocol::client::Connection;
 use protocol::client::connection::Call;
 use protocol::event::{Event, Queued};
@@ -40,6 +40,8 @@ const AWAKE: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rest {
     nodes: BTreeMap<u32, RestingNode>,
+    /// The numbers of the nodes. New ones are added when one is looked up.
+    node_numbers: Arc<BTreeMap<Name, u32>>,
     /// By the key of their Lease.
     elections: BTreeMap<Key, RestingElection>,
     progress: RestingProgress,
@@ -78,10 +80,20 @@ impl Part {
         }
     }
 
+    /// What is disturbed if a client's watches are late or break. Its other events wait behind the reports of nodes, if
+    /// it watches those.
+    pub fn of_watches(client: Endpoint) -> Part {
+        match client {
+            Endpoint::Scheduler(_) | Endpoint::Custom(_) => Part::ControlPlane,
+            other => Part::of(other),
+        }
+    }
+
     /// `None`: no heartbeat takes this link.
     fn of_link(from: Endpoint, to: Endpoint) -> Option<Part> {
         match (from, to) {
-            (Endpoint::ApiServer(_), other) | (other, Endpoint::ApiServer(_)) => Some(Part::of(other)),
+            (Endpoint::ApiServer(_), client) => Some(Part::of_watches(client)),
+            (client, Endpoint::ApiServer(_)) => Some(Part::of(client)),
             (Endpoint::Etcd(_), Endpoint::Etcd(_)) => Some(Part::ControlPlane),
             _ => None,
         }
@@ -131,6 +143,7 @@ impl World {
                 self.wake_nodes();
                 self.wake_elections();
                 self.wake_progress();
+                self.tell_managers(ControllerManager::wake_rechecks);
             }
             Part::Client(Endpoint::Kubelet(node)) => self.wake_node(node),
             Part::Client(Endpoint::Scheduler(_) | Endpoint::Custom(_)) => self.wake_elections(),

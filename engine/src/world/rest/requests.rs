@@ -1,5 +1,7 @@
 //! Requests in a run for outcomes only: some wake what they touch, and routine Events go no further than the server.
 
+use std::sync::Arc;
+
 use super::Part;
 use crate::world::World;
 use apiserver::{ApiServerEvent, unread};
@@ -110,8 +112,12 @@ impl World {
         }
     }
 
-    fn node_named(&self, name: &str) -> Option<u32> {
-        self.setup.nodes.iter().rposition(|node| &*node.name == name).map(|node| node as u32)
+    fn node_named(&mut self, name: &str) -> Option<u32> {
+        let numbers = &mut self.rest.node_numbers;
+        for (number, node) in self.setup.nodes.iter().enumerate().skip(numbers.len()) {
+            Arc::make_mut(numbers).insert(node.name.clone(), number as u32);
+        }
+        numbers.get(name).copied()
     }
 
     fn report_missing(&mut self, what: &str) {
