@@ -412,6 +412,7 @@ impl ApiServer {
 
         match self.cache.get(flight.request.kind, &flight.request.key).cloned() {
             Some(current) => self.change(id, current, false, setup, out),
+            None if setup.outcomes_only && unread::is_routine_event(&flight.request) => self.write_nothing(id, out),
             None => self.reread(id, out),
         }
     }

@@ -143,6 +143,17 @@ impl ApiServer {
         self.storage.read(flight.ask(id), flight.request.kind, &flight.request.key, out);
     }
 
+    /// Stands in for the write that counts a repetition of an Event which was left out. It only reads, but goes through
+    /// etcd's log: during a fault, a plain read would hold up other reads, and be repeated where a write fails.
+    pub(super) fn write_nothing(&mut self, id: u64, out: &mut Effects) {
+        /// The revision of an empty store, and so of no object.
+        const NO_VERSION: Option<u64> = Some(1);
+
+        let Some(flight) = self.in_flight.get_mut(&id) else { return };
+        flight.pending = Some(Pending::Reread);
+        self.storage.write(flight.ask(id), Kind::Event, &flight.request.key, NO_VERSION, None, None, out);
+    }
+
     /// Handles etcd's response to a request.
     pub(super) fn answered(&mut self, id: u64, response: Response<EtcdValue>, setup: &Setup, out: &mut Effects) {
         let Some(flight) = self.in_flight.get_mut(&id) else { return };
