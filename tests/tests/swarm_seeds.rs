@@ -23,7 +23,7 @@ fn all_holds_in_the_first_seeds_and_fast_paths_change_no_history() {
 #[test]
 #[ignore = "a long check of .ci/run"]
 fn in_200_seeds_all_holds_everything_happens_and_fast_paths_change_no_history() {
-    // With outcomes only, a few of these seeds have other instants: see docs/internals/outcomes-only.md.
+    // Comparing outcomes would double the time: a cluster comes to rest only in runs that are much longer.
     let summary = summary_without_failures(SEEDS.0, SEEDS.1, run::run_without_outcomes_only);
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
 }

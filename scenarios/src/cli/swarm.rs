@@ -18,10 +18,13 @@ use super::threads::{jobs, pool};
 use super::{ERROR, FAILED, FINE, print, print_json, write_stderr};
 use simulation::number::counted;
 
-/// Run random clusters with random workloads and faults, and check invariants
+/// Test the simulator itself on random clusters with random workloads and faults
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each seed determines a cluster, its workloads, operations and faults; each kind is on or off. Nodes, zones, links, disks, \
+This looks for bugs in wavetank, and reads none of your files. To test your own manifests, use `wavetank check`.
+
+A seed is a number from which a cluster is generated, with workloads, operations such as drains, and faults. The same seed \
+always gives the same run. Nodes, zones, links, disks, \
 registries, webhooks and containers fail, among others. After --virtual-time, all faults are repaired, and the run \
 continues until the cluster is idle.
 
@@ -31,12 +34,12 @@ no node gives more CPU than it has, no packet passes a policy that forbids it. C
 workload has reached its desired state, user requests are answered, and nothing changes any more. A table counts operations and faults; \
 a kind that never occurred has not been tested.
 
-For a seed that fails, the command that repeats it is printed. --only and --without take the kinds of the table; `crash-2` is the second \
+For a seed that fails, the command that repeats it is printed. --only and --without take the names in that table; `crash-2` is the second \
 crash of a seed. Leaving one out does not change the others.
 
 Examples:
   wavetank swarm --seeds 1..200
-  wavetank swarm --seed 4711 --out out/4711       repeat it; write its plan and trace
+  wavetank swarm --seed 4711 --out out/4711       repeat it; write its steps and trace
   wavetank swarm --seed 4711 --shrink             remove steps that the failure does not need
   wavetank swarm --seeds 1..50 --virtual-time 10m --only deployment,drain,budget,power")]
 pub(super) struct SwarmArgs {
@@ -49,10 +52,10 @@ pub(super) struct SwarmArgs {
     /// Number of seeds to run in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
-    /// Virtual time with operations and faults
+    /// How long operations and faults go on, in simulated time
     #[arg(long = "virtual-time", alias = "for", value_name = "TIME", default_value = "3m", value_parser = length)]
     length: Nanos,
-    /// Enable exactly these kinds of workloads, operations and faults for every seed
+    /// Use only these workloads, operations and faults, such as deployment,drain,power [default: a random choice]
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     only: Vec<String>,
     /// Leave out these kinds, or single steps such as crash-2
@@ -61,8 +64,7 @@ pub(super) struct SwarmArgs {
     /// For each seed that fails, remove steps that the failure does not need
     #[arg(long)]
     shrink: bool,
-    /// Also check that lease renewals in one step, and predicted scripts, leave the same history as simulating them,
-    /// and that a run for outcomes only has the same account
+    /// Run each seed with and without the simulator's speed optimisations, and fail if the results differ
     #[arg(long, alias = "compare-renewals", alias = "compare-shortcuts")]
     compare_fast_paths: bool,
     #[command(flatten)]
@@ -70,13 +72,19 @@ pub(super) struct SwarmArgs {
     /// Print a line for each seed
     #[arg(long, short)]
     verbose: bool,
-    /// Write plan and trace of each seed that fails to this folder; with --seed, also if it passes
+    /// Write the steps and the event log (trace) of each seed that fails to this folder; with --seed, also if it passes
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
 /// The files written for a seed.
-const SWARM: Source = Source { manifest: "wavetank-swarm.json", files: &["plan.txt", TRACE] };
+const SWARM: Source = Source {
+    manifest: "wavetank-swarm.json",
+    files: &["plan.txt", TRACE, ORDINARY[0], ORDINARY[1], OUTCOMES_ONLY[0], OUTCOMES_ONLY[1]],
+};
+/// Those of the two runs whose accounts differ.
+const ORDINARY: [&str; 2] = ["ordinary-account.json", "ordinary-trace.jsonl"];
+const OUTCOMES_ONLY: [&str; 2] = ["outcomes-only-account.json", "outcomes-only-trace.jsonl"];
 /// Seeds per thread between two reports.
 const BATCH: usize = 8;
 
@@ -184,13 +192,14 @@ fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut 
         summary.smallest.insert(outcome.seed, small);
     }
     match args.out.as_ref().filter(|_| outcome.failure.is_some() || args.seed.is_some()) {
-        Some(folder) => keep(outcome.seed, options, folder),
+        Some(folder) => keep(outcome, options, folder),
         None => FINE,
     }
 }
 
 /// Writes plan and trace of a seed; returns the exit code.
-fn keep(seed: u64, options: &Options, folder: &Path) -> u8 {
+fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> u8 {
+    let seed = outcome.seed;
     let plan = Plan::draw(seed, options.length, &options.choice);
     let mut text = format!("{}\ncluster {}\n", replay(seed, options), plan.cluster);
     for step in &plan.steps {
@@ -204,8 +213,15 @@ fn keep(seed: u64, options: &Options, folder: &Path) -> u8 {
         }
     };
     output.add("plan.txt", |out| out.write_all(text.as_bytes()));
-    if let (_, Some(session)) = run_kept(seed, options) {
+    if let (_, Some(session)) = run_kept(seed, &Options { renewals: false, ..options.clone() }) {
         output.add(TRACE, |out| session.trace_jsonl(out));
+    }
+
+    let compared = outcome.failure.as_ref().and_then(|failure| run::compared_runs(&plan, failure));
+    let names = [ORDINARY, OUTCOMES_ONLY];
+    for ((account, session), [account_file, trace_file]) in compared.into_iter().flatten().zip(names) {
+        output.add(account_file, |out| writeln!(out, "{account:#}"));
+        output.add(trace_file, |out| session.trace_jsonl(out));
     }
     terminal::report(&output.finish())
 }

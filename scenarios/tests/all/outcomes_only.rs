@@ -1,6 +1,7 @@
 //! A run for outcomes only has few events, and the outcome of an ordinary one.
 
 use serde_json::Value;
+use swarm::{Choice, Plan};
 
 use crate::folder::{Folder, Outcome};
 
@@ -24,7 +25,7 @@ fn both_ways(name: &str, settings: &str, script: &str) -> [(u64, Value); 2] {
     })
 }
 
-/// Asserts that a part of both accounts changes this often, within half a second of each other: phases drift.
+/// Asserts that a part of both accounts changes this often, to the same values, and within half a second: phases drift.
 #[track_caller]
 fn changes_alike(runs: &[(u64, Value); 2], pointer: &str, changes: usize) {
     let [ordinary, short] =
@@ -32,8 +33,78 @@ fn changes_alike(runs: &[(u64, Value); 2], pointer: &str, changes: usize) {
     assert_eq!([ordinary.len(), short.len()], [changes + 1; 2], "{ordinary:?}, {short:?}");
 
     for (one, other) in ordinary.iter().zip(short) {
+        assert_eq!(one[1], other[1], "{pointer}");
         assert!(one[0].as_u64().unwrap().abs_diff(other[0].as_u64().unwrap()) < 500_000_000, "{one}, {other}");
     }
+}
+
+/// Asserts that both leaders lose their Leases in both runs, which a resting one cannot. Returns the summary of the run
+/// for outcomes only.
+#[track_caller]
+fn leaders_stop(name: &str, script: &str) -> Value {
+    let folder = Folder::new(&format!("outcomes-{name}"));
+    let [_, summary] = ["outcomes_only: false", "outcomes_only: true"].map(|settings| {
+        let summary = play(&folder, settings, script, "--format trace --json").json();
+        let trace = folder.read("out/trace.jsonl");
+        for leader in ["kube-controller-manager", "kube-scheduler"] {
+            let end = format!(r#""by":"{leader}","what":"ended","how":"lease-lost""#);
+            assert!(trace.contains(&end), "{leader} goes on with {settings}");
+        }
+        summary
+    });
+    summary
+}
+
+/// Asserts that a seed of the swarm, with only these kinds of steps, has the same account both ways.
+#[track_caller]
+fn same_account(seed: u64, kinds: &str) {
+    let choice = Choice { only: kinds.split(' ').map(Into::into).collect(), ..Choice::default() };
+    assert_eq!(choice.unknown(), None);
+    assert_eq!(swarm::run::compare_outcomes(&Plan::draw(seed, swarm::LENGTH, &choice)), Ok(()));
+}
+
+#[test]
+fn resting_deployments_use_up_the_rate_limit_and_delay_the_deadline_of_another() {
+    same_account(364, "failing filler deployment drain priority quota");
+
+    let workloads = "leaking filler deployment priority quota sleeper daemon-set stateful-set storage-class";
+    same_account(377, &format!("{workloads} scale image stress undo"));
+}
+
+#[test]
+fn a_late_watch_of_the_scheduler_has_the_reports_of_nodes() {
+    same_account(369, "scratch-disks storage-class power late-watch filler");
+}
+
+#[test]
+fn the_latency_of_a_webhook_is_no_part_of_the_comparison() {
+    same_account(436, "webhook static-pod");
+}
+
+#[test]
+fn the_repetition_of_a_missing_event_waits_and_fails_like_a_write() {
+    same_account(457, "leaking hang deployment drain");
+    same_account(3012, "leaking slow-link");
+}
+
+#[test]
+fn an_overloaded_api_server_wakes_the_leaders() {
+    let script = r#"
+        kubectl("create clusterrolebinding web --clusterrole=view --serviceaccount=default:default");
+        api_server(#{ cpu: "10m" }); run_for("3m");
+        api_clients("deployment/web", #{ list: "pods", every: "200ms" }); run_for("1m");"#;
+    leaders_stop("overload", script);
+}
+
+#[test]
+fn a_database_that_fills_up_without_a_fault_wakes_the_leaders() {
+    leaders_stop("quota", r#"load(#{ rate: 100, size: "1000Ki" }); run_for("45s");"#);
+}
+
+#[test]
+fn heartbeats_fill_a_full_disk_and_the_run_says_what_it_has_assumed() {
+    let summary = leaders_stop("disk", r#"full_disk("etcd-0"); run_for("2m");"#);
+    assert!(summary.to_string().contains("the contents of etcd"), "{summary}");
 }
 
 #[test]

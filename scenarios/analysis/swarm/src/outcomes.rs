@@ -6,7 +6,9 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 use simulation::session::{Nanos, Session};
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::kernel::{Duration, Latency};
+use wavetank_engine::trace::TraceLevel;
 
 use super::Plan;
 use super::failure::Failure;
@@ -17,6 +19,7 @@ use super::renewals::setup_with_instant_writes;
 
 /// What the report counts.
 pub(super) const COMPARED: &str = "an account the same with outcomes only";
+pub(super) const INVARIANT: &str = "a run for outcomes only has the same account";
 
 const SECOND: Nanos = 1_000_000_000;
 /// Time before the first step and after the last: enough for a report of each node's status, and for evictions. [ns]
@@ -26,20 +29,43 @@ const STRETCH: u64 = 3;
 /// By how much two instants may differ. Simultaneous work can be done in another order, a reconcile apart. [ns]
 const TOLERANCE: Nanos = SECOND / 100;
 
-/// Runs the plan both ways, with `play`. The error is the first value of the account that differs.
-pub(super) fn compare(plan: &Plan, play: fn(Session, &Plan, Nanos) -> Session) -> Result<(), Failure> {
-    let plan = with_pauses(plan);
-    let account = |outcomes_only| {
-        let session = session(&plan, outcomes_only).map_err(|text| failure(String::new(), text))?;
-        Ok(json!(play(session, &plan, MARGIN).account()))
-    };
+/// Carries out the steps of a plan, and runs for some time longer.
+type Play = fn(Session, &Plan, Nanos) -> Session;
 
-    same("account", &account(false)?, &account(true)?)
+/// Runs the plan both ways. The error is the first value of the account that differs.
+pub(super) fn compare(plan: &Plan, play: Play) -> Result<(), Failure> {
+    // Questions run without a trace too.
+    let [ordinary, short] = both_ways(plan, TraceLevel::FingerprintOnly, play)?;
+    same("account", &account(&ordinary), &account(&short))
 }
 
-fn session(plan: &Plan, outcomes_only: bool) -> Result<Session, String> {
+/// The ends of an ordinary run, and of one for outcomes only.
+pub(super) fn both_ways(plan: &Plan, trace: TraceLevel, play: Play) -> Result<[Session; 2], Failure> {
+    let plan = with_pauses(plan);
+    let run = |outcomes_only| {
+        let session = session(&plan, outcomes_only, trace).map_err(|text| failure(String::new(), text))?;
+        Ok(play(session, &plan, MARGIN))
+    };
+    Ok([run(false)?, run(true)?])
+}
+
+/// The account as it is compared.
+pub(super) fn account(session: &Session) -> Value {
+    let mut account = json!(session.account());
+
+    // These are in the order of their first writes. Requests that have waited for etcd go on in the same instant, in an
+    // order that is drawn from the number of earlier requests.
+    for (list, key) in [("pods", "name"), ("attachments", "volume")] {
+        let list = account["details"][list].as_array_mut().expect("the details have this list");
+        list.shared_sort_by_key(|item| item[key].to_string());
+    }
+    account
+}
+
+fn session(plan: &Plan, outcomes_only: bool, trace: TraceLevel) -> Result<Session, String> {
     let mut setup = setup_with_instant_writes(plan)?;
     setup.outcomes_only = outcomes_only;
+    setup.trace = trace;
 
     let profile = &mut setup.profile;
     for step in [&mut profile.kubectl_start, &mut profile.api.pod_admission, &mut profile.etcd.costs.read] {
@@ -68,7 +94,12 @@ fn session(plan: &Plan, outcomes_only: bool) -> Result<Session, String> {
 fn with_pauses(plan: &Plan) -> Plan {
     let mut steps = Vec::new();
     for (number, step) in plan.steps.iter().filter(|step| is_comparable(step)).enumerate() {
-        let step = Step { at: MARGIN + step.at * STRETCH, ..step.clone() };
+        let mut step = Step { at: MARGIN + step.at * STRETCH, ..step.clone() };
+
+        // Like the other steps of a request, a call would draw its time from the number of the client's requests.
+        if let Action::Webhook { how, .. } = &mut step.action {
+            how["latency"] = json!("15ms");
+        }
 
         // An election in etcd comes a tick sooner or later with the time of the last write, so both runs get the same.
         if matches!(step.action, Action::Begin(_)) {
@@ -111,7 +142,7 @@ fn same(path: &str, ordinary: &Value, short: &Value) -> Result<(), Failure> {
 }
 
 fn failure(object: String, text: String) -> Failure {
-    Failure { invariant: "a run for outcomes only has the same account".to_owned(), at: 0, record: 0, object, text }
+    Failure { invariant: INVARIANT.to_owned(), at: 0, record: 0, object, text }
 }
 
 #[cfg(test)]

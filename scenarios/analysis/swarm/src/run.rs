@@ -8,6 +8,7 @@ use simulation::duration::text;
 use simulation::session::{Nanos, Overrides, Pods, ProcessId, Session};
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::process::Process;
+use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::traffic::Tally;
 
 use super::admission::{Programs, REFUSED};
@@ -57,10 +58,26 @@ pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
     run_comparing(seed, options, options.renewals)
 }
 
-/// Like [`run`], but of the fast paths it compares only those that keep the history.
+/// Like [`run`], but of the fast paths it compares only those that keep the history, which takes half the time.
 #[doc(hidden)]
 pub fn run_without_outcomes_only(seed: u64, options: &Options) -> Outcome {
     run_comparing(seed, options, false).0
+}
+
+/// Only compares the account of a plan's ordinary run with that for outcomes only.
+pub fn compare_outcomes(plan: &Plan) -> Result<(), Failure> {
+    outcomes::compare(plan, steps_only)
+}
+
+/// If that comparison is what has failed, repeats its runs with traces: the ordinary one, then that for outcomes only.
+/// Each comes with its account as it was compared.
+pub fn compared_runs(plan: &Plan, failure: &Failure) -> Option<[(Value, Session); 2]> {
+    if failure.invariant != outcomes::INVARIANT {
+        return None;
+    }
+
+    let runs = outcomes::both_ways(plan, TraceLevel::Full, steps_only).ok()?;
+    Some(runs.map(|session| (outcomes::account(&session), session)))
 }
 
 fn run_comparing(seed: u64, options: &Options, with_outcomes_only: bool) -> (Outcome, Option<Session>) {
@@ -76,7 +93,7 @@ fn run_comparing(seed: u64, options: &Options, with_outcomes_only: bool) -> (Out
             }
         }
         if with_outcomes_only && outcome.failure.is_none() {
-            match outcomes::compare(&plan, steps_only) {
+            match compare_outcomes(&plan) {
                 Ok(()) => outcome.sometimes.count(outcomes::COMPARED),
                 Err(failure) => outcome.failure = Some(failure),
             }
