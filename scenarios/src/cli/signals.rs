@@ -43,6 +43,7 @@ pub(super) fn catch_suspension() -> std::io::Result<Arc<AtomicBool>> {
 }
 
 /// Lets a terminal that is closed end the run, too. Without a terminal, as under `nohup`, nothing changes.
+#[cfg_attr(not(unix), expect(unused_variables, reason = "Windows has no such signal"))]
 pub(super) fn catch_hang_up(interrupt: &Interrupt) -> Result<(), String> {
     #[cfg(unix)]
     if std::io::IsTerminal::is_terminal(&std::io::stderr()) {

@@ -91,6 +91,7 @@ impl Output {
     }
 
     /// Makes a file that was added executable.
+    #[cfg_attr(not(unix), expect(unused_variables, reason = "Windows has no such bit"))]
     pub fn make_executable(&mut self, name: &str) {
         #[cfg(unix)]
         {
