@@ -16,10 +16,10 @@ use objects::pod_terms::{Effect, Taint};
 use simulation::clouds;
 use simulation::outcome::verdict::Subject;
 use simulation::session::Session;
+use wavetank_engine::World;
 use wavetank_engine::kernel::sort::SharedSort;
+use wavetank_engine::objects::json::to_json;
 use wavetank_engine::objects::{Kind, Name, Node, Pod};
-
-use crate::placement::names_node;
 
 /// A drain gives up on pods that take longer to end. [s]
 const DRAIN_LIMIT: i64 = 600;
@@ -197,6 +197,15 @@ fn stays_on_lost_node(pod: &Pod) -> bool {
     let taint = Taint { key: UNREACHABLE.into(), value: "".into(), effect: Effect::NoExecute };
     let mut tolerations = pod.spec.terms.tolerations.iter().filter(|it| it.tolerates(&taint));
     tolerations.any(|it| it.seconds.is_none_or(|seconds| seconds > USUAL_TOLERATION))
+}
+
+/// Whether a workload's template has a `nodeName`. Its pods do not tell, since each gets one when it is scheduled.
+pub(crate) fn names_node(world: &World, who: &Subject) -> bool {
+    let kinds = [Kind::Deployment, Kind::StatefulSet, Kind::ReplicaSet];
+    let object = kinds.into_iter().find(|kind| kind.name() == who.kind).and_then(|kind| world.object(kind, &who.key()));
+    object.is_some_and(|it| {
+        to_json(&it)["spec"]["template"]["spec"]["nodeName"].as_str().is_some_and(|name| !name.is_empty())
+    })
 }
 
 /// Whether a pod cannot go everywhere, or not quickly.

@@ -15,9 +15,9 @@ use objects::{Pod, labels};
 use serde_json::{Value, json};
 use simulation::outcome::verdict::{Finding, FindingName, Reason, Subject};
 use wavetank_engine::World;
-use wavetank_engine::objects::json::to_json;
 use what_if::cluster::Fork;
 
+use crate::alike::names_node;
 use crate::plan::Kind;
 
 /// What decides where the pods of a cluster run, and how many go at once.
@@ -191,15 +191,6 @@ impl Step<'_> {
             _ => true,
         }
     }
-}
-
-/// Whether a workload's template has a `nodeName`. Its pods do not tell, since each gets one when it is scheduled.
-pub(crate) fn names_node(world: &World, who: &Subject) -> bool {
-    let kinds = [objects::Kind::Deployment, objects::Kind::StatefulSet, objects::Kind::ReplicaSet];
-    let object = kinds.into_iter().find(|kind| kind.name() == who.kind).and_then(|kind| world.object(kind, &who.key()));
-    object.is_some_and(|it| {
-        to_json(&it)["spec"]["template"]["spec"]["nodeName"].as_str().is_some_and(|name| !name.is_empty())
-    })
 }
 
 /// One pod of each workload, by namespace and by each of its labels; under `None`, all of the namespace.

@@ -26,6 +26,7 @@ mod compare_tests;
 #[cfg(test)]
 mod course_tests;
 mod directive;
+mod editor_files;
 mod exercise;
 pub mod expectation;
 mod extent;

@@ -5,7 +5,7 @@ use std::iter::Peekable;
 use std::vec::IntoIter;
 
 use crate::directive::{self, Directive, DirectiveError};
-use crate::markup::editor_files;
+use crate::editor_files::editor_files;
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::{Command, Place, Shown, Step, files, shown};

@@ -8,7 +8,6 @@
 mod action;
 mod cleaned;
 mod collapsed;
-mod editor_files;
 mod plain;
 mod tabs;
 mod tag;
@@ -16,7 +15,6 @@ mod tag;
 pub(crate) use self::action::Action;
 pub(crate) use self::cleaned::{Cleaned, Fences, front_matter};
 pub use self::collapsed::collapsed;
-pub(crate) use self::editor_files::editor_files;
 pub use self::plain::plain_markdown;
 pub(crate) use self::plain::without_tags;
-pub(crate) use self::tag::{Syntax, Tag, tags};
+pub(crate) use self::tag::{Syntax, Tag, arguments, end_of_element, tags};

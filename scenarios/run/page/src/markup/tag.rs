@@ -94,7 +94,7 @@ impl<'a> Tag<'a> {
 }
 
 /// Names and values; a name is empty if there is none.
-pub(super) fn arguments(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn arguments(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
     std::iter::from_fn(move || {
         rest = rest.trim_start();
         let length = rest.find(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_')).unwrap_or(rest.len());
@@ -116,7 +116,7 @@ pub(super) fn is_component(name: &str) -> bool {
 }
 
 /// The `>` that is neither in quotes nor in braces.
-pub(super) fn end_of_element(inside: &str) -> Option<usize> {
+pub(crate) fn end_of_element(inside: &str) -> Option<usize> {
     let (mut quoted, mut braces) = (false, 0_usize);
     inside.bytes().position(|byte| {
         match byte {

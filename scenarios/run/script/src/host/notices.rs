@@ -101,7 +101,7 @@ impl Host {
     }
 
     /// A recording that does not fit is a failed expectation, so that a pipe or `|| true` does not hide it.
-    /// The user of a console is told what works instead: only the author can record.
+    /// The user of a console learns what works instead: only the author can record.
     pub fn report_stale_recordings(&mut self) -> Fallible<()> {
         for stale in self.session.as_mut().map(Session::take_stale_recordings).unwrap_or_default() {
             let place = stale.typed.and_then(|typed| self.processes.get(&typed)?.typed_at.clone());

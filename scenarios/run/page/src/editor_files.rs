@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::Cleaned;
-use super::tag::{arguments, end_of_element};
 use crate::Step;
 use crate::lines::Lines;
+use crate::markup::{Cleaned, arguments, end_of_element};
 
 const OPEN: &str = "<pre ";
 /// `&amp;` comes last, so that nothing is decoded twice.
