@@ -256,3 +256,10 @@ fn a_doubt_names_the_likeliest_line_of_the_step() {
     let folder = scenario("`helm install a b`{{exec}}\n\n`lynx a`{{exec}}\n\n`kubectl get cm web`{{exec}}\n");
     folder.run("book .").says("; step.md:1 did not run");
 }
+
+#[test]
+fn comments_and_separators_of_a_clicked_file_are_no_headings() {
+    let file = "<pre data-filename=\"a.yaml\">\n# note\nb: 2\n---\n</pre>\n\n`cat a.yaml | xargs echo got`{{exec}}\n";
+    let run = scenario(file).run("run index.json").ends(0).says("got # note b: 2 ---");
+    assert!(!run.stdout.contains("── b: 2") && !run.stdout.contains("── note"), "{}", run.stdout);
+}

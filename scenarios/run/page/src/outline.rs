@@ -13,7 +13,7 @@ use crate::backticks;
 use crate::block::Block;
 use crate::hidden::{self, Hidden};
 use crate::lines::Lines;
-use crate::markup::{Cleaned, front_matter, without_tags};
+use crate::markup::{Cleaned, FileElements, front_matter, without_tags};
 
 pub(crate) struct Outline<'a> {
     pub lines: Lines<'a>,
@@ -36,7 +36,7 @@ pub(crate) struct Heading {
 impl<'a> Outline<'a> {
     pub fn new(cleaned: &'a Cleaned) -> Self {
         let lines = Lines::new(&cleaned.text);
-        let visible = without_markup(&lines);
+        let visible = without_markup(cleaned, &lines);
         let (mut headings, mut blocks) = (Vec::new(), Vec::new());
         let mut heading: Option<Heading> = None;
         let mut block: Option<Block<'a>> = None;
@@ -152,13 +152,20 @@ fn finish<'a>(mut block: Block<'a>, lines: &Lines<'a>) -> Block<'a> {
 }
 
 /// The text without lines that are markup of other kinds.
-fn without_markup(lines: &Lines<'_>) -> String {
+fn without_markup(cleaned: &Cleaned, lines: &Lines<'_>) -> String {
     let mut text = String::with_capacity(lines.text.len());
     let front = front_matter(lines);
+    let mut files = FileElements::of(lines.text);
     for number in 1..=lines.count() {
         let line = lines.get(number);
+        let is_of_file = files.read(line, cleaned.note(number).is_code);
         // Text behind a tag may have code that a click runs.
-        if number <= front || is_markup(line.trim_start()) && !line.contains("`{{") {
+        let has_action = line.contains("`{{");
+
+        if is_of_file && !has_action {
+            text.extend(std::iter::repeat_n(' ', line.len()));
+            text.push_str(&lines.text[lines.start(number) + line.len()..lines.end(number)]);
+        } else if number <= front || is_markup(line.trim_start()) && !has_action {
             let indentation = line.len() - line.trim_start().len();
             // An indented block must not end here. Letters end none, but begin no markup either.
             let instead = if indentation < 4 && !line.starts_with('\t') { ' ' } else { 'x' };

@@ -2,7 +2,7 @@
 
 use super::{At, TooLarge, Written};
 use crate::directive::Directive;
-use crate::markup::{Cleaned, Fences};
+use crate::markup::{Cleaned, Fences, FileElements};
 use crate::reading::Reading;
 
 /// The level of the highest heading within a step.
@@ -56,7 +56,8 @@ pub fn from_scenario(scenario: &Scenario) -> Result<String, TooLarge> {
         page.push(&format!("## {}\n", one_line(&part.title)), index(part.line));
         add(&mut page, &part.before);
         let mut fences = Fences::default();
-        let levels: Vec<usize> = part.text.lines().map(|line| level(line, &mut fences)).collect();
+        let mut files = FileElements::of(&part.text);
+        let levels: Vec<usize> = part.text.lines().map(|line| level(line, &mut fences, &mut files)).collect();
         let lower = LEVEL.saturating_sub(levels.iter().copied().filter(|level| *level > 0).min().unwrap_or(LEVEL));
         for ((line, text), level) in (1..).zip(part.text.lines()).zip(levels) {
             let text = match level {
@@ -88,7 +89,11 @@ fn about_cluster(text: &str) -> Vec<(usize, String)> {
 }
 
 /// The level of a heading; 0 for any other line.
-fn level(line: &str, fences: &mut Fences) -> usize {
+fn level(line: &str, fences: &mut Fences, files: &mut FileElements) -> usize {
+    if files.read(line, fences.open().is_some()) {
+        return 0;
+    }
+
     fences.read(line);
     let level = line.len() - line.trim_start_matches('#').len();
     if fences.open().is_none() && level <= 6 && line[level..].starts_with(' ') { level } else { 0 }

@@ -8,6 +8,7 @@
 mod action;
 mod cleaned;
 mod collapsed;
+mod file_elements;
 mod plain;
 mod tabs;
 mod tag;
@@ -15,6 +16,7 @@ mod tag;
 pub(crate) use self::action::Action;
 pub(crate) use self::cleaned::{Cleaned, Fences, front_matter};
 pub use self::collapsed::collapsed;
+pub(crate) use self::file_elements::FileElements;
 pub use self::plain::plain_markdown;
 pub(crate) use self::plain::without_tags;
 pub(crate) use self::tag::{Syntax, Tag, arguments, end_of_element, tags};
