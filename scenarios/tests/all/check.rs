@@ -179,7 +179,8 @@ fn the_pod_that_an_autoscaler_leaves_loses_its_node() {
 fn a_service_that_a_probe_names_loses_its_only_pod() {
     each_is_hit("drain,upgrade", "single-replica", |name| {
         let mut spec = plain();
-        spec["containers"][0]["readinessProbe"] = json!({"exec": {"command": ["echo", name]}});
+        let next = name["app-".len()..].parse::<u32>().unwrap() % 25 + 1;
+        spec["containers"][0]["readinessProbe"] = json!({"exec": {"command": ["echo", format!("app-{next}")]}});
         let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
             "spec": {"selector": {"app": name}, "ports": [{"port": 80}]}});
         vec![deployment(name, 1, &spec), service]

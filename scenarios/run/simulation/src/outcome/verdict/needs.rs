@@ -25,26 +25,41 @@ impl Session {
             *needed = pods.max(*needed);
         };
 
-        for who in inventory.followed.keys() {
-            let Some(needs) = inventory.stated(who).needs.or_else(|| roles::needs(&inventory, who)) else { continue };
-            add(&[who], needs.of(inventory.desired(who)));
-            for group in inventory.groups_of(who) {
-                add(&group.members, needs.of(group.members.iter().map(|who| inventory.desired(who)).sum()));
-            }
+        let needs_of = |who| Some((who, inventory.stated(who).needs.or_else(|| roles::needs(&inventory, who))?));
+        let needs: BTreeMap<&Subject, _> = inventory.followed.keys().filter_map(needs_of).collect();
+        for (&who, own) in &needs {
+            add(&[who], own.of(inventory.desired(who)));
         }
 
-        let specs = inventory.pods.values().map(|pods| &pods[0].spec.api);
-        let containers = specs.flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-        let called: BTreeSet<&str> = containers.flat_map(possible_hosts).collect();
+        let callers = possible_callers(&inventory);
         for group in &inventory.groups {
+            let desired = group.members.iter().map(|who| inventory.desired(who)).sum();
+            if let Some(most) = group.members.iter().filter_map(|who| Some(needs.get(who)?.of(desired))).max() {
+                add(&group.members, most);
+            }
+
+            // Many programs have the name of their own Service.
+            let mut callers = callers.get(group.who.name.as_str()).into_iter().flatten();
             if let Some(budget) = group.object.as_resource::<PodDisruptionBudget>() {
                 add(&group.members, budget.api.status.as_ref().and_then(|it| it.desired_healthy).unwrap_or(0).into());
-            } else if called.contains(group.who.name.as_str()) {
+            } else if callers.any(|who| !group.members.contains(who)) {
                 add(&group.members, 1);
             }
         }
         all
     }
+}
+
+/// The workloads that name each word as a possible host.
+fn possible_callers<'a>(inventory: &'a Inventory) -> BTreeMap<&'a str, BTreeSet<&'a Subject>> {
+    let mut callers = BTreeMap::<_, BTreeSet<_>>::new();
+    for (&who, pods) in &inventory.pods {
+        let spec = &pods[0].spec.api;
+        for host in spec.containers.iter().chain(spec.init_containers.iter().flatten()).flat_map(possible_hosts) {
+            callers.entry(host).or_default().insert(who);
+        }
+    }
+    callers
 }
 
 /// The words of a container's command, of the commands of its probes, and of the variables that these name.
