@@ -18,9 +18,15 @@ const KUBECTL_WORDS: [&str; 8] = ["kubectl", "get", "apply", "create", "describe
 /// As [`Script::read`], for a path of the command line.
 pub(super) fn read_script(path: &Path) -> Result<Script, String> {
     let read = Script::read(path);
+    // A folder may hold a lesson beside its manifests.
+    if UserFiles::real().unrecorded().has_folder(path) {
+        let is_course = || has(path, is_script, DEPTH) || has(path, is_lesson, DEPTH);
+        return read.map_err(|error| if is_course() { error } else { error + help_for_manifests(path).as_str() });
+    }
+
     // A dump may be compressed, or too large for a script.
     let is_data = read.as_ref().map_or_else(
-        |_| has(path, is_manifest, DEPTH) && !has(path, is_script, DEPTH) && !has(path, is_lesson, DEPTH),
+        |_| has(path, is_manifest, 0),
         |script| !is_runnable(path) && !script.is_page() && begins_as_data(&script.text),
     );
     if is_data {
@@ -116,7 +122,7 @@ fn is_runnable(path: &Path) -> bool {
     is_script(path) || is_page(&path.to_string_lossy()) && !path.ends_with("index.json")
 }
 
-/// Folders of manifests have a README too.
+/// Folders of manifests have a README and a changelog too.
 fn is_lesson(path: &Path) -> bool {
-    is_page(&path.to_string_lossy()) && !path.ends_with("README.md")
+    is_page(&path.to_string_lossy()) && !path.ends_with("README.md") && !path.ends_with("CHANGELOG.md")
 }

@@ -63,8 +63,8 @@ impl Console {
         let mut totals = vec![format!("{} passed, {failed} failed", outcomes.len() - failed)];
         let written = count(|outcome| matches!(outcome.result, Ok(Verdict::Updated)));
         let others = [
-            (written, "written"),
             (count(Outcome::is_flaky), "of them flaky"),
+            (written, "written"),
             (not_run, "not run"),
             (not_selected, "not selected"),
         ];

@@ -38,7 +38,9 @@ pub(super) fn proposals(finding: &Finding, facts: &Facts, earlier: &[Change], as
         (_, Some(workload)) if hangs_on_pods(finding) && workload.surges_first() => {
             vec![
                 workload.stop_one_first(),
-                Proposal::advise("to need no spare node, set `maxSurge: 0` and `maxUnavailable: 1` in its manifest"),
+                Proposal::advise(
+                    "it needs a node for each replica, and a spare one unless it has `maxSurge: 0` and `maxUnavailable: 1`",
+                ),
             ]
         }
         (effect, Some(workload)) if *effect == Effect::Down || finding.needed.is_some() => {
