@@ -499,7 +499,7 @@ impl ControllerManager {
     /// Ends that. The node's last renewal has the timestamp `renewed`, and its last heartbeat arrived at `heard`.
     #[doc(hidden)]
     pub fn watch_heartbeats(&mut self, node: &str, renewed: Instant, heard: Instant, out: &mut Effects) {
-        self.controllers.node_lifecycle.controller_mut().watch_heartbeats(node, renewed, heard);
+        self.controllers.node_lifecycle.controller_mut().watch_heartbeats(node, renewed, heard, out.now());
         self.controllers.node_lifecycle.resume_ticks(out);
     }
 

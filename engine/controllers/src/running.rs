@@ -252,5 +252,9 @@ pub(super) fn draw(
     counter: u64,
 ) -> Duration {
     let latency = if purpose == "work" { &setup.profile.controller_work } else { &setup.profile.controller_call };
-    latency.fixed().unwrap_or_else(|| setup.draw(latency, agent, purpose, &object(), counter))
+    let Some(fixed) = latency.fixed() else { return setup.draw(latency, agent, purpose, &object(), counter) };
+
+    // With constant times, an Event would tie with the controller's next request. Earlier Events would decide that tie,
+    // since one a minute waits for a new lease of etcd.
+    if purpose == "event" { fixed + Duration::from_nanos(7) } else { fixed }
 }

@@ -72,6 +72,11 @@ fn resting_deployments_use_up_the_rate_limit_and_delay_the_deadline_of_another()
 }
 
 #[test]
+fn a_node_monitor_that_hangs_sees_the_last_skipped_heartbeat_afterwards() {
+    same_account(6_300_149, "hang daemon-set");
+}
+
+#[test]
 fn a_late_watch_of_the_scheduler_has_the_reports_of_nodes() {
     same_account(369, "scratch-disks storage-class power late-watch filler");
 }
@@ -85,6 +90,12 @@ fn the_latency_of_a_webhook_is_no_part_of_the_comparison() {
 fn the_repetition_of_a_missing_event_waits_and_fails_like_a_write() {
     same_account(457, "leaking hang deployment drain");
     same_account(3012, "leaking slow-link");
+}
+
+#[test]
+fn the_wait_of_an_event_for_a_lease_of_etcd_is_no_part_of_the_comparison() {
+    same_account(6_300_099, "daemon-set");
+    same_account(6_300_085, "zone deployment quota stateful-set storage-class cron-job");
 }
 
 #[test]

@@ -54,6 +54,8 @@ pub(super) struct Health {
     seen: Instant,
     /// Whether its heartbeats are left out, and count as seen.
     rests: bool,
+    /// Whether the check that sees its last skipped heartbeat is still to come. It is late if the process hangs.
+    awaits_check: bool,
 }
 
 impl Health {
@@ -76,6 +78,7 @@ impl Health {
             renewed,
             seen,
             rests: false,
+            awaits_check: false,
         }
     }
 
@@ -210,6 +213,10 @@ impl NodeLifecycleController {
             one.seen = wake.now();
         }
 
+        if std::mem::take(&mut one.awaits_check) {
+            one.seen = one.seen.max(wake.now());
+        }
+
         let current = if one.silent(wake.now()) { Some(ConditionStatus::Unknown) } else { one.ready };
         let is_ready = current == Some(ConditionStatus::True);
         if one.counts {
@@ -232,15 +239,17 @@ impl NodeLifecycleController {
     }
 
     /// Goes on as if the first check after `heard` had seen the node's last heartbeat.
-    pub(crate) fn watch_heartbeats(&mut self, name: &str, renewed: Instant, heard: Instant) {
+    pub(crate) fn watch_heartbeats(&mut self, name: &str, renewed: Instant, heard: Instant, now: Instant) {
         let period = MONITOR_PERIOD.as_nanos() as i64;
         let since_check = (heard.signed_nanos() - self.checked.signed_nanos()).rem_euclid(period);
+        let check = heard.moved(period - since_check);
 
         self.look_again_at(name);
         let Some(node) = self.health_of(name) else { return };
         node.rests = false;
         node.renewed = Some(renewed);
-        node.seen = node.seen.max(heard.moved(period - since_check));
+        node.seen = node.seen.max(check);
+        node.awaits_check = check > now;
     }
 
     fn health_of(&mut self, name: &str) -> Option<&mut Health> {
