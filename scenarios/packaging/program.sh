@@ -24,7 +24,10 @@ esac
 
 # Messages of panics name source files, and a package should not tell where they were.
 cargo fetch --locked --quiet
-for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do flags+=("--remap-path-prefix=$folder="); done
+for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do
+  if [[ $target = *-windows-* ]]; then folder=$(cygpath --windows "$folder"); fi
+  flags+=("--remap-path-prefix=$folder=")
+done
 
 CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") \
   cargo "${build[@]}" --locked --profile packaged --package wavetank --bin wavetank
