@@ -11,7 +11,7 @@ use_python_tools
 install_here() {
   case $1 in
     *.tar.gz) tar -xzf - --strip-components=1 < "$1" ;;
-    *.whl) PIPX_HOME=$PWD/pipx PIPX_BIN_DIR=$PWD/bin PIPX_MAN_DIR=$PWD/man pipx install --quiet "$1" ;;
+    *.whl) PIPX_HOME=$PWD/pipx PIPX_BIN_DIR=$PWD/bin PIPX_MAN_DIR=$PWD/man PIPX_COMPLETION_DIR=$PWD/share pipx install --quiet "$1" ;;
     *) fail "$1 is neither an archive nor a wheel" ;;
   esac
 }

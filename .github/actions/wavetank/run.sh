@@ -30,6 +30,7 @@ if [ -n "${INPUT_WHEEL:-}" ]; then
   export PIPX_HOME=$RUNNER_TEMP/wavetank
   export PIPX_BIN_DIR=$PIPX_HOME/bin
   export PIPX_MAN_DIR=$PIPX_HOME/man
+  export PIPX_COMPLETION_DIR=$PIPX_HOME/share
   mkdir -p "$PIPX_BIN_DIR"
   # On Windows, the folder's own spelling has a colon.
   PATH=$(cd "$PIPX_BIN_DIR" && pwd):$PATH
