@@ -31,6 +31,51 @@ fn a_version_of_a_file_that_no_command_reads_is_listed() {
         .says("1 block: differs from the a.yaml that the commands use (line 11)");
 }
 
+fn settings(size: &str) -> String {
+    format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {{size: {size}}}\n")
+}
+
+fn block(name: &str, text: &str) -> String {
+    format!("In `{name}`:\n\n```yaml\n{text}```\n\n")
+}
+
+const APPLY: &str = "# Apply\n\n```sh\nkubectl apply -f v1/a.yaml -o jsonpath='size={.data.size}'\n```\n\n# Next\n\n";
+
+/// The sizes that a page applies if its project has the size `own`, and whether an edit was assumed.
+fn applied_sizes(parts: &[&str]) -> (String, bool) {
+    let folder = Folder::outside_of_repositories();
+    folder.write("v1/a.yaml", &settings("own"));
+    let printed = run(&folder, &parts.concat()).ends(0).stdout;
+
+    let sizes: Vec<&str> = printed.lines().filter_map(|line| Some(line.split_once("] size=")?.1)).collect();
+    (sizes.join(" "), printed.contains("changed by hand"))
+}
+
+#[test]
+fn a_file_of_the_project_is_edited_as_the_page_shows_it() {
+    let small = block("a.yaml", &settings("small"));
+    let large = block("a.yaml", &settings("large"));
+    let excerpt = block("a.yaml", "size: huge\n");
+
+    assert_eq!(applied_sizes(&[APPLY, &large, APPLY]), ("own large".into(), true));
+    assert_eq!(applied_sizes(&[APPLY, &excerpt, APPLY]), ("own huge".into(), true));
+    assert_eq!(applied_sizes(&[&small, APPLY, &large, APPLY]), ("small large".into(), true));
+    assert_eq!(applied_sizes(&["<!-- wavetank: file: v1/a.yaml -->\n", &small, APPLY]), ("small".into(), false));
+}
+
+#[test]
+fn a_file_of_the_project_stays_if_the_page_only_quotes_it() {
+    let large = block("a.yaml", &settings("large"));
+    let of_other_folder = block("v2/a.yaml", &settings("large"));
+    let excerpt = block("a.yaml", "size: huge\n");
+    let delete = "```sh\nkubectl delete -f v1/a.yaml\n```\n";
+
+    assert_eq!(applied_sizes(&[&large, APPLY, APPLY]), ("own own".into(), false));
+    assert_eq!(applied_sizes(&[&excerpt, APPLY, APPLY]), ("own own".into(), false));
+    assert_eq!(applied_sizes(&[APPLY, &of_other_folder, APPLY]), ("own own".into(), false));
+    assert_eq!(applied_sizes(&[APPLY, &large, &excerpt, delete]), ("own".into(), false));
+}
+
 #[test]
 fn a_step_of_a_scenario_may_describe_the_cluster() {
     let folder = Folder::outside_of_repositories();

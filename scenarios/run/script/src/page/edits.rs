@@ -39,6 +39,11 @@ pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
 }
 
 impl Following {
+    /// The line of the latest command that has written a file.
+    pub(super) fn written_at(&self, path: &str) -> Option<usize> {
+        self.written.get(path.trim_start_matches("./")).map(|written| written.line)
+    }
+
     /// Replaces a file that a command has written by what the page shows for it since: a text with its name, or the
     /// complete form of a generated manifest.
     pub fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
@@ -62,11 +67,19 @@ impl Following {
     }
 
     /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with
-    /// the name is no excerpt. One whose fields have no place in the manifest changes nothing.
-    pub fn save_excerpts(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
+    /// the name is no excerpt. One whose fields have no place in the manifest changes nothing. A file of the project
+    /// takes only the excerpts below `first_use`.
+    pub fn save_excerpts(
+        &mut self,
+        session: &mut Session,
+        at: TerminalId,
+        path: &str,
+        line: usize,
+        first_use: Option<usize>,
+    ) -> bool {
         let (page, name) = (self.run.page.clone(), path.rsplit('/').next());
-        let written = self.written.get(path.trim_start_matches("./")).map(|written| written.line);
-        let since = self.saved.get(path).copied().max(written);
+        let earlier_use = first_use.filter(|first_use| *first_use < line && session.has_file(at, path));
+        let since = self.saved.get(path).copied().max(self.written_at(path)).or(earlier_use);
         let shown = page.steps.iter().filter_map(|step| match step {
             Step::File { line: at, names, example: None, text, named, .. } if since < Some(*at) && *at < line => {
                 names.iter().any(|it| it.rsplit('/').next() == name).then(|| (*at, text, *named || is_whole(text)))

@@ -7,7 +7,8 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{can_be_read, is_whole, opened, written};
+use super::edits::{can_be_read, opened, written};
+use super::manifests::applies;
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
@@ -23,10 +24,15 @@ impl Following {
             }
         }
         self.written.extend(written(text, line));
+        // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
+        let takes_edits = applies(text) || text.contains(" diff ");
         for path in named(text).into_iter().filter(|path| opened(text) != Some(path.as_str())) {
+            let first_use = *self.first_uses.entry(path.trim_start_matches("./").to_owned()).or_insert(line);
+            let first_use = takes_edits.then_some(first_use);
             if self.save_edited(session, at, &path, line)
-                || self.save_excerpts(session, at, &path, line)
+                || self.save_excerpts(session, at, &path, line, first_use)
                 || self.save_replaced(session, at, &path, line)
+                || self.save_version(session, at, &path, line, first_use)
             {
                 continue;
             }
@@ -49,27 +55,6 @@ impl Following {
             }
         }
         named(text).iter().for_each(|path| self.compare_versions(session, at, path));
-    }
-
-    /// Notes which of the blocks with the name of a file show what a command is about to read.
-    fn compare_versions(&mut self, session: &Session, at: TerminalId, path: &str) {
-        let page = self.run.page.clone();
-        let is_same_name = |name: &String| name.rsplit('/').next() == path.rsplit('/').next();
-        for step in &page.steps {
-            let Step::File { line, names, text, example: None, .. } = step else { continue };
-            if self.used.contains(line) || !names.iter().any(is_same_name) || !is_whole(text) {
-                continue;
-            }
-
-            let Some(content) = session.read_file(at, path) else { return };
-            let objects = kubectl::yaml_documents(&content).unwrap_or_default();
-            let has_all = kubectl::yaml_documents(text).is_ok_and(|shown| shown.iter().all(|it| objects.contains(it)));
-            if has_all || content.trim() == text.trim() {
-                self.used.insert(*line);
-            } else {
-                self.other_versions.insert(*line, path.to_owned());
-            }
-        }
     }
 
     /// Lets `cd` find a folder of the project that the page names by its place in a clone of the repository.

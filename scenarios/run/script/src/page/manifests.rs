@@ -20,7 +20,7 @@ fn words(text: &str) -> Vec<&str> {
 }
 
 /// Whether a command creates objects from files.
-fn applies(text: &str) -> bool {
+pub(super) fn applies(text: &str) -> bool {
     let words = words(text);
     let has = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
     has(&["apply", "create", "replace"]) && has(&["-f", "-k", "--filename"])

@@ -10,6 +10,7 @@
 //! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
+//! * `versions` – blocks that show a file which is there already.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 //! * `manifests` – those that the page shows and leaves to the reader to apply.
 //! * `check` – the check of an exercise, in a copy of the cluster.
@@ -50,6 +51,7 @@ mod tests;
 #[cfg(test)]
 mod tool_tests;
 mod unsimulated;
+mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -171,6 +173,8 @@ pub(super) struct Following {
     variables: BTreeSet<String>,
     /// Files that the page shows and that were saved, with the lines that show them.
     saved: BTreeMap<String, usize>,
+    /// Files that commands have named, each with the line of the first.
+    first_uses: BTreeMap<String, usize>,
     /// Files that were opened in an editor, with the lines of the commands.
     edited: BTreeMap<String, usize>,
     /// Files that commands have written.
@@ -273,6 +277,7 @@ impl Following {
             printed: Vec::new(),
             names: Vec::new(),
             saved: BTreeMap::new(),
+            first_uses: BTreeMap::new(),
             edited: BTreeMap::new(),
             written: BTreeMap::new(),
             folder: String::new(),

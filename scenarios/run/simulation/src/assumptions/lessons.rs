@@ -42,7 +42,7 @@ pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
     Row {
         id: "file-content",
         manual: ("a command of a lesson names a file that is not there", "it is a block above, or lies elsewhere"),
-        what: "no command has made {subject}",
+        what: "{subject} is not where the command looks for it",
         assumed: "it is assumed to be {detail}",
         setting: Some("the directive `file`"),
     },

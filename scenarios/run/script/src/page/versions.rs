@@ -1,0 +1,101 @@
+//! Blocks that show a file which is there already: as it is, as it once was, or as the reader has to change it.
+
+use page::Step;
+use serde_json::Value;
+use simulation::assumptions::LessonAssumption;
+use simulation::session::Session;
+use simulation::session::workstation::TerminalId;
+
+use super::Following;
+use super::edits::is_whole;
+
+/// A block with the name of a file.
+struct Version<'a> {
+    line: usize,
+    text: &'a str,
+    has_directive: bool,
+}
+
+impl Following {
+    /// Replaces a file that no block has made by the latest block with its name, if the page tells of an edit.
+    /// `first_use` is the line of the first command that named the file; `None` if this command applies nothing.
+    pub(super) fn save_version(
+        &mut self,
+        session: &mut Session,
+        at: TerminalId,
+        path: &str,
+        line: usize,
+        first_use: Option<usize>,
+    ) -> bool {
+        let page = self.run.page.clone();
+        let versions = versions(&page.steps, path);
+        let (above, below) = versions.split_at(versions.partition_point(|version| version.line < line));
+        let Some(latest) = above.last() else { return false };
+
+        let is_overwritten = self.written_at(path).is_some_and(|written| written > latest.line);
+        if is_overwritten || self.saved.contains_key(path) || self.used.contains(&latest.line) {
+            return false;
+        }
+        let Some(content) = session.read_file(at, path) else { return false };
+
+        // A single block that differs from the project's file may just be an outdated copy.
+        let is_edit = first_use.is_some_and(|first_use| {
+            let is_changed_later = below.iter().any(|later| is_edit_of(later.text, latest.text));
+            is_edit_of(latest.text, &content) && (first_use < latest.line || is_changed_later)
+        });
+        if !is_edit && !latest.has_directive {
+            return false;
+        }
+
+        session.save_file(at, path, latest.text.as_bytes().to_vec());
+        self.note_saved(path, latest.line, LessonAssumption::FileEdit);
+        true
+    }
+
+    /// Notes which of the blocks with the name of a file show what a command is about to read.
+    pub(super) fn compare_versions(&mut self, session: &Session, at: TerminalId, path: &str) {
+        let page = self.run.page.clone();
+        let is_same_name = |name: &String| name.rsplit('/').next() == path.rsplit('/').next();
+        for step in &page.steps {
+            let Step::File { line, names, text, example: None, .. } = step else { continue };
+            if self.used.contains(line) || !names.iter().any(is_same_name) || !is_whole(text) {
+                continue;
+            }
+
+            let Some(content) = session.read_file(at, path) else { return };
+            let objects = kubectl::yaml_documents(&content).unwrap_or_default();
+            let has_all = kubectl::yaml_documents(text).is_ok_and(|shown| shown.iter().all(|it| objects.contains(it)));
+            if has_all || content.trim() == text.trim() {
+                self.used.insert(*line);
+            } else {
+                self.other_versions.insert(*line, path.to_owned());
+            }
+        }
+    }
+}
+
+/// The blocks that name a file, in the order of the page. `v1/web.yaml` does not name `v2/web.yaml`.
+fn versions<'a>(steps: &'a [Step], path: &str) -> Vec<Version<'a>> {
+    let is_same_file = |name: &String| {
+        let mut parts = name.rsplit('/').zip(path.rsplit('/'));
+        parts.all(|(one, other)| one == other || [one, other].iter().any(|part| matches!(*part, "" | "." | "~")))
+    };
+    let version = |step: &'a Step| {
+        let Step::File { line, names, text, example: None, named, .. } = step else { return None };
+        let has_directive = *named && names.first().is_some_and(is_same_file);
+        let is_mentioned = !named && names.iter().any(is_same_file);
+        (has_directive || is_mentioned).then_some(Version { line: *line, text, has_directive })
+    };
+    steps.iter().filter_map(version).collect()
+}
+
+/// Whether a whole manifest has all the objects of an older one, and changes or adds something.
+fn is_edit_of(new: &str, old: &str) -> bool {
+    let Ok(new_objects) = kubectl::yaml_documents(new) else { return false };
+    let Ok(old_objects) = kubectl::yaml_documents(old) else { return false };
+
+    let is_kept = |old: &Value| {
+        new_objects.iter().any(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == old["metadata"]["name"])
+    };
+    is_whole(new) && new_objects != old_objects && old_objects.iter().all(is_kept)
+}
