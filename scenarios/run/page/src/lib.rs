@@ -90,6 +90,6 @@ pub use task::Task;
 pub use translate::translate;
 pub use typography::straightened;
 pub use untyped::{Omission, Untyped};
-pub use update::{Edit, edits, update};
+pub use update::{Edit, as_one_block, edits, update};
 pub use urls::{UrlFinder, UrlUse};
 pub use variables::{open_variables, variables};

@@ -82,6 +82,12 @@ fn replacements(page: &Page, body: &str, outputs: &[(usize, String)]) -> Vec<(Ra
     update.in_original(&Lines::new(body))
 }
 
+/// The outputs of several commands as [`update`] writes them below their block.
+#[doc(hidden)]
+pub fn as_one_block(outputs: &[&str]) -> String {
+    outputs.iter().flat_map(|output| printed(output)).flat_map(|line| [line, "\n"]).collect()
+}
+
 /// The lines of an output as a terminal shows them, without blanks around it.
 fn printed(output: &str) -> Vec<&str> {
     let lines = output.split('\n').map(|line| line.trim_end().rsplit('\r').next().unwrap_or_default().trim_end());

@@ -60,10 +60,20 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
             lines.extend(reason.iter().map(ToString::to_string));
         }
         (None, Some(code)) if code != 0 && !command.fails => {
-            let why = outcome.stderr.lines().next().unwrap_or("no message");
-            lines.push(format!("fails with exit code {code}, which the page does not say: {why}"));
+            let message = outcome.stderr.lines().map(str::trim).find(|line| !line.is_empty());
+            if !message.is_some_and(|message| is_shown_below_block(run, number, message)) {
+                let why = message.unwrap_or("no message");
+                lines.push(format!("fails with exit code {code}, which the page does not say: {why}"));
+            }
         }
         _ => {}
     }
     lines
+}
+
+/// Whether the output that a command shares with later ones of its block has this line.
+fn is_shown_below_block(run: &PageRun, number: usize, line: &str) -> bool {
+    let mut later = run.page.commands().skip(number).enumerate();
+    let next_output = later.find_map(|(distance, command)| Some((distance, command.shown.as_ref()?)));
+    next_output.is_some_and(|(distance, shown)| distance < shown.commands && shown.text.contains(line))
 }

@@ -146,9 +146,13 @@ impl Check<'_> {
         self.check_other_values(page_run)?;
 
         let compares_nothing = !self.update && page_run.page.commands().all(|command| command.shown.is_none());
-        if compares_nothing && let Some(outputs) = inline_outputs(page_run) {
-            let path = self.test.path.display();
-            self.trial.warnings.push(format!("{path}: no output was compared. The page lacks {outputs}"));
+        if compares_nothing {
+            let has_printed = page_run.outcomes.values().any(|outcome| !outcome.output.trim().is_empty());
+            let of_blocks = (has_printed && run.checks.passed == 0).then(|| "outputs; --update writes them".to_owned());
+            if let Some(outputs) = inline_outputs(page_run).or(of_blocks) {
+                let path = self.test.path.display();
+                self.trial.warnings.push(format!("{path}: no output was compared. The page lacks {outputs}"));
+            }
         }
 
         let failure = if self.update { None } else { page::differences(page_run, &self.script.name) };

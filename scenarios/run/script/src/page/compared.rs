@@ -19,10 +19,12 @@ impl PageRun {
                 return Some((number, own));
             }
             // The output of a block may stand below its last command, and binary output as it was printed.
-            let block = (shown.commands > 1).then(|| self.output_of_block(number, command));
+            let outputs = (shown.commands > 1).then(|| self.outputs_of_block(number, shown.commands));
+            let block = outputs.as_ref().map(|outputs| outputs.concat());
             let of_block = block.as_deref().map(with);
+            let as_updated = outputs.map(|outputs| with(&page::as_one_block(&outputs)));
             let raw = outcome.stdout.contains('\0').then(|| with(&outcome.stdout));
-            let right = of_block.iter().cloned().chain(raw).find(is_right);
+            let right = of_block.iter().cloned().chain(as_updated).chain(raw).find(is_right);
 
             let begins_as_block = block.is_some_and(|block| block.lines().next() == shown.text.lines().next());
             Some((number, right.or(of_block.filter(|_| begins_as_block)).unwrap_or(own)))
@@ -30,9 +32,9 @@ impl PageRun {
         self.page.commands().enumerate().filter_map(compared).collect()
     }
 
-    /// What the commands have printed to which the output below this one may belong.
-    fn output_of_block(&self, number: usize, command: &page::Command) -> String {
-        let first = (number + 1).saturating_sub(command.shown.as_ref().map_or(1, |shown| shown.commands.max(1)));
+    /// What a command and those before it have printed, so many in all.
+    fn outputs_of_block(&self, number: usize, commands: usize) -> Vec<&str> {
+        let first = (number + 1).saturating_sub(commands);
         self.outcomes.range(first..=number).map(|(_, outcome)| outcome.output.as_str()).collect()
     }
 }
