@@ -14,6 +14,8 @@ pub mod answer;
 #[cfg(test)]
 mod autoscaler_tests;
 #[cfg(test)]
+mod chart_tests;
+#[cfg(test)]
 mod cloud_tests;
 pub mod cluster;
 pub mod delivery;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wavetank_reports::account::Subject;
 use wavetank_reports::from_trace;
-use wavetank_reports::series::{Chart, Hue, Panel, Unit};
+use wavetank_reports::series::{Chart, Hue, Line, Panel, Unit};
 
 use super::Outcome;
 use crate::resilience::{label, line};
@@ -13,6 +13,8 @@ use crate::session::{Nanos, Session};
 
 /// Limit on panels.
 const PANELS: usize = 6;
+const AVAILABLE: &str = "available";
+const DESIRED: &str = "desired";
 
 /// The chart; `None` if no workload was affected. `title` says what the change was.
 pub fn of(outcome: &Outcome, before: &Session, after: &Session, title: &str) -> Option<Chart> {
@@ -25,7 +27,7 @@ pub fn of(outcome: &Outcome, before: &Session, after: &Session, title: &str) -> 
     let panels = affected.filter_map(|one| {
         let old = old.get(&one.workload).map_or(&[][..], |followed| &followed.steps);
         let mut panel = panel(&one.workload, new.get(&one.workload)?, after.now());
-        panel.lines.insert(1, line("available without the change", Hue::Member(1), old, after.now(), |step| step.2));
+        panel.lines.insert(0, line("available without the change", Hue::Member(1), old, after.now(), |step| step.2));
         Some(panel)
     });
     chart(panels, after, title)
@@ -49,9 +51,10 @@ fn panel(name: &str, followed: &Followed, end: Nanos) -> Panel {
         title: name.to_owned(),
         detail: "pods".to_owned(),
         unit: Unit::Count,
+        // The dashed line comes last, or the others would hide it.
         lines: vec![
-            line("desired", Hue::Wanted, &followed.steps, end, |step| step.1),
-            line("available", Hue::Member(0), &followed.steps, end, |step| step.2),
+            line(AVAILABLE, Hue::Member(0), &followed.steps, end, |step| step.2),
+            line(DESIRED, Hue::Wanted, &followed.steps, end, |step| step.1),
         ],
         ..Panel::default()
     }
@@ -67,6 +70,24 @@ fn chart(panels: impl Iterator<Item = Panel>, after: &Session, title: &str) -> O
     let world = after.world();
     let (marks, bands) =
         from_trace::marks_and_faults(world.trace().landmarks(), world.setup(), after.zero(), world.now());
+
+    // A question runs for many minutes, in which an outage of seconds could not be seen.
+    let last_event = recovery(&panels).map(|at| marks.iter().map(|mark| mark.at).fold(at, Nanos::max));
+    let end = last_event.filter(|at| *at > start).map_or(end, |at| end.min(at + (at - start) / 4));
+
     let subtitle = from_trace::subtitle(world.setup());
     Some(Chart { title: title.to_owned(), subtitle, start, end, panels, marks, bands })
+}
+
+/// The time of the last change; `None` if a workload still lacks pods at the end.
+fn recovery(panels: &[Panel]) -> Option<Nanos> {
+    let last_value = |panel: &Panel, statistic: &str| {
+        panel.lines.iter().find(|line| line.statistic == statistic)?.points.last()?.value
+    };
+    if panels.iter().any(|panel| last_value(panel, AVAILABLE) < last_value(panel, DESIRED)) {
+        return None;
+    }
+
+    let last_change = |line: &Line| Some(line.points.windows(2).rfind(|pair| pair[0].value != pair[1].value)?[1].at);
+    panels.iter().flat_map(|panel| &panel.lines).filter_map(last_change).max()
 }
