@@ -228,6 +228,21 @@ fn a_quorum_or_a_budget_says_how_many_pods_are_needed() {
 }
 
 #[test]
+fn a_stateful_set_that_may_be_a_quorum_is_pointed_out() {
+    const WARNING: &str = "statefulset/votes lacks a majority of its pods";
+    let folder = saved("majority", &[workload("StatefulSet", "votes", 3, "shop/votes:1"), deployment("web", 3)]);
+
+    let printed = ask(&folder, LOSE_MOST).says("Degraded: ").says(WARNING).stdout;
+    assert_eq!(printed.matches("lacks a majority").count(), 1, "{printed}");
+    assert!(!ask(&folder, "lose worker-1 for 1m").says("Degraded: ").stdout.contains(WARNING));
+
+    folder.write("wavetank.toml", "[[workloads]]\nname = '*/votes'\nneeds = 1");
+    assert!(!ask(&folder, LOSE_MOST).says("Degraded: ").stdout.contains(WARNING));
+    folder.write("wavetank.toml", "[[workloads]]\nname = '*/votes'\nneeds = 'majority'");
+    ask(&folder, LOSE_MOST).says("Outage: statefulset/votes has no quorum");
+}
+
+#[test]
 fn an_autoscaled_workload_is_tried_at_its_minimum() {
     let target = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"});
     let limits = json!({"scaleTargetRef": target, "minReplicas": 3, "maxReplicas": 9});

@@ -49,7 +49,7 @@ pub struct Verdict {
     /// Findings that the team accepts or tolerates.
     pub accepted: Vec<Finding>,
     pub coverage: Coverage,
-    /// Settings and objects that have no effect.
+    /// Settings and objects that have no effect, and findings that may be too mild.
     pub warnings: Vec<String>,
     /// All that were in force.
     #[doc(hidden)]
@@ -79,6 +79,7 @@ impl Verdict {
         unjudged.iter_mut().for_each(|one| one.accepted = acceptance.of_unjudged(one));
 
         let (accepted, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|one| one.accepted.is_some());
+        let possible_quorums = service::possible_quorums(inventory, &findings);
         let short =
             causes.before.initial.iter().filter(|(who, (desired, available))| available < desired && who.kind != "Job");
         let why = |who: &Subject| Some((who.clone(), causes.before.first_obstacles.get(who)?.clone()));
@@ -91,6 +92,7 @@ impl Verdict {
                 acceptance.warnings(),
                 inventory.session.unknown_fields(),
                 service::warnings(inventory),
+                possible_quorums,
                 selectors::warnings(inventory),
                 evidence::warnings(inventory),
             ]

@@ -1,7 +1,7 @@
 //! Judges a workload as part of its service: the pods behind one Service or budget are counted together, against the
 //! number that the team, a quorum or the budget needs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
@@ -82,6 +82,28 @@ pub(super) fn warnings(inventory: &Inventory) -> Vec<String> {
         is_too_small.then(|| format!("{who} needs {needed} pods, and is scaled to {desired}"))
     };
     inventory.followed.keys().filter(|who| who.kind != "Job").filter_map(warning).collect()
+}
+
+/// A StatefulSet with an image that `roles.yaml` lacks may be a quorum, and then its mild finding is an outage.
+pub(super) fn possible_quorums(inventory: &Inventory, findings: &[Finding]) -> Vec<String> {
+    let lacks_majority = |finding: &&Finding| match finding.effect {
+        Effect::Fewer { available, desired } | Effect::Missing { available, desired } => {
+            finding.level == Level::Degraded && desired >= WHOLE_QUORUM && 2 * available <= desired
+        }
+        _ => false,
+    };
+    let has_unknown_needs = |who: &&Subject| {
+        who.kind == "StatefulSet" && inventory.stated(who).needs.or_else(|| roles::needs(inventory, who)).is_none()
+    };
+
+    let workloads = findings.iter().filter(lacks_majority).map(|finding| &finding.who).filter(has_unknown_needs);
+    let warning = |who: &Subject| {
+        format!(
+            "{who} lacks a majority of its pods, and is assumed to work with one; if it needs a quorum, set \
+             `needs = \"majority\"` for it below [[workloads]] in wavetank.toml"
+        )
+    };
+    BTreeSet::from_iter(workloads).into_iter().map(warning).collect()
 }
 
 /// Each Service of a workload must keep its pods, so the one that fares worst decides.
