@@ -23,6 +23,7 @@ const NONE_LOST: &str = "no request lost";
 const NO_FURTHER: &str = "no further request lost";
 const SOME_LOST: &str = "some requests lost";
 const AT_STOP: &str = "a pod starts or stops";
+const NO_ANSWER: &str = "a pod does not answer";
 const AT_START: &str = " after the first moment";
 /// Without a hook, a pod's end races with kube-proxy. Whether a request falls between them is chance.
 const NO_HOOK: &str = " (no preStop hook)";
@@ -35,6 +36,7 @@ pub(in crate::snapshot) fn without_chance(text: &str) -> String {
     text.replace(NO_FURTHER, NONE_LOST)
         .replace(AT_START, "")
         .replace(&format!("{SOME_LOST}: {AT_STOP}{NO_HOOK}"), &lucky)
+        .replace(&format!("{SOME_LOST}: {NO_ANSWER}{NO_HOOK}"), &lucky)
 }
 
 impl Outcome<'_> {
@@ -97,10 +99,13 @@ impl Outcome<'_> {
         }
 
         let Some(service) = service else { return Some(fact) };
-        let may_race = losses.has_stop && main.is_none_or(|(occasion, _)| occasion == Occasion::Stop);
+        let is_at_stop = main.is_none_or(|(occasion, _)| occasion == Occasion::Stop);
         fact.displaced = self.displaced_behind(service, step);
         if let Some(settings) = self.settings_behind(service, step) {
             fact.remarks = vec![("NetworkPolicy".to_owned(), settings.of_policies())];
+            // Without a probe, how long a new pod is ready before it answers depends on chance, such as an image pull.
+            let is_ready_early = !settings.has("readinessProbe") && fact.text == format!("{SOME_LOST}: {NO_ANSWER}");
+            let may_race = losses.has_stop && (is_at_stop || is_ready_early);
             if may_race && !settings.has("lifecycle/preStop") {
                 fact.text += NO_HOOK;
                 fact.text += if settings.has("readinessProbe") { "" } else { NO_PROBE };
@@ -171,7 +176,7 @@ fn words(losses: &Losses, occasion: Occasion) -> String {
     let causes: BTreeSet<String> = reasons.map(|(_, reason)| cause(*reason)).collect();
     match occasion {
         Occasion::Stop => AT_STOP.to_owned(),
-        _ if causes.is_empty() => "a pod does not answer".to_owned(),
+        _ if causes.is_empty() => NO_ANSWER.to_owned(),
         _ => Vec::from_iter(causes).join("; "),
     }
 }
