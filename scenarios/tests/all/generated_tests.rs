@@ -51,6 +51,28 @@ fn other_files_among_the_manifests_are_not_applied() {
 }
 
 #[test]
+fn a_manifest_that_is_added_beside_other_files_is_tested() {
+    let folder = with_files(&[("deploy/web.yaml", WEB), ("deploy/local/compose.yaml", "services: {}\n")]);
+    folder.run(GENERATE).ends(0).says(COMES_UP);
+    folder.run("test tests/1-start.rhai --update").ends(0);
+
+    let policy = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny}, \
+        spec: {podSelector: {}, policyTypes: [Ingress]}}";
+    folder.write("deploy/deny.yaml", policy);
+    folder.run("test tests/1-start.rhai").ends(1).says("NetworkPolicy");
+}
+
+#[test]
+fn services_whose_callers_are_unknown_are_named() {
+    // web is a NodePort Service, and its settings name cart.
+    let internal = |name: &str| WEB.replace("web", name).replace("NodePort", "ClusterIP");
+    let blog = internal("blog");
+    let cart = internal("cart");
+    let folder = with_files(&[("deploy/web.yaml", WEB), ("deploy/blog.yaml", &blog), ("deploy/cart.yaml", &cart)]);
+    folder.run(GENERATE).ends(0).says("do not show which workloads call service/blog;");
+}
+
+#[test]
 fn an_application_that_does_not_come_up_is_reported() {
     for (old, new, cause) in [
         ("Ref: {name: web-settings}", "Ref: {name: gone}", "configmap \"gone\" not found"),
@@ -69,7 +91,7 @@ fn a_refusal_names_its_cause_and_writes_nothing() {
         ("tests/4-drain.rhai", "// mine", "drain.rhai exists already"),
         ("deploy/web/Chart.yaml", "name: web", "name the folder of its Chart.yaml"),
         ("deploy/prod/kustomization.yaml", "resources: []", "name the one to test: deploy/prod"),
-        ("deploy/copy.yaml", &WEB.replace("1.4.0", "2"), "deployment/web twice"),
+        ("deploy/copy.yaml", &WEB.replace("1.4.0", "2"), "in deploy/copy.yaml and in deploy/web.yaml"),
         ("deploy/web.yaml", &WEB.replace("{name: web}", "{name: '${APP}'}"), "invalid name"),
         ("deploy/web.yaml", "a: b\n c: d", "cannot read deploy/web.yaml"),
         ("deploy/web.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", "nothing to test"),
@@ -94,4 +116,19 @@ fn a_missing_service_and_a_recorded_outage_are_pointed_out() {
     folder.run("new --tests-for web.yaml").ends(0).says("no Service to send requests to");
     let updated = folder.run("test tests/4-drain.rhai --update").ends(0);
     updated.says("1 written").prints_error("no pod of deployment/web was available");
+}
+
+#[test]
+fn a_rollout_of_a_pod_without_probes_has_one_outcome_with_every_seed() {
+    let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {a: b}}, \
+        template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: shop/web, \
+        ports: [{containerPort: 80}]}, {name: cache, image: memcached}]}}}}";
+    let service =
+        "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {a: b}, ports: [{port: 80}]}}";
+    let folder = with_files(&[("deploy/web.yaml", web), ("deploy/service.yaml", service)]);
+    folder.run(GENERATE).ends(0);
+
+    folder.run("test tests/3-rollout.rhai --update").ends(0);
+    assert!(folder.read("tests/3-rollout.snapshot").contains("(no preStop hook) (no readinessProbe)"));
+    folder.run("test tests/3-rollout.rhai --seeds 1..4").ends(0);
 }

@@ -8,6 +8,7 @@ use wavetank_engine::objects::labels::subdomain_errors;
 use wavetank_engine::objects::quantity::Quantity;
 
 use crate::error::Error;
+use crate::sources::Sources;
 
 /// Workloads and Services are sorted, so the tests do not depend on the order of the manifests.
 pub(crate) struct Application<'a> {
@@ -26,26 +27,31 @@ pub(crate) struct Workload<'a> {
 }
 
 impl<'a> Application<'a> {
-    pub fn of(objects: &'a [Value]) -> Result<Self, Error> {
+    pub fn of(sources: &'a Sources) -> Result<Self, Error> {
+        let objects = &sources.objects;
+        let with_origins = objects.iter().zip(&sources.origins);
         let mut sorted = BTreeMap::new();
-        for object in objects.iter().filter(|object| pod_of(object).is_some() || is_kind(object, "Service")) {
+        for (object, origin) in with_origins.filter(|(it, _)| pod_of(it).is_some() || is_kind(it, "Service")) {
             // After this check, names are safe as words of a command.
             if let Some(name) = [name(object), namespace(object)].iter().find(|it| !subdomain_errors(it).is_empty()) {
                 return Err(Error::InvalidName { kind: text(object, "/kind").to_owned(), name: name.to_string() });
             }
-            if sorted.insert(target(object), object).is_some_and(|earlier| earlier != object) {
-                return Err(Error::Duplicate(target(object)));
+            if let Some((earlier, first)) = sorted.insert(target(object), (object, origin))
+                && earlier != object
+            {
+                return Err(Error::Duplicate { object: target(object), first: first.clone(), second: origin.clone() });
             }
         }
 
+        let sorted: Vec<&Value> = sorted.into_values().map(|(object, _)| object).collect();
         let workload =
             |object: &'a Value| Some(Workload { object, pod: pod_of(object)?, replicas: replicas(object, objects) });
-        let workloads: Vec<Workload<'a>> = sorted.values().copied().filter_map(workload).collect();
+        let workloads: Vec<Workload<'a>> = sorted.iter().copied().filter_map(workload).collect();
         if workloads.is_empty() {
             return Err(Error::NoWorkloads);
         }
 
-        let services = sorted.into_values().filter(|object| is_kind(object, "Service")).collect();
+        let services = sorted.into_iter().filter(|object| is_kind(object, "Service")).collect();
         Ok(Application { objects, workloads, services })
     }
 

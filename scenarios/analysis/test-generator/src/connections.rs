@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use wavetank_engine::objects::selector::Selector;
 
 use crate::application::{Application, Workload, namespace, target, texts};
+use crate::text::joined;
 
 const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 /// Maximum number of the application's own callers that are tried for a port.
@@ -21,6 +22,8 @@ pub(crate) struct Connections {
     pub stand_ins: BTreeMap<String, Value>,
     /// Their namespaces, by name.
     pub namespaces: BTreeMap<String, Value>,
+    /// Internal Services that the application's other workloads could call, while none is known to.
+    without_callers: BTreeSet<String>,
 }
 
 /// The arguments of `traffic`.
@@ -52,6 +55,11 @@ impl Connections {
                 from.push("outside".to_owned());
             }
 
+            let is_internal = matches!(text(service, "/spec/type"), "" | "ClusterIP");
+            if is_internal && callers.is_empty() && peers.is_empty() && !strangers.is_empty() {
+                connections.without_callers.insert(target(service));
+            }
+
             for client in from {
                 let caller = client.split(['/', ' ']).nth(1).unwrap_or(&client);
                 let name = format!("{caller}-to-{}", application.name_of_port(service, port));
@@ -64,6 +72,14 @@ impl Connections {
             }
         }
         connections
+    }
+
+    /// Says for which Services the network test may try the wrong client.
+    pub fn note(&self) -> Option<String> {
+        (!self.without_callers.is_empty()).then(|| {
+            let services = joined(self.without_callers.iter().cloned(), ", ");
+            format!("the manifests do not show which workloads call {services}; if any do, add them to 2-network.rhai")
+        })
     }
 
     /// Adds a Deployment for a peer in a namespace that is not the application's, and returns its target.

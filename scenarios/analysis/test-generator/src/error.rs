@@ -25,8 +25,12 @@ pub enum Error {
         "the manifests have no Deployment, StatefulSet, DaemonSet, Job, CronJob or Pod, so there is nothing to test"
     )]
     NoWorkloads,
-    #[error("the manifests have {0} twice, with different content\nhelp: name the files of one environment")]
-    Duplicate(String),
+    #[error(
+        "the manifests have {object} twice, with different content: in {first} and in {second}\n\
+         help: name only the files that you deploy together, as in: wavetank new --tests-for {}",
+        command_line::quoted(.first)
+    )]
+    Duplicate { object: String, first: String, second: String },
     #[error("the manifests have a {kind} with the invalid name or namespace {name:?}\nhelp: render templates first")]
     InvalidName { kind: String, name: String },
     #[error(

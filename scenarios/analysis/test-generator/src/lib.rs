@@ -29,6 +29,7 @@ use simulation::files::UserFiles;
 use simulation::render;
 
 use crate::application::Application;
+use crate::connections::Connections;
 pub use crate::error::Error;
 use crate::project::Project;
 use crate::scripts::Suite;
@@ -52,17 +53,19 @@ pub struct Generated {
 pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options) -> Result<Generated, Error> {
     let project = Project::around(&UserFiles::real(), folder)?;
     let sources = Sources::read(&project, manifests, options)?;
-    let application = Application::of(&sources.objects)?;
+    let application = Application::of(&sources)?;
 
     let mut notes = sources.notes.clone();
     if application.service_ports().is_empty() {
         notes.push("the manifests have no Service to send requests to, so the tests cannot show lost ones".to_owned());
     }
+    let connections = Connections::of(&application);
+    notes.extend(connections.note());
     let images = images::describe(&application, &project, &mut notes);
     let stand_ins = stand_ins::for_cluster(&application, &project, &mut notes);
     let suite = Suite { application: &application, project: &project, sources: &sources, images: &images, stand_ins };
     let files: Vec<(PathBuf, String)> =
-        suite.files().into_iter().map(|(name, text)| (folder.join(name), text)).collect();
+        suite.files(&connections).into_iter().map(|(name, text)| (folder.join(name), text)).collect();
 
     if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
         return Err(Error::Exists(path.clone()));

@@ -36,11 +36,10 @@ impl Suite<'_> {
     /// Paths in the folder of the tests, and texts. A test that would have nothing to do is left out.
     ///
     /// Tests are numbered, so that the first to fail is the simplest that shows an error.
-    pub fn files(&self) -> Vec<(&'static str, String)> {
-        let connections = Connections::of(self.application);
+    pub fn files(&self, connections: &Connections) -> Vec<(&'static str, String)> {
         let mut files = vec![(START, self.start())];
         if !connections.all.is_empty() || can_follow_ingresses(self.application) {
-            files.push(("2-network.rhai", self.network(&connections)));
+            files.push(("2-network.rhai", self.network(connections)));
         }
         if self.application.rolling().next().is_some() {
             files.push(("3-rollout.rhai", template!("rollout.rhai")));

@@ -23,6 +23,8 @@ const CHART: &str = "Chart.yaml";
 #[derive(Default)]
 pub(crate) struct Sources {
     pub objects: Vec<Value>,
+    /// For each object, the file, kustomization or chart that has it.
+    pub origins: Vec<String>,
     /// They apply the objects, in the folder of the tests.
     pub statements: Vec<String>,
     pub notes: Vec<String>,
@@ -49,7 +51,7 @@ impl Sources {
                 plain.extend(sources.folder(project, &path)?);
             } else {
                 let objects = objects_in(project, &path)?.filter(|objects| !objects.is_empty());
-                sources.objects.extend(objects.ok_or_else(|| Error::NoManifests(path.clone()))?);
+                sources.add(&path, objects.ok_or_else(|| Error::NoManifests(path.clone()))?);
                 plain.push(path);
             }
         }
@@ -61,9 +63,14 @@ impl Sources {
         Ok(sources)
     }
 
+    fn add(&mut self, origin: &str, objects: Vec<Value>) {
+        self.objects.extend(objects);
+        self.origins.resize(self.objects.len(), origin.to_owned());
+    }
+
     fn kustomization(&mut self, project: &Project, folder: &str) -> Result<(), Error> {
         match kubectl::kustomized(&Layers(&project.root), folder) {
-            Ok(objects) if !objects.iter().any(render::deploys_others) => self.objects.extend(objects),
+            Ok(objects) if !objects.iter().any(render::deploys_others) => self.add(folder, objects),
             _ => return self.rendered(project, folder, &Options::default()),
         }
         self.statements.push(apply(&format!("-k {}", argument(project, folder))));
@@ -75,7 +82,7 @@ impl Sources {
         let values = options.values.iter().map(|path| within(project, path)).collect::<Result<Vec<_>, _>>()?;
         let mut from_root = options.clone();
         from_root.values = values.iter().map(PathBuf::from).collect();
-        self.objects.extend(render::for_script(&project.root, path, &from_root)?);
+        self.add(path, render::for_script(&project.root, path, &from_root)?);
 
         let list = |texts: &[String]| {
             (!texts.is_empty()).then(|| format!("[{}]", joined(texts.iter().map(|it| literal(it)), ", ")))
@@ -92,7 +99,7 @@ impl Sources {
         Ok(())
     }
 
-    /// Returns what to apply: the folder, or its manifests one by one if kubectl would stumble over other files.
+    /// Returns what kubectl is to apply: the folder, or its manifests one by one if the tests are in it too.
     fn folder(&mut self, project: &Project, folder: &str) -> Result<Vec<String>, Error> {
         let has_tests = project.tests.starts_with(project.root.path.join(folder));
         let is_skipped = |name: &str| has_tests && (name.starts_with('.') || SKIPPED.contains(&name));
@@ -113,7 +120,7 @@ impl Sources {
         let mut manifests = Vec::new();
         for path in &paths {
             if let Some(objects) = objects_in(project, path)? {
-                self.objects.extend(objects);
+                self.add(path, objects);
                 manifests.push(path.to_string());
             }
         }
@@ -121,12 +128,19 @@ impl Sources {
         if manifests.is_empty() {
             return Err(Error::NoManifests(folder.to_owned()));
         }
-        if manifests.len() == paths.len() && !has_tests {
+        if has_tests {
+            self.notes.push(format!(
+                "{folder}/ also contains the tests, so lib/app.rhai names each manifest; add new ones there"
+            ));
+            return Ok(manifests);
+        }
+        if manifests.len() == paths.len() {
             return Ok(vec![folder.to_owned()]);
         }
-        self.notes
-            .push(format!("{folder}/ also has other files, so lib/app.rhai names each manifest; add new ones there"));
-        Ok(manifests)
+
+        // kubectl would fail at the other files, and a list of today's manifests would miss later ones.
+        self.statements.push(format!("apply(render({}));", literal(&from_tests(project, folder))));
+        Ok(Vec::new())
     }
 }
 
