@@ -15,13 +15,43 @@ use super::shell_words::path_word;
 const DEPTH: usize = 3;
 const KUBECTL_WORDS: [&str; 8] = ["kubectl", "get", "apply", "create", "describe", "delete", "logs", "rollout"];
 
+/// Why a path of the command line is not what its command takes.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum InputError {
+    #[error("{0}")]
+    Unreadable(String),
+    #[error("{reason}{}", help_for_manifests(folder))]
+    NoCourse { folder: PathBuf, reason: String },
+    #[error(
+        "{} looks like manifests or a saved cluster, not a script or a page{}",
+        .0.display(), commands_for_manifests(.0)
+    )]
+    Manifests(PathBuf),
+    #[error("{} is a script, not manifests or a saved cluster{}", .0.display(), help_for_scripts(.0))]
+    Script(PathBuf),
+    #[error("{} is a page, not manifests or a saved cluster{}", .0.display(), help_for_scripts(.0))]
+    Page(PathBuf),
+}
+
+impl From<InputError> for String {
+    fn from(error: InputError) -> String {
+        error.to_string()
+    }
+}
+
 /// As [`Script::read`], for a path of the command line.
-pub(super) fn read_script(path: &Path) -> Result<Script, String> {
+pub(super) fn read_script(path: &Path) -> Result<Script, InputError> {
     let read = Script::read(path);
     // A folder may hold a lesson beside its manifests.
     if UserFiles::real().unrecorded().has_folder(path) {
         let is_course = || has(path, is_script, DEPTH) || has(path, is_lesson, DEPTH);
-        return read.map_err(|error| if is_course() { error } else { error + help_for_manifests(path).as_str() });
+        return read.map_err(|reason| {
+            if is_course() {
+                InputError::Unreadable(reason)
+            } else {
+                InputError::NoCourse { folder: path.into(), reason }
+            }
+        });
     }
 
     // A dump may be compressed, or too large for a script.
@@ -30,22 +60,17 @@ pub(super) fn read_script(path: &Path) -> Result<Script, String> {
         |script| !is_runnable(path) && !script.is_page() && begins_as_data(&script.text),
     );
     if is_data {
-        let help = commands_for_manifests(path);
-        return Err(format!(
-            "{} looks like manifests or a saved cluster, not a script or a page{help}",
-            path.display()
-        ));
+        return Err(InputError::Manifests(path.into()));
     }
-    read
+    read.map_err(InputError::Unreadable)
 }
 
 /// An error if all that should be manifests is scripts and pages. Among manifests, they are skipped.
-pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), String> {
+pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), InputError> {
     let are_runnable = paths.iter().all(|path| has(path, is_runnable, 0));
     let Some(path) = paths.first().filter(|_| are_runnable) else { return Ok(()) };
 
-    let what = if is_script(path) { "a script" } else { "a page" };
-    Err(format!("{} is {what}, not manifests or a saved cluster{}", path.display(), help_for_scripts(path)))
+    Err(if is_script(path) { InputError::Script(path.clone()) } else { InputError::Page(path.clone()) })
 }
 
 /// Lines to append to an error; empty unless the path has manifests.

@@ -86,7 +86,8 @@ fn run(args: &ShellArgs) -> Result<bool, Error> {
         options.interrupt = signals::catch_each_interrupt()?;
     }
     let interrupt = options.interrupt.clone();
-    let source = match args.script.as_deref().map(super::mix_ups::read_script).transpose().map_err(Error::Arguments)? {
+    let script = args.script.as_deref().map(super::mix_ups::read_script).transpose();
+    let source = match script.map_err(|error| Error::Arguments(error.to_string()))? {
         Some(script) => Source { files: UserFiles::real(), script, options },
         None => Source::empty(UserFiles::real(), options),
     };
