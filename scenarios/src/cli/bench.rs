@@ -28,7 +28,7 @@ pub(super) struct BenchArgs {
     /// Benchmarks to run, from the list below [default: all but the slow ones]
     #[arg(value_name = "BENCHMARK", hide_possible_values = true, value_parser = WORKLOADS.map(|one| one.name))]
     workloads: Vec<String>,
-    /// Print the figures as JSON
+    /// Print the results as JSON
     #[arg(long)]
     json: bool,
     /// Run one workload in this process and print its figures

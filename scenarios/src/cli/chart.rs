@@ -19,7 +19,7 @@ use super::{ERROR, FINE, print, write_stderr};
 /// Draw a chart of a run for a slide or a page
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Without --kind, the chart shows the lesson of the run, and its title states the finding. To choose rows, brackets and notes, save what --describe prints, edit it, and draw it with --figure.
+Without --kind, the chart shows the main events of the run, and its title summarises them. To choose rows, brackets and notes, save what --describe prints, edit it, and draw it with --figure.
 
 Kinds:
   timeline   what each component did, and the state of each pod
@@ -28,7 +28,7 @@ Kinds:
   pods       the state of each pod, by node, workload or version
   replicas   desired, existing and ready pods of each workload
   nodes      what pods request of each node: CPU and memory, or their number
-  queues     what waits, and how much
+  queues     the lengths of queues, such as the scheduler's
   losses     requests that were lost
   series     measured quantities of etcd, the API server and traffic
   architecture
@@ -63,10 +63,10 @@ pub(super) struct ChartArgs {
     /// What to draw [default: the main events; timeline with --detail high; cascade with --of]
     #[arg(long, short, value_name = "KIND", value_parser = AnyKind::parse)]
     kind: Option<AnyKind>,
-    /// Title of the chart; an empty one leaves it out [default: the finding]
+    /// Title of the chart; an empty one leaves it out [default: a summary of the run]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// Line below the title [default: a second finding]
+    /// Line below the title [default: a further result of the run]
     #[arg(long, value_name = "TEXT")]
     subtitle: Option<String>,
     /// First moment: a time such as 12s, the text of a mark, or an event [default: the first command, mark or fault]
@@ -93,7 +93,7 @@ pub(super) struct ChartArgs {
     /// Colour pods by state, version or workload
     #[arg(long, value_name = "MEANING", value_parser = figure_text::colors)]
     colors: Option<Colors>,
-    /// How much to show: low, normal (what fits) or high (everything, as high as necessary) [default: normal]
+    /// How much to show: low, normal (what fits) or high (everything, in a taller chart) [default: normal]
     #[arg(long, value_name = "LEVEL", value_parser = chart_request::detail)]
     detail: Option<Detail>,
     /// Light text on a dark background

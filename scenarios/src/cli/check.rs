@@ -41,20 +41,20 @@ const OF_CHANGE: &str = "A change to compare with";
 /// Try all single failures on manifests or a saved cluster; judge a change, and try remedies
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each zone and each node loses its power for 10 minutes, each node is drained, and the workers are upgraded. Each of \
-these is a question of `wavetank what-if`, which answers it at length.
+Each zone and each node loses its power for 10 minutes, each node is drained, and the workers are upgraded. For \
+the details of one of these failures, use `wavetank what-if`.
 
 The output folder gets the report as text, JSON, Markdown for a pull request, SARIF and a page, and the remedies \
 as remedy.yaml.
 
 Examples:
   wavetank check --base origin/main --fail-on blocked
-  wavetank check deploy/ --accept \"known before the gate\"
+  wavetank check deploy/ --accept \"known issue, fix planned\"
   wavetank check cluster.yaml
-  wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/mended
+  wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/fixed
   wavetank check cluster.yaml -f manifests/ --base main/manifests/ --fail-on blocked")]
 pub(super) struct CheckArgs {
-    /// Manifests, a chart or a saved cluster: files, folders, or - for standard input [default: that of wavetank.toml]
+    /// Manifests, a chart or a saved cluster: files, folders, or - for standard input [default: from wavetank.toml]
     #[arg(value_name = "CLUSTER")]
     from: Vec<PathBuf>,
     /// The same, as `what-if` takes it
@@ -123,7 +123,9 @@ pub(super) struct CheckArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Added {
+    /// Only report them
     Pass,
+    /// Count them
     Fail,
 }
 

@@ -28,7 +28,7 @@ use simulation::number::counted;
 #[command(after_help = "\
 Measured at the end of each run: used nodes, spread of the pods over nodes and zones, utilisation of the used nodes, stranded \
 resources (free, but too little on any single node for the largest pod of the run), and how long pods were pending (p50, p95, p99). \
-Over the whole run: time without pods, restarts and lost requests. With several seeds, figures are means over the runs, and percentiles are taken over all runs together. \
+Over the whole run: time without pods, restarts and lost requests. With several seeds, values are averaged over the runs, and percentiles are taken over all runs together. \
 runs.svg and runs.png show the first seed of the first four configurations on one time axis.
 
 Examples:

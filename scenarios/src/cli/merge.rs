@@ -17,14 +17,14 @@ use super::{ERROR, write_stderr};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The parts may be in one folder, which several machines have shared, or in several. The files are the same, byte for byte, as those of \
-one machine that has made all runs. Missing seeds are named such that --seeds takes them.
+one machine that has made all runs. Missing seeds are printed as a list for --seeds.
 
 Examples:
-  wavetank merge results                           where `wavetank sweep … --shard I/N --out results` has worked
+  wavetank merge results                           after `wavetank sweep … --shard I/N --out results`
   wavetank merge part-1 part-2 part-3 --out all
 
 Exit codes:
-  0  all runs are there, and all expectations held
+  0  all runs have finished, and all expectations held
   1  an expectation failed in some run
   2  the command or the script has an error, or output could not be written
   3  the simulator crashed in some run

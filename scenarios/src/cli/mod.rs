@@ -60,12 +60,11 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use simulation::files::{InputRecord, Role};
 use terminal::{print, print_json, write_stderr};
 
-/// Deterministic simulator of a Kubernetes cluster, driven by scripts
+/// Deterministic simulator of a Kubernetes cluster
 ///
-/// A script starts a simulated cluster (etcd, API servers, scheduler, controllers, kubelets), runs kubectl and etcdctl
-/// commands against it, lets virtual time pass and checks expectations. No real cluster, containers or network are
-/// needed. An hour of virtual time takes about a second, and the same script with the same seed gives the same output
-/// on every machine.
+/// Find what breaks your cluster, test and publish a course, or catch regressions of your manifests in CI. wavetank
+/// simulates etcd, API servers, scheduler, controllers and kubelets in virtual time. It needs no real cluster, no
+/// containers and no network, and the same input with the same seed gives the same output.
 #[derive(Debug, Parser)]
 #[command(name = "wavetank", version, max_term_width = 100, arg_required_else_help = true, after_help = EXAMPLES)]
 struct Cli {
@@ -75,23 +74,19 @@ struct Cli {
 
 const EXAMPLES: &str = "\
 Examples:
+  wavetank check deploy/                            which single failure causes an outage?
+  wavetank what-if --cluster c.yaml drain worker-2  try a drain on a copy of your cluster
+  wavetank run lesson.md                            run the commands of a Markdown page
+  wavetank book lesson.md                           publish it with its outputs and charts
+  wavetank new --tests-for deploy/                  write snapshot tests for your manifests
+  wavetank test tests/                              compare their results with the snapshots
   wavetank new my-lab                               write a short script, my-lab.rhai
-  wavetank new my-lab --template lab/04-scheduler   start from a script that comes with wavetank
   wavetank run my-lab.rhai                          run it; files go to out/my-lab/
-  wavetank run lab.md                               run the commands of a Markdown page
-  wavetank shell                                    type along: a terminal on a simulated cluster
-  wavetank run my-lab.rhai --seed 7                 run it with other random numbers
-  wavetank explain pod/web-0                        why is this pod on its node, in the latest run?
   wavetank why deployment/web --run my-lab          when and why were its pods ready?
-  wavetank chart --kind cascade                     from a command to a running pod, as a slide
-  wavetank what-if --cluster c.yaml drain worker-2  on a copy of your cluster
-  wavetank check c.yaml                             what does any single failure do to it?
-  wavetank serve -- kubectl get nodes               a real kubectl on a simulated cluster
-  wavetank test scripts/                            compare all scripts with their snapshots
   wavetank sweep my-lab.rhai --seeds 1..200         how much of a result is chance?
-  wavetank explore my-lab.rhai                      which timing breaks an expectation?
-  wavetank swarm --seeds 1..200                     random clusters with random faults
-  wavetank reference | less                         every function a script can call
+  wavetank shell                                    open a terminal on a simulated cluster
+  wavetank serve -- kubectl get nodes               use your own kubectl on a simulated cluster
+  wavetank reference | less                         list every function that a script can call
 
 Exit codes:
   0  success
@@ -116,7 +111,7 @@ enum Command {
     Diff(diff::DiffArgs),
     /// Export a run as slides, Markdown, asciinema, audit log, Perfetto or CSV
     Export(export::ExportArgs),
-    /// Make a small web site of a folder of pages and scripts
+    /// Build a web site from Markdown pages and scripts, with their outputs and charts
     Book(book::BookArgs),
     /// List or download the URLs that lessons read, as in `kubectl apply -f URL`
     Urls(urls::UrlsArgs),
@@ -134,15 +129,15 @@ enum Command {
     Sweep(Box<sweep::SweepArgs>),
     /// Merge the shards of a sweep, and list the missing runs
     Merge(merge::MergeArgs),
-    /// Write a script to start from, or copy a bundled script, page or sample cluster
+    /// Create a script or snapshot tests, or copy a bundled lesson or sample cluster
     New(new::NewArgs),
     /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries
     Serve(serve::ServeArgs),
     /// Break, pause or speed up the cluster of `wavetank serve`
     Ctl(ctl::CtlArgs),
-    /// Run scripts and compare the results with their snapshots; reports for CI
+    /// Compare the results of scripts with their snapshots, and check outputs in pages
     Test(test::TestArgs),
-    /// Search for a timing that breaks an expectation, and for the smallest such script
+    /// Search a script for race conditions, and reduce it to a minimal example
     Explore(explore::ExploreArgs),
     /// Test the simulator itself on random clusters with random workloads and faults
     Swarm(swarm::SwarmArgs),

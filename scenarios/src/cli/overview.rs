@@ -5,11 +5,12 @@ use std::fmt::Write;
 use clap::Command;
 
 /// The headings with their commands. Commands that are not named follow under [`OTHER`], so none can be missing.
-const GROUPS: [(&str, &[&str]); 4] = [
-    ("Run", &["new", "run", "shell", "test", "serve", "ctl"]),
-    ("Understand", &["why", "explain", "diff", "import"]),
-    ("Vary", &["sweep", "merge", "compare", "what-if", "check", "explore", "swarm"]),
+const GROUPS: [(&str, &[&str]); 5] = [
+    ("Check a cluster", &["check", "what-if", "import"]),
+    ("Run and test", &["new", "run", "shell", "test", "serve", "ctl"]),
     ("Publish", &["chart", "export", "book", "urls"]),
+    ("Understand a run", &["why", "explain", "diff"]),
+    ("Run many variations", &["sweep", "merge", "compare", "explore", "swarm"]),
 ];
 const OTHER: &str = "Other";
 

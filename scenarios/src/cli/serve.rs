@@ -39,7 +39,7 @@ Examples:
   wavetank serve -- ./test.sh                           runs a command with KUBECONFIG set; exits with its code
   wavetank serve --record session.rhai                  records all requests; `wavetank run session.rhai` repeats them")]
 pub(super) struct ServeArgs {
-    /// Script, or Markdown page, that makes the cluster [default: a cluster like kind's, with three workers]
+    /// Script, or Markdown page, that sets up the cluster [default: a cluster like kind's, with three workers]
     #[arg(value_name = "SCRIPT")]
     script: Option<PathBuf>,
     /// Run only etcd and the API server, as envtest does: no controllers, scheduler or nodes

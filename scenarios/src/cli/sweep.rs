@@ -39,8 +39,8 @@ use simulation::number::counted;
 /// Run a script with many seeds and settings; report medians and confidence intervals
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each combination of the settings runs with each seed, on all cores. Figures are those that the script states with measure(\"name\", value), \
-and the standard ones of `wavetank compare`.
+Each combination of the settings runs with each seed, on all cores. The report has the metrics that the script records with \
+measure(\"name\", value), and the standard ones of `wavetank compare`.
 
 A finished run is stored at once. The same command resumes where an interrupted sweep stopped, and more seeds or values only add runs. \
 Results of another version of the script are refused, never mixed in.
@@ -57,7 +57,7 @@ Examples:
   wavetank sweep my-lab.rhai --seeds 1..10000 --shard 2/8 --out results
 
 Exit codes:
-  0  all runs are there, and all expectations held
+  0  all runs have finished, and all expectations held
   1  an expectation failed in some run
   2  the command or the script has an error, or results could not be written
   3  the simulator crashed in some run; the others are not affected

@@ -9,16 +9,16 @@ pub(super) struct UpgradeOptions {
     /// Upgrade as this cloud does: eks, gke, aks, karpenter, other or none [default: by the labels of each node]
     #[arg(long, value_name = "NAME", help_heading = HEADING)]
     cloud: Option<String>,
-    /// Nodes at a time that are replaced by new ones, such as 2 or 25% [default: that of the cloud, or 0]
+    /// Nodes at a time that are replaced by new ones, such as 2 or 25% [default: the cloud's, or 0]
     #[arg(long, value_name = "N", help_heading = HEADING)]
     max_surge: Option<String>,
     /// Nodes at a time that are rebooted; EKS and Karpenter replace them [default: 1, or 0 with a surge]
     #[arg(long, value_name = "N", help_heading = HEADING)]
     max_unavailable: Option<String>,
-    /// Maximum time for the drain of a node [default: that of the cloud, or as long as it makes progress]
+    /// Maximum time for the drain of a node [default: the cloud's, or as long as it makes progress]
     #[arg(long, value_name = "DURATION", help_heading = HEADING)]
     drain_timeout: Option<String>,
-    /// After that time: skip the node, stop the upgrade, or force the pods out [default: that of the cloud, or skip]
+    /// After that time: skip the node, stop the upgrade, or force the pods out [default: the cloud's, or skip]
     #[arg(long, value_name = "skip|stop|force", help_heading = HEADING)]
     on_timeout: Option<String>,
 }

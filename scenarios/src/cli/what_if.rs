@@ -40,7 +40,7 @@ const OF_QUESTIONS: &str = "Options of questions";
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct WhatIfArgs {
-    /// File or folder with the saved cluster, or - for standard input; may be repeated [default: that of wavetank.toml]
+    /// File or folder with the saved cluster, or - for standard input; may be repeated [default: from wavetank.toml]
     #[arg(long = "cluster", alias = "from", value_name = "FILE")]
     from: Vec<PathBuf>,
     /// Seeds to run: 1..20 or 1,3-5,7; the answer is a range over them. A number alone is a count: 5 is 1..5
@@ -83,7 +83,7 @@ pub(super) struct WhatIfArgs {
     strict: Strict,
     #[command(flatten)]
     upgrade: UpgradeOptions,
-    /// With `interrupt`: time from the notice until the machines are off [default: that of their cloud]
+    /// With `interrupt`: time from the notice until the machines are off [default: the cloud's]
     #[arg(long, value_name = "DURATION", help_heading = OF_QUESTIONS)]
     notice: Option<String>,
     /// With `add` and `replace`: the CPUs of the new nodes
@@ -148,7 +148,7 @@ fn help() -> String {
     format!(
         "Questions:\n{questions}
 POOL is one or more of: a node, the beginning of node names, zone/NAME, a pool of EKS, GKE, AKS or Karpenter, a label \
-selector such as pool=web, spot, workers, all. `2 of POOL` and `25% of POOL` are some of them.
+selector such as pool=web, spot, workers, all. `2 of POOL` and `25% of POOL` select a part of the pool.
 
 Save a cluster with:
   {SAVE_COMMAND}

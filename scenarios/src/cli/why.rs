@@ -14,8 +14,9 @@ use super::{ERROR, FINE, print, write_stderr};
 /// Show when and why an object reached a state
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Follows the causes in the trace of a run backwards, from the state to the command or fault that began it. SHARE is the part of the \
-whole time. Without a state it is the latest one; of a Deployment, StatefulSet or DaemonSet the latest rollout, all pods together.
+Follows the causes in the trace of a run backwards, from the state to the command or fault that caused it. The column SHARE is \
+each step's share of the total time. Without STATE, the latest state is explained; for a Deployment, StatefulSet or \
+DaemonSet, the latest rollout of all its pods.
 
 Examples:
   wavetank why pod/web-0 Ready

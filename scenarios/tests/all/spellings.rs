@@ -47,8 +47,10 @@ fn the_reference_in_the_documents_is_current() {
 #[test]
 fn only_the_present_spellings_are_shown() {
     let folder = Folder::new("shown");
-    let help = folder.run("--help").ends(0).says("\nRun:\n  new ").says("\nOther:\n  bench ");
-    assert!(["Understand", "Vary", "Publish"].iter().all(|heading| help.stdout.contains(&format!("\n{heading}:\n"))));
+    let help = folder.run("--help").ends(0).says("\nCheck a cluster:\n  check ").says("\nOther:\n  bench ");
+    for heading in ["Run and test", "Publish", "Understand a run", "Run many variations"] {
+        assert!(help.stdout.contains(&format!("\n{heading}:\n")), "{heading}");
+    }
     folder.run("ctl crash --help").ends(0).says("node/worker-1");
     folder.run("ctl crash").ends(2).prints_error("<NAME>");
     folder.run("ctl crsh node/worker-1").ends(2).prints_error("did you mean `crash`?");

@@ -31,7 +31,7 @@ Each page and script is run. Its web page has its text, each output below its co
 to that moment of the run. What follows a paragraph that begins with \"Predict\" is hidden until the reader opens it.
 
 Failures are printed under their first cause, and review.html shows them. wavetank.draft.toml has rules for [course] in \
-wavetank.toml that would mend them without a change of the pages.
+wavetank.toml that would fix them without changing the pages.
 
 Examples:
   wavetank book lab.md                         then open site/index.html
@@ -44,7 +44,7 @@ pub(super) struct BookArgs {
     /// Folder of the site; files of an earlier one are replaced, all others are kept
     #[arg(long, short_alias = 'o', value_name = "DIR", default_value = "site")]
     out: PathBuf,
-    /// Title of the site [default: that in wavetank.toml, or the name of the folder]
+    /// Title of the site [default: from wavetank.toml, or the name of the folder]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
     /// Let readers edit and run the blocks and exercises, on a cluster in their browser
