@@ -151,7 +151,9 @@ fn belongs(action: &Action, origin: &Origin) -> String {
     match (origin.tool, action) {
         (Tool::Kustomize, Action::Budget { .. }) => format!("save it as a file, and add that to `resources` in {file}"),
         (Tool::Kustomize, _) => format!("add it to `patches` in {file}"),
-        (Tool::Helm, Action::Budget { .. }) => format!("enable the chart's budget in {file}, or add this template"),
+        (Tool::Helm, Action::Budget { .. }) => {
+            format!("if the chart has a budget, enable it in {file}; else add this template")
+        }
         (Tool::Helm, Action::Delete(_)) => format!("set the values in {file} that turn off {}", manifest.file),
         (Tool::Helm, _) => format!("set the values in {file} with which {} renders this", manifest.file),
         (_, Action::Budget { .. }) => format!("add it to {file}"),

@@ -49,7 +49,7 @@ impl Derivation {
             _ if kind.ends_with('s') => format!(", {count} {kind}es"),
             _ => format!(", {count} {kind}s"),
         });
-        let provided = String::from_iter(provided).replacen(',', "; it has", 1);
+        let provided = String::from_iter(provided).replacen(',', "; it is assumed to have", 1);
 
         self.line = match self.source {
             Source::Project => {

@@ -129,9 +129,9 @@ impl Derived {
         assumed.extend(schedulers.map(|names| format!("the schedulers {names} place pods as the default one does")));
         let has_disks =
             |it: &Value| kind(it) == "PersistentVolumeClaim" || it["spec"]["volumeClaimTemplates"].is_array();
-        assumed.extend(
-            manifests.iter().any(has_disks).then(|| "a provisioned volume can follow its pod to any node".into()),
-        );
+        let disks = "a provisioned volume can follow its pod to any node; for disks that stay in one zone, as those of \
+                     most clouds do, check a saved cluster";
+        assumed.extend(manifests.iter().any(has_disks).then(|| disks.into()));
         missing::fill_empty_secrets(&mut manifests);
         let has_local_images = pull_local_images(&mut manifests);
         assumed.extend(has_local_images.then(|| "images with the pull policy Never are on all nodes".into()));
