@@ -80,8 +80,12 @@ fn what_update_writes_below_a_block_passes() {
     folder.run("run lab.md --update --format transcript").ends(0);
     folder.run("test lab.md").ends(0);
 
+    let updated = folder.read("lab.md");
+    folder.write("lab.md", &updated.replace("successfully", "never"));
+    folder.run("test lab.md").ends(1).says("the page shows  deployment \"web\" never rolled out");
+
     let error = "Error from server (NotFound): pods \"a\" not found";
-    folder.write("lab.md", &folder.read("lab.md").replace(error, "..."));
+    folder.write("lab.md", &updated.replace(error, "..."));
     folder.run("test lab.md").ends(1).says("which the page does not say");
 }
 

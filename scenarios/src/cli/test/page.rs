@@ -64,6 +64,7 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
             if !message.is_some_and(|message| is_shown_below_block(run, number, message)) {
                 let why = message.unwrap_or("no message");
                 lines.push(format!("fails with exit code {code}, which the page does not say: {why}"));
+                lines.push("if it is meant to fail, write `<!-- wavetank: fails -->` above it".to_owned());
             }
         }
         _ => {}

@@ -22,11 +22,20 @@ impl PageRun {
             let outputs = (shown.commands > 1).then(|| self.outputs_of_block(number, shown.commands));
             let block = outputs.as_ref().map(|outputs| outputs.concat());
             let of_block = block.as_deref().map(with);
-            let as_updated = outputs.map(|outputs| with(&page::as_one_block(&outputs)));
+            let updated = outputs.map(|outputs| page::as_one_block(&outputs));
+            let as_updated = updated.as_deref().map(with);
             let raw = outcome.stdout.contains('\0').then(|| with(&outcome.stdout));
-            let right = of_block.iter().cloned().chain(as_updated).chain(raw).find(is_right);
+            let right = of_block.iter().chain(&as_updated).cloned().chain(raw).find(is_right);
 
-            let begins_as_block = block.is_some_and(|block| block.lines().next() == shown.text.lines().next());
+            // The form that the page has agrees with it for longer.
+            let agreement = |result: &Comparison| match result {
+                Comparison::Differs { first: (wanted, _), .. } if !wanted.is_empty() => shown.text.find(wanted),
+                _ => Some(shown.text.len()),
+            };
+            let of_block = as_updated.into_iter().chain(of_block).max_by_key(agreement);
+
+            let begins_as_block =
+                [block, updated].iter().flatten().any(|it| it.lines().next() == shown.text.lines().next());
             Some((number, right.or(of_block.filter(|_| begins_as_block)).unwrap_or(own)))
         };
         self.page.commands().enumerate().filter_map(compared).collect()
