@@ -233,12 +233,13 @@ fn a_stateful_set_that_may_be_a_quorum_is_pointed_out() {
     let folder = saved("majority", &[workload("StatefulSet", "votes", 3, "shop/votes:1"), deployment("web", 3)]);
 
     let printed = ask(&folder, LOSE_MOST).says("Degraded: ").says(WARNING).stdout;
+    assert!(printed.contains("`name = \"default:statefulset/votes\"`"), "{printed}");
     assert_eq!(printed.matches("lacks a majority").count(), 1, "{printed}");
     assert!(!ask(&folder, "lose worker-1 for 1m").says("Degraded: ").stdout.contains(WARNING));
 
     folder.write("wavetank.toml", "[[workloads]]\nname = '*/votes'\nneeds = 1");
     assert!(!ask(&folder, LOSE_MOST).says("Degraded: ").stdout.contains(WARNING));
-    folder.write("wavetank.toml", "[[workloads]]\nname = '*/votes'\nneeds = 'majority'");
+    folder.write("wavetank.toml", "[[workloads]]\nname = 'default:statefulset/votes'\nneeds = 'majority'");
     ask(&folder, LOSE_MOST).says("Outage: statefulset/votes has no quorum");
 }
 

@@ -99,8 +99,9 @@ pub(super) fn possible_quorums(inventory: &Inventory, findings: &[Finding]) -> V
     let workloads = findings.iter().filter(lacks_majority).map(|finding| &finding.who).filter(has_unknown_needs);
     let warning = |who: &Subject| {
         format!(
-            "{who} lacks a majority of its pods, and is assumed to work with one; if it needs a quorum, set \
-             `needs = \"majority\"` for it below [[workloads]] in wavetank.toml"
+            "{who} lacks a majority of its pods, and is assumed to work with one; if it needs a quorum, add \
+             [[workloads]] with `name = \"{}:statefulset/{}\"` and `needs = \"majority\"` to wavetank.toml",
+            who.namespace, who.name
         )
     };
     BTreeSet::from_iter(workloads).into_iter().map(warning).collect()
