@@ -73,6 +73,7 @@ fn a_file_of_the_project_stays_if_the_page_only_quotes_it() {
     assert_eq!(applied_sizes(&[&large, APPLY, APPLY]), ("own own".into(), false));
     assert_eq!(applied_sizes(&[&excerpt, APPLY, APPLY]), ("own own".into(), false));
     assert_eq!(applied_sizes(&[APPLY, &of_other_folder, APPLY]), ("own own".into(), false));
+    assert_eq!(applied_sizes(&[APPLY, &block("v2/a.yaml", "size: huge\n"), APPLY]), ("own own".into(), false));
     assert_eq!(applied_sizes(&[APPLY, &large, &excerpt, delete]), ("own".into(), false));
 }
 

@@ -78,11 +78,19 @@ impl Following {
         first_use: Option<usize>,
     ) -> bool {
         let (page, name) = (self.run.page.clone(), path.rsplit('/').next());
+        let made = self.saved.get(path).copied().max(self.written_at(path));
         let earlier_use = first_use.filter(|first_use| *first_use < line && session.has_file(at, path));
-        let since = self.saved.get(path).copied().max(self.written_at(path)).or(earlier_use);
+        let since = made.or(earlier_use);
+
+        // A project may have files of one name in several folders.
+        let of_project = session.absolute_path(at, path).filter(|_| made.is_none() && earlier_use.is_some());
+        let is_same_file = |other: &String| match &of_project {
+            Some(file) => is_name_of(other, file),
+            None => other.rsplit('/').next() == name,
+        };
         let shown = page.steps.iter().filter_map(|step| match step {
             Step::File { line: at, names, example: None, text, named, .. } if since < Some(*at) && *at < line => {
-                names.iter().any(|it| it.rsplit('/').next() == name).then(|| (*at, text, *named || is_whole(text)))
+                names.iter().any(is_same_file).then(|| (*at, text, *named || is_whole(text)))
             }
             _ => None,
         });
@@ -130,6 +138,13 @@ impl Following {
         self.note_saved(path, shown_at, LessonAssumption::FileEdit);
         true
     }
+}
+
+/// Whether a name in the page can mean the file with this absolute path. `v1/web.yaml` cannot mean `/v2/web.yaml`.
+pub(super) fn is_name_of(name: &str, file: &str) -> bool {
+    let mut of_file = file.rsplit('/');
+    let mut of_name = name.rsplit('/').filter(|part| !matches!(*part, "" | "." | ".." | "~"));
+    of_name.all(|part| of_file.next() == Some(part))
 }
 
 /// Kind and name of the object in a manifest.

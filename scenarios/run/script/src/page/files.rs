@@ -27,8 +27,8 @@ impl Following {
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
         let takes_edits = applies(text) || text.contains(" diff ");
         for path in named(text).into_iter().filter(|path| opened(text) != Some(path.as_str())) {
-            let first_use = *self.first_uses.entry(path.trim_start_matches("./").to_owned()).or_insert(line);
-            let first_use = takes_edits.then_some(first_use);
+            let first_use = session.absolute_path(at, &path).map(|file| *self.first_uses.entry(file).or_insert(line));
+            let first_use = first_use.filter(|_| takes_edits);
             if self.save_edited(session, at, &path, line)
                 || self.save_excerpts(session, at, &path, line, first_use)
                 || self.save_replaced(session, at, &path, line)

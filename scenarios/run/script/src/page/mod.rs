@@ -173,7 +173,7 @@ pub(super) struct Following {
     variables: BTreeSet<String>,
     /// Files that the page shows and that were saved, with the lines that show them.
     saved: BTreeMap<String, usize>,
-    /// Files that commands have named, each with the line of the first.
+    /// Absolute paths of the files that commands have named, each with the line of the first.
     first_uses: BTreeMap<String, usize>,
     /// Files that were opened in an editor, with the lines of the commands.
     edited: BTreeMap<String, usize>,

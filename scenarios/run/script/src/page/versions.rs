@@ -7,7 +7,7 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::is_whole;
+use super::edits::{is_name_of, is_whole};
 
 /// A block with the name of a file.
 struct Version<'a> {
@@ -27,8 +27,9 @@ impl Following {
         line: usize,
         first_use: Option<usize>,
     ) -> bool {
+        let Some(file) = session.absolute_path(at, path) else { return false };
         let page = self.run.page.clone();
-        let versions = versions(&page.steps, path);
+        let versions = versions(&page.steps, &file);
         let (above, below) = versions.split_at(versions.partition_point(|version| version.line < line));
         let Some(latest) = above.last() else { return false };
 
@@ -74,12 +75,9 @@ impl Following {
     }
 }
 
-/// The blocks that name a file, in the order of the page. `v1/web.yaml` does not name `v2/web.yaml`.
-fn versions<'a>(steps: &'a [Step], path: &str) -> Vec<Version<'a>> {
-    let is_same_file = |name: &String| {
-        let mut parts = name.rsplit('/').zip(path.rsplit('/'));
-        parts.all(|(one, other)| one == other || [one, other].iter().any(|part| matches!(*part, "" | "." | "~")))
-    };
+/// The blocks that name the file with this absolute path, in the order of the page.
+fn versions<'a>(steps: &'a [Step], file: &str) -> Vec<Version<'a>> {
+    let is_same_file = |name: &String| is_name_of(name, file);
     let version = |step: &'a Step| {
         let Step::File { line, names, text, example: None, named, .. } = step else { return None };
         let has_directive = *named && names.first().is_some_and(is_same_file);

@@ -205,6 +205,13 @@ impl Session {
         self.terminal(at).is_some_and(|terminal| terminal.has_file(path))
     }
 
+    /// A path as seen from the directory of a terminal's shell.
+    #[doc(hidden)]
+    pub fn absolute_path(&self, at: TerminalId, path: &str) -> Option<String> {
+        let (_, cwd) = self.terminal(at)?.directory()?;
+        Some(absolute(&cwd, path))
+    }
+
     /// The text of a file, seen from the directory of a terminal's shell.
     pub fn read_file(&self, at: TerminalId, path: &str) -> Option<String> {
         self.terminal(at)?.read_file(path)
