@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use inputs::files::UserFiles;
 use serde_json::Value;
-use simulation::files::UserFiles;
 use simulation::session::Overrides;
 use wavetank_engine::Setup;
 use wavetank_engine::container::images::Images;

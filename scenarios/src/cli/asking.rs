@@ -1,6 +1,6 @@
 //! What `what-if` and `check` have in common: the options about the saved cluster, and the progress of its runs.
 
-mod inputs;
+mod sides;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -8,16 +8,16 @@ use std::time::Duration;
 
 use clap::Args;
 use indicatif::ProgressBar;
+use inputs::files::UserFiles;
+use inputs::render::{self, Rendered};
 use script::Interrupt;
 use simulation::duration::{self, Nanos};
-use simulation::files::UserFiles;
 use simulation::outcome::verdict::Level;
 use simulation::project::ProjectFile;
-use simulation::render::{self, Rendered};
 use sweep::seeds::{SeedList, SeedsError};
 use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
 
-pub(super) use self::inputs::{Environment, Inputs, Named};
+pub(super) use self::sides::{Environment, Inputs, Named};
 use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
 use super::run::clock;

@@ -9,10 +9,10 @@ use std::process::Command;
 
 use clap::Args;
 use host_files::MemoryDisk;
+use inputs::files::UserFiles;
 use script::{Options, Script, Unwatched, run_with};
 use serde_json::{Value, json};
 use simulation::duration;
-use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use simulation::files::UserFiles;
-use simulation::render::{self, is_chart};
+use inputs::files::UserFiles;
+use inputs::render::{self, is_chart};
 
 const HEADING: &str = "Helm charts";
 

@@ -8,10 +8,10 @@ use clap::Args;
 use explore::report::{self, Finding};
 use explore::{self, Search, search, shrink};
 use indicatif::ProgressBar;
+use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, Script};
 use simulation::duration;
-use simulation::files::{InputRecord, PROJECT_FILE, UserFiles};
 use simulation::session::Nanos;
 use sweep::copy::{Copies, Secrets};
 

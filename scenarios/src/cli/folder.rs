@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use host_files::Entry;
-use simulation::files::{Folder, Refusal};
+use inputs::files::{Folder, Refusal};
 
 type Found = (PathBuf, Result<Entry, Refusal>);
 

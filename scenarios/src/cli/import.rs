@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use artifacts::writer::{self, Readers};
 use clap::Args;
 use import::{SAVE_COMMAND, Saved};
+use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use wavetank_engine::objects::calendar;
 use what_if as question;
 

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use clap::error::{ContextKind, ErrorKind};
 use host_files::Entry;
+use inputs::files::UserFiles;
 use script::Script;
 use script::page::is_page;
-use simulation::files::UserFiles;
 
 use super::folder::entries;
 use super::shell_words::path_word;

@@ -57,7 +57,7 @@ mod why;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use simulation::files::{InputRecord, Role};
+use inputs::files::{InputRecord, Role};
 use terminal::{print, print_json, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster

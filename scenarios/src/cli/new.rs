@@ -9,9 +9,9 @@ use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use host_files::RealDisk;
 use host_files::program::Program;
-use simulation::files::{PROJECT_FILE, UserFiles};
+use inputs::files::{PROJECT_FILE, UserFiles};
+use inputs::render;
 use simulation::hints::closest;
-use simulation::render;
 use wavetank_scripts::{ALL, EXERCISES, FIGURES, OUTAGES, PAGES, SAMPLE_CLUSTER, Script};
 
 use super::allow_read::AllowRead;

@@ -10,10 +10,10 @@ use std::sync::Arc;
 use artifacts::writer::{self, WriteError};
 use clap::Args;
 use host_files::program::on_path;
+use inputs::files::UserFiles;
+use inputs::real_programs::{Command, ENDING, FormatError, MAX_RECORDING, Recorder, Recording};
 use real_time::Programs;
 use script::{Options, Script, Unwatched};
-use simulation::files::UserFiles;
-use simulation::real_programs::{Command, ENDING, FormatError, MAX_RECORDING, Recorder, Recording};
 use wavetank_engine::container::shell::is_shell;
 
 use super::write_stderr;

@@ -15,9 +15,9 @@ use clap::Args;
 use go::shellescape;
 use https::Server;
 use https::access::Access;
+use inputs::files::UserFiles;
 use real_time::{Live, Recording, Setting, Speed};
 use script::{Options, PAGE_HORIZON, Script};
-use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 
 use self::credentials::Credentials;

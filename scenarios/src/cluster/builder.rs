@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use inputs::files::UserFiles;
 use serde_json::{Map, Value};
-use simulation::files::UserFiles;
 use simulation::project::ProjectFile;
 use simulation::session::{Overrides, Session};
 

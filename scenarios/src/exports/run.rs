@@ -148,12 +148,12 @@ pub mod series {
 
 /// Runs a Rhai script or a Markdown page.
 pub mod script {
+    pub use inputs::files::UserFiles;
     pub use script::{
         Chart, Checks, DEFAULT_HORIZON, FailedCheck, Figure, Interrupt, Limits, Measured, Notices, Options,
         PAGE_HORIZON, PageRun, Parsed, Place, Problem, Report, Run, SAVED, Script, Typed, Unwatched, Watcher, is_page,
         run, run_with,
     };
-    pub use simulation::files::UserFiles;
 
     #[doc(hidden)]
     pub mod console {

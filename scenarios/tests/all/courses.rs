@@ -1,7 +1,7 @@
 //! `[course]` in the project's file, and the review and draft of `book`.
 
+use inputs::files::{InputRecord, UserFiles};
 use script::console::{Console, Input, Record, Start};
-use simulation::files::{InputRecord, UserFiles};
 
 use crate::folder::Folder;
 

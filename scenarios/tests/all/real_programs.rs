@@ -3,9 +3,9 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use inputs::files::{InputRecord, UserFiles};
 use script::console::{Console, Input, Record, Start};
 use serde_json::{Value, json};
-use simulation::files::{InputRecord, UserFiles};
 
 use crate::folder::{Folder, Outcome};
 

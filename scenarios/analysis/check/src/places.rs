@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 use std::path::{Path, PathBuf};
 
+use inputs::files::UserFiles;
+use inputs::render::{Origin, Rendered, Tool};
 use serde::Serialize;
 use serde_json::Value;
-use simulation::files::UserFiles;
 use simulation::operators::MADE_BY;
 use simulation::outcome::verdict::Subject;
-use simulation::render::{Origin, Rendered, Tool};
 use what_if::patch::{Action, Change};
 use what_if::question::manifests::subject;
 use what_if::unrendered;

@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 use simulation::session::{Overrides, Session};
 
 use super::Plan;

@@ -7,7 +7,7 @@
 
 use std::path::PathBuf;
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 use simulation::session::{Overrides, Session};
 use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::setup::Setup;

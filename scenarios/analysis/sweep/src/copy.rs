@@ -7,9 +7,9 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use artifacts::relative;
+pub use inputs::files::{Copied, Secrets};
+use inputs::files::{InputRecord, Inputs, Refusal, UserFiles, common_folder, copies};
 use script::{Options, PAGE_HORIZON, Script, Unwatched};
-pub use simulation::files::{Copied, Secrets};
-use simulation::files::{InputRecord, Inputs, Refusal, UserFiles, common_folder, copies};
 
 /// The files that a script has read, as they may be passed on.
 #[derive(Clone, Debug, Default)]

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use artifacts::relative;
+use inputs::files::{Input, Inputs, Role, UserFiles, copies, without_dots};
 use script::Script;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use simulation::files::{Input, Inputs, Role, UserFiles, copies, without_dots};
 use simulation::session::workstation::saved_pages;
 
 use crate::copy::Copies;

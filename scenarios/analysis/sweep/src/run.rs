@@ -1,7 +1,7 @@
 //! Runs one seed of one configuration, and keeps its figures.
 
+use inputs::files::UserFiles;
 use script::{Figure, Interrupt, Options, Report, Run, Script, Unwatched};
-use simulation::files::UserFiles;
 use simulation::measures;
 use simulation::session::Session;
 

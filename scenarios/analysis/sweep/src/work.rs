@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use inputs::files::{InputRecord, Inputs, UserFiles};
 use script::{Interrupt, Options, Report, Script};
-use simulation::files::{InputRecord, Inputs, UserFiles};
 
 use super::header::Header;
 use super::inputs::versions;

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use artifacts::writer::WriteError;
+use inputs::render::RenderError;
 use simulation::project::ProjectError;
-use simulation::render::RenderError;
 
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]

@@ -25,8 +25,8 @@ mod usage;
 use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
-use simulation::files::UserFiles;
-use simulation::render;
+use inputs::files::UserFiles;
+use inputs::render;
 
 use crate::application::Application;
 use crate::connections::Connections;

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
+use inputs::files::{Folder, PROJECT_FILE, UserFiles, without_dots};
 use serde_json::{Map, Value};
-use simulation::files::{Folder, PROJECT_FILE, UserFiles, without_dots};
 use simulation::project::ProjectFile;
 use simulation::spec;
 use wavetank_engine::container::images::Images;

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use api::json::{list, text};
 use artifacts::writer::relative;
+use inputs::files::{Folder, MISSING};
+use inputs::render::{self, Options};
 use kubectl::KUSTOMIZATIONS;
 use serde_json::Value;
-use simulation::files::{Folder, MISSING};
-use simulation::render::{self, Options};
 use simulation::saved_cluster::is_standard_input;
 
 use crate::error::Error;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use import::Saved;
 use import::derive::{Derived, Options, Pools};
+use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use simulation::outcome::verdict::text::names;
 use simulation::session::Overrides;
 use wavetank_engine::setup::NodeSpec;

@@ -1,10 +1,10 @@
 //! The statements by which a script comes to the same verdict as its question: what is not judged, and the trial with
 //! autoscalers at their minimum.
 
+use inputs::render::Unrendered;
 use serde_json::json;
 use simulation::outcome::verdict::Subject;
 use simulation::outcome::verdict::coverage::Unjudged;
-use simulation::render::Unrendered;
 
 use crate::text::in_rhai;
 

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use inputs::files::UserFiles;
 use serde::Serialize;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use simulation::number::counted;
 use simulation::outcome::verdict::Subject;
 use simulation::outcome::verdict::text::host;

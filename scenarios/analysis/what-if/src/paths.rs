@@ -36,7 +36,7 @@ pub fn names_from(folder: &Path, files: &[PathBuf]) -> Result<Vec<String>, Strin
 /// The path without links and `..`.
 fn whole(path: &Path) -> Result<PathBuf, String> {
     path.canonicalize().map_err(|error| match error.kind() {
-        std::io::ErrorKind::NotFound => format!("{}: {}", path.display(), simulation::files::MISSING),
+        std::io::ErrorKind::NotFound => format!("{}: {}", path.display(), inputs::files::MISSING),
         _ => format!("{}: {error}", path.display()),
     })
 }

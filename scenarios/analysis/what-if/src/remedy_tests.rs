@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use simulation::outcome::verdict::{Level, Verdict};
 use simulation::saved_cluster::read_named;
 use tempfile::TempDir;

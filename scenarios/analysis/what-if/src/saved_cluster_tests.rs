@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use inputs::files::UserFiles;
 use script::{Options, Run, Script, Unwatched, run};
-use simulation::files::UserFiles;
 use simulation::outcome::Outcome;
 
 use crate as question;

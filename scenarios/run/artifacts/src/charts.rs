@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use inputs::files::UserFiles;
 use script::{Run, Script};
 use simulation::chart_request::{self, FigureRequest, Material};
-use simulation::files::UserFiles;
 use simulation::project::ProjectFile;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};

@@ -3,8 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-pub use simulation::files::{MAX_FILE, MISSING, decode, not_text};
-use simulation::files::{Refusal, UserFiles};
+pub use inputs::files::{MAX_FILE, MISSING, decode, not_text};
+use inputs::files::{Refusal, UserFiles};
 
 /// Reads a text file named on the command line.
 pub fn read(path: &Path) -> Result<String, String> {

@@ -6,8 +6,8 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
+use inputs::files::UserFiles;
 use simulation::chart_request::{Source, derived_account};
-use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use inputs::files::{self, Folder, Refusal, UserFiles};
 use rhai::{Engine, EvalAltResult, Module, ModuleResolver, Position, Scope, Shared as SharedModule};
-use simulation::files::{self, Folder, Refusal, UserFiles};
 
 use crate::errors::Problem;
 

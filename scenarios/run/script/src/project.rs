@@ -1,6 +1,6 @@
 //! The settings that a script or page has from its project.
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 
 use crate::errors::{Place, Problem, Report, Sources};

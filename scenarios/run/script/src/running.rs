@@ -3,10 +3,10 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use inputs::files::{InputRecord, UserFiles};
 use panics::Crash;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
-use simulation::files::{InputRecord, UserFiles};
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
 use simulation::project::ProjectFile;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 
 use crate::forms::{Form, INDEX, is_scenario};
 use crate::imports;

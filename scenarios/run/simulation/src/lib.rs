@@ -1,17 +1,14 @@
 //! A simulated cluster with the commands that run against it, and what is measured on it.
 //!
 //! It knows no script language, opens no socket and starts no thread. It reaches files only through
-//! [`files::UserFiles`], on a disk that the program supplies.
+//! [`inputs::files::UserFiles`], on a disk that the program supplies.
 //!
 //! Modules in reading order:
 //!
 //! * [`session`] – the cluster, and kubectl, etcdctl and the learner's terminal; [`coroutine`] – suspends such a
 //!   program while it waits; [`transcript`] – the commands and their output.
 //! * [`spec`] – reads the description of a cluster; [`scheduler_file`], [`saved_cluster`] – the files that it names.
-//! * [`render`] – the objects of charts, kustomizations, Flux and Argo CD.
-//! * [`real_programs`] – recordings of programs such as helm, and their replay.
 //! * [`project`] – `wavetank.toml`, the settings that the runs of a project share.
-//! * [`samples`] – load over time, from CSV files and results of Prometheus queries.
 //! * [`clouds`] – pools, zones and spot machines, from the labels of nodes.
 //! * [`assumptions`] – what a run relied on that is not simulated; [`ignored`] – fields of manifests without effect.
 //! * [`budget`] – how much simulated programs may compute, hold and print; [`interrupt`] – ends a run early.
@@ -20,16 +17,14 @@
 //! * [`resilience`] – the effects of faults on workloads; [`outcome`] – compares two futures, with a verdict.
 //! * [`findings`] – what a verdict is made of; [`policy`] – what a team states about its workloads.
 //! * [`series`], [`chart_request`] – charts of a run; [`figure_text`] – their descriptions.
-//! * [`files`], [`duration`], [`kinds`], [`target`], [`number`], [`hints`] – what users write, and hints about it.
+//! * [`duration`], [`kinds`], [`target`], [`number`], [`hints`] – what users write, and hints about it.
 
 pub mod assumptions;
 pub mod chart_request;
 pub mod clouds;
 pub mod coroutine;
-pub mod duration;
 pub mod explaining;
 pub mod figure_text;
-pub mod files;
 pub mod film_request;
 pub mod findings;
 pub mod hints;
@@ -42,12 +37,7 @@ pub mod number;
 pub mod outcome;
 pub mod policy;
 pub mod project;
-#[doc(hidden)]
-pub mod real_programs;
-#[doc(hidden)]
-pub mod render;
 pub mod resilience;
-pub mod samples;
 pub mod saved_cluster;
 pub mod scheduler_file;
 pub mod series;
@@ -58,4 +48,5 @@ pub mod transcript;
 pub mod web;
 
 pub use import::operators;
+pub use inputs::duration;
 pub use wavetank_engine::container::budget;

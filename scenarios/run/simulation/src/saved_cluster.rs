@@ -14,6 +14,8 @@ use std::sync::Arc;
 
 use import::Saved;
 pub use import::derive::{Inert, Prepared};
+pub(crate) use inputs::render::sources::read_in;
+pub use inputs::render::sources::{is_standard_input, read_change, read_named, unbuilt_in_script};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use objects::volume_limits;
 use serde_json::{Value, json};
@@ -34,8 +36,6 @@ pub(crate) use self::metrics::custom_metrics;
 pub use self::stand_ins::yielding_budgets;
 pub(crate) use self::stand_ins::{add as add_stand_ins, add_schedulers};
 pub use self::unknowns::{may_lack_budgets, undefined_kinds, unknowns, unknowns_with, unread};
-pub(crate) use crate::render::sources::read_in;
-pub use crate::render::sources::{is_standard_input, read_change, read_named, unbuilt_in_script};
 
 /// Time from the start of the processes to that of the script, in which the controllers read the objects.
 pub const SETTLING: Duration = Duration::from_secs(60);

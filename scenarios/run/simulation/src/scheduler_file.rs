@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
+use inputs::files::{Folder, UserFiles};
 use serde_json::{Map, Value};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::scheduler::config::document::API_VERSION;
-
-use crate::files::{Folder, UserFiles};
 
 /// The value of `key` in `cluster(#{ … })`. The error names the key and the field of the document.
 pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<SchedulerConfiguration, String> {

@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use import::Saved;
 use import::derive::{Derived, Pools};
+use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
 use wavetank_engine::distribution::{self, Distribution};
@@ -40,7 +41,6 @@ use wavetank_engine::{bootstrap, profiles};
 
 use self::keys::{Field, Key};
 use self::periods::period;
-use crate::files::Folder;
 use crate::saved_cluster::{self, Placement};
 use crate::{duration, hints};
 
@@ -556,7 +556,7 @@ fn time(key: &str, value: &Value) -> Result<u64, String> {
 #[cfg(test)]
 impl Context<'_> {
     fn plain() -> Self {
-        let folder = crate::files::UserFiles::real().folder("");
+        let folder = inputs::files::UserFiles::real().folder("");
         Context {
             seed: None,
             profile: None,

@@ -67,8 +67,8 @@ impl Live {
 
 #[cfg(test)]
 mod tests {
+    use inputs::files::UserFiles;
     use script::{Options, Script, Unwatched};
-    use simulation::files::UserFiles;
 
     use super::*;
     use crate::Speed;

@@ -29,7 +29,7 @@ impl Question {
 
     fn ask_here(self, nodes: usize) -> Result<f64, Failure> {
         // A project around the folder must not change what is measured.
-        writer::write(Path::new(simulation::files::PROJECT_FILE), "")?;
+        writer::write(Path::new(inputs::files::PROJECT_FILE), "")?;
         writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
         let line = match self {
             Question::Check => format!("wavetank check apps.yaml --nodes {nodes}"),

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use ::book::draft;
 use ::book::site::Site;
+use inputs::files::{PROJECT_FILE, UserFiles, common_folder};
 use script::page::unmatched_rules;
-use simulation::files::{PROJECT_FILE, UserFiles, common_folder};
 use simulation::project::{ProjectError, ProjectFile};
 
 use super::super::write_stderr;

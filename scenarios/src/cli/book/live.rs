@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use ::book::live::{BUILT, FOLDER};
 use browser::{Bundle, BundleError};
+use inputs::files::{Inputs, MAX_FILE, MISSING};
 use script::console::Source;
 use script::{Options, Run, Script, Unwatched};
-use simulation::files::{Inputs, MAX_FILE, MISSING};
 
 use super::super::{print, write_stderr};
 

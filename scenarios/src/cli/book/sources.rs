@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use host_files::Entry;
+use inputs::files::{Folder, UserFiles, common_folder};
 use script::page::{Form, is_page, is_scenario};
-use simulation::files::{Folder, UserFiles, common_folder};
 use simulation::project::ProjectError;
 
 use super::super::folder::entries;

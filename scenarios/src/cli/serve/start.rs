@@ -3,8 +3,8 @@
 //! A calendar that is behind catches up, but one that is ahead cannot go back. So the script begins in the past, by as
 //! much virtual time as it takes. A first run finds out how much that is.
 
+use inputs::files::UserFiles;
 use script::{Options, Plans, Run, Script};
-use simulation::files::UserFiles;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{calendar, json};
 

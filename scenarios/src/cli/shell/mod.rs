@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::Args;
+use inputs::files::UserFiles;
 use script::console::{Action, Console, Input, LinkError, OpenError, Pace, Record, Reply, Source, Start};
-use simulation::files::UserFiles;
 use simulation::transcript::{Kind, Line};
 use wavetank_engine::kernel::hash_bytes;
 

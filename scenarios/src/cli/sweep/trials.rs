@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use ::inputs::files::{InputRecord, Inputs, UserFiles};
 use rayon::prelude::*;
-use simulation::files::{InputRecord, Inputs, UserFiles};
 use sweep::copy::Copies;
 use sweep::inputs;
 use sweep::plan::tasks;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use artifacts::{RUN, files, snapshot, writer};
 use host_files::Entry;
+use inputs::files::{Folder, Refusal, UserFiles};
 use script::page::{is_marked, is_page, is_scenario};
-use simulation::files::{Folder, Refusal, UserFiles};
 
 use super::super::book::course::project_of;
 use super::super::book::sources::{NotFound, chapters_in};

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use inputs::files::UserFiles;
 use page::{Command, Comparison, Page};
 use script::{Options, PageRun, Place, Script};
-use simulation::files::UserFiles;
 
 use super::failure::{Failure, Kind};
 

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use go::humanize::counted;
+use inputs::files::{Refusal, UserFiles};
 use script::{Options, is_page};
 use simulation::duration;
-use simulation::files::{Refusal, UserFiles};
 use simulation::project::ProjectFile;
 use sweep::plan::Shard;
 use sweep::seeds::SeedList;

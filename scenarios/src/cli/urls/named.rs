@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
+use inputs::files::UserFiles;
 use page::{Directive, Page, Step, UrlFinder, UrlUse};
 use script::Script;
 use script::page::{Form, apply_course, is_page, is_scenario, start_folder};
-use simulation::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 use simulation::web::{Repository, URLS, Web, saved_pages};
 

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, WriteError, relative};
 use go::humanize::counted_with_commas;
+use inputs::files::UserFiles;
 use page::UrlUse;
-use simulation::files::UserFiles;
 use simulation::web::{CHECKSUMS, Checksums, INDEX, WebError, saved_as, sha256};
 
 use super::download::{Client, DownloadError};

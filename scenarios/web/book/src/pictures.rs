@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Lesson, Part};
+use inputs::files::UserFiles;
 use script::{Run, SAVED};
-use simulation::files::UserFiles;
 
 use crate::{html, links};
 

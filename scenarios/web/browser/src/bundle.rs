@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use host_files::MemoryDisk;
+use inputs::files::{Inputs, Refusal, Secrets, UserFiles, common_folder, copies};
 use script::console::Source;
 use script::page::start_folder;
 use script::{Options, PAGE_HORIZON, Script};
 use serde::{Deserialize, Serialize};
-use simulation::files::{Inputs, Refusal, Secrets, UserFiles, common_folder, copies};
 use simulation::session::workstation::project;
 
 /// Maximum size of all files. [bytes]
@@ -117,7 +117,7 @@ impl Bundle {
 mod tests {
     use std::collections::BTreeSet;
 
-    use simulation::files::InputRecord;
+    use inputs::files::InputRecord;
 
     use super::*;
 

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use inputs::files::{UserFiles, without_dots};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use simulation::files::{UserFiles, without_dots};
 use simulation::outcome::verdict::Level;
 
 use super::blocks::{caption, line};

@@ -7,9 +7,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use inputs::files::InputRecord;
 use script::Script;
 use serde_json::{Value, json};
-use simulation::files::InputRecord;
 
 use super::packed::{self, Packed};
 use super::programs::{Waited, refused, run, start, wait};

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use ::inputs::files::without_dots;
 use artifacts::{files, relative};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use host_files::RealDisk;
 use serde_json::{Map, Value, json};
-use simulation::files::without_dots;
 
 use super::utf8;
 use crate::copy::Copies;

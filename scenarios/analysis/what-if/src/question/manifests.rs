@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use import::{LeftOut, Saved};
+use inputs::files::UserFiles;
+use inputs::render::{self, Rendered, Tool};
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use simulation::outcome::verdict::Subject;
 use simulation::outcome::verdict::coverage::Unjudged;
 use simulation::outcome::verdict::text::names;
-use simulation::render::{self, Rendered, Tool};
 use simulation::saved_cluster::{self, Prepared};
 
 use super::asked::Question;

@@ -10,7 +10,7 @@ mod words;
 mod workloads;
 
 use import::Saved;
-use simulation::render;
+use inputs::render;
 use simulation::saved_cluster::Prepared;
 
 pub use self::asked::{Asked, Question};

@@ -5,7 +5,7 @@ use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use simulation::files::InputRecord;
+use inputs::files::InputRecord;
 
 /// An output option names a file that the command reads.
 #[derive(Clone, Debug, PartialEq, Eq)]

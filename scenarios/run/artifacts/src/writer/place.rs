@@ -4,8 +4,8 @@
 use std::iter::once;
 use std::path::{Path, PathBuf};
 
+use inputs::files::{InputRecord, UserFiles};
 use script::Script;
-use simulation::files::{InputRecord, UserFiles};
 use simulation::project::{OUT, ProjectError, ProjectFile};
 
 use crate::manifest::{Manifest, Source};

@@ -24,11 +24,11 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use inputs::files::Folder;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Array, Dynamic, Engine, EvalAltResult, FnPtr, Map, OptimizationLevel};
 use serde_json::Value;
 use simulation::coroutine::{Coroutine, Port};
-use simulation::files::Folder;
 use simulation::number::with_commas;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Kind, Text};

@@ -22,7 +22,7 @@ mod trouble;
 mod typing;
 mod written;
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 use simulation::project::ProjectFile;
 use simulation::session::Session;
 use simulation::transcript::Kind;

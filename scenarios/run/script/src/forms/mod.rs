@@ -8,8 +8,8 @@ mod site;
 use std::fmt;
 use std::path::Path;
 
+use inputs::files::{Folder, UserFiles, decode};
 use page::{Site, TooLarge};
-use simulation::files::{Folder, UserFiles, decode};
 
 pub(crate) use self::scenario::INDEX;
 

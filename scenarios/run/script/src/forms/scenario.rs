@@ -5,10 +5,10 @@
 
 use std::path::Path;
 
+use inputs::files::Folder;
 use page::{Part, Scenario};
 use regex::Regex;
 use serde_json::Value;
-use simulation::files::Folder;
 
 use super::Unreadable;
 

@@ -1,8 +1,8 @@
 //! `render`: the manifests of a chart, or of anything else that `wavetank check` can render.
 
+use inputs::render::{self, Options};
 use rhai::Dynamic;
 use serde_json::Value;
-use simulation::render::{self, Options};
 
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;

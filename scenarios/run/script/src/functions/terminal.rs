@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use inputs::files::UserFiles;
+use inputs::real_programs::ENDING;
 use rhai::Dynamic;
-use simulation::files::UserFiles;
-use simulation::real_programs::ENDING;
 use simulation::session::workstation::{Awaited, TerminalId, saved_pages};
 use simulation::session::{Nanos, ProcessId, Session};
 use simulation::transcript::Kind;

@@ -17,9 +17,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use command_line::tools;
+use inputs::files::UserFiles;
 use rhai::FnPtr;
 use simulation::duration;
-use simulation::files::UserFiles;
 use simulation::number::with_commas;
 use simulation::outcome::Outcome;
 use simulation::project::ProjectFile;

@@ -1,7 +1,7 @@
 //! The check of an exercise. It runs in a copy of the cluster, so it changes nothing and takes no time.
 
+use inputs::files::{Folder, decode};
 use page::{Check, Exercise};
-use simulation::files::{Folder, decode};
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Exit, Nanos, Session};
 

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use inputs::files::{Refusal, UserFiles, common_folder, decode};
 use page::Page;
-use simulation::files::{Refusal, UserFiles, common_folder, decode};
 use simulation::session::workstation::project::{self, Project};
 use simulation::session::workstation::{Desk, saved_pages};
 

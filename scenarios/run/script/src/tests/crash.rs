@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 
 use super::disk::{BROKEN, Memory};
 use crate::{Options, Run, Script, Unwatched, run_with};

@@ -6,7 +6,7 @@ use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use host_files::{Disk, Entry, Links, TemporaryFile};
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 
 use crate::{Options, Script, Unwatched, run_with};
 

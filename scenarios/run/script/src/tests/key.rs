@@ -1,7 +1,7 @@
 //! The examples in the tables of keys, which are written in Rhai.
 
+use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::files::UserFiles;
 use simulation::session::Overrides;
 use simulation::spec::traffic::traffic;
 use simulation::spec::{self, keys};
@@ -72,7 +72,7 @@ fn every_key_of_traffic_is_understood() {
         if key.name == "via" {
             map["from"] = json!("outside");
         }
-        let read = traffic(&map, &simulation::files::UserFiles::real().folder(""));
+        let read = traffic(&map, &inputs::files::UserFiles::real().folder(""));
         assert!(read.is_ok(), "{}: {read:?}", key.name);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
 
 use super::disk::Memory;
 use super::{error_of, plain, report};

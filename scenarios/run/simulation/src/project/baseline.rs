@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use inputs::files::{PROJECT_FILE, decode};
+
 use super::document::Document;
 use super::{Cause, MAX_BYTES, ProjectError, ProjectFile};
-use crate::files::{PROJECT_FILE, decode};
 use crate::policy::Exception;
 
 impl ProjectFile {

@@ -6,12 +6,12 @@
 use std::path::PathBuf;
 
 use import::Saved;
+use inputs::files::Folder;
+use inputs::render;
 use serde_json::{Map, Value, json};
 
 use super::keys::{Type, full_name, in_toml};
 use super::{Cause, ProjectError, ProjectFile};
-use crate::files::Folder;
-use crate::render;
 use crate::saved_cluster;
 use crate::session::Overrides;
 use crate::spec::{self, images};

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use inputs::files::Folder;
 use serde_json::{Map, Value};
 
 use super::{Cause, ProjectError, ProjectFile};
-use crate::files::Folder;
 use crate::policy::pattern::fits;
 
 const RULES: &str = "course.rules";

@@ -26,6 +26,7 @@ mod theme;
 
 use std::path::{Path, PathBuf};
 
+use inputs::files::{Folder, PROJECT_FILE, UserFiles, decode};
 use serde_json::{Map, Value};
 
 pub use self::course::{CourseRule, RunMode};
@@ -34,7 +35,6 @@ pub(crate) use self::document::check_dotted_keys;
 pub use self::error::{Cause, ProjectError};
 pub use self::paths::OUT;
 pub use self::reference::{STARTER, markdown, schema};
-use crate::files::{Folder, PROJECT_FILE, UserFiles, decode};
 use crate::policy::Policy;
 
 /// Maximum size of the file. [bytes]

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use host_files::{Entry, Links};
+use inputs::files::{REPOSITORIES, UserFiles};
 use serde_json::Value;
 
 use super::{Cause, ProjectError, ProjectFile};
-use crate::files::{REPOSITORIES, UserFiles};
 
 /// The output folder, in the working directory, unless a project names one.
 pub const OUT: &str = "out";

@@ -65,7 +65,7 @@ pub fn unread(saved: &Saved) -> Vec<String> {
     if saved.left_out.iter().any(|it| it.is_unbuilt()) {
         lines.push("kustomizations further down in the folder are not built; name the folder of an overlay".into());
     }
-    lines.extend(saved.left_out.iter().filter(|it| it.what == crate::render::NOTE).map(|it| it.reason.clone()));
+    lines.extend(saved.left_out.iter().filter(|it| it.what == inputs::render::NOTE).map(|it| it.reason.clone()));
     let copies = saved.left_out.iter().filter(|it| it.is_copy()).map(|it| format!("{} {}", it.count, it.what));
     lines.extend(line(copies, |copies| {
         format!("copies are left out ({copies}): each has the uid and the selector of another workload, and no pods")

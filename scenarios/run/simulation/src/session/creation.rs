@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use inputs::files::{Folder, UserFiles};
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::kernel::{Duration, Instant, Seed};
@@ -17,7 +18,6 @@ use super::saved::SavedFiles;
 use super::states::States;
 use super::watchdog::Watchdog;
 use super::{FIRST_REQUEST, Machine, Overrides, Recording, Session, Start, faults, follower, ready, trace};
-use crate::files::{Folder, UserFiles};
 use crate::history::Recorder;
 use crate::interrupt::Interrupt;
 use crate::saved_cluster;

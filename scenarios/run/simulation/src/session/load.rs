@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inputs::files::Folder;
 use wavetank_engine::apiserver::request::{Body, Delivery, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
@@ -16,7 +17,6 @@ use wavetank_engine::protocol::api_clients::counted_error;
 use wavetank_engine::protocol::user::User;
 
 use super::{Nanos, Session};
-use crate::files::Folder;
 use crate::hints;
 use crate::spec::load::LoadSpec;
 use crate::spec::{self};

@@ -98,12 +98,12 @@ pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
 pub use crate::duration::Nanos;
-use crate::files::{Folder, UserFiles};
 use crate::history::{ChosenObjects, Recorder};
 use crate::kinds::kind_of;
 use crate::spec;
 pub use crate::spec::etcd::DiskSpeed;
 pub use crate::spec::load::LoadSpec;
+use inputs::files::{Folder, UserFiles};
 
 /// An instant of virtual time. [ns since the script's time zero]
 pub type Time = Nanos;

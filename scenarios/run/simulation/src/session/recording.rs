@@ -7,11 +7,10 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use host_files::TemporaryFile;
+use inputs::files::UserFiles;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::packed::{Block, Packing, Reading, Wanted};
-
-use crate::files::UserFiles;
 
 /// Size of a block, the unit of reading and writing. [bytes]
 const BLOCK: usize = 64 << 10;

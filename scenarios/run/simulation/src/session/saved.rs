@@ -8,9 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host_files::Entry;
+use inputs::files::{self, Folder, Listed, Refusal};
 use kubectl::{Files, SavedFile};
-
-use crate::files::{self, Folder, Listed, Refusal};
 
 /// Files by their path, relative to the script's folder or absolute; folders have no content.
 #[derive(Clone, Default)]

@@ -64,9 +64,9 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::files::UserFiles;
     use crate::session::workstation::{Desk, TerminalId};
     use crate::session::{Nanos, Overrides, Session};
+    use inputs::files::UserFiles;
 
     const MINUTE: Nanos = 60_000_000_000;
 

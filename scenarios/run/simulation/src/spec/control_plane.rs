@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
 use wavetank_engine::objects::Name;
@@ -11,7 +12,6 @@ use wavetank_engine::scheduler::framework::Ties;
 use wavetank_engine::setup::{MAX_REPLICAS, SchedulerSpec, Setup};
 
 use super::{Context, keys, known, text};
-use crate::files::Folder;
 use crate::scheduler_file;
 
 /// Name of the default scheduler.

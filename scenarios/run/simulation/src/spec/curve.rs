@@ -1,5 +1,7 @@
 //! Parses an amount that may change over time: a quantity, a table of points, or a file of samples.
 
+use inputs::files::Folder;
+use inputs::samples::{self, Choice, Measure, Samples, TimeUnit};
 use serde_json::{Map, Value};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::quantity::Quantity;
@@ -9,9 +11,7 @@ use wavetank_engine::traffic::RATE_UNIT;
 use super::keys::{Key, key};
 use super::{flag, known, quantity, text, time};
 use crate::duration;
-use crate::files::Folder;
 use crate::number::with_commas;
-use crate::samples::{self, Choice, Measure, Samples, TimeUnit};
 
 /// Keys of the map that names a file of samples.
 pub const FILE: &[Key] = &[

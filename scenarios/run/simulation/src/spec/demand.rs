@@ -1,5 +1,7 @@
 //! Parses the resource demand of pods, and the settings of the metrics server that measures their usage.
 
+use inputs::files::Folder;
+use inputs::samples::Measure;
 use serde_json::{Value, json};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::metrics_server::RESOLUTION;
@@ -7,8 +9,6 @@ use wavetank_engine::metrics_server::demand::{Curve, Demand};
 
 use super::curve::Amounts;
 use super::{keys, known, time};
-use crate::files::Folder;
-use crate::samples::Measure;
 
 /// Parses `metrics_server`: the scrape interval; `None` without a metrics server.
 pub(super) fn metrics_server(value: Option<&Value>) -> Result<Option<Duration>, String> {
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     fn demand(value: &Value) -> Result<(Demand, String), String> {
-        super::demand(value, &crate::files::UserFiles::real().folder(""))
+        super::demand(value, &inputs::files::UserFiles::real().folder(""))
     }
 
     #[test]

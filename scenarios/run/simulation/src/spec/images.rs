@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use container_data::images::PullOutcome;
+use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Page, Service};
 use wavetank_engine::kernel::sort::SharedSort;
 
-use crate::files::Folder;
 use crate::spec::keys::{self, Key};
 use crate::{duration, hints};
 
@@ -352,7 +352,7 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
 ";
 
     fn of(value: Value) -> Result<Images, String> {
-        from_script(&value, &crate::files::UserFiles::real().folder(std::env::temp_dir()))
+        from_script(&value, &inputs::files::UserFiles::real().folder(std::env::temp_dir()))
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Parses the arguments of `external_metric` and `custom_metric`.
 
+use inputs::files::Folder;
+use inputs::samples::Measure;
 use serde_json::{Map, Value};
 use wavetank_engine::objects::labels::Labels;
 use wavetank_engine::objects::selector::{Operator, Selector};
@@ -7,8 +9,6 @@ use wavetank_engine::objects::selector::{Operator, Selector};
 use super::curve::{Amount, Amounts};
 use super::keys::{Key, key};
 use super::known;
-use crate::files::Folder;
-use crate::samples::Measure;
 use crate::target::{ALL_NAMESPACES, Target};
 
 /// Keys of the map given to `external_metric` and `custom_metric`.

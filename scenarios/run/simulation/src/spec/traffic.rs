@@ -1,5 +1,7 @@
 //! Parses the settings of requests to a Service.
 
+use inputs::files::Folder;
+use inputs::samples::Measure;
 use serde_json::{Map, Value};
 use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::traffic::{Arrivals, Costs, RATE_UNIT};
@@ -8,8 +10,6 @@ use wavetank_engine::world::Lookups;
 use super::curve::{Amount, Amounts};
 use super::{keys, known, number, text, time};
 use crate::duration;
-use crate::files::Folder;
-use crate::samples::Measure;
 
 /// A higher rate is taken for a typing error: each request is simulated. [1/s]
 const MAX_RATE: f64 = 100_000.0;
@@ -215,7 +215,7 @@ mod tests {
     use super::*;
 
     fn traffic(value: &Value) -> Result<TrafficSpec, String> {
-        super::traffic(value, &crate::files::UserFiles::real().folder(""))
+        super::traffic(value, &inputs::files::UserFiles::real().folder(""))
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Parses what requests cost their pods, and the calls between Services.
 
+use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::traffic::Costs;
 
@@ -7,7 +8,6 @@ use super::keys::{self, Key, key};
 use super::traffic::{TrafficSpec, latency, traffic};
 use super::{flag, known, quantity_bytes};
 use crate::duration;
-use crate::files::Folder;
 
 /// Keys that only calls have.
 const OWN: [Key; 3] = [

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 
+use inputs::files::{Folder, Refusal, decode};
 use sha2::{Digest, Sha256};
 
 use super::{URLS, WebError};
-use crate::files::{Folder, Refusal, decode};
 
 /// Their file in a folder `_urls`.
 pub const CHECKSUMS: &str = "SHA256SUMS";

@@ -13,6 +13,7 @@ mod saved;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use inputs::files::{Refusal, UserFiles, decode};
 use wavetank_engine::assumption::{AssumptionKind, AssumptionReport};
 use wavetank_engine::setup::Setup;
 
@@ -22,7 +23,6 @@ pub(crate) use self::downloads::knows as has_downloads;
 pub use self::repository::Repository;
 pub(crate) use self::repository::is_repository;
 pub use self::saved::{INDEX, URLS, saved_as, saved_pages};
-use crate::files::{Refusal, UserFiles, decode};
 
 /// Largest file that is read. [bytes]
 pub const MAX_BYTES: u64 = 64 << 20;

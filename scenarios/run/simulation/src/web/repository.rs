@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use inputs::files::{Folder, Refusal};
 use percent_encoding::percent_decode_str;
 
 use super::{Found, MAX_BYTES, URLS, WebError};
-use crate::files::{Folder, Refusal};
 
 /// What GitHub, GitLab, Bitbucket and Gitea have between a repository and the branch of a file.
 const BEFORE_BRANCH: [&str; 5] = ["raw/branch/", "raw/tag/", "raw/commit/", "raw/", "-/raw/"];

@@ -3,9 +3,9 @@
 use std::path::{Component, Path, PathBuf};
 
 use host_files::Entry;
+use inputs::files::{Folder, Refusal, UserFiles};
 
 use super::{Checksums, Found, MAX_BYTES, WebError, sha256};
-use crate::files::{Folder, Refusal, UserFiles};
 
 /// The name of the folders.
 pub const URLS: &str = "_urls";

@@ -6,7 +6,7 @@ use std::sync::mpsc::{self, Receiver, Sender, SyncSender};
 use std::thread;
 use std::time::Duration;
 
-use simulation::real_programs::{Action, Bytes};
+use inputs::real_programs::{Action, Bytes};
 
 /// Size in which output is read: that of a pipe. [bytes]
 const PIECE: usize = 64 << 10;

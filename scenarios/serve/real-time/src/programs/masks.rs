@@ -4,8 +4,8 @@ use std::env;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use inputs::real_programs::{Action, Bytes};
 use serde_json::Value;
-use simulation::real_programs::{Action, Bytes};
 
 /// Texts, and what is recorded in their place.
 pub(super) struct Masks {

@@ -21,7 +21,7 @@ use std::{env, io};
 use api::Answer;
 use https::access::Access;
 use https::{Kinds, Message, Server};
-use simulation::real_programs::{Action, Bytes, Event, Launch, Launcher, Process, Request};
+use inputs::real_programs::{Action, Bytes, Event, Launch, Launcher, Process, Request};
 use tokio::sync::mpsc::Sender;
 
 use self::child::Child;

@@ -10,7 +10,7 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use simulation::real_programs::{Action, Bytes, Event, FileEntry, Launch, SHARED_FOLDERS};
+use inputs::real_programs::{Action, Bytes, Event, FileEntry, Launch, SHARED_FOLDERS};
 use tempfile::TempDir;
 
 use super::{MAX_BYTES, too_large};

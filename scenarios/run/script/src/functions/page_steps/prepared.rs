@@ -102,7 +102,7 @@ fn copy(call: &Call<'_>, file: &str, target: &str) -> Fallible<Option<Vec<u8>>> 
         Ok(content) => {
             // Git on Windows gives scripts line ends that their author has not written.
             let is_script = file.ends_with(".sh") || content.starts_with(b"#!");
-            let text = simulation::files::decode(content.clone()).ok().filter(|_| is_script);
+            let text = inputs::files::decode(content.clone()).ok().filter(|_| is_script);
             let content = text.map_or(content, |text| text.replace("\r\n", "\n").into_bytes());
             host.session()?.save_file(at, target, content.clone());
             Ok(Some(content))

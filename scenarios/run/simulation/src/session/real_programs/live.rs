@@ -3,8 +3,9 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use inputs::real_programs::{Action, ApiState, Event, Launch, Misfit, Process, ProgramRun, Recorder, Step, digest};
+
 use super::{Progress, Started};
-use crate::real_programs::{Action, ApiState, Event, Launch, Misfit, Process, ProgramRun, Recorder, Step, digest};
 use crate::session::Session;
 
 /// The interval, which is the resolution of a recording. [ms]

@@ -11,6 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use inputs::files::{Refusal, decode};
+use inputs::real_programs::{
+    Action, Answers, Command, ENDING, FormatError, MAX_RECORDING, Misfit, Next, Recording, Replay,
+};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::container::Reply;
@@ -23,10 +27,6 @@ use self::live::Live;
 use super::callers::CALLERS;
 use super::workstation::ProgramFiles;
 use super::{CallId, ProcessId, Session};
-use crate::files::{Refusal, decode};
-use crate::real_programs::{
-    Action, Answers, Command, ENDING, FormatError, MAX_RECORDING, Misfit, Next, Recording, Replay,
-};
 
 /// The numbers of the programs' requests and timers. Each program has 2³² of them, and the first is its key.
 pub(super) const NUMBERS: std::ops::Range<CallId> = 1 << 62..1 << 63;

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use inputs::real_programs::{Answers, ApiState, Change, Command, Misfit, ProgramRun, Replay};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::container::Reply;
@@ -12,7 +13,6 @@ use wavetank_engine::trace::{Note, What};
 
 use super::live::Live;
 use super::{CALLERS, MILLISECOND, NUMBERS, Running, Source, Started};
-use crate::real_programs::{Answers, ApiState, Change, Command, Misfit, ProgramRun, Replay};
 use crate::session::workstation::Invocation;
 use crate::session::{CallId, Session};
 

@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use container::{NodePort, Protocol};
+use inputs::files::{UserFiles, decode};
 use kubectl::{Files, Kubeconfigs};
 use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files as Tree};
@@ -15,7 +16,6 @@ use wavetank_engine::setup::Setup;
 
 use super::Workstation;
 use super::tools::Rest;
-use crate::files::{UserFiles, decode};
 use crate::session::process::{Program, Running};
 use crate::session::{ProcessId, Stream};
 use crate::web::{self, Web};

@@ -4,6 +4,7 @@
 
 use container_data::load::{Answer, Call};
 use etcdctl::Tool;
+use inputs::files::decode;
 use kubectl::SavedFile;
 use wavetank_engine::container::{NetError, Reply, Request};
 
@@ -16,7 +17,6 @@ use super::terminal::TerminalView;
 use super::tools::{self, Done, Next, Rest};
 use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{TerminalId, plugins};
-use crate::files::decode;
 use crate::session::callers::HttpClient;
 use crate::session::local::listener_at;
 use crate::session::process::{Pending, Wake};

@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use addons::traffic::workers::WorkerSpec;
 use container_data::load::{Answer, Call, LEASE, Load, Results};
+use inputs::files::Folder;
 use kubectl::Listener;
 use serde_json::{Value, json};
 use wavetank_engine::World;
@@ -14,7 +15,6 @@ use wavetank_engine::objects::{self, Key, Kind};
 
 use super::hosts::{node_called, node_name};
 use super::node::items;
-use crate::files::Folder;
 use crate::spec::traffic::{self, TrafficSpec};
 
 /// Each request is simulated, also one that is refused at once. [1/s]

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use inputs::files::UserFiles;
 use kubectl::SavedFile;
 use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files, Node};
@@ -11,7 +12,6 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::json;
 
 use super::project::{Project, watched};
-use crate::files::UserFiles;
 
 /// Programs that such a machine has besides Debian's own. Those that are not simulated say so.
 const PROGRAMS: &str = "\

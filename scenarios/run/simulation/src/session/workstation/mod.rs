@@ -41,6 +41,7 @@ mod typed;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inputs::files::UserFiles;
 use kubectl::{Kubeconfigs, SavedFile};
 use wavetank_engine::World;
 use wavetank_engine::container::files::{Files, Node};
@@ -57,7 +58,6 @@ pub(super) use self::program_files::ProgramFiles;
 use self::tools::Rest;
 use self::typed::Terminal;
 use super::ProcessId;
-use crate::files::UserFiles;
 use crate::web::Web;
 pub use crate::web::{URLS, saved_as, saved_pages};
 

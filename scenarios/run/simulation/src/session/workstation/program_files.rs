@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use inputs::real_programs::{Change, Command, FileEntry, Misfit, SHARED_FOLDERS, file_digest};
 use serde_json::Value;
 use wavetank_engine::container::files::{FileKind, Files, Node};
 use wavetank_engine::container::{Container, Pid};
 
 use super::hosts::Hosts;
 use super::machine::{HOME, absolute, shell};
-use crate::real_programs::{Change, Command, FileEntry, Misfit, SHARED_FOLDERS, file_digest};
 use crate::session::ProcessId;
 
 /// Variables that the shell keeps up, or that mean something else on the real machine.

@@ -4,9 +4,8 @@ use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
 use host_files::Entry;
+use inputs::files::{Folder, Refusal, UserFiles, outputs};
 use wavetank_engine::container::files::Content;
-
-use crate::files::{Folder, Refusal, UserFiles, outputs};
 
 /// The folder's name on the learner's machine. The real one differs from checkout to checkout.
 pub const NAME: &str = "lesson";
@@ -53,7 +52,7 @@ impl Project {
         let is_skipped = |name: &str| name.starts_with('.') || SKIPPED.contains(&name);
         let mut all = folder.below(Path::new(""), &is_skipped);
         // The terminal is the same before and after its programs are recorded.
-        all.retain(|(path, _)| !path.ends_with(crate::real_programs::ENDING));
+        all.retain(|(path, _)| !path.ends_with(inputs::real_programs::ENDING));
         let outputs = outputs::listed(folder, all.iter().map(|(path, _)| Path::new(path)));
 
         for (path, entry) in all.into_iter().filter(|(path, _)| !outputs.contains(Path::new(path))) {

@@ -4,13 +4,13 @@
 //! Left out, with the assumption `missing-program`: patterns in the names of resources, `edit fix`, `cfg`, `fn`,
 //! `localize`.
 
+use inputs::files::decode;
 use kubectl::{KUSTOMIZATIONS, yaml_documents, yaml_text};
 use serde_json::{Map, Value, json};
 use wavetank_engine::container::files::{FileKind, Files};
 
 use super::flags::KUSTOMIZE;
 use super::{Done, Line};
-use crate::files::decode;
 
 type Fields = Map<String, Value>;
 

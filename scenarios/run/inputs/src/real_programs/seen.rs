@@ -41,7 +41,7 @@ pub struct Seen {
 
 /// Turns the answers to one program's requests into steps.
 #[derive(Clone, Default)]
-pub(crate) struct Answers {
+pub struct Answers {
     open: BTreeMap<u32, Open>,
     generated: Generated,
 }
@@ -200,12 +200,12 @@ fn blank_volatile(value: &mut Value, chosen: &mut Vec<String>) {
 }
 
 /// The first 64 bits of SHA-256: it detects edits, not forgery.
-pub(crate) fn digest(bytes: &[u8]) -> String {
+pub fn digest(bytes: &[u8]) -> String {
     Sha256::digest(bytes)[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// The same for all encodings and line ends of a text, which a checkout may change.
-pub(crate) fn file_digest(content: &[u8]) -> String {
+pub fn file_digest(content: &[u8]) -> String {
     match import::text::decode(content.to_vec()) {
         Ok(text) => digest(text.replace("\r\n", "\n").as_bytes()),
         Err(_) => digest(content),

@@ -14,6 +14,6 @@ pub use self::format::{
     Action, ApiState, Bytes, Command, ENDING, FormatError, MAX_RECORDING, ProgramRun, Recording, Request, Step,
 };
 pub use self::recorder::{Event, FileEntry, Launch, Launcher, Process, Recorder, SHARED_FOLDERS};
-pub(crate) use self::replay::{Change, Misfit, Next, Replay};
+pub use self::replay::{Change, Misfit, Next, Replay};
 pub use self::seen::Seen;
-pub(crate) use self::seen::{Answers, digest, file_digest};
+pub use self::seen::{Answers, digest, file_digest};

@@ -22,7 +22,7 @@ const SLACK: u64 = 2_000;
 
 /// Why a recording cannot be replayed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Misfit {
+pub enum Misfit {
     #[error("this command was not recorded")]
     Command,
     #[error("it was recorded with another {0}")]
@@ -44,7 +44,7 @@ pub(crate) enum Misfit {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Change {
+pub enum Change {
     #[error("is new")]
     New,
     #[error("is missing")]
@@ -53,13 +53,13 @@ pub(crate) enum Change {
     Differs,
 }
 
-pub(crate) enum Next {
+pub enum Next {
     Do(Action),
     /// Until this time since the start. [ms]
     Wait(u64),
 }
 
-pub(crate) struct Replay {
+pub struct Replay {
     run: Arc<ProgramRun>,
     next_step: usize,
     /// How much later than recorded the steps are. [ms]

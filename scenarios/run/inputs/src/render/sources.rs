@@ -47,7 +47,7 @@ pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String
 }
 
 /// Reads a saved cluster from files and folders that a script names.
-pub(crate) fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
+pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
     if names.contains(&DASH) {
         return Err(format!("a script cannot read {INPUT}; save the cluster in a file beside it, and name that"));
     }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use host_files::revision::Revision;
-use simulation::files::UserFiles;
+use inputs::files::UserFiles;
+use inputs::render::{self, Base, Compared, Rendered};
 use simulation::project::ProjectFile;
-use simulation::render::{self, Base, Compared, Rendered};
 use simulation::saved_cluster::is_standard_input;
 use what_if::cluster::Cluster;
 

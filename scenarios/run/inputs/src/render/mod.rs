@@ -22,7 +22,7 @@ mod options;
 mod pinning;
 mod plain;
 mod rendered;
-pub(crate) mod sources;
+pub mod sources;
 mod tree;
 
 use std::path::{Path, PathBuf};

@@ -256,13 +256,13 @@ impl Request {
     }
 
     /// `None` if the API server cannot read it.
-    pub(crate) fn call(&self) -> Option<ApiCall> {
+    pub fn call(&self) -> Option<ApiCall> {
         let Request { method, target, content_type, program, user, body, .. } = self.clone();
         let asked = Asked { method, target, content_type, program, user, body };
         Some(asked.call().ok()?.unwrap_or_else(|| asked.path_call()))
     }
 
-    pub(crate) fn writes(&self) -> bool {
+    pub fn writes(&self) -> bool {
         self.method != "GET"
     }
 

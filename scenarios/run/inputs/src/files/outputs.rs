@@ -26,7 +26,7 @@ struct Written {
 }
 
 /// The lists of outputs among these paths of a folder, and their files. One whose size has changed is the user's.
-pub(crate) fn listed<'a>(folder: &Folder, paths: impl Iterator<Item = &'a Path>) -> BTreeSet<PathBuf> {
+pub fn listed<'a>(folder: &Folder, paths: impl Iterator<Item = &'a Path>) -> BTreeSet<PathBuf> {
     let unrecorded = folder.files.unrecorded().folder(&folder.path);
     let has_size = |path: &Path, size: u64| {
         let entry = folder.files.disk().entry(&folder.path.join(path), Links::Follow);
@@ -67,7 +67,7 @@ fn is_list(path: &Path) -> bool {
 }
 
 /// Whether a file is an output by its content: a snapshot, results of a sweep, the report of a test or of a page.
-pub(crate) fn is_unlisted(name: &str, content: &[u8]) -> bool {
+pub fn is_unlisted(name: &str, content: &[u8]) -> bool {
     let head = String::from_utf8_lossy(&content[..content.len().min(256)]);
     let is_page_report = || {
         let entries = serde_json::from_slice::<Vec<serde_json::Value>>(content).unwrap_or_default();

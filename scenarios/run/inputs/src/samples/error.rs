@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use go::humanize::with_commas;
+
 use super::{MAX_BYTES, MAX_NAME, MAX_SERIES, MAX_VALUES, Measure};
-use crate::number::with_commas;
 
 /// Maximum number of series that a message names.
 const MAX_NAMED: usize = 5;

@@ -6,7 +6,7 @@
 
 mod copies;
 mod folder;
-pub(crate) mod outputs;
+pub mod outputs;
 mod project_root;
 mod record;
 mod refusal;
@@ -34,7 +34,7 @@ use crate::real_programs::Recorder;
 pub const MAX_FILE: u64 = 256 << 20;
 
 /// What the root of a repository contains.
-pub(crate) const REPOSITORIES: [&str; 3] = [".git", ".hg", ".jj"];
+pub const REPOSITORIES: [&str; 3] = [".git", ".hg", ".jj"];
 /// What shows the root of one that was downloaded as an archive.
 const LICENSES: [&str; 4] = ["LICENSE", "LICENSE.md", "LICENSE.txt", "COPYING"];
 
@@ -50,7 +50,8 @@ pub struct UserFiles {
     /// Each of them gets all that is read.
     records: Vec<InputRecord>,
     recorder: Option<Arc<Recorder>>,
-    pub(crate) lacks_hidden_files: bool,
+    #[doc(hidden)]
+    pub lacks_hidden_files: bool,
 }
 
 impl UserFiles {
@@ -91,7 +92,8 @@ impl UserFiles {
         UserFiles { lacks_hidden_files: true, ..self }
     }
 
-    pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {
+    #[doc(hidden)]
+    pub fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.recorder.as_ref()
     }
 

@@ -14,10 +14,10 @@ pub const SHARED_FOLDERS: [&str; 4] = ["/home", "/opt", "/root", "/tmp"];
 
 /// Collects the runs of the programs that the user has named. All forks of a session add to it.
 pub struct Recorder {
-    pub(crate) programs: BTreeSet<String>,
-    pub(crate) launcher: Box<dyn Launcher>,
+    pub programs: BTreeSet<String>,
+    pub launcher: Box<dyn Launcher>,
     /// The runs of other programs, which are replayed meanwhile.
-    pub(crate) kept: Recording,
+    pub kept: Recording,
     runs: Mutex<Vec<ProgramRun>>,
     failure: Mutex<Option<(Command, io::Error)>>,
 }
@@ -77,17 +77,17 @@ impl Recorder {
     }
 
     /// Returns the number of the run.
-    pub(crate) fn begin(&self, run: ProgramRun) -> usize {
+    pub fn begin(&self, run: ProgramRun) -> usize {
         let mut runs = lock(&self.runs);
         runs.push(run);
         runs.len() - 1
     }
 
-    pub(crate) fn update(&self, number: usize, change: impl FnOnce(&mut ProgramRun)) {
+    pub fn update(&self, number: usize, change: impl FnOnce(&mut ProgramRun)) {
         change(&mut lock(&self.runs)[number]);
     }
 
-    pub(crate) fn fail(&self, command: &Command, error: io::Error) {
+    pub fn fail(&self, command: &Command, error: io::Error) {
         lock(&self.failure).get_or_insert_with(|| (command.clone(), error));
     }
 }
