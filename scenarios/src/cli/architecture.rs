@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
-use simulation::chart_request::{Request, is_numbered};
-use simulation::film_request::{self, ARCHITECTURE, Output};
+use figures::chart_request::{Request, is_numbered};
+use figures::film_request::{self, ARCHITECTURE, Output};
 use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
 

@@ -12,9 +12,9 @@ use inputs::files::UserFiles;
 use inputs::render::{self, Rendered};
 use script::Interrupt;
 use simulation::duration::{self, Nanos};
-use simulation::outcome::verdict::Level;
 use simulation::project::ProjectFile;
 use sweep::seeds::{SeedList, SeedsError};
+use verdict::Level;
 use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
 
 pub(super) use self::sides::{Environment, Inputs, Named};

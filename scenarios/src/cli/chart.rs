@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use artifacts::charts;
 use clap::Args;
-use simulation::chart_request::{self, FigureRequest, Grouping, Picture};
-use simulation::figure_text::{self, Syntax};
-use simulation::film_request::{self, AnyKind, FilmError};
+use figures::chart_request::{self, FigureRequest, Grouping, Picture};
+use figures::figure_text::{self, Syntax};
+use figures::film_request::{self, AnyKind, FilmError};
 use wavetank_reports::Size;
 use wavetank_reports::lesson::figure::Colors;
 use wavetank_reports::pictures::{Detail, Kind};

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use artifacts::files;
 use artifacts::writer::{self, Batch};
-use simulation::chart_request::{FigureRequest, Picture, named_scenes};
-use simulation::figure_text;
+use figures::chart_request::{FigureRequest, Picture, named_scenes};
+use figures::figure_text;
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::lesson::figure::Figure;
 

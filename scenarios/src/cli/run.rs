@@ -8,10 +8,11 @@ use std::time::Duration;
 use artifacts::charts::Drawings;
 use artifacts::{self, Format, Place, Written, writer};
 use clap::{Args, Parser};
+use figures::chart_request;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
+use simulation::duration;
 use simulation::session::{Nanos, Overrides};
-use simulation::{chart_request, duration};
 use wavetank_reports::pictures::Detail;
 
 use super::allow_read::AllowRead;

@@ -104,46 +104,44 @@ pub mod measures {
 
 /// What became of the workloads.
 pub mod outcome {
-    pub use simulation::outcome::{Blocked, Nodes, Outcome, Pending, WorkloadOutcome};
+    pub use ::verdict::outcome::{Blocked, Nodes, Outcome, Pending, WorkloadOutcome};
 
     #[doc(hidden)]
     pub mod chart {
-        pub use simulation::outcome::chart::of;
+        pub use verdict::outcome::chart::of;
     }
     #[doc(hidden)]
     pub mod range {
-        pub use simulation::outcome::range::{Range, Ranges, WorkloadRange};
+        pub use verdict::outcome::range::{Range, Ranges, WorkloadRange};
     }
     #[doc(hidden)]
     pub mod text {
-        pub use simulation::outcome::text::{node_counts, of, ranges, settled, tables};
+        pub use verdict::outcome::text::{node_counts, of, ranges, settled, tables};
     }
     #[doc(hidden)]
     pub mod verdict {
-        pub use simulation::outcome::verdict::coverage::{Coverage, Unjudged};
-        pub use simulation::outcome::verdict::{
+        pub use verdict::coverage::{Coverage, Unjudged};
+        pub use verdict::{
             Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, Reason, Subject, UnknownLevel, Verdict,
         };
 
         pub mod seeds {
-            pub use simulation::outcome::verdict::seeds::{Recurring, Verdicts};
+            pub use verdict::seeds::{Recurring, Verdicts};
         }
         pub mod text {
-            pub use simulation::outcome::verdict::text::{
-                brief, counts, every_finding, headline, host, main_findings, names, what,
-            };
+            pub use verdict::text::{brief, counts, every_finding, headline, host, main_findings, names, what};
         }
     }
 }
 
 /// How a cluster came through its faults.
 pub mod resilience {
-    pub use simulation::resilience::{FaultReport, Resilience, WorkloadReport, chart, report, text};
+    pub use verdict::resilience::{FaultReport, Resilience, WorkloadReport, chart, report, text};
 }
 
 /// Values over time.
 pub mod series {
-    pub use simulation::series::chart;
+    pub use figures::series::chart;
 }
 
 /// Runs a Rhai script or a Markdown page.
@@ -233,7 +231,7 @@ pub mod charts {
 
     #[doc(hidden)]
     pub mod request {
-        pub use simulation::chart_request::{
+        pub use figures::chart_request::{
             Grouping, Picture, Request, Sections, Source, Unreadable, detail, kind, lessons, size, word,
         };
     }

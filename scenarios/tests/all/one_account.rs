@@ -4,10 +4,12 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use simulation::outcome::verdict::{Effect, Verdict};
+use figures::chart_request;
+use simulation::measures;
 use simulation::session::{Overrides, Session};
-use simulation::{chart_request, measures, resilience};
 use swarm::{Choice, Plan};
+use verdict::resilience;
+use verdict::{Effect, Verdict};
 use wavetank::account::{Account, Count};
 use wavetank_engine::kernel::Seed;
 use wavetank_engine::objects::Kind;

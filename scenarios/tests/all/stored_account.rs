@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use artifacts::stored::Stored;
-use simulation::chart_request::{self, Request};
+use figures::chart_request::{self, Request};
 use wavetank_reports::Theme;
 use wavetank_reports::account::{Account, Steps, Target};
 use wavetank_reports::pictures::Kind;

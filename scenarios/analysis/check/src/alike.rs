@@ -14,8 +14,8 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use objects::pod_terms::tolerations::UNREACHABLE;
 use objects::pod_terms::{Effect, Taint};
 use simulation::clouds;
-use simulation::outcome::verdict::Subject;
 use simulation::session::Session;
+use verdict::Subject;
 use wavetank_engine::World;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::json::to_json;
@@ -140,7 +140,7 @@ fn add_held<'a>(session: &Session, workloads: &Workloads<'a>, risks: &mut Risks<
 
 /// Marks the nodes without which fewer pods are left than are needed.
 fn add_shortages<'a>(session: &Session, workloads: &Workloads<'a>, risks: &mut Risks<'a>) {
-    for (index, (members, needed)) in session.clone().needed_pods().into_iter().enumerate() {
+    for (index, (members, needed)) in verdict::find_needed_pods(session.clone()).into_iter().enumerate() {
         let mut by_node = BTreeMap::<&Name, Vec<(&Subject, i64)>>::new();
         for (&who, places) in members.iter().filter_map(|who| workloads.get_key_value::<Subject>(who)) {
             places.iter().for_each(|(&node, here)| by_node.entry(node).or_default().push((who, ready(here))));

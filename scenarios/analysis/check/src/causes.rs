@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 use serde::Serialize;
-use simulation::outcome::verdict::seeds::Recurring;
-use simulation::outcome::verdict::{Finding, FindingName, Level, Reason, Subject};
+use verdict::seeds::Recurring;
+use verdict::{Finding, FindingName, Level, Reason, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use what_if::cluster::Progress;
 use what_if::error::AnswerError;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use simulation::outcome::verdict::text::names;
-use simulation::outcome::verdict::{Finding, Reason, Subject};
+use verdict::text::names;
+use verdict::{Finding, Reason, Subject};
 use wavetank_engine::objects::{self, json as api_json};
 use what_if::cluster::{Cluster, Fork};
 use what_if::delivery::Delivery;

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use simulation::outcome::verdict::seeds::{Recurring, Verdicts};
-use simulation::outcome::verdict::{Effect, Finding, FindingName, Level, Subject};
 use simulation::policy::Exception;
+use verdict::seeds::{Recurring, Verdicts};
+use verdict::{Effect, Finding, FindingName, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use what_if::objection::Objection;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use simulation::outcome::verdict::{Effect, Finding, FindingName, Level, Reason, Subject, Verdict};
 use simulation::policy::pattern;
+use verdict::{Effect, Finding, FindingName, Level, Reason, Subject, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Kind, Labels, labels};

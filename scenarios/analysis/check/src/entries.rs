@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use simulation::outcome::verdict::coverage::{Coverage, Unjudged};
-use simulation::outcome::verdict::seeds::Recurring;
-use simulation::outcome::verdict::text::{brief, what};
-use simulation::outcome::verdict::{Finding, FindingName, Level, Subject};
 use simulation::policy::{Exception, pattern};
+use verdict::coverage::{Coverage, Unjudged};
+use verdict::seeds::Recurring;
+use verdict::text::{brief, what};
+use verdict::{Finding, FindingName, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use what_if::objection::Objection;
 use what_if::patch::Change;

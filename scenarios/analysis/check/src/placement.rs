@@ -13,7 +13,7 @@ use objects::effective::Side;
 use objects::selector::Selector;
 use objects::{Pod, labels};
 use serde_json::{Value, json};
-use simulation::outcome::verdict::{Finding, FindingName, Reason, Subject};
+use verdict::{Finding, FindingName, Reason, Subject};
 use wavetank_engine::World;
 use what_if::cluster::Fork;
 

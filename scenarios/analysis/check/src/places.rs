@@ -9,7 +9,7 @@ use inputs::render::{Origin, Rendered, Tool};
 use serde::Serialize;
 use serde_json::Value;
 use simulation::operators::MADE_BY;
-use simulation::outcome::verdict::Subject;
+use verdict::Subject;
 use what_if::patch::{Action, Change};
 use what_if::question::manifests::subject;
 use what_if::unrendered;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use simulation::number::counted;
-use simulation::outcome::verdict::Subject;
-use simulation::outcome::verdict::text::{host, names};
+use verdict::Subject;
+use verdict::text::{host, names};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::Kind as ObjectKind;
 use what_if::cluster::Fork;

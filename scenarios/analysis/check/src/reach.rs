@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use simulation::outcome::verdict::{Finding, Reason, Subject};
+use verdict::{Finding, Reason, Subject};
 use wavetank_engine::objects::{Name, Uid};
 use what_if::cluster::Fork;
 

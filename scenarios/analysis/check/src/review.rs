@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use simulation::outcome::verdict::{Level, seeds};
 use simulation::policy::{Exception, Policy};
+use verdict::{Level, seeds};
 use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::check::Check;

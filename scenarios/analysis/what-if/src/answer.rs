@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rayon::prelude::*;
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
-use simulation::outcome::range::Ranges;
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::{self, Verdict};
-use simulation::outcome::{Outcome, chart, text};
+use verdict::Verdict;
+use verdict::outcome::range::Ranges;
+use verdict::outcome::{Outcome, chart, text};
+use verdict::seeds::Verdicts;
 use wavetank_engine::objects::Pod;
 use wavetank_reports::series::Chart;
 

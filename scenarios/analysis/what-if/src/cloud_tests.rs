@@ -1,9 +1,9 @@
 //! Questions about the pools of a cloud.
 
 use serde_json::json;
-use simulation::outcome::verdict::{Effect, Level, Reason, Verdict};
 use simulation::session::Session;
 use tempfile::TempDir;
+use verdict::{Effect, Level, Reason, Verdict};
 use wavetank_engine::objects::Kind;
 
 use crate::cluster::{Autoscaler, Settings};

@@ -14,13 +14,13 @@ use serde_json::{Map, Value, json};
 use simulation::assumptions::Assumptions;
 use simulation::duration::Nanos;
 use simulation::number::counted;
-use simulation::outcome::verdict::coverage::Unjudged;
-use simulation::outcome::verdict::text::names;
-use simulation::outcome::verdict::{Level, Subject, Verdict};
 use simulation::policy::Policy;
 use simulation::saved_cluster;
 use simulation::session::{CommonStart, Overrides, Session, Start};
 use simulation::transcript::Line;
+use verdict::coverage::Unjudged;
+use verdict::text::names;
+use verdict::{Level, Subject, Verdict};
 use wavetank_engine::objects::Kind;
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 
@@ -429,7 +429,7 @@ impl Fork {
         let steps = [&*self.files, &asked.question.steps].concat();
         let (trial, copy) = lowered.run(&steps)?;
         let (mut ran, mut session) = self.run(&(steps + scale_down))?;
-        session.note_trial_at_minimum(&copy);
+        verdict::note_trial_at_minimum(&mut session, &copy);
         ran.verdict = Verdict::of(&session).expect("the run has had a verdict");
         ran.assumptions.extend(trial.assumptions.all().iter().cloned());
         Ok((ran, session))

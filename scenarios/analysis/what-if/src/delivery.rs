@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use script::Typed;
 use serde_json::Value;
 use simulation::operators::MADE_BY;
-use simulation::outcome::verdict::Subject;
+use verdict::Subject;
 use wavetank_engine::World;
 use wavetank_engine::objects::custom::Defined;
 use wavetank_engine::objects::{Key, Kind, json as api_json};

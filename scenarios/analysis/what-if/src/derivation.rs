@@ -6,8 +6,8 @@ use import::Saved;
 use import::derive::{Derived, Options, Pools};
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::outcome::verdict::text::names;
 use simulation::session::Overrides;
+use verdict::text::names;
 use wavetank_engine::setup::NodeSpec;
 
 use crate::error::AnswerError;

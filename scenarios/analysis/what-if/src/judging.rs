@@ -3,8 +3,8 @@
 
 use inputs::render::Unrendered;
 use serde_json::json;
-use simulation::outcome::verdict::Subject;
-use simulation::outcome::verdict::coverage::Unjudged;
+use verdict::Subject;
+use verdict::coverage::Unjudged;
 
 use crate::text::in_rhai;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use import::Saved;
 use serde_json::Value;
 use simulation::clouds;
-use simulation::outcome::verdict::text::{host, names};
+use verdict::text::{host, names};
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Labels, Name};
 

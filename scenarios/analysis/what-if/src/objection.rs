@@ -3,8 +3,8 @@
 use script::Typed;
 use serde::Serialize;
 use serde_json::Value;
-use simulation::outcome::verdict::{FindingName, Subject};
 use simulation::policy::{Exception, pattern};
+use verdict::{FindingName, Subject};
 
 /// The beginning of the API server's warning; the field and a quote follow.
 pub(crate) const UNKNOWN_FIELD: &str = "Warning: unknown field \"";

@@ -9,8 +9,8 @@ use inputs::files::UserFiles;
 use serde::Serialize;
 use serde_json::{Value, json};
 use simulation::number::counted;
-use simulation::outcome::verdict::Subject;
-use simulation::outcome::verdict::text::host;
+use verdict::Subject;
+use verdict::text::host;
 
 use crate::error::QuestionError;
 use crate::nodes::Nodes;

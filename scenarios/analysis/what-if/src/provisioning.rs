@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use simulation::clouds;
-use simulation::outcome::verdict::text::names;
+use verdict::text::names;
 
 use crate::nodes::{Node, Nodes};
 

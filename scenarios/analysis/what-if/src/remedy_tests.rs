@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use simulation::outcome::verdict::{Level, Verdict};
 use simulation::saved_cluster::read_named;
 use tempfile::TempDir;
+use verdict::{Level, Verdict};
 
 use crate::answer::Answer;
 use crate::cluster::{Cluster, Fork, Quiet, Settings};

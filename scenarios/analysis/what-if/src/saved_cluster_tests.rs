@@ -4,7 +4,7 @@ use std::path::Path;
 
 use inputs::files::UserFiles;
 use script::{Options, Run, Script, Unwatched, run};
-use simulation::outcome::Outcome;
+use verdict::outcome::Outcome;
 
 use crate as question;
 
@@ -72,7 +72,7 @@ pub(crate) fn answer(folder: &Path, words: &str) -> Run {
     run_in(folder, &question::script(&question, &serde_json::json!({"from": "saved.json"}), &files))
 }
 
-fn of<'a>(outcome: &'a Outcome, workload: &str) -> &'a simulation::outcome::WorkloadOutcome {
+fn of<'a>(outcome: &'a Outcome, workload: &str) -> &'a verdict::outcome::WorkloadOutcome {
     let found = outcome.workloads.iter().find(|one| one.workload == workload);
     found.unwrap_or_else(|| panic!("{workload} is not in {outcome:#?}"))
 }

@@ -1,7 +1,7 @@
 //! The text of scripts: literals, and the frame around the statements of a question.
 
 use serde_json::Value;
-use simulation::outcome::verdict::Level;
+use verdict::Level;
 
 /// The statement that lets the cluster settle after a change.
 pub const SETTLE: &str = "settle();\n";

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use simulation::outcome::verdict::{Effect, Level, Verdict};
 use tempfile::TempDir;
+use verdict::{Effect, Level, Verdict};
 
 use crate::cloud_tests::{ask, nodes};
 use crate::cluster::Settings;

@@ -1,9 +1,9 @@
 //! Verdicts on small saved clusters, in which one can count what must happen.
 
 use serde_json::{Value, json};
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::{Effect, Finding, Level, Reason, Verdict, text};
 use tempfile::TempDir;
+use verdict::seeds::Verdicts;
+use verdict::{Effect, Finding, Level, Reason, Verdict, text};
 
 use crate::saved_cluster_tests::{answer, run_in, saved_by};
 

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use figures::chart_request::{self, FigureRequest, Material};
 use inputs::files::UserFiles;
 use script::{Run, Script};
-use simulation::chart_request::{self, FigureRequest, Material};
 use simulation::project::ProjectFile;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
@@ -210,7 +210,7 @@ impl Charts for Drawings {
     }
 
     fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
-        let Some(chart) = run.session.as_ref().and_then(|session| simulation::series::chart(session, title)) else {
+        let Some(chart) = run.session.as_ref().and_then(|session| figures::series::chart(session, title)) else {
             return Ok(None);
         };
         let drawn = match format {
@@ -226,7 +226,7 @@ impl Charts for Drawings {
     }
 
     fn resilience(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
-        let Some(chart) = run.session.as_ref().and_then(|session| simulation::resilience::chart(session, title)) else {
+        let Some(chart) = run.session.as_ref().and_then(|session| verdict::resilience::chart(session, title)) else {
             return Ok(None);
         };
         let drawn = match format {

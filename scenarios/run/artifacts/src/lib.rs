@@ -110,10 +110,10 @@ pub fn write(
 
 /// The content of a file; `None` if the run has none for it.
 fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Charts) -> Result<Option<Vec<u8>>, String> {
-    let resilience = || run.session.as_ref().and_then(simulation::resilience::report);
+    let resilience = || run.session.as_ref().and_then(verdict::resilience::report);
     match name {
         ACCOUNT => run.session.as_ref().map(account_file::bytes).transpose().map_err(|error| error.to_string()),
-        RESILIENCE_TXT => Ok(resilience().map(|report| simulation::resilience::text(&report).into_bytes())),
+        RESILIENCE_TXT => Ok(resilience().map(|report| verdict::resilience::text(&report).into_bytes())),
         RESILIENCE_JSON => {
             let json = resilience().map(|report| serde_json::to_vec_pretty(&report));
             json.transpose().map_err(|error| error.to_string())

@@ -108,8 +108,8 @@ fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, String> {
 
     let session = run.session.as_ref();
     for (name, model) in [
-        ("Time series", session.and_then(|session| simulation::series::chart(session, title))),
-        ("Resilience", session.and_then(|session| simulation::resilience::chart(session, title))),
+        ("Time series", session.and_then(|session| figures::series::chart(session, title))),
+        ("Resilience", session.and_then(|session| verdict::resilience::chart(session, title))),
     ] {
         let Some(model) = model else { continue };
         charts.push(chart(name, theme, |theme| series::scene(&model, theme).map_err(|it| it.to_string()))?);

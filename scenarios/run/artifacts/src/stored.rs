@@ -6,8 +6,8 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
+use figures::chart_request::{Source, derived_account};
 use inputs::files::UserFiles;
-use simulation::chart_request::{Source, derived_account};
 use simulation::project::{ProjectError, ProjectFile};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;

@@ -8,10 +8,10 @@ use panics::Crash;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
 use simulation::number::with_commas;
-use simulation::outcome::Outcome;
 use simulation::project::ProjectFile;
 use simulation::session::Session;
 use simulation::transcript::{Kind, Transcript};
+use verdict::outcome::Outcome;
 use wavetank_reports::series;
 
 use crate::closures::Program;

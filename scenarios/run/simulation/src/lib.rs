@@ -14,18 +14,13 @@
 //! * [`budget`] – how much simulated programs may compute, hold and print; [`interrupt`] – ends a run early.
 //! * [`history`] – the states of objects, for snapshots.
 //! * [`measures`] – the placement of a workload; [`explaining`] – the scheduler's decisions.
-//! * [`resilience`] – the effects of faults on workloads; [`outcome`] – compares two futures, with a verdict.
-//! * [`findings`] – what a verdict is made of; [`policy`] – what a team states about its workloads.
-//! * [`series`], [`chart_request`] – charts of a run; [`figure_text`] – their descriptions.
+//! * [`findings`] – the values that a verdict is made of; [`policy`] – what a team states about its workloads.
 //! * [`duration`], [`kinds`], [`target`], [`number`], [`hints`] – what users write, and hints about it.
 
 pub mod assumptions;
-pub mod chart_request;
 pub mod clouds;
 pub mod coroutine;
 pub mod explaining;
-pub mod figure_text;
-pub mod film_request;
 pub mod findings;
 pub mod hints;
 pub mod history;
@@ -34,13 +29,10 @@ pub mod interrupt;
 pub mod kinds;
 pub mod measures;
 pub mod number;
-pub mod outcome;
 pub mod policy;
 pub mod project;
-pub mod resilience;
 pub mod saved_cluster;
 pub mod scheduler_file;
-pub mod series;
 pub mod session;
 pub mod spec;
 pub mod target;

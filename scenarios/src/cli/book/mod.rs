@@ -13,10 +13,10 @@ use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
 use artifacts::{Charts, Output, Place, Source, run_page};
 use clap::Args;
+use figures::chart_request::Sections;
 use inputs::files::{InputRecord, UserFiles};
 use script::page::is_scenario;
 use script::{Interrupt, Run, Script, Unwatched};
-use simulation::chart_request::Sections;
 
 use self::sources::Found;
 use super::page::has_nothing_to_run;

@@ -8,7 +8,7 @@ use ::book::review;
 use artifacts::lesson::Lesson;
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
-use simulation::chart_request::Sections;
+use figures::chart_request::Sections;
 use wavetank_reports::export::markdown::Picture;
 
 use super::super::{print, write_stderr};

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use artifacts::charts::Drawings;
 use artifacts::{Format, Place, RUN, Written};
+use figures::chart_request::Source;
 use script::{Run, Script};
-use simulation::chart_request::Source;
 use simulation::session::Session;
 use wavetank_reports::account::Pods;
 use wavetank_reports::story::{Log, Question, Story};

@@ -5,7 +5,7 @@ use std::path::Path;
 use artifacts::snapshot::{self, Snapshot};
 use script::page::HOLDS_BEFORE;
 use script::{Options, PageRun, Run, Script, Unwatched};
-use simulation::outcome::verdict::text::names;
+use verdict::text::names;
 use wavetank_reports::account::Workload;
 
 use super::failure::{Failure, Kind};

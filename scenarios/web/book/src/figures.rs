@@ -1,7 +1,7 @@
 //! The chart of each section of a lesson.
 
 use artifacts::lesson::{Lesson, Part};
-use simulation::chart_request::Sections;
+use figures::chart_request::Sections;
 use wavetank_reports::canvas;
 use wavetank_reports::{ReportError, Size, Theme};
 

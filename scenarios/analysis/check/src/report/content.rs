@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use simulation::number::counted;
-use simulation::outcome::verdict::text::{names, what};
+use verdict::text::{names, what};
 
 use super::blocks::{Block, Item};
 use super::{items, tables, words};

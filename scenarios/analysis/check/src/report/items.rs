@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use simulation::outcome::verdict::Level;
-use simulation::outcome::verdict::text::{brief, names, what};
+use verdict::Level;
+use verdict::text::{brief, names, what};
 
 use super::blocks::Item;
 use super::words;

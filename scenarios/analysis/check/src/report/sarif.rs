@@ -8,7 +8,7 @@ use std::path::Path;
 use inputs::files::{UserFiles, without_dots};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use simulation::outcome::verdict::Level;
+use verdict::Level;
 
 use super::blocks::{caption, line};
 use super::markdown::{fenced, inert};

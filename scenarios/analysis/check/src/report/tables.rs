@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use simulation::outcome::range::Range;
-use simulation::outcome::verdict::text::what;
-use simulation::outcome::verdict::{Finding, Subject};
+use verdict::outcome::range::Range;
+use verdict::text::what;
+use verdict::{Finding, Subject};
 use wavetank_reports::Align;
 
 use super::blocks::Block;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use simulation::number::counted;
-use simulation::outcome::verdict::Level;
-use simulation::outcome::verdict::text::{names, what};
+use verdict::Level;
+use verdict::text::{names, what};
 
 use crate::check::Check;
 use crate::comparison::{Comparison, Difference};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use simulation::clouds::{self, INSTANCE_TYPE};
 use simulation::duration::{self, Nanos};
-use simulation::outcome::verdict::text::{host, names};
+use verdict::text::{host, names};
 use wavetank_engine::objects::labels::value_errors;
 use wavetank_engine::objects::quantity::Quantity;
 

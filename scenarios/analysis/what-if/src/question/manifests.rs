@@ -7,10 +7,10 @@ use import::{LeftOut, Saved};
 use inputs::files::UserFiles;
 use inputs::render::{self, Rendered, Tool};
 use serde_json::{Value, json};
-use simulation::outcome::verdict::Subject;
-use simulation::outcome::verdict::coverage::Unjudged;
-use simulation::outcome::verdict::text::names;
 use simulation::saved_cluster::{self, Prepared};
+use verdict::Subject;
+use verdict::coverage::Unjudged;
+use verdict::text::names;
 
 use super::asked::Question;
 pub(crate) use super::workloads::deletion;

@@ -8,8 +8,8 @@ use import::Saved;
 use serde_json::{Value, json};
 use simulation::clouds::upgrades::{IN_PLACE, KARPENTER, OnTimeout, Order, UPGRADES, Upgrade};
 use simulation::number::counted;
-use simulation::outcome::verdict::text::names;
 use simulation::{clouds, duration};
+use verdict::text::names;
 
 use super::asked::Asked;
 use super::machines::{asked, checked_time, replacing};

@@ -8,7 +8,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::Value;
 use simulation::clouds;
 use simulation::operators::MADE_BY;
-use simulation::outcome::verdict::{Finding, Reason, Subject};
+use verdict::{Finding, Reason, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::pod::PodSpec;
 use wavetank_engine::objects::quantity::Quantity;
@@ -98,7 +98,7 @@ impl Facts {
 
         let objects: BTreeMap<_, _> = kinds.into_iter().flat_map(|kind| world.objects(kind)).map(named).collect();
         Facts {
-            scalable: session.scalable(objects.keys()),
+            scalable: verdict::find_scalable(&session, objects.keys()),
             may_lack_budgets: fork.may_lack_budgets(),
             objects,
             services,

@@ -4,9 +4,9 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
-use simulation::outcome::verdict::Subject;
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::text::{counts, names, what};
+use verdict::Subject;
+use verdict::seeds::Verdicts;
+use verdict::text::{counts, names, what};
 
 use crate::patch::Patch;
 

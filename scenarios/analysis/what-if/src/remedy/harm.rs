@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::{Finding, Level, Reason, Subject, Verdict};
+use verdict::seeds::Verdicts;
+use verdict::{Finding, Level, Reason, Subject, Verdict};
 
 use super::rules::hangs_on_disk;
 

@@ -16,9 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 use simulation::assumptions::Assumptions;
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::text::names;
-use simulation::outcome::verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
+use verdict::seeds::Verdicts;
+use verdict::text::names;
+use verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 
 use self::facts::Facts;

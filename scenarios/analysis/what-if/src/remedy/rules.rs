@@ -1,7 +1,7 @@
 //! The usual remedies for each reason of a finding, other than more nodes. None lowers a number of pods or its limits.
 
 use serde_json::{Map, Value, json};
-use simulation::outcome::verdict::{Effect, Finding, NeededBy, Reason};
+use verdict::{Effect, Finding, NeededBy, Reason};
 use wavetank_engine::objects::labels::{HOSTNAME, ZONE};
 use wavetank_engine::objects::quantity::Quantity;
 

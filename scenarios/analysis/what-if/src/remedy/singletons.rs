@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 use serde_json::Value;
-use simulation::outcome::verdict::Subject;
+use verdict::Subject;
 
 use super::facts::{Facts, items, subject};
 

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
-use simulation::outcome::verdict::{Finding, Subject};
+use verdict::{Finding, Subject};
 use wavetank_engine::objects::Resource;
 use wavetank_engine::objects::labels::ZONE;
 use wavetank_engine::objects::selector::Selector;

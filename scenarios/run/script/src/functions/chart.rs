@@ -1,9 +1,9 @@
 //! `chart`: draws a picture of the run so far.
 
+use figures::chart_request::{ChartError, FigureRequest, Picture, Request, named_scenes};
+use figures::figure_text::{self, Syntax};
+use figures::film_request::{self, ARCHITECTURE, FilmError, Output};
 use rhai::{Array, Dynamic, Map};
-use simulation::chart_request::{ChartError, FigureRequest, Picture, Request, named_scenes};
-use simulation::figure_text::{self, Syntax};
-use simulation::film_request::{self, ARCHITECTURE, FilmError, Output};
 use simulation::target::Target;
 use simulation::transcript::Kind as Line;
 use wavetank_reports::font::MissingGlyphs;

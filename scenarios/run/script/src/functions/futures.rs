@@ -1,10 +1,10 @@
 //! Forks of the cluster: the same past, other futures.
 
 use rhai::{Dynamic, FnPtr};
-use simulation::outcome::verdict::seeds::Verdicts;
-use simulation::outcome::verdict::{self, Verdict};
-use simulation::outcome::{self, Outcome};
 use simulation::transcript::Kind;
+use verdict::Verdict;
+use verdict::outcome::{self, Outcome};
+use verdict::seeds::Verdicts;
 
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_script;

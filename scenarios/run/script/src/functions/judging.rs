@@ -86,13 +86,13 @@ fn also_at_minimum(call: &Call<'_>) -> Fallible<Dynamic> {
 
         let mut host = borrow(call.host);
         let copy = host.asides[number].session.take().expect("the copy is set aside again");
-        host.session()?.note_trial_at_minimum(&copy);
+        verdict::note_trial_at_minimum(host.session()?, &copy);
     }
     closure.call_within_context(call.context, ())
 }
 
 fn try_templates(call: &Call<'_>) -> Fallible<Dynamic> {
-    borrow(call.host).session()?.try_templates();
+    verdict::try_templates(borrow(call.host).session()?);
     Ok(Dynamic::UNIT)
 }
 

@@ -115,8 +115,8 @@ fn during(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn resilience(call: &Call<'_>) -> Fallible<Dynamic> {
-    let report = simulation::resilience::report(borrow(call.host).session()?);
-    let text = report.as_ref().map(simulation::resilience::text).unwrap_or_default();
+    let report = verdict::resilience::report(borrow(call.host).session()?);
+    let text = report.as_ref().map(verdict::resilience::text).unwrap_or_default();
     let value = report.map(|report| serde_json::to_value(report).unwrap_or_default());
     let mut value = value.unwrap_or_else(|| serde_json::json!({"faults": [], "workloads": []}));
     value["text"] = text.trim_end().into();

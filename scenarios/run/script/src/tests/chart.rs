@@ -1,6 +1,6 @@
 //! Charts of a run, as `chart` and `wavetank chart` ask for them.
 
-use simulation::chart_request::Request;
+use figures::chart_request::Request;
 use simulation::session::Session;
 use wavetank_reports::Theme;
 use wavetank_reports::pictures::Kind;

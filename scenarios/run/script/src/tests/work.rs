@@ -1,6 +1,6 @@
 //! Work in pods: CPU, memory, probes behind requests, calls between Services, local storage.
 
-use simulation::chart_request::Request;
+use figures::chart_request::Request;
 use wavetank_reports::pictures::Kind;
 use wavetank_reports::{Theme, series};
 
@@ -384,7 +384,7 @@ fn stored_series_are_those_of_the_run() {
         api_server(#{ memory: "600Mi" });
         run_for("1m");"#
     ));
-    let chart = simulation::series::chart(&run.session.unwrap(), "").unwrap();
+    let chart = figures::series::chart(&run.session.unwrap(), "").unwrap();
     let read = series::read_csv(&series::csv(&chart));
     let shown = |panel: &series::Panel| {
         let lines = panel.lines.iter().map(|line| (line.label(), line.light, Vec::from_iter(line.values())));

@@ -42,7 +42,8 @@ pub struct Unjudged {
 
 impl Coverage {
     /// An object that is listed twice is changed if either entry says so.
-    pub(crate) fn new(judged: usize, all: impl IntoIterator<Item = Unjudged>) -> Self {
+    #[doc(hidden)]
+    pub fn new(judged: usize, all: impl IntoIterator<Item = Unjudged>) -> Self {
         let mut distinct = BTreeMap::new();
         for one in all {
             if one.is_changed || !distinct.contains_key(&one.who) {
@@ -107,7 +108,8 @@ impl Unjudged {
     }
 
     /// Equal for those that differ only in their object.
-    pub(crate) fn rank(&self) -> (&Option<String>, bool, bool, &str, &str) {
+    #[doc(hidden)]
+    pub fn rank(&self) -> (&Option<String>, bool, bool, &str, &str) {
         (&self.accepted, !self.is_changed, !self.is_workload, &self.why, &self.add)
     }
 }

@@ -1,6 +1,6 @@
 //! What a verdict is made of: levels, findings and their names, and what was not judged.
 //!
-//! These are only values. The rules that lead to them are in `outcome/verdict`.
+//! These are only values. The rules that lead to them are in the package `verdict`.
 
 pub mod coverage;
 mod name;
@@ -97,6 +97,13 @@ pub struct Needed {
     pub pods: i64,
     pub available: i64,
     pub by: NeededBy,
+}
+
+impl Needed {
+    #[doc(hidden)]
+    pub fn new(pods: i64, available: i64, by: NeededBy) -> Self {
+        Needed { pods, available, by }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

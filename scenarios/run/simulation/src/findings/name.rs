@@ -68,7 +68,8 @@ names! {
 }
 
 impl FindingName {
-    pub(crate) fn of(finding: &Finding) -> Self {
+    #[doc(hidden)]
+    pub fn of(finding: &Finding) -> Self {
         let of_need = finding.needed.as_ref().map(|needed| match needed.by {
             NeededBy::Quorum => Self::QuorumLost,
             NeededBy::Stated => Self::TooFewPods,

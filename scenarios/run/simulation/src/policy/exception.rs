@@ -66,7 +66,8 @@ impl Exception {
         format!("[[accept]]\n{}", String::from_iter(keys.into_iter().filter_map(line)))
     }
 
-    pub(crate) fn scope(&self) -> (&str, Option<FindingName>, Option<Level>, Option<During>) {
+    #[doc(hidden)]
+    pub fn scope(&self) -> (&str, Option<FindingName>, Option<Level>, Option<During>) {
         (&self.object, self.finding, self.level, self.during)
     }
 

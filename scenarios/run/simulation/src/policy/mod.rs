@@ -22,13 +22,14 @@ const ANNOTATIONS: [&str; 5] = ["importance", "needs", "tolerates", "scalable", 
 #[non_exhaustive]
 pub struct Policy {
     /// Later ones win, key by key.
-    pub(crate) rules: Vec<Rule>,
+    #[doc(hidden)]
+    pub rules: Vec<Rule>,
     pub exceptions: Vec<Exception>,
 }
 
 /// An entry of `[[workloads]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Rule {
+pub struct Rule {
     /// A [`pattern`].
     pub name: String,
     pub line: Option<usize>,
@@ -36,7 +37,7 @@ pub(crate) struct Rule {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Stated {
+pub struct Stated {
     pub importance: Option<Importance>,
     pub needs: Option<Needs>,
     pub tolerates: Option<Nanos>,
@@ -45,7 +46,7 @@ pub(crate) struct Stated {
 
 /// The available pods without which a service does not work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Needs {
+pub enum Needs {
     Pods(u32),
     Percent(u32),
     Majority,
@@ -53,7 +54,7 @@ pub(crate) enum Needs {
 
 /// What the annotations of one object state.
 #[derive(Debug, Default)]
-pub(crate) struct Annotated {
+pub struct Annotated {
     pub stated: Stated,
     /// Without their `object`.
     pub exceptions: Vec<Exception>,
@@ -62,7 +63,7 @@ pub(crate) struct Annotated {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum PolicyError {
+pub enum PolicyError {
     #[error("`{key}` cannot be {value:?}\n{hint}")]
     Value { key: &'static str, value: String, hint: String },
     #[error("this entry has no `{0}`")]
@@ -81,7 +82,8 @@ impl Policy {
     }
 
     /// What the file states about an object with any of these [names](pattern::name).
-    pub(crate) fn stated(&self, names: &[String]) -> Stated {
+    #[doc(hidden)]
+    pub fn stated(&self, names: &[String]) -> Stated {
         let rules = self.rules.iter().filter(|rule| names.iter().any(|name| pattern::matches(&rule.name, name)));
         rules.fold(Stated::default(), |earlier, rule| rule.stated.or(earlier))
     }

@@ -181,7 +181,7 @@ impl Reader<'_> {
 
 /// The parser allows 80 inline tables within each other, each with a key of 80 parts. Such a tree overflows the stack
 /// when it is dropped, so it must not be built.
-pub(crate) fn check_dotted_keys(text: &str) -> Result<(), LineError> {
+pub fn check_dotted_keys(text: &str) -> Result<(), LineError> {
     let mut parts = 1;
     for token in toml_parser::Source::new(text).lex() {
         match token.kind() {

@@ -31,7 +31,7 @@ use serde_json::{Map, Value};
 
 pub use self::course::{CourseRule, RunMode};
 use self::document::Document;
-pub(crate) use self::document::check_dotted_keys;
+pub use self::document::check_dotted_keys;
 pub use self::error::{Cause, ProjectError};
 pub use self::paths::OUT;
 pub use self::reference::{STARTER, markdown, schema};

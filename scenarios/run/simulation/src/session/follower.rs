@@ -1,8 +1,8 @@
 //! The part of the account that resilience reports and verdicts are about: from the first fault on, or from the moment
 //! at which the cluster was copied.
 
-pub(crate) mod baseline;
-pub(crate) mod causes;
+pub mod baseline;
+pub mod causes;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};

@@ -44,7 +44,8 @@ impl Session {
     }
 
     /// A line for each manifest that was installed without some of its fields.
-    pub(crate) fn unknown_fields(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn unknown_fields(&self) -> Vec<String> {
         let line = |it: &Inert| format!("{}/{} {}; {}", it.kind.to_lowercase(), it.name, it.why, it.help);
         self.refused.pruned.iter().map(line).collect()
     }

@@ -20,7 +20,7 @@ const SYNC: Nanos = 15_000_000_000;
 const SCALE_DOWN: Nanos = 240 * SYNC;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Judging {
+pub struct Judging {
     pub policy: Arc<Policy>,
     pub unjudged: Vec<Unjudged>,
     /// In a copy at the minimum: the workloads that were scaled down, with their pods.
@@ -89,19 +89,23 @@ impl Session {
         Some(copy)
     }
 
-    pub(crate) fn judging(&self) -> &Judging {
+    #[doc(hidden)]
+    pub fn judging(&self) -> &Judging {
         &self.following.judging
     }
 
-    pub(crate) fn judging_mut(&mut self) -> &mut Judging {
+    #[doc(hidden)]
+    pub fn judging_mut(&mut self) -> &mut Judging {
         &mut self.following.judging
     }
 
-    pub(crate) fn observed(&self) -> &Observer {
+    #[doc(hidden)]
+    pub fn observed(&self) -> &Observer {
         &self.observer
     }
 
-    pub(crate) fn account_of(&self, who: &Subject) -> Option<&Workload> {
+    #[doc(hidden)]
+    pub fn account_of(&self, who: &Subject) -> Option<&Workload> {
         Some(&self.observer.account.workloads[self.observer.owners.get_index_of(who)?])
     }
 
@@ -149,7 +153,8 @@ impl Session {
     }
 
     /// Runs kubectl to its end; `None` if the run is interrupted.
-    pub(crate) fn run_kubectl(&mut self, namespace: &str, words: &[&str], input: Option<String>) -> Option<Exit> {
+    #[doc(hidden)]
+    pub fn run_kubectl(&mut self, namespace: &str, words: &[&str], input: Option<String>) -> Option<Exit> {
         let words = words.iter().copied().chain(["-n", namespace]);
         let process = self.start_kubectl(words.map(str::to_owned).collect(), input);
         loop {

@@ -30,7 +30,7 @@ pub(crate) fn by_version(flow: &Flow, zero: Instant, end: u64) -> Option<Request
 }
 
 /// At most [`MAX_BUCKETS`] periods of one width. The last includes the rest, which alone may be too short for a rate.
-pub(crate) fn windows(flow: &Flow, zero: Instant, end: u64) -> (Duration, Vec<(u64, u64)>) {
+pub fn windows(flow: &Flow, zero: Instant, end: u64) -> (Duration, Vec<(u64, u64)>) {
     let history = &flow.history;
     let buckets = history.buckets().len();
     let width = history.width().times(buckets.div_ceil(MAX_BUCKETS).max(1) as u64);
@@ -43,7 +43,7 @@ pub(crate) fn windows(flow: &Flow, zero: Instant, end: u64) -> (Duration, Vec<(u
 }
 
 /// The buckets of a history, merged into a `number` of windows. `sent` and `retried` are not summed.
-pub(crate) fn joined(history: &History, width: Duration, number: usize) -> Vec<Bucket> {
+pub fn joined(history: &History, width: Duration, number: usize) -> Vec<Bucket> {
     let each = (width.as_nanos() / history.width().as_nanos()) as usize;
     let mut windows = vec![Bucket::default(); number];
     for (place, bucket) in history.buckets().iter().enumerate() {

@@ -20,7 +20,7 @@ const JOB: &str = "wavetank-trial";
 
 /// How a workload comes to new pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Trial {
+pub enum Trial {
     /// Its pods are deleted one by one.
     Replace,
     /// The same, without its `partition`.
@@ -30,7 +30,7 @@ pub(crate) enum Trial {
     StartJob,
 }
 
-pub(crate) enum Failure {
+pub enum Failure {
     /// What kubectl has printed.
     Refused(String),
     /// The owner of the pods.

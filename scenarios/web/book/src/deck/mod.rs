@@ -15,7 +15,7 @@ mod rows;
 mod tests;
 
 use artifacts::lesson::{Command, Entry, Lesson, Part, Terminal, Verdict};
-use simulation::chart_request::Sections;
+use figures::chart_request::Sections;
 use wavetank_reports::canvas::Scene;
 use wavetank_reports::font::Weight;
 use wavetank_reports::{Fonts, Size, Theme};

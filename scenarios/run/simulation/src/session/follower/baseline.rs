@@ -32,7 +32,7 @@ const COMPARED: [Kind; 10] = [
 ];
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Baseline {
+pub struct Baseline {
     pub since: Nanos,
     /// [`Observer::serial`] at that moment.
     pub serial: u64,
@@ -59,7 +59,7 @@ pub(crate) struct Baseline {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ControlPlane {
+pub struct ControlPlane {
     pub nodes: BTreeSet<Name>,
     /// Number of nodes without which it stops.
     pub needed: i64,
@@ -67,7 +67,7 @@ pub(crate) struct ControlPlane {
 
 /// A pod that was still on its node when the drain failed.
 #[derive(Clone, Debug)]
-pub(crate) struct Unevicted {
+pub struct Unevicted {
     pub node: String,
     /// `None` if no pod is the cause; the owner is then the node.
     pub pod: Option<Key>,

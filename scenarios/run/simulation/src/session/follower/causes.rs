@@ -10,7 +10,7 @@ use super::{Followed, Nanos};
 use crate::session::Session;
 use crate::session::observer::ObservedPod;
 
-pub(crate) struct Causes<'a> {
+pub struct Causes<'a> {
     pub before: &'a Baseline,
     /// The course of the baseline's `others`.
     pub others: BTreeMap<Subject, Followed>,
@@ -26,7 +26,7 @@ pub(crate) struct Causes<'a> {
 
 /// What has happened to the pods of a workload.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Notes {
+pub struct Notes {
     /// What took pods away, and what ties them to a lost node.
     pub losses: BTreeSet<Reason>,
     /// What has kept pods from being ready and is over, with the sum of its times. [ns]
@@ -37,7 +37,7 @@ pub(crate) struct Notes {
     pub rescales: Vec<(Nanos, i64, Reason)>,
 }
 
-pub(crate) struct PodNotes<'a> {
+pub struct PodNotes<'a> {
     pub owner: &'a Subject,
     pub pod: &'a Pod,
     /// `None` for a pod of the baseline.

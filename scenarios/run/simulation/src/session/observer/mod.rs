@@ -7,7 +7,7 @@ mod drains;
 mod events;
 mod faults;
 mod nodes;
-pub(crate) mod obstacles;
+pub mod obstacles;
 mod pods;
 mod services;
 pub(super) mod traffic;
@@ -47,7 +47,7 @@ static PREFIXES: LazyLock<[(Kind, String); 11]> = LazyLock::new(|| KINDS.map(|ki
 const ERROR_LINES: usize = 5;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Observer {
+pub struct Observer {
     /// Without what [`Session::account`] adds.
     pub account: Account,
     zero: Instant,

@@ -11,12 +11,12 @@ use wavetank_engine::protocol::backoff::CRASH_LOOP_FORGOTTEN;
 use wavetank_reports::account::Reason;
 
 /// `shop/web-0`
-pub(crate) fn place(key: &Key) -> String {
+pub fn place(key: &Key) -> String {
     format!("{}/{}", key.namespace, key.name)
 }
 
 /// What the status of a pod gives as the reason why it is not ready.
-pub(crate) fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
+pub fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
     if pod.node.is_none() {
         let refused = pod.condition("PodScheduled").filter(|scheduled| !scheduled.message.is_empty());
         return refused.map(|scheduled| without_node(world, pod, &scheduled.message)).unwrap_or_default();
@@ -131,7 +131,7 @@ pub(super) fn toleration(pod: &Pod) -> Option<Reason> {
 }
 
 /// The budgets that keep a pod from being evicted now, if any do.
-pub(crate) fn budgets_against(world: &World, pod: &Pod) -> Option<Reason> {
+pub fn budgets_against(world: &World, pod: &Pod) -> Option<Reason> {
     let budgets = world.objects(Kind::PodDisruptionBudget);
     let budgets = budgets.iter().filter_map(|object| object.as_resource::<PodDisruptionBudget>()).filter(|budget| {
         budget.meta.namespace == pod.meta.namespace

@@ -12,7 +12,7 @@ use super::{Nanos, Observer, obstacles};
 
 /// The present state of a pod.
 #[derive(Clone, Debug)]
-pub(crate) struct ObservedPod {
+pub struct ObservedPod {
     pub object: Arc<Object>,
     /// The index of its workload.
     pub workload: usize,

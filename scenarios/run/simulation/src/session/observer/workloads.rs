@@ -12,7 +12,7 @@ use super::Observer;
 
 /// The present state of a workload.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Owner {
+pub struct Owner {
     /// Given if its desired pods are known.
     pub kind: Option<Kind>,
     /// The same, until it is deleted.

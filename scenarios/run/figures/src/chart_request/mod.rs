@@ -1,0 +1,388 @@
+//! A chart as a user asks for it: by `wavetank chart` or by the script function `chart`.
+//!
+//! Both read the records of a run one by one, from its file or from the session.
+
+mod figure;
+
+use std::str::FromStr;
+
+use simulation::duration;
+use simulation::session::Session;
+use wavetank_engine::Setup;
+use wavetank_engine::kernel::{Duration, Instant};
+use wavetank_engine::trace::Record;
+use wavetank_engine::trace::jsonl::PresentPod;
+use wavetank_reports::account::Account;
+use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::from_trace::AccountBuilder;
+use wavetank_reports::lesson::figure::Figure;
+use wavetank_reports::lesson::{Lessons, Look, Observer};
+use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options};
+use wavetank_reports::series::Panel;
+use wavetank_reports::story::{Log, Question, Scope, Story};
+use wavetank_reports::timeline::{Mark, PodGroups};
+use wavetank_reports::{Size, Theme};
+
+pub use self::figure::{ChartError, FigureRequest, Material};
+
+/// Pixels of a bitmap per pixel of the drawing.
+const SCALE: f64 = 2.0;
+
+/// What a chart should show.
+#[derive(Clone, Debug, Default)]
+pub struct Request {
+    /// `None`: the lesson, or the cascade of an object.
+    pub kind: Option<Kind>,
+    pub title: Option<String>,
+    /// A time or the name of a mark.
+    pub from: Option<String>,
+    pub to: Option<String>,
+    pub lanes: Vec<String>,
+    /// `pod/web-0`, `deployment/web`.
+    pub of: Option<String>,
+    /// Namespace of that object, if several have one of its name.
+    pub namespace: Option<String>,
+    pub by: Option<PodGroups>,
+    pub detail: Detail,
+    pub dark: bool,
+    pub size: Size,
+}
+
+/// The format of a picture file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Picture {
+    Svg,
+    Png,
+    Pdf,
+}
+
+impl Picture {
+    /// The format that the name of a file ends with.
+    pub fn of(file: &str) -> Result<Picture, String> {
+        match file.rsplit_once('.').map(|(_, ending)| ending.to_lowercase()).as_deref() {
+            Some("svg") => Ok(Picture::Svg),
+            Some("png") => Ok(Picture::Png),
+            Some("pdf") => Ok(Picture::Pdf),
+            _ => Err(format!("{file} does not end with .svg, .png or .pdf, so its format is unknown")),
+        }
+    }
+
+    pub fn draw(self, scene: &Scene) -> Result<Vec<u8>, String> {
+        let drawn = match self {
+            Picture::Svg => canvas::svg(scene).map(String::into_bytes),
+            Picture::Png => canvas::png(scene, SCALE),
+            Picture::Pdf => canvas::pdf(scene),
+        };
+        drawn.map_err(|error| error.to_string())
+    }
+}
+
+/// The files of a figure: `name` itself, or for its steps `step-01.svg` and so on.
+pub fn named_scenes<'a>(figure: &'a Figure, name: &str) -> Vec<(String, &'a Scene)> {
+    if figure.steps.is_empty() {
+        return vec![(name.to_owned(), &figure.scene)];
+    }
+    figure.steps.iter().enumerate().map(|(place, scene)| (numbered(name, place, figure.steps.len()), scene)).collect()
+}
+
+/// `step-01.png` for `step.png` and the place 0.
+pub(crate) fn numbered(name: &str, place: usize, count: usize) -> String {
+    let (stem, ending) = name.rsplit_once('.').unwrap_or((name, ""));
+    let digits = count.to_string().len().max(2);
+    format!("{stem}-{:0digits$}.{ending}", place + 1)
+}
+
+/// Whether a file has this name with a number.
+pub fn is_numbered(name: &str, file: &str) -> bool {
+    let (stem, ending) = name.rsplit_once('.').unwrap_or((name, ""));
+    let number = file.strip_prefix(&format!("{stem}-")).and_then(|rest| rest.strip_suffix(&format!(".{ending}")));
+    number.is_some_and(|number| matches!(number.len(), 2 | 3) && number.bytes().all(|digit| digit.is_ascii_digit()))
+}
+
+/// A run whose records can be read.
+pub trait Source {
+    fn setup(&self) -> &Setup;
+    fn zero(&self) -> Instant;
+    /// Length of the run; `None` if only the records tell it. [ns]
+    fn end(&self) -> Option<u64>;
+    /// The pods that exist when the script starts.
+    fn present(&self) -> &[PresentPod];
+    fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String>;
+    /// The measured quantities.
+    fn panels(&self) -> Vec<Panel>;
+    /// The texts of what the script has expected.
+    fn expectations(&self) -> Vec<String> {
+        Vec::new()
+    }
+    /// What happened in the run; by default, the part of that which its records have.
+    fn account(&self) -> Result<Account, String> {
+        derived_account(self)
+    }
+}
+
+/// The partial account that the records of a run give.
+///
+/// # Errors
+/// If the records cannot be read.
+#[doc(hidden)]
+pub fn derived_account(run: &(impl Source + ?Sized)) -> Result<Account, String> {
+    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+    let mut builder = AccountBuilder::new(run.setup(), run.zero(), end);
+    run.each(&mut |record| builder.take(record))?;
+    Ok(builder.finish())
+}
+
+impl Source for Session {
+    fn setup(&self) -> &Setup {
+        self.world().setup()
+    }
+
+    fn zero(&self) -> Instant {
+        Session::zero(self)
+    }
+
+    fn end(&self) -> Option<u64> {
+        Some(self.now())
+    }
+
+    fn present(&self) -> &[PresentPod] {
+        Session::present(self)
+    }
+
+    fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String> {
+        match self.trace_gap() {
+            Some(gap) => Err(gap),
+            None => self.each_record_or_landmark(take).map_err(|error| error.to_string()),
+        }
+    }
+
+    fn panels(&self) -> Vec<Panel> {
+        crate::series::chart(self, "").map(|chart| chart.panels).unwrap_or_default()
+    }
+
+    fn expectations(&self) -> Vec<String> {
+        Session::expectations(self)
+    }
+
+    fn account(&self) -> Result<Account, String> {
+        Ok(Session::account(self))
+    }
+}
+
+/// Why the records of a run cannot be read: a sentence for the user.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unreadable(String);
+
+impl From<Unreadable> for String {
+    fn from(error: Unreadable) -> String {
+        error.0
+    }
+}
+
+/// Reads what the default charts of a run are drawn from: its records, its account and its quantities.
+///
+/// # Errors
+/// If the records cannot be read.
+pub fn lessons(run: &dyn Source) -> Result<Lessons, Unreadable> {
+    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+    let mut observer = Observer::new(run.setup(), run.zero(), end, run.present());
+    run.each(&mut |record| observer.take(record)).map_err(Unreadable)?;
+
+    let account = run.account().map_err(Unreadable)?;
+    Ok(Lessons::with_account(observer, account, run.panels(), &run.expectations()))
+}
+
+/// The charts of the sections of a page. Instants are nanoseconds since the script's zero; a command that begins at
+/// `to` belongs to the next section.
+#[derive(Clone, Debug)]
+pub struct Sections(Lessons);
+
+impl Sections {
+    /// # Errors
+    /// If the records cannot be read.
+    pub fn of(run: &dyn Source) -> Result<Sections, Unreadable> {
+        lessons(run).map(Sections)
+    }
+
+    /// The chart of what the commands of a section did; `None` if nothing happened that is worth one. Its `title` is
+    /// the finding, and its `description` begins with it.
+    pub fn scene(&self, from: u64, to: u64, size: Size, theme: &Theme) -> Option<Scene> {
+        self.0.section_scene(from, to, &Look::of(size), theme)
+    }
+
+    /// The title of that chart.
+    pub fn finding(&self, from: u64, to: u64) -> Option<String> {
+        self.0.section_finding(from, to)
+    }
+
+    /// The default chart of the whole run.
+    pub fn whole(&self, size: Size, theme: &Theme) -> Scene {
+        self.0.scene(None, None, &Look::of(size), theme)
+    }
+}
+
+impl Request {
+    /// The kind that is drawn.
+    pub fn chosen_kind(&self) -> Kind {
+        self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
+    }
+
+    /// Lays out the chart. `title` is the name of the run, which a chart with all details has as its title.
+    ///
+    /// # Errors
+    /// A sentence for the user.
+    pub fn scene(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
+        Ok(FigureRequest::from_request(self).figure(run, title, theme)?.scene)
+    }
+
+    /// Lays out a cascade or a waterfall.
+    fn chain(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
+        let log = log(run)?;
+        let scope = self.of.as_ref().map(|of| Scope::of(&log, of, self.namespace.as_deref())).transpose()?;
+        let mut known = self.known(run, title, scope.as_ref())?;
+
+        let from = moment(self.from.as_deref(), &known.timeline.marks)?;
+        let to = moment(self.to.as_deref(), &known.timeline.marks)?;
+        known.story = self.story(&log, scope.as_ref(), from)?;
+
+        let Request { title, lanes, by, detail, size, .. } = self.clone();
+        known.scene(&Options { kind: self.chosen_kind(), title, from, to, lanes, by, detail, size }, theme)
+    }
+
+    fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
+        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?));
+        if scope.is_none() {
+            facts.start_with(run.present());
+        }
+        run.each(&mut |record| {
+            if scope.is_none_or(|scope| scope.has(record)) {
+                facts.take(record);
+            }
+        })?;
+        let mut known = facts.finish(title);
+        if matches!(self.chosen_kind(), Kind::Timeline | Kind::Replicas | Kind::Losses) {
+            known.account = run.account()?;
+        }
+        if scope.is_some() {
+            let is_in_scope = |name: String| known.workloads.iter().any(|workload| workload.name == name);
+            known.account.workloads.retain(|workload| is_in_scope(workload.subject.to_string()));
+        }
+        if matches!(self.kind, Some(Kind::Series | Kind::Losses)) {
+            known.panels = run.panels();
+        }
+        Ok(known)
+    }
+
+    /// How the first pod became ready, as `wavetank why` shows it; how the object reached its latest state if it has no
+    /// such pod.
+    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Option<Story>, String> {
+        let first = Story::of_first_pod(log, scope, from.unwrap_or_default() as i64);
+        match (first, &self.of) {
+            (Some(story), _) => Ok(Some(story)),
+            (None, None) => Ok(None),
+            (None, Some(of)) if from.is_some() => Err(format!("no pod of {of} became ready after this time")),
+            (None, Some(object)) => {
+                let namespace = self.namespace.as_deref();
+                Story::of(log, &Question { object, namespace, ..Question::default() }).map(Some)
+            }
+        }
+    }
+}
+
+/// The length of a run that has one. [ns]
+fn length(run: &dyn Source) -> Result<u64, String> {
+    run.end()
+        .filter(|end| *end > 0)
+        .ok_or_else(|| "no time has passed in this run, so there is nothing to draw".to_owned())
+}
+
+/// The title of a chart that states no finding.
+fn subject(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Timeline | Kind::Cascade | Kind::Waterfall => "What each component did",
+        Kind::Pods => "The state of each pod",
+        Kind::Replicas => "Wanted, existing and ready pods",
+        Kind::Nodes => "The use of each node",
+        Kind::Queues => "What waits, and how much",
+        Kind::Losses => "Lost requests",
+        Kind::Series => "Measured quantities",
+    }
+}
+
+pub(crate) fn log(run: &dyn Source) -> Result<Log<'_>, String> {
+    let mut log = Log::new(run.setup(), run.zero());
+    run.each(&mut |record| log.take(record))?;
+    Ok(log)
+}
+
+/// Fails if an object has nothing of what a kind of chart shows.
+fn has_something(known: &Known, kind: Kind, name: &str) -> Result<(), String> {
+    match kind {
+        Kind::Replicas if known.workloads.is_empty() => Err(format!("{name} has no replicas")),
+        Kind::Pods | Kind::Nodes | Kind::Queues if known.timeline.pods.is_empty() => {
+            Err(format!("no pod of {name} was written during this run"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A time such as `12s`, or the time of a mark.
+pub(crate) fn moment(text: Option<&str>, marks: &[Mark]) -> Result<Option<u64>, String> {
+    let Some(text) = text else { return Ok(None) };
+    if let Some(mark) = marks.iter().find(|mark| mark.label == text) {
+        return Ok(Some(mark.at));
+    }
+    if let Ok(at) = duration::parse(text) {
+        return Ok(Some(at));
+    }
+    let near = |mark: &&Mark| mark.label.to_lowercase().contains(&text.to_lowercase());
+    if let Some(mark) = marks.iter().find(near) {
+        return Ok(Some(mark.at));
+    }
+    let marks: Vec<String> = marks.iter().take(20).map(|mark| format!("{:?}", mark.label)).collect();
+    let marks = if marks.is_empty() { "no marks".to_owned() } else { format!("the marks {}", marks.join(", ")) };
+    Err(format!("{text:?} is neither a time such as \"12s\" nor a mark\nhelp: the run has {marks}"))
+}
+
+/// Reads one of the words of an option.
+pub fn word<T>(text: &str, parse: impl Fn(&str) -> Option<T>, all: &[&str]) -> Result<T, String> {
+    parse(text).ok_or_else(|| format!("{text:?} is not one of {}", all.join(", ")))
+}
+
+/// How the pods are grouped: `node`, `workload` or `version`.
+#[derive(Clone, Copy, Debug)]
+pub struct Grouping(pub PodGroups);
+
+const GROUPINGS: [(&str, PodGroups); 3] =
+    [("node", PodGroups::Node), ("workload", PodGroups::Owner), ("version", PodGroups::Version)];
+
+impl Grouping {
+    pub(crate) fn word(self) -> Option<&'static str> {
+        GROUPINGS.into_iter().find(|(_, groups)| *groups == self.0).map(|(word, _)| word)
+    }
+}
+
+impl FromStr for Grouping {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parse = |text: &str| GROUPINGS.into_iter().find(|(word, _)| *word == text);
+        word(text, parse, &GROUPINGS.map(|(word, _)| word)).map(|(_, groups)| Grouping(groups))
+    }
+}
+
+/// Reads a kind of chart.
+pub fn kind(text: &str) -> Result<Kind, String> {
+    word(text, Kind::parse, &Kind::ALL.map(Kind::as_str))
+}
+
+/// Reads the place where a chart will stand.
+pub fn size(text: &str) -> Result<Size, String> {
+    word(text, Size::parse, &Size::ALL.map(Size::as_str))
+}
+
+/// Reads a level of detail.
+pub fn detail(text: &str) -> Result<Detail, String> {
+    word(text, Detail::parse, &Detail::ALL.map(Detail::as_str))
+}

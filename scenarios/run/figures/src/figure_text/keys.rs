@@ -1,0 +1,210 @@
+//! The keys of a figure, and the values that each takes.
+
+use std::ops::RangeInclusive;
+
+use serde_json::{Map, Value};
+use simulation::hints::did_you_mean;
+use wavetank_reports::lesson::figure::{Bracket, Colors, Note, Rows, Span};
+
+use crate::chart_request::{self, FigureRequest, Grouping};
+use crate::film_request::AnyKind;
+
+#[rustfmt::skip]
+const KEYS: [&str; 23] = [
+    "title", "subtitle", "rows", "from", "to", "zero", "brackets", "notes", "marks", "colors", "by", "cut", "steps",
+    "names", "kind", "lanes", "of", "namespace", "detail", "dark", "size", "file", "frames",
+];
+/// Limit on the items of a list.
+const MAX_ITEMS: usize = 1_000;
+/// Limit on a text. [characters]
+const MAX_TEXT: usize = 2_000;
+/// Of a plot. [rows]
+const HEIGHTS: RangeInclusive<f64> = 1.0..=30.0;
+
+#[derive(Debug, thiserror::Error)]
+pub enum KeyError {
+    #[error("a {owner} has no option `{key}`\nhelp: {help}")]
+    Unknown { owner: &'static str, key: String, help: String },
+    #[error("`{key}` must be {wanted}, not {found}")]
+    Type { key: String, wanted: &'static str, found: String },
+    #[error("a {owner} needs {keys}")]
+    Missing { owner: &'static str, keys: String },
+    #[error("`{key}` is too long: the limit is {limit}")]
+    TooLong { key: String, limit: usize },
+    #[error("the file of a chart needs a name without folders, not {0:?}")]
+    File(String),
+    /// None of the words that the key takes.
+    #[error("{0}")]
+    Word(String),
+}
+
+/// Sets one key. `others` are the keys that the caller reads itself.
+pub fn read(request: &mut FigureRequest, key: &str, value: &Value, others: &[&str]) -> Result<(), KeyError> {
+    let field = Field { key, value };
+    let it = &mut request.description;
+    match key {
+        "title" => it.title = Some(field.text()?),
+        "subtitle" => it.subtitle = Some(field.text()?),
+        "names" => it.names = Some(field.list(Field::text)?),
+        "from" => it.from = Some(field.text()?),
+        "to" => it.to = Some(field.text()?),
+        "zero" => it.zero = Some(field.name()?),
+        "rows" => it.rows = Some(field.list(rows)?),
+        "lanes" => it.lanes = field.list(Field::name)?,
+        "by" => it.by = Some(field.word(str::parse::<Grouping>)?.0),
+        "colors" => it.colors = Some(field.word(colors)?),
+        "marks" => it.marks = Some(field.list(mark)?),
+        "brackets" => it.brackets = Some(field.list(bracket)?),
+        "notes" => it.notes = field.list(note)?,
+        "cut" => it.cut = Some(field.flag()?),
+        "steps" if value.is_boolean() => it.steps = field.flag()?.then(Vec::new),
+        "steps" => it.steps = Some(field.list(Field::name)?),
+        "kind" => {
+            request.kind = field.word(AnyKind::parse)?.still();
+            request.moves = request.kind.is_none();
+        }
+        "of" => request.of = Some(field.text()?),
+        "namespace" => request.namespace = Some(field.text()?),
+        "detail" => request.detail = field.word(chart_request::detail)?,
+        "dark" => request.dark = field.flag()?,
+        "size" => request.size = field.word(chart_request::size)?,
+        "file" => request.file = Some(plain_name(field.text()?)?),
+        "frames" => request.has_frames = field.flag()?,
+        _ => return Err(unknown("chart", key, &[&KEYS, others].concat())),
+    }
+    Ok(())
+}
+
+/// Reads what colours stand for.
+pub fn colors(text: &str) -> Result<Colors, String> {
+    chart_request::word(text, Colors::parse, &Colors::ALL.map(Colors::as_str))
+}
+
+fn unknown(owner: &'static str, key: &str, known: &[&str]) -> KeyError {
+    let help =
+        did_you_mean(key, known.iter().copied()).unwrap_or_else(|| format!("the options are {}", known.join(", ")));
+    KeyError::Unknown { owner, key: key.to_owned(), help }
+}
+
+fn rows(field: Field<'_>) -> Result<Rows, KeyError> {
+    if !field.value.is_object() {
+        return field.name().map(Rows::named);
+    }
+
+    let table = field.table("row", &["row", "name", "height", "counted"])?;
+    Ok(Rows {
+        row: table.needed("row")?,
+        name: table.get("name", Field::text)?,
+        height: table.get("height", Field::height)?,
+        counted: table.get("counted", Field::flag)?,
+    })
+}
+
+fn bracket(field: Field<'_>) -> Result<Bracket, KeyError> {
+    let table = field.table("bracket", &["from", "to", "over", "text", "row"])?;
+    let name = |key| table.get(key, Field::name);
+    let span = match (name("from")?, name("to")?, name("over")?) {
+        (Some(from), Some(to), None) => Span::Between { from, to },
+        (None, None, Some(state)) => Span::Over(state),
+        _ => return Err(KeyError::Missing { owner: "bracket", keys: "either `from` and `to`, or `over`".to_owned() }),
+    };
+    Ok(Bracket { span, text: table.get("text", Field::text)?.unwrap_or_default(), row: name("row")? })
+}
+
+fn note(field: Field<'_>) -> Result<Note, KeyError> {
+    let table = field.table("note", &["at", "text", "row"])?;
+    Ok(Note { at: table.needed("at")?, text: table.needed("text")?, row: table.get("row", Field::name)? })
+}
+
+fn mark(field: Field<'_>) -> Result<Note, KeyError> {
+    if !field.value.is_object() {
+        return Ok(Note { at: field.name()?, text: field.name()?, row: None });
+    }
+
+    let table = field.table("mark", &["at", "text"])?;
+    Ok(Note { at: table.needed("at")?, text: table.needed("text")?, row: None })
+}
+
+/// Charts stay in the folder of the run.
+fn plain_name(name: String) -> Result<String, KeyError> {
+    if name.is_empty() || name.contains(['/', '\\']) || name.starts_with('.') {
+        return Err(KeyError::File(name));
+    }
+    Ok(name)
+}
+
+/// A value, with the key that its errors name.
+#[derive(Clone, Copy)]
+struct Field<'a> {
+    key: &'a str,
+    value: &'a Value,
+}
+
+impl<'a> Field<'a> {
+    fn wrong(self, wanted: &'static str) -> KeyError {
+        let found = match self.value {
+            Value::Array(_) => "a list".to_owned(),
+            Value::Object(_) => "a map".to_owned(),
+            Value::Null => "this value".to_owned(),
+            other => other.to_string().chars().take(60).collect(),
+        };
+        KeyError::Type { key: self.key.to_owned(), wanted, found }
+    }
+
+    fn check_length(self, length: usize, limit: usize) -> Result<(), KeyError> {
+        if length > limit { Err(KeyError::TooLong { key: self.key.to_owned(), limit }) } else { Ok(()) }
+    }
+
+    fn text(self) -> Result<String, KeyError> {
+        self.value.as_str().map(str::to_owned).ok_or_else(|| self.wrong("text"))
+    }
+
+    /// A text that is looked up in the run.
+    fn name(self) -> Result<String, KeyError> {
+        let text = self.text()?;
+        self.check_length(text.chars().count(), MAX_TEXT)?;
+        if text.trim().is_empty() { Err(self.wrong("a name")) } else { Ok(text) }
+    }
+
+    fn word<T>(self, parse: impl Fn(&str) -> Result<T, String>) -> Result<T, KeyError> {
+        parse(&self.text()?).map_err(KeyError::Word)
+    }
+
+    fn flag(self) -> Result<bool, KeyError> {
+        self.value.as_bool().ok_or_else(|| self.wrong("true or false"))
+    }
+
+    fn height(self) -> Result<f64, KeyError> {
+        self.value.as_f64().filter(|rows| HEIGHTS.contains(rows)).ok_or_else(|| self.wrong("from 1 to 30 rows"))
+    }
+
+    fn list<T>(self, read: impl Fn(Field<'a>) -> Result<T, KeyError>) -> Result<Vec<T>, KeyError> {
+        let items = self.value.as_array().ok_or_else(|| self.wrong("a list in [ ]"))?;
+        self.check_length(items.len(), MAX_ITEMS)?;
+        items.iter().map(|value| read(Field { value, ..self })).collect()
+    }
+
+    fn table(self, owner: &'static str, known: &[&str]) -> Result<Table<'a>, KeyError> {
+        let fields = self.value.as_object().ok_or_else(|| self.wrong("a list of maps"))?;
+        match fields.keys().find(|key| !known.contains(&key.as_str())) {
+            Some(key) => Err(unknown(owner, key, known)),
+            None => Ok(Table { owner, fields }),
+        }
+    }
+}
+
+/// A row, bracket, note or mark.
+struct Table<'a> {
+    owner: &'static str,
+    fields: &'a Map<String, Value>,
+}
+
+impl<'a> Table<'a> {
+    fn get<T>(&self, key: &'a str, read: impl Fn(Field<'a>) -> Result<T, KeyError>) -> Result<Option<T>, KeyError> {
+        self.fields.get(key).map(|value| read(Field { key, value })).transpose()
+    }
+
+    fn needed(&self, key: &'a str) -> Result<String, KeyError> {
+        self.get(key, Field::name)?.ok_or_else(|| KeyError::Missing { owner: self.owner, keys: format!("`{key}`") })
+    }
+}

@@ -1,0 +1,19 @@
+//! The verdict on a change or a failure: how bad it was at any time of the run, for whom, how long, and why.
+//!
+//! This is the only package that decides the level of a finding. Modules in reading order:
+//!
+//! * `rules` – the [`Verdict`] on one run; [`seeds`] – combines those of several seeds; [`text`] – their words.
+//! * [`outcome`] – compares the two futures of a fork; [`resilience`] – the effects of faults on workloads.
+
+pub mod outcome;
+pub mod resilience;
+mod rules;
+pub mod seeds;
+pub mod text;
+
+pub use simulation::findings::{
+    Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, UnknownLevel, coverage,
+};
+pub use wavetank_reports::account::{Reason, Subject};
+
+pub use self::rules::{Verdict, find_needed_pods, find_scalable, note_trial_at_minimum, try_templates};

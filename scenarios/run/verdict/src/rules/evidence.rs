@@ -1,0 +1,139 @@
+//! Which workloads a run says something about; for the others, why not and what to add.
+
+use std::collections::BTreeSet;
+
+use wavetank_engine::objects::{Key, Kind, json};
+
+use super::coverage::Unjudged;
+use super::inventory::Inventory;
+use super::periods::spans_since;
+use super::{Finding, Reason, Subject, roles, rollout, templates};
+use crate::text;
+
+/// The namespaces in which `like` installs pods. They are not the user's, and so no evidence.
+const OF_INSTALLER: [&str; 3] = ["kube-system", "local-path-storage", "kube-flannel"];
+
+/// The number of workloads that were judged, and all that was not.
+pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unjudged>) {
+    let with_findings: BTreeSet<&Subject> = findings.iter().map(|finding| &finding.who).collect();
+    let is_installed = inventory.session.world().setup().like.is_some();
+
+    let mut judged = 0;
+    let mut unjudged = inventory.session.judging().unjudged.clone();
+    let new_pods = inventory.pods.keys().copied().filter(|who| who.kind == "Pod");
+    for who in BTreeSet::from_iter(inventory.followed.keys().chain(new_pods)) {
+        let is_changed = is_changed(inventory, who);
+        if is_installed && !is_changed && OF_INSTALLER.contains(&&*who.namespace) {
+            continue;
+        }
+
+        if let Some(shrunk) = shrunk_quorum(inventory, who) {
+            unjudged.push(mark_as_workload(shrunk, is_changed));
+        } else if has_run(inventory, who) || is_changed && with_findings.contains(who) {
+            judged += 1;
+        } else if should_run(inventory, who) {
+            unjudged.push(mark_as_workload(never_ran(inventory, who), is_changed));
+        }
+    }
+
+    let (tried, mut changed) = templates::evidence(inventory);
+    let autoscalers = inventory.changed(Kind::HorizontalPodAutoscaler, "/spec");
+    changed.extend(autoscalers.into_iter().filter_map(|who| without_target(inventory, who)));
+    changed.iter_mut().for_each(|one| one.is_changed = true);
+    unjudged.extend(changed);
+    (judged + tried, unjudged)
+}
+
+fn mark_as_workload(mut unjudged: Unjudged, is_changed: bool) -> Unjudged {
+    unjudged.is_workload = true;
+    unjudged.is_changed = is_changed;
+    unjudged
+}
+
+/// A verdict counts pods, and so cannot see a change that only keeps requests from them.
+pub(super) fn warnings(inventory: &Inventory) -> Vec<String> {
+    let mut routes = inventory.changed(Kind::Service, "/spec/ports");
+    routes.retain(|who| inventory.causes.before.originals.contains_key(&(Kind::Service, who.key())));
+    routes.extend(inventory.deleted(Kind::Service));
+    for kind in [Kind::Ingress, Kind::NetworkPolicy] {
+        routes.extend(inventory.changed(kind, "/spec").into_iter().chain(inventory.deleted(kind)));
+    }
+
+    let warning = || format!("the verdict is about pods, not about requests through {}", text::names(&routes));
+    Vec::from_iter((!routes.is_empty()).then(warning))
+}
+
+fn without_target(inventory: &Inventory, autoscaler: Subject) -> Option<Unjudged> {
+    let object = inventory.session.world().object(Kind::HorizontalPodAutoscaler, &autoscaler.key())?;
+    let target = &json::to_json(&object)["spec"]["scaleTargetRef"];
+    let kind = target["kind"].as_str().filter(|kind| matches!(*kind, "Deployment" | "StatefulSet"))?;
+    let target = Subject::new(kind, &Key::new(&autoscaler.namespace, target["name"].as_str()?));
+
+    let add = "correct `scaleTargetRef`, or add the workload to the files";
+    inventory.object(&target).is_none().then(|| Unjudged::new(autoscaler, format!("there is no {target}"), add))
+}
+
+/// Whether the members that are left still count the others is known only to their program.
+fn shrunk_quorum(inventory: &Inventory, who: &Subject) -> Option<Unjudged> {
+    let (members, _) = *inventory.causes.before.initial.get(who)?;
+    let majority = roles::needs(inventory, who).filter(|_| who.kind == "StatefulSet")?.of(members);
+    let is_below = (1..majority).contains(&inventory.desired(who)) && inventory.stated(who).needs.is_none();
+
+    let why = format!("it is scaled below its quorum of {majority}, which works only if the other members sign off");
+    is_below.then(|| Unjudged::new(who.clone(), why, "remove one member at a time, or state `needs` in wavetank.toml"))
+}
+
+fn has_run(inventory: &Inventory, who: &Subject) -> bool {
+    let before = inventory.causes.before;
+    let Some(followed) = inventory.followed.get(who) else { return inventory.pod(who).is_some_and(|pod| pod.ready()) };
+    if before.initial.get(who).is_some_and(|(_, available)| *available > 0) {
+        return true;
+    }
+
+    let account = inventory.session.account_of(who).expect("what is followed is in the account");
+    let is_since = |instants: &[u64]| instants.last().is_some_and(|at| *at >= before.since);
+    // To be ready between two crashes is not to run.
+    let still_crashes = before.crashing.contains(who)
+        && inventory.pods.get(who).is_none_or(|pods| pods.iter().all(|pod| !pod.ready() || pod.restarts() > 0));
+    let mut states = spans_since(followed, before.since, inventory.session.now());
+    is_since(&account.completed) || !still_crashes && states.any(|(_, _, available)| available > 0)
+}
+
+fn should_run(inventory: &Inventory, who: &Subject) -> bool {
+    // A real cluster has DaemonSets for kinds of nodes that it lacks. Made-up nodes may just not fit.
+    let has_saved_nodes = !inventory.session.world().setup().objects.is_empty();
+    let may_lack_nodes = has_saved_nodes && inventory.causes.before.initial.contains_key(who);
+    inventory.desired(who) > 0 || who.kind == "DaemonSet" && inventory.object(who).is_some() && !may_lack_nodes
+}
+
+fn is_changed(inventory: &Inventory, who: &Subject) -> bool {
+    let Some((desired, _)) = inventory.causes.before.initial.get(who) else { return true };
+    let is_autoscaled = inventory.causes.notes.get(who).is_some_and(|notes| !notes.rescales.is_empty());
+    let is_scaled = *desired != inventory.desired(who) && !who.is_per_node() && !is_autoscaled;
+    is_scaled || rollout::since_new_template(inventory, who).is_some()
+}
+
+fn never_ran(inventory: &Inventory, who: &Subject) -> Unjudged {
+    const DESCRIBE_NODES: &str = "describe nodes that fit it in wavetank.toml, or save a cluster in which it runs";
+    if inventory.desired(who) == 0 {
+        return Unjudged::new(who.clone(), "no node matches its pods", DESCRIBE_NODES);
+    }
+
+    let reason = obstacle(inventory, who);
+    let why = reason.map_or_else(|| "it never ran".to_owned(), |reason| format!("it never ran: {reason}"));
+    let add = match reason {
+        _ if why.contains("not found") => "add the missing object to the files",
+        _ if why.contains("PersistentVolumeClaim") => "add the StorageClass or the volume of its claim to the files",
+        Some(Reason::NoRoom { .. } | Reason::Unschedulable { .. } | Reason::Volume { .. }) => DESCRIBE_NODES,
+        Some(Reason::Quota { .. } | Reason::Refused { .. }) => "change its pods, or the rule that refuses them",
+        _ => "save a cluster in which it runs, or describe its program under `images` in wavetank.toml",
+    };
+    Unjudged::new(who.clone(), why, add)
+}
+
+fn obstacle<'a>(inventory: &Inventory<'a>, who: &Subject) -> Option<&'a Reason> {
+    let account = inventory.session.account_of(who)?;
+    let open = account.waits.iter().find(|(_, waits)| waits.iter().any(|wait| wait.to.is_none()));
+    let later = open.map(|(reason, _)| reason).or(account.refusals.keys().next());
+    inventory.causes.before.first_obstacles.get(who).or(later)
+}

@@ -1,0 +1,162 @@
+//! The verdict on one run, and the rules that lead to it. In reading order:
+//!
+//! * `inventory` – the workloads, with their Services and budgets; `roles` – what is known of common programs.
+//! * `judge` – the findings of each workload, with `periods`, `rollout` and `selectors`.
+//! * `service` – counts the pods of a service together, against what it needs; `needs` – tells that before a run.
+//! * `templates` – tries those that the cluster would use only later.
+//! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
+
+mod acceptance;
+mod evidence;
+mod inventory;
+mod judge;
+mod needs;
+mod periods;
+mod roles;
+mod rollout;
+mod selectors;
+mod service;
+mod templates;
+
+use std::collections::BTreeMap;
+use std::mem::discriminant;
+
+use serde::ser::SerializeStruct;
+use serde::{Serialize, Serializer};
+use simulation::findings::coverage::Coverage;
+use simulation::findings::{Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, coverage};
+use simulation::policy::Exception;
+use simulation::session::Session;
+use simulation::session::follower::causes::Causes;
+use wavetank_engine::kernel::sort::SharedSort;
+use wavetank_reports::account::{Reason, Subject};
+
+use self::acceptance::Acceptance;
+use self::inventory::Inventory;
+pub use self::needs::find_needed_pods;
+pub use self::templates::try_templates;
+
+/// What a run has shown since the cluster was first copied.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Verdict {
+    /// That of the worst finding. `Safe` is good news only with evidence: see [`Verdict::word`].
+    pub level: Level,
+    /// The most harmful first.
+    pub findings: Vec<Finding>,
+    /// Findings that the team accepts or tolerates.
+    pub accepted: Vec<Finding>,
+    pub coverage: Coverage,
+    /// Settings and objects that have no effect, and findings that may be too mild.
+    pub warnings: Vec<String>,
+    /// All that were in force.
+    #[doc(hidden)]
+    pub exceptions: Vec<Exception>,
+    /// Workloads that lacked pods before the change. Only further losses are findings.
+    pub short_before: Vec<Subject>,
+    /// Why, for those of them whose pods say so.
+    pub short_reasons: Vec<(Subject, Reason)>,
+    /// Number of workloads before the change.
+    pub workloads: usize,
+}
+
+impl Verdict {
+    /// Judges the run since [`Session::follow`] was first called; `None` if it never was.
+    pub fn of(session: &Session) -> Option<Self> {
+        let causes = &Causes::of(session)?;
+        let inventory = &Inventory::of(session, causes);
+        let mut acceptance = Acceptance::of(inventory);
+
+        let mut findings = named_findings(inventory);
+        templates::add_findings(inventory, &mut findings);
+        add_if_worse(&mut findings, &session.judging().at_minimum);
+        findings.iter_mut().for_each(|finding| finding.accepted = acceptance.of_finding(finding));
+        findings.shared_sort_by(Finding::by_harm);
+
+        let (judged, mut unjudged) = evidence::of(inventory, &findings);
+        unjudged.iter_mut().for_each(|one| one.accepted = acceptance.of_unjudged(one));
+
+        let (accepted, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|one| one.accepted.is_some());
+        let possible_quorums = service::possible_quorums(inventory, &findings);
+        let short =
+            causes.before.initial.iter().filter(|(who, (desired, available))| available < desired && who.kind != "Job");
+        let why = |who: &Subject| Some((who.clone(), causes.before.first_obstacles.get(who)?.clone()));
+        Some(Verdict {
+            level: findings.first().map_or(Level::Safe, |worst| worst.level),
+            findings,
+            accepted,
+            coverage: Coverage::new(judged, unjudged),
+            warnings: [
+                acceptance.warnings(),
+                inventory.session.unknown_fields(),
+                service::warnings(inventory),
+                possible_quorums,
+                selectors::warnings(inventory),
+                evidence::warnings(inventory),
+            ]
+            .concat(),
+            exceptions: acceptance.exceptions,
+            short_reasons: short.clone().filter_map(|(who, _)| why(who)).collect(),
+            short_before: short.map(|(who, _)| who.clone()).collect(),
+            workloads: causes.before.initial.len(),
+        })
+    }
+
+    /// The name of its level, or `not-judged` for a `safe` without evidence.
+    pub fn word(&self) -> &'static str {
+        self.coverage.word(self.level)
+    }
+}
+
+impl Serialize for Verdict {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields = serializer.serialize_struct("Verdict", 9)?;
+        fields.serialize_field("level", self.word())?;
+        fields.serialize_field("findings", &self.findings)?;
+        fields.serialize_field("accepted", &self.accepted)?;
+        fields.serialize_field("coverage", &self.coverage)?;
+        fields.serialize_field("is_covered", &!self.coverage.fails_gate())?;
+        fields.serialize_field("warnings", &self.warnings)?;
+        fields.serialize_field("short_before", &self.short_before)?;
+        fields.serialize_field("short_reasons", &self.short_reasons)?;
+        fields.serialize_field("workloads", &self.workloads)?;
+        fields.end()
+    }
+}
+
+/// Whether the team allows remedies to add replicas, for each of these workloads of which it has said so.
+pub fn find_scalable<'a>(session: &Session, all: impl Iterator<Item = &'a Subject>) -> BTreeMap<Subject, bool> {
+    let Some(causes) = Causes::of(session) else { return BTreeMap::new() };
+    let inventory = Inventory::of(session, &causes);
+    all.filter_map(|who| Some((who.clone(), inventory.stated(who).is_scalable?))).collect()
+}
+
+/// Takes into its verdict what the scaled-down workloads of a [`Session::copy_at_minimum`] have suffered.
+pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
+    let causes = Causes::of(copy).expect("such a copy is followed");
+    for mut finding in named_findings(&Inventory::of(copy, &causes)) {
+        finding.at_minimum = copy.judging().lowered.get(&finding.who).copied();
+        // There the autoscaler undoes any scaling, since it is held.
+        if finding.at_minimum.is_some() && finding.is_serious() && finding.name != FindingName::ScaleUndone {
+            session.judging_mut().at_minimum.push(finding);
+        }
+    }
+}
+
+fn named_findings(inventory: &Inventory) -> Vec<Finding> {
+    let mut findings = judge::findings(inventory);
+    for finding in &mut findings {
+        finding.name = FindingName::of(finding);
+        finding.importance = roles::importance(inventory, &finding.who);
+    }
+    findings
+}
+
+fn add_if_worse(findings: &mut Vec<Finding>, others: &[Finding]) {
+    for other in others {
+        let is_alike = |one: &Finding| one.who == other.who && discriminant(&one.effect) == discriminant(&other.effect);
+        if !findings.iter().any(|one| is_alike(one) && one.level >= other.level) {
+            findings.push(other.clone());
+        }
+    }
+}

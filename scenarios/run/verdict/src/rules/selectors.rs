@@ -1,0 +1,85 @@
+//! Services and budgets that select nothing: their selector has changed, or the labels of their pods have.
+
+use wavetank_engine::objects::selector::Selector;
+use wavetank_engine::objects::{Kind, Pod};
+
+use super::inventory::{Group, Inventory, selector};
+use super::{Effect, Finding, Level, Reason, Subject, rollout};
+
+pub(super) fn findings(inventory: &Inventory) -> Vec<Finding> {
+    let has_new_template = inventory.followed.keys().any(|who| rollout::since_new_template(inventory, who).is_some());
+    let of_group = |group: &Group| {
+        let old = selector(inventory.causes.before.originals.get(&(group.object.kind(), group.who.key()))?)?;
+        if old == group.selector && !has_new_template {
+            return None;
+        }
+        if is_budget(group) { of_budget(inventory, group, &old) } else { of_service(inventory, group, &old) }
+    };
+    inventory.groups.iter().filter_map(of_group).collect()
+}
+
+pub(super) fn warnings(inventory: &Inventory) -> Vec<String> {
+    // What is not judged may have the pods.
+    let unjudged = &inventory.session.judging().unjudged;
+    let is_certain = |group: &Group| unjudged.iter().all(|one| one.who.namespace != group.who.namespace);
+
+    let budgets = inventory.groups.iter().filter(|group| is_budget(group));
+    let idle = budgets.filter(|budget| selects_nothing(inventory, budget) && is_certain(budget));
+    let mut all =
+        Vec::from_iter(idle.map(|it| format!("{} protects nothing: no pod matches `{}`", it.who, it.selector)));
+
+    let is_new = |group: &Group| !inventory.causes.before.originals.contains_key(&(Kind::Service, group.who.key()));
+    let services = inventory.groups.iter().filter(|group| !is_budget(group) && is_new(group));
+    let empty = services.filter(|service| selects_nothing(inventory, service) && is_certain(service));
+    all.extend(empty.map(|it| format!("{} leads nowhere: no pod matches `{}`", it.who, it.selector)));
+    all
+}
+
+fn is_budget(group: &Group) -> bool {
+    group.object.kind() == Kind::PodDisruptionBudget
+}
+
+fn of_service(inventory: &Inventory, service: &Group, old: &Selector) -> Option<Finding> {
+    let is_down = if *old == service.selector {
+        let is_relabelled = |who: &Subject| rollout::since_new_template(inventory, who).is_some();
+        selects_nothing(inventory, service) && left_behind(inventory, service, old).iter().any(is_relabelled)
+    } else {
+        let mut pods = inventory.causes.pods.iter().map(|notes| notes.pod);
+        !pods.any(|pod| pod.ready() && selects(service, pod))
+    };
+    is_down.then(|| Finding::lasting(&service.who, Effect::Down, reasons(service)))
+}
+
+fn of_budget(inventory: &Inventory, budget: &Group, old: &Selector) -> Option<Finding> {
+    let peers = selects_nothing(inventory, budget).then(|| left_behind(inventory, budget, old))?;
+    let is_changed = |who: &Subject| *old != budget.selector || rollout::since_new_template(inventory, who).is_some();
+    if !peers.iter().any(is_changed) {
+        return None;
+    }
+
+    let effect = Effect::Missing { available: 0, desired: peers.iter().map(|who| inventory.desired(who)).sum() };
+    let mut finding = Finding::lasting(&budget.who, effect, reasons(budget));
+    finding.level = Level::Degraded;
+    finding.peers = peers;
+    Some(finding)
+}
+
+fn reasons(group: &Group) -> Vec<Reason> {
+    vec![Reason::Selector { selector: group.selector.to_string() }]
+}
+
+fn selects(group: &Group, pod: &Pod) -> bool {
+    *pod.meta.namespace == *group.who.namespace && group.selector.matches(&pod.meta.labels)
+}
+
+/// Whether it selects no pod, nor would if all workloads had some.
+fn selects_nothing(inventory: &Inventory, group: &Group) -> bool {
+    !group.has_pods && !inventory.idle_templates(&group.who.namespace).iter().any(|it| group.selector.matches(it))
+}
+
+/// The workloads whose pods it selected at the start, and that should still have pods.
+fn left_behind(inventory: &Inventory, group: &Group, old: &Selector) -> Vec<Subject> {
+    let nearby = inventory.causes.before.pods.iter().filter(|(who, _)| who.namespace == group.who.namespace);
+    let selected = nearby.filter(|(_, pods)| pods.iter().any(|pod| old.matches(&pod.meta().labels)));
+    selected.map(|(who, _)| who.clone()).filter(|who| inventory.desired(who) > 0).collect()
+}

@@ -1,0 +1,179 @@
+//! The templates from which no pod was made since the change, although their next pod would meet something new.
+
+use std::collections::BTreeMap;
+
+use simulation::session::Session;
+use simulation::session::follower::causes::Causes;
+use simulation::session::trial::{Failure, Trial};
+use wavetank_engine::objects::{Kind, Object, json};
+
+use super::coverage::Unjudged;
+use super::inventory::Inventory;
+use super::{Effect, Finding, FindingName, Reason, Subject, judge, roles, rollout};
+
+/// The reasons of a Job whose program ends with an error.
+const EXITS: [&str; 3] = ["Error", "CrashLoopBackOff", "BackoffLimitExceeded"];
+/// The fields of a ConfigMap or Secret that have keys. A key that moves counts as deleted: `env` reads only `data`.
+const DATA: [&str; 2] = ["data", "binaryData"];
+
+/// Starts pods from each such template in a copy of its own, and takes the results into the verdict.
+pub fn try_templates(session: &mut Session) {
+    let is_at_minimum = !session.judging().lowered.is_empty();
+    let Some(causes) = Causes::of(session).filter(|_| !is_at_minimum) else { return };
+    let trials = untried(&Inventory::of(session, &causes));
+    drop(causes);
+
+    for (who, trial) in trials {
+        let mut copy = session.clone();
+        copy.follow_anew();
+
+        let failure = match trial.run(&mut copy, &who) {
+            Ok(()) => None,
+            Err(Failure::Interrupted) => return,
+            Err(Failure::Refused(message)) => Some(vec![Reason::Refused { message }]),
+            Err(Failure::NotReady(owner)) => {
+                Some(obstacles(&copy, &owner)).filter(|why| !exits_as_before(session, &who, why))
+            }
+        };
+        session.judging_mut().tried.insert(who, failure);
+    }
+}
+
+/// Adds those whose pods did not get ready in their trial, unless the run itself has shown that.
+pub(super) fn add_findings(inventory: &Inventory, findings: &mut Vec<Finding>) {
+    for (who, reasons) in failures(inventory).filter(|(who, _)| !is_switched_off(inventory, who)) {
+        if !findings.iter().any(|one| one.who == *who && one.until_end) {
+            let mut finding = Finding::lasting(who, Effect::NotStarted { pods: 1 }, reasons.to_vec());
+            finding.name = FindingName::of(&finding);
+            finding.importance = roles::importance(inventory, who);
+            findings.push(finding);
+        }
+    }
+}
+
+/// The number of workloads that ran only in their trial, and those without evidence.
+pub(super) fn evidence(inventory: &Inventory) -> (usize, Vec<Unjudged>) {
+    let mut unjudged = Vec::new();
+    for who in untried(inventory).into_keys() {
+        unjudged.push(Unjudged::new(who, "it has started no pod since the change", "call `try_templates()`"));
+    }
+
+    // What it lacks may well be switched off with it.
+    for (who, reasons) in failures(inventory).filter(|(who, _)| is_switched_off(inventory, who)) {
+        let reason = reasons.last().map(|reason| format!(": {reason}")).unwrap_or_default();
+        let why = format!("it has 0 replicas, and a first pod would not get ready{reason}");
+        unjudged.push(Unjudged::new(who.clone(), why, "add what it needs to the files"));
+    }
+
+    let cron_jobs = inventory.session.judging().tried.keys().filter(|who| who.kind == "CronJob");
+    (cron_jobs.count(), unjudged)
+}
+
+fn failures<'a>(inventory: &Inventory<'a>) -> impl Iterator<Item = (&'a Subject, &'a [Reason])> {
+    inventory.session.judging().tried.iter().filter_map(|(who, failure)| Some((who, failure.as_deref()?)))
+}
+
+fn is_switched_off(inventory: &Inventory, who: &Subject) -> bool {
+    matches!(&*who.kind, "Deployment" | "StatefulSet") && inventory.desired(who) == 0
+}
+
+/// Whether the program of a CronJob starts, and fails just as with its old template. It then lacks something in the
+/// copy, such as a server that it calls.
+fn exits_as_before(session: &Session, who: &Subject, reasons: &[Reason]) -> bool {
+    let is_exit = |one: &Reason| matches!(one, Reason::NotReady { reason, .. } if EXITS.contains(&reason.as_str()));
+    let causes = Causes::of(session).expect("a session with trials is followed");
+    let old = causes.before.originals.get(&(Kind::CronJob, who.key()));
+    let Some(old) = old.filter(|_| who.kind == "CronJob" && reasons.iter().any(is_exit)) else { return false };
+
+    let template = &json::to_json(old)["spec"]["jobTemplate"];
+    let patch = serde_json::json!([{"op": "replace", "path": "/spec/jobTemplate", "value": template}]).to_string();
+    let mut copy = session.clone();
+    copy.follow_anew();
+    let exit = copy.run_kubectl(&who.namespace, &["patch", "cronjob", &who.name, "--type=json", "-p", &patch], None);
+
+    let result = exit.filter(|exit| exit.code == 0).map(|_| Trial::StartJob.run(&mut copy, who));
+    matches!(result, Some(Err(Failure::NotReady(job))) if obstacles(&copy, &job) == reasons)
+}
+
+fn obstacles(copy: &Session, owner: &Subject) -> Vec<Reason> {
+    let causes = Causes::of(copy).expect("such a copy is followed");
+    let mut findings = judge::findings(&Inventory::of(copy, &causes)).into_iter();
+    let reasons = findings.find(|one| one.who == *owner && one.until_end).into_iter().flat_map(|one| one.reasons);
+    reasons.filter(|reason| !reason.is_trigger() && *reason != Reason::SingleReplica).collect()
+}
+
+fn untried(inventory: &Inventory) -> BTreeMap<Subject, Trial> {
+    let mut all = BTreeMap::new();
+    for who in users_of_deleted(inventory).into_iter().chain(inventory.changed(Kind::ReplicaSet, "/spec/template")) {
+        if who.kind == "CronJob" {
+            all.insert(who, Trial::StartJob);
+        } else if inventory.causes.before.pods.contains_key(&who) && inventory.desired(&who) > 0 {
+            all.insert(who, Trial::Replace);
+        }
+    }
+    all.extend(inventory.followed.keys().filter_map(|who| Some((who.clone(), of_held_rollout(inventory, who)?))));
+    all.extend(inventory.changed(Kind::CronJob, "/spec/jobTemplate").into_iter().map(|who| (who, Trial::StartJob)));
+
+    all.retain(|who, _| !inventory.session.judging().tried.contains_key(who));
+    all
+}
+
+/// The trial for a new template that the workload's own settings keep from all of its pods.
+fn of_held_rollout(inventory: &Inventory, who: &Subject) -> Option<Trial> {
+    let object = inventory.object(who)?;
+    let states = rollout::since_new_template(inventory, who);
+    if is_switched_off(inventory, who) {
+        let is_new = !inventory.causes.before.initial.contains_key(who);
+        return (is_new || states.is_some()).then_some(Trial::ScaleToOne);
+    }
+
+    let desired = inventory.desired(who);
+    if states?.last()?.1.updated > 0 || desired == 0 {
+        return None;
+    }
+    if rollout::waits_for_deletion(inventory, who) {
+        return Some(Trial::Replace);
+    }
+    let partition = json::to_json(object)["spec"]["updateStrategy"]["rollingUpdate"]["partition"].as_i64()?;
+    (partition >= desired).then_some(Trial::LiftPartition)
+}
+
+/// The workloads and CronJobs whose pods name a deleted object or key. The trial shows whether they need it.
+fn users_of_deleted(inventory: &Inventory) -> Vec<Subject> {
+    // Each object with the text that refers to the deleted part; empty if all of it is gone.
+    let mut deleted = Vec::new();
+    for kind in [Kind::ConfigMap, Kind::Secret, Kind::ServiceAccount] {
+        deleted.extend(inventory.deleted(kind).into_iter().map(|who| (who, String::new())));
+        for who in DATA.into_iter().flat_map(|field| inventory.changed(kind, &format!("/{field}"))) {
+            let keys = deleted_keys(inventory, kind, &who);
+            deleted.extend(keys.iter().map(|key| (who.clone(), format!("\"key\":\"{key}\""))));
+        }
+    }
+    if deleted.is_empty() {
+        return Vec::new();
+    }
+
+    let is_user = |object: &Object, pointer: &str| {
+        let Some(pod) = json::to_json(object).pointer(pointer).map(ToString::to_string) else { return false };
+        let mut nearby = deleted.iter().filter(|(one, _)| *object.meta().namespace == *one.namespace);
+        nearby.any(|(one, part)| pod.contains(&format!(":\"{}\"", one.name)) && pod.contains(part.as_str()))
+    };
+    let workloads = inventory.followed.keys().filter(|who| who.kind != "Job");
+    let workloads = workloads.filter(|who| inventory.object(who).is_some_and(|it| is_user(it, "/spec/template/spec")));
+    let cron_jobs = inventory.session.world().objects(Kind::CronJob).into_iter();
+    let cron_jobs = cron_jobs.filter(|it| is_user(it, "/spec/jobTemplate/spec/template/spec"));
+    workloads.cloned().chain(cron_jobs.map(|it| Subject::new("CronJob", &it.key()))).collect()
+}
+
+fn deleted_keys(inventory: &Inventory, kind: Kind, who: &Subject) -> Vec<String> {
+    let old = inventory.causes.before.originals.get(&(kind, who.key())).map(|old| json::to_json(old));
+    let new = inventory.session.world().object(kind, &who.key()).map(|new| json::to_json(&new));
+    let Some((old, new)) = old.zip(new) else { return Vec::new() };
+
+    let mut deleted = Vec::new();
+    for field in DATA {
+        let keys = old[field].as_object().into_iter().flat_map(|data| data.keys());
+        deleted.extend(keys.filter(|key| new[field].get(key.as_str()).is_none()).cloned());
+    }
+    deleted
+}

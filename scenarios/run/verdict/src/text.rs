@@ -1,0 +1,288 @@
+//! Verdicts as text.
+
+use std::collections::BTreeSet;
+use std::mem::discriminant;
+
+use simulation::number::counted;
+
+use crate::coverage::{Coverage, Unjudged};
+use crate::seeds::{Recurring, Verdicts};
+use crate::{Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, Reason, Subject};
+
+/// Lines for findings, so that the whole answer fits a screen.
+const LINES: usize = 16;
+/// Up to so many findings are listed one by one.
+const UNGROUPED: usize = 4;
+/// Entries for what was not judged, for what is accepted, and for warnings, on that screen.
+const ASIDES: usize = 3;
+/// Width of the column with the level.
+const INDENT: usize = 10;
+
+/// The first line: the verdict, with the worst finding and its main reason, and the coverage.
+pub fn headline(all: &Verdicts) -> String {
+    format!("{} {}", summary(all), all.coverage.line())
+}
+
+/// The same without the coverage.
+pub fn summary(all: &Verdicts) -> String {
+    let Some(first) = all.findings.first() else { return without_findings(all) };
+    let name = all.level.name();
+    let mut line = name[..1].to_uppercase() + &name[1..];
+    let (worst, runs) = (all.seeds.get(&all.level).map_or(0, Vec::len), all.runs());
+    if worst < runs {
+        line += &format!(" in {worst} of {runs} seeds");
+    }
+    line += &format!(": {}", what(first));
+    if let Some(reason) = first.worst.deciding_reason() {
+        line += &format!(": {}", brief(reason));
+    }
+    let others = all.findings.iter().skip(1);
+    let more = |level: Level| {
+        let count = others.clone().filter(|one| one.worst.level == level).count();
+        let more = if level == all.level { " more" } else { "" };
+        let noun = if level == Level::Outage && count > 1 { "outages" } else { level.name() };
+        (count > 0).then(|| format!("{count}{more} {noun}"))
+    };
+    let more: Vec<String> = Level::ALL.into_iter().rev().filter_map(more).collect();
+    if more.is_empty() { line + "." } else { format!("{line}. Also {}.", more.join(", ")) }
+}
+
+fn without_findings(all: &Verdicts) -> String {
+    if all.coverage.lacks_evidence() {
+        let first = all.coverage.not_judged.first().map(|one| format!("{}: {}", one.who, one.why));
+        return format!("Not judged: {}.", first.as_deref().unwrap_or("the cluster has no workload that should run"));
+    }
+    if let Some(one) = all.coverage.not_judged.iter().find(|one| one.is_changed) {
+        return format!("No harm so far, but {} is not judged: {}.", one.who, one.why);
+    }
+    if !all.accepted.is_empty() {
+        return format!("Safe apart from {}.", counted(all.accepted.len(), "accepted finding"));
+    }
+
+    let short = match all.short_before.len() {
+        0 => String::new(),
+        1 => " One workload lacked pods already.".to_owned(),
+        count => format!(" {count} workloads lacked pods already."),
+    };
+    format!("Safe: the change completes, and no workload lacks pods that it had.{short}")
+}
+
+/// How often each verdict came: `outage in 7, degraded in 13`.
+pub fn counts(all: &Verdicts) -> String {
+    let word = |level: Level| all.coverage.word(level).replace('-', " ");
+    let counts = all.seeds.iter().rev().map(|(level, seeds)| format!("{} in {}", word(*level), seeds.len()));
+    counts.collect::<Vec<_>>().join(", ")
+}
+
+/// Every finding with its reasons.
+pub fn every_finding(all: &Verdicts) -> String {
+    let findings: String = all.findings.iter().map(|one| entry(&[one], all.runs())).collect();
+    [findings, short_before(all, true), asides(all, usize::MAX)].concat()
+}
+
+/// The findings for one screen: those with the same effect and kinds of reasons together, and the worst of each level
+/// in any case. Also returns the number of findings that it leaves out.
+pub fn main_findings(all: &Verdicts) -> (String, usize) {
+    let mut groups: Vec<Vec<&Recurring>> = Vec::new();
+    for one in &all.findings {
+        let group = groups.iter_mut().find(|group| is_alike(&group[0].worst, &one.worst));
+        match group.filter(|_| all.findings.len() > UNGROUPED) {
+            Some(group) => group.push(one),
+            None => groups.push(vec![one]),
+        }
+    }
+    let entries: Vec<String> = groups.iter().map(|group| entry(group, all.runs())).collect();
+    let leads = |at: usize| at == 0 || groups[at - 1][0].worst.level != groups[at][0].worst.level;
+    let mut lines: usize = (0..groups.len()).filter(|at| leads(*at)).map(|at| entries[at].lines().count()).sum();
+    let (mut out, mut left_out) = (String::new(), 0);
+    for (at, entry) in entries.iter().enumerate() {
+        lines += if leads(at) { 0 } else { entry.lines().count() };
+        match leads(at) || lines <= LINES {
+            true => out += entry,
+            false => left_out += groups[at].len(),
+        }
+    }
+    ([out, short_before(all, false), asides(all, ASIDES)].concat(), left_out)
+}
+
+/// Those that had no pod at all are listed as not judged.
+fn short_before(all: &Verdicts, has_details: bool) -> String {
+    let unjudged: BTreeSet<&Subject> = all.coverage.not_judged.iter().map(|one| &one.who).collect();
+    let short = Vec::from_iter(all.short_before.iter().filter(|who| !unjudged.contains(who)).map(Subject::to_string));
+    if short.is_empty() {
+        return String::new();
+    }
+
+    let names = if has_details { short.join(", ") } else { names(short) };
+    let reasons = all.short_reasons.iter().filter(|(who, _)| !unjudged.contains(who));
+    let reasons = reasons.take(if has_details { usize::MAX } else { 1 });
+    let why: String = reasons.map(|(who, why)| indented(&format!("{who}: {}", brief(why)))).collect();
+    format!("{:INDENT$}{names} lacked pods already\n{why}", "before")
+}
+
+/// What the verdict leaves out, and the warnings.
+fn asides(all: &Verdicts, max_entries: usize) -> String {
+    let accepted = all.accepted.iter().map(|one| {
+        let reason = one.worst.accepted.as_deref().expect("an accepted finding has its reason");
+        format!("{:INDENT$}{}\n{}", "accepted", what(one), indented(reason))
+    });
+    let warnings = all.warnings.iter().map(|line| format!("{:INDENT$}{line}\n", "warning"));
+    [not_judged(&all.coverage, max_entries), first(accepted, max_entries), first(warnings, max_entries)].concat()
+}
+
+/// What was not judged, why, and what to add. Objects with the same words share an entry.
+pub fn not_judged(coverage: &Coverage, max_entries: usize) -> String {
+    let entries = coverage.not_judged.chunk_by(|a, b| a.rank() == b.rank()).map(|group| {
+        let Unjudged { why, add, is_changed, accepted, .. } = &group[0];
+        let all = Vec::from_iter(group.iter().map(|one| one.who.to_string()));
+        let names = if max_entries == usize::MAX { all.join(", ") } else { names(all) };
+        let changed = if *is_changed { ", in the change" } else { "" };
+        let next = accepted.as_ref().map_or_else(|| add.clone(), |reason| format!("accepted: {reason}"));
+        format!("not judged: {names}{changed}\n{}{}", indented(why), indented(&next))
+    });
+    first(entries, max_entries)
+}
+
+fn first(mut entries: impl Iterator<Item = String>, count: usize) -> String {
+    let shown: String = entries.by_ref().take(count).collect();
+    match entries.count() {
+        0 => shown,
+        more => format!("{shown}{:INDENT$}and {more} more, which --details lists\n", ""),
+    }
+}
+
+fn indented(line: &str) -> String {
+    if line.is_empty() { String::new() } else { format!("{:INDENT$}  {line}\n", "") }
+}
+
+fn is_alike(a: &Finding, b: &Finding) -> bool {
+    let kind = |one: &Finding| {
+        let rank = (one.level, one.importance, one.who.kind == Subject::CONTROL_PLANE);
+        (rank, one.name, discriminant(&one.effect), one.until_end, one.at_minimum.is_some(), one.reasons.len())
+    };
+    let is_same = |(a, b): (&Reason, &Reason)| match (a, b) {
+        (Reason::NotReady { reason: a, .. }, Reason::NotReady { reason: b, .. }) => a == b,
+        (Reason::NoRoom { .. }, Reason::NoRoom { .. }) | (Reason::Quota { .. }, Reason::Quota { .. }) => {
+            brief(a) == brief(b)
+        }
+        _ => discriminant(a) == discriminant(b),
+    };
+    kind(a) == kind(b) && a.reasons.iter().zip(&b.reasons).all(is_same)
+}
+
+/// The first finding of a group in full, and the names of the others.
+fn entry(group: &[&Recurring], runs: usize) -> String {
+    let first = group[0];
+    let some = match first.runs < runs {
+        true => format!(" (in {} of {runs} seeds, such as seed {})", first.runs, first.seed),
+        false => String::new(),
+    };
+    let mut out = format!("{:INDENT$}{}{some}{}\n", first.worst.level.name(), what(first), tags(&first.worst));
+    // Reasons that quote the cluster are long.
+    let (short, long): (Vec<&Reason>, Vec<&Reason>) =
+        first.worst.reasons.iter().partition(|reason| **reason <= Reason::UnknownController);
+    let short = short.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
+    let others = group[1..].iter().map(|one| &one.worst.who);
+    let budgets: BTreeSet<&String> =
+        group[1..].iter().flat_map(|one| &one.worst.reasons).flat_map(Reason::budgets).collect();
+    let budgets = if budgets.is_empty() { String::new() } else { format!("; budgets: {}", names(budgets)) };
+    let likewise = (group.len() > 1).then(|| format!("likewise {}{budgets}", names(others)));
+    let lines = [short].into_iter().chain(long.iter().map(ToString::to_string)).chain(likewise);
+    out.extend(lines.map(|line| indented(&line)));
+    out
+}
+
+/// The name by which a serious finding is accepted, and what explains its rank.
+fn tags(finding: &Finding) -> String {
+    match finding.importance {
+        _ if !finding.is_serious() => String::new(),
+        Importance::Normal => format!("  [{}]", finding.name.as_str()),
+        other => format!("  [{}; importance: {}]", finding.name.as_str(), other.name()),
+    }
+}
+
+/// Who suffers what, and how long.
+pub fn what(one: &Recurring) -> String {
+    let minimum = one.worst.at_minimum.map(|pods| format!(" when scaled to its minimum of {pods}"));
+    [harm(one), minimum.unwrap_or_default()].concat()
+}
+
+/// The harm of a workload whose pods were counted against a need, or together with others.
+fn harm_to_service(finding: &Finding, time: &str) -> Option<String> {
+    let who = &finding.who;
+    let whole = finding.service.as_ref().map_or_else(|| who.to_string(), |service| format!("{service}, with {who},"));
+    if let Some(Needed { pods, available, by, .. }) = &finding.needed {
+        let left = format!("{available} of the {pods} pods");
+        return Some(match by {
+            NeededBy::Quorum => format!("{whole} has no quorum {time}, with {left} that it needs"),
+            NeededBy::Budget(budget) => format!("{who} lacks pods {time}, with {left} that the budget {budget} needs"),
+            _ => format!("{whole} has too few pods {time}, with {left} that it needs"),
+        });
+    }
+
+    let service = finding.service.as_ref()?;
+    match finding.effect {
+        Effect::Down => Some(format!("{whole} has no available pod {time}")),
+        Effect::Fewer { available, desired } => {
+            Some(format!("{who} lacks pods {time}, and {service} has {available} of {desired} at the lowest"))
+        }
+        _ => None,
+    }
+}
+
+fn harm(one: &Recurring) -> String {
+    let Finding { who, effect, until_end, times, .. } = &one.worst;
+    let time = match (until_end, times) {
+        (true, _) => "until the end".to_owned(),
+        (false, 0 | 1) => format!("for {}", one.range.duration()),
+        (false, _) => format!("for {} in all", one.range.duration()),
+    };
+    if let Some(text) = harm_to_service(&one.worst, &time) {
+        return text;
+    }
+
+    let is_gone = one.worst.reasons.iter().any(Reason::is_trigger);
+    let is_plane = who.kind == Subject::CONTROL_PLANE;
+    match effect {
+        _ if one.worst.name == FindingName::BudgetSelectsNothing => {
+            format!("{who} no longer protects {}", names(&one.worst.peers))
+        }
+        Effect::Down | Effect::Missing { .. } if who.kind == "Pod" && *until_end && is_gone => format!("{who} is gone"),
+        Effect::Down if is_plane || who.kind == "Pod" => format!("{who} is down {time}"),
+        Effect::Down => format!("{who} has no available pod {time}"),
+        Effect::Fewer { available, desired } if is_plane => format!("{who} has {available} of {desired} nodes {time}"),
+        Effect::Fewer { available, desired } => {
+            format!("{who} lacks pods {time}, with {available} of {desired} at the lowest")
+        }
+        Effect::Missing { available, desired } => format!("{who} has {available} of {desired} pods at the end"),
+        Effect::NotEvicted { pods, .. } if pods.is_empty() => format!("{who} cannot be drained"),
+        Effect::NotEvicted { nodes, .. } => {
+            format!("{who} cannot be evicted from {}", names(nodes.iter().map(|node| host(node))))
+        }
+        Effect::RolloutStuck { .. } if !until_end => format!("the rollout of {who} finishes too late"),
+        Effect::RolloutStuck { updated, desired } => {
+            format!("the rollout of {who} does not finish, with {updated} of {desired} pods updated")
+        }
+        Effect::NotStarted { .. } if who.kind == "Pod" => format!("{who} does not get ready"),
+        Effect::NotStarted { pods: 1 } => format!("a new pod of {who} does not get ready"),
+        Effect::NotStarted { pods } => format!("{pods} new pods of {who} do not get ready"),
+        Effect::ScaleUndone { asked, desired } => format!("{who} is scaled to {asked} and ends with {desired}"),
+        Effect::Failed => format!("{who} fails"),
+        Effect::Interrupted => format!("{who} loses a pod that is at work"),
+    }
+}
+
+/// The first names, and the number of the others.
+pub fn names<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
+    Reason::names(all)
+}
+
+/// A node without its domain, as a question takes it. An address stays whole.
+pub fn host(node: &str) -> &str {
+    Reason::host(node)
+}
+
+/// A reason without the cluster's message, where it has words of its own.
+pub fn brief(reason: &Reason) -> String {
+    reason.brief()
+}
