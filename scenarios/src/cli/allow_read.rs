@@ -6,6 +6,8 @@ use clap::Args;
 use host_files::RealDisk;
 use host_files::program::Program;
 
+use super::error::CommandError;
+
 /// The folders that a script may read besides its own, and the programs that may start.
 #[derive(Debug, Args)]
 pub(super) struct AllowRead {
@@ -30,12 +32,12 @@ impl AllowRead {
         &self.allow_run
     }
 
-    /// Opens the folders for all that this process reads from now on. The error is a sentence.
-    pub(super) fn apply(&self) -> Result<(), String> {
+    /// Opens the folders for all that this process reads from now on.
+    pub(super) fn apply(&self) -> Result<(), CommandError> {
         self.allow_run.iter().copied().for_each(RealDisk::allow_program);
 
         let allow =
             |path: &PathBuf| RealDisk::allow(path).map_err(|why| format!("--allow-read {}: {why}", path.display()));
-        self.allow_read.iter().try_for_each(allow)
+        Ok(self.allow_read.iter().try_for_each(allow)?)
     }
 }

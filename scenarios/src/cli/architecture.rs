@@ -1,7 +1,6 @@
 //! `wavetank chart --kind architecture`: writes the animation of a run, or its frames.
 
 use std::collections::BTreeSet;
-use std::error::Error;
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
@@ -11,6 +10,7 @@ use figures::film_request::{self, ARCHITECTURE, Output};
 use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
 
+use super::error::CommandError;
 use super::write_stderr;
 
 /// The files that the options ask for.
@@ -23,12 +23,7 @@ pub(super) struct Files<'a> {
 }
 
 /// Writes the files; returns what to print.
-pub(super) fn write(
-    request: &Request,
-    run: &Stored,
-    theme: &Theme,
-    files: &Files<'_>,
-) -> Result<String, Box<dyn Error>> {
+pub(super) fn write(request: &Request, run: &Stored, theme: &Theme, files: &Files<'_>) -> Result<String, CommandError> {
     let usual = [run.folder().join(files.name.unwrap_or(&format!("{ARCHITECTURE}.svg")))];
     let paths = if files.paths.is_empty() { &usual } else { files.paths };
     let output =

@@ -20,6 +20,8 @@ use what_if::cluster::{Autoscaler, Cluster, Group, Progress, Settings};
 pub(super) use self::sides::{Environment, Inputs, Named};
 use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
+use super::error::{CommandError, CommandResult, ErrorKind};
+use super::mix_ups::{expect_manifests, hints_for_scripts};
 use super::run::clock;
 use super::seeds::note_count;
 use super::signals;
@@ -31,12 +33,6 @@ use crate::scheduler_file::from_file;
 const MAX_SEEDS: u64 = 1_000;
 /// Time between two lines of progress where no bar can be shown. [s]
 const REPORTED: u64 = 30;
-const NO_CLUSTER: &str = "manifests or a saved cluster are required\n\
-    help: name them, as in `check FILE` or `what-if --cluster FILE`, or set `from` below [cluster] in wavetank.toml\n\
-    help: `wavetank new shop --template sample-cluster` writes a cluster to try";
-
-/// Any error; it is printed, and ends the command.
-pub(super) type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// What the files of a cluster do not say.
 #[derive(Debug, Args)]
@@ -67,8 +63,8 @@ pub(super) struct Origin {
 
 impl ClusterOptions {
     /// Finds the project of the first of the `named` files; for none, or for a pipe, that of the working directory.
-    pub fn origin(&self, named: &[PathBuf]) -> Result<Origin, String> {
-        super::mix_ups::expect_manifests(named)?;
+    pub fn origin(&self, named: &[PathBuf]) -> Result<Origin, CommandError> {
+        expect_manifests(named)?;
         let files = UserFiles::real();
         let folder = match named.first() {
             Some(path) if files.has_folder(path) => path,
@@ -76,10 +72,13 @@ impl ClusterOptions {
             _ => Path::new("."),
         };
         let origin = self.origin_in(folder, named)?;
-        if origin.paths.is_empty() { Err(NO_CLUSTER.to_owned()) } else { Ok(origin) }
+        if origin.paths.is_empty() {
+            return Err(missing_cluster());
+        }
+        Ok(origin)
     }
 
-    fn origin_in(&self, folder: &Path, named: &[PathBuf]) -> Result<Origin, String> {
+    fn origin_in(&self, folder: &Path, named: &[PathBuf]) -> Result<Origin, CommandError> {
         self.allowed.apply()?;
         let files = UserFiles::real();
         files.ignored_project(folder).iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
@@ -97,7 +96,7 @@ impl ClusterOptions {
         others: &[PathBuf],
         namespace: Option<&str>,
         meter: &Arc<Meter>,
-    ) -> Result<Cluster, String> {
+    ) -> Result<Cluster, CommandError> {
         let all = [&origin.paths, others].concat();
         check_standard_input(&all)?;
 
@@ -113,11 +112,11 @@ impl ClusterOptions {
         project: &ProjectFile,
         paths: &[PathBuf],
         meter: &Arc<Meter>,
-    ) -> Result<Cluster, String> {
+    ) -> Result<Cluster, CommandError> {
         let saved = if paths.is_empty() || !rendered.unrendered.is_empty() {
             rendered.saved()?
         } else {
-            rendered.whole().map_err(|error| format!("{error}{}", super::mix_ups::help_for_scripts(&paths[0])))?
+            rendered.whole().map_err(|error| CommandError::from(error).with_hints(hints_for_scripts(&paths[0])))?
         };
         let mut keys = project.cluster_around(&saved);
         // A printed script reads the files again.
@@ -125,7 +124,9 @@ impl ClusterOptions {
         keys.extend(namespace.map(|name| ("namespace".to_owned(), name.into())));
 
         let autoscaler = match self.autoscaler.iter().cloned().collect::<Option<Vec<Group>>>() {
-            None if self.autoscaler.len() > 1 => return Err("`--autoscaler off` excludes other limits".to_owned()),
+            None if self.autoscaler.len() > 1 => {
+                return Err(CommandError::user("`--autoscaler off` excludes other limits"));
+            }
             None => Autoscaler::Off,
             Some(groups) if groups.is_empty() => Autoscaler::AsSaved,
             Some(groups) => Autoscaler::Groups(groups),
@@ -139,7 +140,7 @@ impl ClusterOptions {
             scheduler,
             project: keys,
         };
-        let mut cluster = Cluster::new(saved, paths, settings, meter.clone()).map_err(|error| error.to_string())?;
+        let mut cluster = Cluster::new(saved, paths, settings, meter.clone())?;
         cluster.rendering = options.clone();
         Ok(cluster)
     }
@@ -147,7 +148,7 @@ impl ClusterOptions {
 
 impl Origin {
     /// If the `change` names all charts of the cluster, their values are what changes.
-    fn render(&self, options: &render::Options, change: &[PathBuf]) -> Result<Rendered, String> {
+    fn render(&self, options: &render::Options, change: &[PathBuf]) -> Result<Rendered, CommandError> {
         let files = UserFiles::real();
         let changed: Vec<PathBuf> = change.iter().map(|path| files.resolved(path)).collect();
         let charts: Vec<&PathBuf> = self.paths.iter().filter(|path| render::is_chart(&files, path)).collect();
@@ -155,11 +156,8 @@ impl Origin {
         let shared = charts.iter().filter(|chart| changed.contains(&files.resolved(chart))).count();
         let has_values = !options.values.is_empty() || !options.set.is_empty();
         if has_values && (1..charts.len()).contains(&shared) {
-            return Err(
-                "the change names only some of the cluster's charts, so it is not clear which get the values\n\
-                        help: name the same charts for both"
-                    .to_owned(),
-            );
+            let message = "the change names only some of the cluster's charts, so it is not clear which get the values";
+            return Err(CommandError::user(message).with_hint("name the same charts for both"));
         }
 
         let mut options = options.clone();
@@ -174,27 +172,35 @@ impl Origin {
     }
 }
 
-fn check_standard_input(paths: &[PathBuf]) -> Result<(), String> {
+fn missing_cluster() -> CommandError {
+    let how = "name them, as in `check FILE` or `what-if --cluster FILE`, \
+               or set `from` below [cluster] in wavetank.toml";
+    CommandError::user("manifests or a saved cluster are required")
+        .with_hint(how)
+        .with_hint("`wavetank new shop --template sample-cluster` writes a cluster to try")
+}
+
+fn check_standard_input(paths: &[PathBuf]) -> Result<(), CommandError> {
     if paths.iter().filter(|path| saved_cluster::is_standard_input(path)).count() > 1 {
-        return Err("standard input can be read only once; give a file for one of the two `-`".to_owned());
+        return Err(CommandError::user("standard input can be read only once; give a file for one of the two `-`"));
     }
     Ok(())
 }
 
 /// `None` for `off`.
-fn group(text: &str) -> Result<Option<Group>, String> {
+fn group(text: &str) -> Result<Option<Group>, &'static str> {
     if text == "off" {
         return Ok(None);
     }
-    let wrong = || "write it as MIN..MAX or POOL=MIN..MAX, such as worker=1..10".to_owned();
+    let wrong = "write it as MIN..MAX or POOL=MIN..MAX, such as worker=1..10";
     let (pool, sizes) = match text.rsplit_once('=') {
         Some((pool, sizes)) => (Some(pool.to_owned()), sizes),
         None => (None, text),
     };
-    let (min, max) = sizes.split_once("..").ok_or_else(wrong)?;
+    let (min, max) = sizes.split_once("..").ok_or(wrong)?;
     match (min.parse(), max.parse()) {
         (Ok(min), Ok(max)) if min <= max && pool.as_deref() != Some("") => Ok(Some(Group { pool, min, max })),
-        _ => Err(wrong()),
+        _ => Err(wrong),
     }
 }
 
@@ -221,9 +227,9 @@ pub(super) fn chosen_seeds(seed: Option<u64>, seeds: &SeedList) -> Vec<u64> {
 }
 
 /// Reads the value of `--fail-on`.
-pub(super) fn harmful(text: &str) -> Result<Level, String> {
+pub(super) fn harmful(text: &str) -> Result<Level, &'static str> {
     let level = text.parse().ok().filter(|level| *level > Level::Safe);
-    level.ok_or_else(|| "write degraded, blocked or outage".to_owned())
+    level.ok_or("write degraded, blocked or outage")
 }
 
 /// Shows how far the runs are: as a bar on a terminal, and else in a line from time to time.
@@ -250,15 +256,17 @@ impl Meter {
     }
 
     /// From now on, Ctrl-C stops the runs and not the program. While files are read, there is nothing to report.
-    pub fn catch_signals(&self) -> Result<(), String> {
+    pub fn catch_signals(&self) -> Result<(), CommandError> {
         let interrupt = signals::catch()?;
         self.interrupt.get_or_init(|| interrupt);
         Ok(())
     }
 
-    /// That of the signal, if there was one.
-    pub fn exit_code(&self, otherwise: u8) -> u8 {
-        self.interrupt().signal().map_or(otherwise, signals::exit_code)
+    /// Removes the bar at the end of a command. A signal decides the exit code, whatever the result is.
+    pub fn finish(&self, result: CommandResult) -> CommandResult {
+        self.clear();
+        let Some(signal) = self.interrupt().signal() else { return result };
+        result.map(|_| signals::exit_code(signal)).map_err(|error| error.with_kind(ErrorKind::Interrupted { signal }))
     }
 
     /// Takes the bar away while `print` runs.

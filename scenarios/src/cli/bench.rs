@@ -18,8 +18,9 @@ use wavetank_engine::objects::Kind;
 use wavetank_reports::table::{Align, Table};
 
 use self::questions::Question;
+use super::error::{CommandError, CommandResult, ErrorKind};
 use super::run::clock;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{CRASHED, FINE, print};
 
 /// Measure how fast this machine simulates clusters
 #[derive(Debug, Args)]
@@ -214,8 +215,8 @@ fn help() -> String {
     )
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn bench(args: &BenchArgs) -> u8 {
+/// Runs the command.
+pub(super) fn bench(args: &BenchArgs) -> CommandResult {
     let chosen = |one: &&Workload| match args.workloads.as_slice() {
         [] => !one.long,
         names => names.iter().any(|name| name == one.name),
@@ -225,14 +226,9 @@ pub(super) fn bench(args: &BenchArgs) -> u8 {
         let figures = if args.alone { measure(workload) } else { in_process(workload) };
         match figures {
             Ok(figures) => measured.push(figures),
-            Err(problem) if args.alone => {
-                write_stderr(&problem);
-                return ERROR;
-            }
-            Err(problem) => {
-                write_stderr(&format!("error: {} cannot be measured: {problem}", workload.name));
-                code = ERROR;
-            }
+            // The parent process puts the label in front.
+            Err(error) if args.alone => return Err(error.without_label()),
+            Err(error) => code = code.max(error.with_context(format!("{} cannot be measured", workload.name)).report()),
         }
     }
     if args.alone {
@@ -243,28 +239,29 @@ pub(super) fn bench(args: &BenchArgs) -> u8 {
     } else {
         print(&table(&measured));
     }
-    code
+    Ok(code)
 }
 
 /// Runs a workload in another process of this program.
-fn in_process(workload: &Workload) -> Result<Value, String> {
-    let program = std::env::current_exe().map_err(|error| error.to_string())?;
+fn in_process(workload: &Workload) -> Result<Value, CommandError> {
+    let program = std::env::current_exe()?;
     // Questions would use all cores, and their times could not be compared with the others.
-    let output = Command::new(program).args(["bench", "--alone", workload.name]).env("RAYON_NUM_THREADS", "1").output();
-    let output = output.map_err(|error| error.to_string())?;
+    let output =
+        Command::new(program).args(["bench", "--alone", workload.name]).env("RAYON_NUM_THREADS", "1").output()?;
     if !output.status.success() {
-        return Err(String::from_utf8_lossy(&output.stderr).trim().to_owned());
+        let kind = ErrorKind::crash_if(output.status.code() == Some(CRASHED.into()));
+        return Err(CommandError::user(String::from_utf8_lossy(&output.stderr).trim()).with_kind(kind));
     }
     let last_line = output.stdout.trim_ascii_end().rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
-    let figures: Value = serde_json::from_slice(last_line).map_err(|error| error.to_string())?;
+    let figures: Value = serde_json::from_slice(last_line)?;
     Ok(figures[0].clone())
 }
 
-fn measure(workload: &Workload) -> Result<Value, String> {
+fn measure(workload: &Workload) -> Result<Value, CommandError> {
     match workload.work {
         Work::Script(text) => measure_script(workload, text),
         Work::Question(question, nodes) => {
-            let seconds = question.seconds(nodes).map_err(|error| error.to_string())?;
+            let seconds = question.seconds(nodes)?;
             Ok(json!({
                 "workload": workload.name, "what": workload.what, "virtual_ns": null,
                 "events": null, "seconds": seconds, "peak_kib": peak_kib(),
@@ -273,7 +270,7 @@ fn measure(workload: &Workload) -> Result<Value, String> {
     }
 }
 
-fn measure_script(workload: &Workload, text: &str) -> Result<Value, String> {
+fn measure_script(workload: &Workload, text: &str) -> Result<Value, CommandError> {
     let script = Script { name: workload.name.into(), folder: PathBuf::new(), text: text.into() };
     let options = Options { until: HORIZON, ..Options::default() };
     // A project around the working directory must not change what is measured.
@@ -282,15 +279,15 @@ fn measure_script(workload: &Workload, text: &str) -> Result<Value, String> {
     // The process ends next, which frees the cluster faster.
     let run = std::mem::ManuallyDrop::new(run_with(&no_files, &script, &options, Box::new(Unwatched)));
     let seconds = time().as_secs_f64();
-    if let Some(report) = run.reports.first() {
-        return Err(report.render(false));
+    if let Some(first) = run.reports.get(..1) {
+        return Err(CommandError::of_script(first, false));
     }
-    let session = run.session.as_ref().ok_or("no cluster")?;
+    let session = run.session.as_ref().ok_or_else(|| CommandError::user("no cluster"))?;
     // A run that is stuck would look fast.
     for deployment in session.world().objects(Kind::Deployment).iter().filter_map(|object| object.as_deployment()) {
         let (ready, wanted) = (deployment.status.ready, deployment.spec.replicas);
         if ready < wanted {
-            return Err(format!("only {ready} of {wanted} pods are ready at the end"));
+            return Err(CommandError::user(format!("only {ready} of {wanted} pods are ready at the end")));
         }
     }
     let statistics = session.statistics();

@@ -12,9 +12,10 @@ use wavetank_reports::lesson::figure::Colors;
 use wavetank_reports::pictures::{Detail, Kind};
 
 use super::architecture::{self, Files};
+use super::error::{CommandError, CommandResult};
 use super::figure;
 use super::which_run::WhichRun;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{FINE, print};
 
 /// Draw a chart of a run for a slide or a page
 #[derive(Debug, Args)]
@@ -117,41 +118,33 @@ pub(super) struct ChartArgs {
     font: Vec<PathBuf>,
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn chart(args: &ChartArgs) -> u8 {
-    match drawn(args) {
-        Ok(text) => {
-            print(&text);
-            FINE
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
+/// Runs the command.
+pub(super) fn chart(args: &ChartArgs) -> CommandResult {
+    print(&drawn(args)?);
+    Ok(FINE)
 }
 
-fn drawn(args: &ChartArgs) -> Result<String, String> {
+fn drawn(args: &ChartArgs) -> Result<String, CommandError> {
     let request = request(args)?;
     request.check_kind()?;
     if request.has_frames && !request.moves {
-        return Err(FilmError::NoFrames.to_string());
+        return Err(FilmError::NoFrames.into());
     }
     if args.describe {
         request.needs_rows("describe")?;
     }
 
     let formats = args.output.iter().filter(|_| !request.moves).map(|path| Picture::of(&path.to_string_lossy()));
-    let mut formats = formats.collect::<Result<Vec<Picture>, String>>()?;
+    let mut formats = formats.collect::<Result<Vec<Picture>, _>>()?;
     let run = args.run.open(args.older_run.as_deref())?;
     let theme = charts::theme(run.folder(), &args.font)?;
     if request.moves && args.words {
-        let film = film_request::film(&request.request(), &run, &theme).map_err(|error| error.to_string())?;
+        let film = film_request::film(&request.request(), &run, &theme)?;
         return Ok(film.words_toml());
     }
     if request.moves {
         let files = Files { paths: &args.output, name: request.file.as_deref(), has_frames: request.has_frames };
-        return architecture::write(&request.request(), &run, &theme, &files).map_err(|error| error.to_string());
+        return architecture::write(&request.request(), &run, &theme, &files);
     }
 
     let drawn = request.figure(&run, &run.name(), &theme)?;
@@ -186,7 +179,7 @@ fn file_name(request: &FigureRequest) -> String {
 }
 
 /// The description in the file, with the flags in place of its keys.
-fn request(args: &ChartArgs) -> Result<FigureRequest, String> {
+fn request(args: &ChartArgs) -> Result<FigureRequest, CommandError> {
     let mut request = figure::read(args.figure.as_deref())?;
     if let Some(kind) = args.kind {
         request.kind = kind.still();

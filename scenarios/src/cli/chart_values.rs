@@ -6,6 +6,8 @@ use clap::Args;
 use inputs::files::UserFiles;
 use inputs::render::{self, is_chart};
 
+use super::error::CommandError;
+
 const HEADING: &str = "Helm charts";
 
 #[derive(Debug, Args)]
@@ -26,16 +28,15 @@ impl ChartValues {
         self.values.is_empty() && self.set.is_empty() && self.release.is_none()
     }
 
-    /// `paths` are all that the command line names. The error is a sentence.
-    pub fn options(&self, paths: &[PathBuf], namespace: Option<&str>) -> Result<render::Options, String> {
+    /// `paths` are all that the command line names.
+    pub fn options(&self, paths: &[PathBuf], namespace: Option<&str>) -> Result<render::Options, CommandError> {
         let files = UserFiles::real();
         if !self.is_empty() && !paths.iter().any(|path| is_chart(&files, path)) {
-            return Err("--values, --set and --release are for a Helm chart, and none is named\n\
-                help: name the folder of its Chart.yaml, or list it below [[charts]] in wavetank.toml"
-                .to_owned());
+            return Err(CommandError::user("--values, --set and --release are for a Helm chart, and none is named")
+                .with_hint("name the folder of its Chart.yaml, or list it below [[charts]] in wavetank.toml"));
         }
         if let Some(path) = self.values.iter().find(|path| !files.has_file(path)) {
-            return Err(format!("--values {}: there is no such regular file", path.display()));
+            return Err(CommandError::user(format!("--values {}: there is no such regular file", path.display())));
         }
 
         let mut options = render::Options::default().in_namespace(namespace);

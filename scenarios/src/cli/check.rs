@@ -25,10 +25,11 @@ use what_if::error::AnswerError;
 use what_if::patch::PatchFile;
 use what_if::question::manifests::Manifests;
 
-use super::asking::{self, ClusterOptions, Environment, Failure, Inputs, Meter, Named};
+use super::asking::{self, ClusterOptions, Environment, Inputs, Meter, Named};
+use super::error::{CommandError, CommandResult};
 use super::strict::Strict;
 use super::upgrade::UpgradeOptions;
-use super::{FAILED, FINE, error_code, object, print, terminal, threads, write_stderr};
+use super::{FAILED, FINE, object, print, terminal, threads, write_stderr};
 
 const FILES: Source = Source {
     manifest: "wavetank-check.json",
@@ -133,9 +134,9 @@ fn reason(text: &str) -> Result<String, &'static str> {
     text.contains(char::is_alphanumeric).then(|| text.to_owned()).ok_or("say why the findings are acceptable")
 }
 
-fn kind(text: &str) -> Result<Kind, String> {
+fn kind(text: &str) -> Result<Kind, &'static str> {
     let is_it = |kind: &Kind| kind.name() == text.trim_end_matches('s');
-    Kind::ALL.into_iter().find(is_it).ok_or_else(|| "write zone, node, drain or upgrade".to_owned())
+    Kind::ALL.into_iter().find(is_it).ok_or("write zone, node, drain or upgrade")
 }
 
 impl CheckArgs {
@@ -146,7 +147,7 @@ impl CheckArgs {
         (files.into_iter().map(PathBuf::from).collect(), objects)
     }
 
-    fn options(&self, files: &Environment, cluster: &mut Cluster, seeds: &[u64]) -> Result<Options, Failure> {
+    fn options(&self, files: &Environment, cluster: &mut Cluster, seeds: &[u64]) -> Result<Options, CommandError> {
         let has_change = files.after.is_some() || !self.delete.is_empty() || self.patch.is_some();
         let change = has_change.then(|| self.change(files, cluster)).transpose()?;
 
@@ -171,7 +172,7 @@ impl CheckArgs {
         })
     }
 
-    fn change(&self, files: &Environment, cluster: &mut Cluster) -> Result<Change, Failure> {
+    fn change(&self, files: &Environment, cluster: &mut Cluster) -> Result<Change, CommandError> {
         let namespace = self.namespace.as_deref();
         let read = |side: &Option<Rendered>| side.as_ref().map(|it| Manifests::of(it, namespace)).transpose();
         let base = read(&files.before)?.unwrap_or_default();
@@ -210,11 +211,11 @@ impl CheckArgs {
     }
 
     /// The objects of `--delete`.
-    fn deleted(&self, cluster: &Cluster) -> Result<Manifests, Failure> {
+    fn deleted(&self, cluster: &Cluster) -> Result<Manifests, CommandError> {
         let (files, objects) = self.deletions();
         let mut all = Manifests::render(&files, &cluster.rendering)?;
         for word in objects {
-            let target = object::parse(word, self.namespace.as_deref()).map_err(String::from)?;
+            let target = object::parse(word, self.namespace.as_deref())?;
             let named = Manifests::named(cluster.objects(), &[&target.object], target.namespace.as_deref())?;
             all.objects.extend(named.objects);
         }
@@ -242,18 +243,13 @@ fn forget_rendered(files: &Environment, cluster: &mut Cluster) {
     cluster.unjudged.retain(|one| !lacks(&files.before, &one.who) || lacks(&files.after, &one.who));
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn check(args: &CheckArgs) -> u8 {
+/// Runs the command.
+pub(super) fn check(args: &CheckArgs) -> CommandResult {
     let meter = Meter::new();
-    let code = threads::in_pool(|| checked(args, &meter)).unwrap_or_else(|problem| {
-        meter.clear();
-        write_stderr(&format!("error: {problem}"));
-        error_code(&problem.to_string())
-    });
-    meter.exit_code(code)
+    meter.finish(threads::in_pool(|| checked(args, &meter)))
 }
 
-fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
+fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> CommandResult {
     let inputs = args.cluster.inputs(&Named {
         paths: &args.from,
         cluster: &args.named,
@@ -295,7 +291,7 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
     Ok(exit_code(args, &review, &written))
 }
 
-fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Review, Failure> {
+fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Review, CommandError> {
     let seeds = match &args.seeds {
         Some(seeds) => asking::chosen_seeds(args.seed, seeds),
         None => vec![args.seed.or(inputs.project.seed()).unwrap_or(1)],
@@ -320,7 +316,13 @@ fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Rev
     Ok(Review::of(checks, inputs.revision.clone(), inputs.project.policy(), before))
 }
 
-fn write(review: &Review, json: String, first: &places::Place, theme: &Theme, out: &Path) -> Result<Written, Failure> {
+fn write(
+    review: &Review,
+    json: String,
+    first: &places::Place,
+    theme: &Theme,
+    out: &Path,
+) -> Result<Written, CommandError> {
     let contents = [
         report::text(review, Length::Whole),
         json,
@@ -337,7 +339,7 @@ fn write(review: &Review, json: String, first: &places::Place, theme: &Theme, ou
     Ok(output.finish())
 }
 
-fn accept(review: &Review, reason: &str, project: &ProjectFile) -> Result<(), Failure> {
+fn accept(review: &Review, reason: &str, project: &ProjectFile) -> Result<(), CommandError> {
     let exceptions = review.baseline(reason);
     if exceptions.is_empty() {
         write_stderr("no finding is left to accept");
@@ -352,10 +354,10 @@ fn accept(review: &Review, reason: &str, project: &ProjectFile) -> Result<(), Fa
 }
 
 fn exit_code(args: &CheckArgs, review: &Review, written: &Written) -> u8 {
-    let errors = review.checks().flat_map(|check| &check.survey.unanswered).map(|one| {
-        write_stderr(&format!("error: {}: {}", one.question, one.error));
-        error_code(&one.error)
-    });
+    let errors = review
+        .checks()
+        .flat_map(|check| &check.survey.unanswered)
+        .map(|one| CommandError::from(one.error.clone()).with_context(&one.question).report());
     let fails = args.fail_on.is_some_and(|limit| review.fails(limit));
     let code = errors.fold(terminal::report(written).max(if fails { FAILED } else { FINE }), u8::max);
 

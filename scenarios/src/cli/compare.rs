@@ -15,10 +15,11 @@ use wavetank_reports::comparison::{Comparison, Variant};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::lesson::figure::{Figure, MAX_RUNS};
 
+use super::error::{CommandError, CommandResult};
 use super::run::{CommonArgs, profile};
 use super::seeds::note_single;
 use super::strict;
-use super::{assignment, error_code, figure, print, print_json, terminal, write_stderr};
+use super::{assignment, figure, print, print_json, terminal, write_stderr};
 use crate::scheduler_file::from_file;
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
@@ -85,15 +86,8 @@ fn seeds(text: &str) -> Result<SeedList, SeedsError> {
     list.at_most(MAX_SEEDS.max(text.split(',').count() as u64))
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn compare(args: &CompareArgs) -> u8 {
-    compared(args).unwrap_or_else(|problem| {
-        write_stderr(&format!("error: {problem}"));
-        error_code(&problem)
-    })
-}
-
-fn compared(args: &CompareArgs) -> Result<u8, String> {
+/// Runs the command.
+pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     let script = super::mix_ups::read_script(&args.script)?;
     let place = Place::of_script(&script, args.out.as_deref(), "-compared");
     place.check()?;
@@ -117,11 +111,14 @@ fn compared(args: &CompareArgs) -> Result<u8, String> {
             options.overrides.seed = seed.or(options.overrides.seed);
             let run = script::run(&script, &options, Box::new(Unwatched));
             if !run.reports.is_empty() {
-                let reports: String = run.reports.iter().map(|report| report.render(false)).collect();
-                return Err(format!("with {} the script stops:\n{reports}", variant.name));
+                let heading = format!("with {} the script stops", variant.name);
+                return Err(CommandError::of_script_with_heading(&heading, &run.reports));
             }
             let Some(session) = &run.session else {
-                return Err(format!("the script {} starts no cluster, so there is nothing to compare", script.name));
+                return Err(CommandError::user(format!(
+                    "the script {} starts no cluster, so there is nothing to compare",
+                    script.name
+                )));
             };
             run.checks
                 .failed
@@ -168,7 +165,7 @@ fn heading(variant: &str, args: &CompareArgs) -> String {
 }
 
 /// The name and the options of each variant.
-fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, String> {
+fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> {
     let mut plain = args.common.options(false)?;
     plain.settings.clone_from(&args.set);
     plain.overrides.profile.clone_from(&args.profile);
@@ -181,7 +178,9 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, String> {
     }
     let Some((setting, values)) = &args.vary else {
         return match bases.len() {
-            0 => Err("nothing to compare: give --scheduler FILE for each configuration, or --vary NAME=A,B,C".into()),
+            0 => Err(CommandError::user(
+                "nothing to compare: give --scheduler FILE for each configuration, or --vary NAME=A,B,C",
+            )),
             _ => Ok(bases),
         };
     };
@@ -190,7 +189,9 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, String> {
     }
     let values: Vec<&str> = values.split(',').map(str::trim).filter(|value| !value.is_empty()).collect();
     if values.is_empty() {
-        return Err(format!("--vary {setting}= names no value; write it as --vary {setting}=A,B,C"));
+        return Err(CommandError::user(format!(
+            "--vary {setting}= names no value; write it as --vary {setting}=A,B,C"
+        )));
     }
     let mut variants = Vec::new();
     for (name, options) in bases {
@@ -219,7 +220,12 @@ fn as_json(comparison: &Comparison, assumptions: &Assumptions) -> Value {
     all
 }
 
-fn write(comparison: &Comparison, runs: Option<&Figure>, place: &Place, theme: &Theme) -> Result<Written, String> {
+fn write(
+    comparison: &Comparison,
+    runs: Option<&Figure>,
+    place: &Place,
+    theme: &Theme,
+) -> Result<Written, CommandError> {
     let failed = |error: wavetank_reports::ReportError| error.to_string();
     let files = [
         Ok(comparison.text().into_bytes()),

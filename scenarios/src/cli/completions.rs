@@ -6,6 +6,7 @@ use clap::builder::Resettable;
 use clap::{Args, Command, CommandFactory};
 use clap_complete::Shell;
 
+use super::error::CommandResult;
 use super::overview::about;
 use super::{Cli, FINE, print};
 
@@ -36,8 +37,8 @@ fn shown(command: &'static Command) -> Command {
         .subcommands(command.get_subcommands().map(shown))
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn completions(args: &CompletionsArgs) -> u8 {
+/// Runs the command.
+pub(super) fn completions(args: &CompletionsArgs) -> CommandResult {
     let mut script = Vec::new();
     clap_complete::generate(
         args.shell,
@@ -46,5 +47,5 @@ pub(super) fn completions(args: &CompletionsArgs) -> u8 {
         &mut script,
     );
     print(&String::from_utf8_lossy(&script));
-    FINE
+    Ok(FINE)
 }

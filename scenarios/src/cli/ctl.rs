@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::{Args, Subcommand};
+use diagnostics::{Hint, Place};
 use simulation::hints::did_you_mean;
 
-use super::{ERROR, FINE, print, write_stderr};
+use super::error::{CommandError, CommandResult};
+use super::{FINE, print};
 
 /// Break, pause or speed up the cluster of `wavetank serve`
 #[derive(Debug, Args)]
@@ -120,55 +122,45 @@ impl Control {
 }
 
 /// The error for a line that begins with no command. It needs no running cluster.
-fn unknown(line: &str) -> Option<String> {
+fn unknown(line: &str) -> Option<CommandError> {
     let verb = line.split_whitespace().next().unwrap_or_default();
     let all = Control::augment_subcommands(clap::Command::new("ctl"));
     let names: Vec<&str> = all.get_subcommands().map(clap::Command::get_name).collect();
     if verb == "go" || names.contains(&verb) {
         return None;
     }
-    let hint = did_you_mean(verb, names.iter().copied()).unwrap_or_default();
-    Some(format!("`{verb}` is no command; these are: {}\n{hint}", names.join(", ")))
+    let hint = did_you_mean(verb, names.iter().copied()).map(Hint::without_label);
+    Some(CommandError::user(format!("`{verb}` is no command; these are: {}", names.join(", "))).with_hints(hint))
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn ctl(args: &CtlArgs) -> u8 {
+/// Runs the command.
+pub(super) fn ctl(args: &CtlArgs) -> CommandResult {
     let words = args.command.words();
     let line = words.join(" ");
-    if let Some(problem) = unknown(&line) {
-        write_stderr(&format!("error: {problem}"));
-        return ERROR;
+    if let Some(error) = unknown(&line) {
+        return Err(error);
     }
-    let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
-    let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
-        format!(
-            "{}: {problem}\nhelp: start a cluster with `wavetank serve`, and call this in the same folder",
-            path.display()
-        )
-    });
     let file = match words[..] {
         ["save", file] => Some(Path::new(file)),
         ["save", _, _, ..] => {
-            write_stderr("error: `save` takes one file; put a name with blanks in quotes");
-            return ERROR;
+            return Err(CommandError::user("`save` takes one file; put a name with blanks in quotes"));
         }
         _ => None,
     };
-    let answer = kubeconfig.and_then(|kubeconfig| https::control::send(&kubeconfig, &line));
-    let answer = answer.and_then(|answer| match file {
-        Some(file) => write(file, &answer),
-        None => Ok(answer),
-    });
-    match answer {
-        Ok(answer) => {
-            print(&format!("{}\n", answer.trim_end()));
-            FINE
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
+
+    let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
+    let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
+        CommandError::user(problem)
+            .at(Place::file(&path))
+            .with_hint("start a cluster with `wavetank serve`, and call this in the same folder")
+    })?;
+
+    let mut answer = https::control::send(&kubeconfig, &line)?;
+    if let Some(file) = file {
+        answer = write(file, &answer)?;
     }
+    print(&format!("{}\n", answer.trim_end()));
+    Ok(FINE)
 }
 
 /// The first kubeconfig of a served cluster: of those in KUBECONFIG, or the one in this folder.
@@ -179,7 +171,7 @@ fn kubeconfig() -> PathBuf {
 }
 
 /// Writes a new file as a whole; returns a line about it.
-fn write(path: &Path, text: &str) -> Result<String, String> {
+fn write(path: &Path, text: &str) -> Result<String, CommandError> {
     writer::create(path, text, Readers::Owner)?;
     Ok(format!("saved; a script begins there with cluster(#{{ from: {:?} }})", path.display().to_string()))
 }
@@ -224,6 +216,6 @@ mod tests {
 
     #[test]
     fn a_misspelt_command_gets_the_nearest_one() {
-        assert!(unknown("crsh node/a").is_some_and(|error| error.contains("did you mean `crash`?")));
+        assert!(unknown("crsh node/a").is_some_and(|error| error.to_string().contains("did you mean `crash`?")));
     }
 }

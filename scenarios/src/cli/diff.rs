@@ -12,8 +12,9 @@ use wavetank_reports::Size;
 use wavetank_reports::lesson::figure::Figure;
 use wavetank_reports::story::Differences;
 
+use super::error::{CommandError, CommandResult};
 use super::why::log_of;
-use super::{ERROR, FINE, figure, print, print_json, write_stderr};
+use super::{FINE, figure, print, print_json, write_stderr};
 
 /// Compare two runs: where they diverge, and why
 #[derive(Debug, Args)]
@@ -54,19 +55,8 @@ pub(super) struct DiffArgs {
     json: bool,
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn diff(args: &DiffArgs) -> u8 {
-    match compared(args) {
-        Ok(()) => FINE,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
-}
-
 /// The runs that are named, and the latest ones in the place of those that are not.
-fn open(args: &DiffArgs) -> Result<[Stored; 2], String> {
+fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
     let open = |run: &PathBuf| Stored::open(Some(run));
     if let (Some(one), Some(two)) = (&args.one, &args.two) {
         return Ok([open(one)?, open(two)?]);
@@ -80,9 +70,8 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], String> {
         (Some(one), [.., two]) => [one, open(two)?],
         (None, [.., one, two]) => [open(one)?, open(two)?],
         _ => {
-            return Err(format!(
-                "there are fewer than two runs in {out}/ to compare\nhelp: name both: `wavetank diff RUN1 RUN2`"
-            ));
+            return Err(CommandError::user(format!("there are fewer than two runs in {out}/ to compare"))
+                .with_hint("name both: `wavetank diff RUN1 RUN2`"));
         }
     };
     let [one, two] = runs.each_ref().map(|run| run.folder().display());
@@ -90,14 +79,15 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], String> {
     Ok(runs)
 }
 
-fn compared(args: &DiffArgs) -> Result<(), String> {
+/// Runs the command.
+pub(super) fn diff(args: &DiffArgs) -> CommandResult {
     let runs = open(args)?;
     let names = names(&runs);
     let names = [names[0].as_str(), names[1].as_str()];
     if args.describe {
         let (request, drawn) = drawn(args, &runs, names)?;
         print(&figure_text::print(&request, &drawn, Syntax::Toml));
-        return Ok(());
+        return Ok(FINE);
     }
 
     let logs = [log_of(&runs[0])?, log_of(&runs[1])?];
@@ -122,10 +112,10 @@ fn compared(args: &DiffArgs) -> Result<(), String> {
     } else {
         print(&text);
     }
-    Ok(())
+    Ok(FINE)
 }
 
-fn drawn(args: &DiffArgs, runs: &[Stored; 2], names: [&str; 2]) -> Result<(FigureRequest, Figure), String> {
+fn drawn(args: &DiffArgs, runs: &[Stored; 2], names: [&str; 2]) -> Result<(FigureRequest, Figure), CommandError> {
     let mut request = figure::read(args.figure.as_deref())?;
     request.dark |= args.dark;
     request.size = args.size.unwrap_or(request.size);

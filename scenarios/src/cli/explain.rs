@@ -7,13 +7,15 @@ use std::path::PathBuf;
 use artifacts::stored::Stored;
 use artifacts::writer;
 use clap::Args;
+use diagnostics::Place;
 use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 
+use super::error::{CommandError, CommandResult};
 use super::object;
 use super::which_run::WhichRun;
 use super::why::{is_bitmap, is_picture};
-use super::{ERROR, FINE, print, write_stderr};
+use super::{FINE, print};
 
 /// Explain why a pod is on its node
 #[derive(Debug, Args)]
@@ -65,36 +67,22 @@ fn picture(text: &str) -> Result<PathBuf, &'static str> {
     Some(PathBuf::from(text)).filter(|path| is_picture(path)).ok_or("the name must end in .svg or .png")
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn explain(args: &ExplainArgs) -> u8 {
-    match explained(args) {
-        Ok(text) => {
-            print(&text);
-            FINE
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
-}
-
-fn explained(args: &ExplainArgs) -> Result<String, String> {
+/// Runs the command.
+pub(super) fn explain(args: &ExplainArgs) -> CommandResult {
     let target = object::parse(&args.pod, args.namespace.as_deref())?;
     let name = pod_name(&target.object)?;
     let run = args.run.open(args.older_run.as_deref())?;
     let (trace, place) = (run.trace(), run.trace().display());
     let open = || File::open(trace).map(BufReader::new).map_err(|error| format!("cannot read {place}: {error}"));
-    let failed = |problem| format!("{place}: {problem}");
+    let failed = |problem: String| CommandError::user(problem).at(Place::file(trace));
     let decisions = Decisions::read(open()?, name).map_err(failed)?;
-    let pod =
-        decisions.of(&target.object, target.namespace.as_deref()).map_err(|problem| format!("{place}: {problem}"))?;
+    let pod = decisions.of(&target.object, target.namespace.as_deref()).map_err(failed)?;
     let mut causes = decisions.causes(pod);
-    while causes.read(open()?).map_err(|problem| format!("{place}: {problem}"))? {}
+    while causes.read(open()?).map_err(failed)? {}
     let attempts = decisions.attempts(pod, &causes);
     let why = chosen(&attempts, args.attempt, pod)?;
     let mut out = match (args.json, attempts.len()) {
-        (true, _) => serde_json::to_string_pretty(why).map_err(|error| error.to_string())? + "\n",
+        (true, _) => serde_json::to_string_pretty(why)? + "\n",
         (false, 1) => text::whole(why),
         (false, _) => format!("{}\n{}", text::attempts(&attempts), text::whole(why)),
     };
@@ -103,10 +91,11 @@ fn explained(args: &ExplainArgs) -> Result<String, String> {
             out += &format!("written       {}\n", path.display());
         }
     }
-    Ok(out)
+    print(&out);
+    Ok(FINE)
 }
 
-fn chosen<'a>(attempts: &'a [Explanation], wanted: Option<u32>, pod: &str) -> Result<&'a Explanation, String> {
+fn chosen<'a>(attempts: &'a [Explanation], wanted: Option<u32>, pod: &str) -> Result<&'a Explanation, CommandError> {
     let found = match wanted {
         None => attempts.last(),
         Some(number) => attempts.iter().find(|why| why.attempt == number),
@@ -114,11 +103,11 @@ fn chosen<'a>(attempts: &'a [Explanation], wanted: Option<u32>, pod: &str) -> Re
     found.ok_or_else(|| {
         let numbers: Vec<String> = attempts.iter().map(|why| why.attempt.to_string()).collect();
         let wanted = wanted.unwrap_or_default();
-        format!("pod {pod} has no attempt {wanted}; its attempts are {}", numbers.join(", "))
+        CommandError::user(format!("pod {pod} has no attempt {wanted}; its attempts are {}", numbers.join(", ")))
     })
 }
 
-fn draw(args: &ExplainArgs, run: &Stored, why: &Explanation) -> Result<Vec<PathBuf>, String> {
+fn draw(args: &ExplainArgs, run: &Stored, why: &Explanation) -> Result<Vec<PathBuf>, CommandError> {
     if args.output.is_empty() && args.svg.is_none() && args.png.is_none() {
         return Ok(Vec::new());
     }
@@ -131,7 +120,7 @@ fn draw(args: &ExplainArgs, run: &Stored, why: &Explanation) -> Result<Vec<PathB
     for (path, is_png) in named.chain(older) {
         let drawn =
             if is_png { heatmap::png(why, &theme, SCALE) } else { heatmap::svg(why, &theme).map(String::into_bytes) };
-        writer::write(path, drawn.map_err(|error| error.to_string())?)?;
+        writer::write(path, drawn?)?;
         written.push(path.clone());
     }
     Ok(written)

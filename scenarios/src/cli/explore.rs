@@ -16,11 +16,12 @@ use simulation::session::Nanos;
 use sweep::copy::{Copies, Secrets};
 
 use super::allow_read::AllowRead;
+use super::error::{CommandError, CommandResult};
 use super::json_flag::JsonFlag;
 use super::run::{clock, horizon, seed};
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
-use super::{CRASHED, ERROR, FAILED, FINE, assignment, error_code, print, print_json, signals, write_stderr};
+use super::{CRASHED, FAILED, FINE, assignment, print, print_json, signals, write_stderr};
 use simulation::number::counted;
 
 /// Find out when an expectation of a script breaks, and the smallest script in which it does
@@ -98,28 +99,18 @@ fn time(text: &str) -> Result<Duration, String> {
     }
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn explore(args: &ExploreArgs) -> u8 {
-    let prepared = prepare(args);
-    let (script, options, place, pool) = match prepared {
-        Ok(prepared) => prepared,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            return ERROR;
-        }
-    };
-    pool.install(|| explored(args, &script, &options, &place)).unwrap_or_else(|problem| {
-        write_stderr(problem.trim_end());
-        error_code(&problem)
-    })
+/// Runs the command.
+pub(super) fn explore(args: &ExploreArgs) -> CommandResult {
+    let (script, options, place, pool) = prepare(args)?;
+    pool.install(|| explored(args, &script, &options, &place))
 }
 
-fn prepare(args: &ExploreArgs) -> Result<(Script, Options, Place, rayon::ThreadPool), String> {
+fn prepare(args: &ExploreArgs) -> Result<(Script, Options, Place, rayon::ThreadPool), CommandError> {
     args.allowed.apply()?;
     let script = super::mix_ups::read_script(&args.script)?;
     if script.is_page() {
         let what = "a page has commands, not expectations; write a script, for example with `wavetank new`";
-        return Err(format!("cannot explore the page {}: {what}", args.script.display()));
+        return Err(CommandError::user(format!("cannot explore the page {}: {what}", args.script.display())));
     }
     let place = Place::of_script(&script, args.out.as_deref(), "-explored");
     place.check()?;
@@ -134,13 +125,12 @@ fn prepare(args: &ExploreArgs) -> Result<(Script, Options, Place, rayon::ThreadP
     Ok((script, options, place, pool(args.jobs)?))
 }
 
-/// The error is a report with all its lines.
-fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Place) -> Result<u8, String> {
+fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Place) -> CommandResult {
     let elapsed = clock();
     let runs = args.runs.unwrap_or(if args.limit_time.is_some() { u64::MAX } else { RUNS });
     let bar = progress(ProgressBar::new(runs), "{bar:30} {msg}");
     let left = |of: Duration| of.saturating_sub(elapsed());
-    let prepared = explore::prepare(script, options)?;
+    let prepared = explore::prepare_search(script, options)?;
     let found = search(&prepared, runs, args.seed, |so_far| {
         let Some(limit) = args.limit_time else {
             bar.set_position(so_far.attempts);
@@ -212,12 +202,12 @@ fn needs_own_project(script: &Script, copies: &Copies, folder: &Path) -> bool {
 }
 
 /// Writes the scripts, and the files that they read; returns the exit code.
-fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place: &Place) -> Result<u8, String> {
+fn write(findings: &mut [Finding], crashed: Option<&str>, script: &Script, place: &Place) -> CommandResult {
     if findings.is_empty() && crashed.is_none() {
         return Ok(FINE);
     }
     let copies = Copies::of_inputs(script, &InputRecord::command_inputs());
-    let mut output = Output::open(place, EXPLORE).map_err(|problem| format!("error: {problem}"))?;
+    let mut output = Output::open(place, EXPLORE)?;
     let mut names = Vec::new();
     for (number, finding) in findings.iter().enumerate() {
         let ending = if number == 0 { String::new() } else { format!("-{}", number + 1) };

@@ -10,21 +10,22 @@ use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::lesson::figure::Figure;
 
 use super::architecture::warn_of_stale;
+use super::error::CommandError;
 use super::{object, write_stderr};
 
 /// The description in a file; without one, that which leaves everything to the rules.
-pub(super) fn read(path: Option<&Path>) -> Result<FigureRequest, String> {
+pub(super) fn read(path: Option<&Path>) -> Result<FigureRequest, CommandError> {
     let Some(path) = path else { return Ok(FigureRequest::default()) };
     let file = path.display().to_string();
     let text = files::read(path).map_err(|error| format!("cannot read {file}: {error}"))?;
 
-    let mut request = figure_text::from_toml(&file, &text).map_err(|error| error.to_string())?;
+    let mut request = figure_text::from_toml(&file, &text)?;
     split_object(&mut request)?;
     Ok(request)
 }
 
 /// Takes the namespace out of `shop:deployment/web`.
-pub(super) fn split_object(request: &mut FigureRequest) -> Result<(), String> {
+pub(super) fn split_object(request: &mut FigureRequest) -> Result<(), CommandError> {
     if let Some(of) = &request.of {
         let target = object::parse(of, request.namespace.as_deref())?;
         request.of = Some(target.object);
@@ -35,7 +36,7 @@ pub(super) fn split_object(request: &mut FigureRequest) -> Result<(), String> {
 
 /// Writes a figure, or each of its steps; returns what to print. Only a file that the user has named is replaced
 /// whatever it is.
-pub(super) fn write(figure: &Figure, path: &Path, picture: Picture, is_named: bool) -> Result<String, String> {
+pub(super) fn write(figure: &Figure, path: &Path, picture: Picture, is_named: bool) -> Result<String, CommandError> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let mut written: Vec<PathBuf> = Vec::new();
     if is_named && figure.steps.is_empty() {

@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use host_files::Entry;
 use inputs::files::{Folder, Refusal};
 
+use super::error::CommandError;
+
 type Found = (PathBuf, Result<Entry, Refusal>);
 
 /// The paths in a folder at or below the one that the user has named, sorted, with what they are. Links are followed as
-/// for a script in the named one. The error is a sentence.
-pub(super) fn entries(named: &Folder, below: &Path) -> Result<Vec<Found>, String> {
+/// for a script in the named one.
+pub(super) fn entries(named: &Folder, below: &Path) -> Result<Vec<Found>, CommandError> {
     let path = named.path.join(below);
     let listed = named.list(below).map_err(|why| format!("cannot read the folder {}: {why}", path.display()))?;
     let listed = listed.into_iter().filter(|it| it.entry != Err(Refusal::Circle));

@@ -13,7 +13,8 @@ use wavetank_engine::objects::calendar;
 use what_if as question;
 
 use super::allow_read::AllowRead;
-use super::{ERROR, FINE, print, print_json, write_stderr};
+use super::error::{CommandError, CommandResult};
+use super::{FINE, print, print_json};
 use crate::saved_cluster;
 
 /// Show what a saved cluster contains, or write a script that starts from it
@@ -44,21 +45,13 @@ pub(super) struct ImportArgs {
     allowed: AllowRead,
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn import(args: &ImportArgs) -> u8 {
-    match imported(args) {
-        Ok(()) => FINE,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
-}
-
-fn imported(args: &ImportArgs) -> Result<(), String> {
+/// Runs the command.
+pub(super) fn import(args: &ImportArgs) -> CommandResult {
     args.allowed.apply()?;
     if args.output.is_some() && args.files.iter().any(|path| saved_cluster::is_standard_input(path)) {
-        return Err("a script cannot read standard input; save the cluster in a file, and import that".to_owned());
+        return Err(CommandError::user(
+            "a script cannot read standard input; save the cluster in a file, and import that",
+        ));
     }
     super::mix_ups::expect_manifests(&args.files)?;
     let saved = saved_cluster::read(&args.files)?;
@@ -73,18 +66,18 @@ fn imported(args: &ImportArgs) -> Result<(), String> {
         Some(path) => print(&format!("written  {}\n", path.display())),
         None => {}
     }
-    Ok(())
+    Ok(FINE)
 }
 
-fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), String> {
+fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), CommandError> {
     let folder = path.parent().unwrap_or(Path::new(""));
     let names = question::names_from(folder, files)?;
     if let Some(name) = saved_cluster::unbuilt_in_script(&UserFiles::real(), folder, &names) {
-        return Err(format!(
+        return Err(CommandError::user(format!(
             "{} uses files that {} could not read; write the script into a folder that also has the bases",
             folder.join(name).display(),
             path.display()
-        ));
+        )));
     }
     let text = format!(
         "cluster(#{{ from: {} }});\n\nkubectl(\"get nodes\");\nkubectl(\"get pods -A\");\n",

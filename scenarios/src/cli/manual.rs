@@ -6,21 +6,14 @@ use clap::{Command, CommandFactory};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
+use super::error::CommandResult;
 use super::overview::{about, groups, with_arguments};
-use super::{Cli, ERROR, FINE, print, write_stderr};
+use super::{Cli, FINE, print};
 
-/// Runs the command; returns the exit code.
-pub(super) fn manual() -> u8 {
-    match page() {
-        Ok(page) => {
-            print(&String::from_utf8_lossy(&page));
-            FINE
-        }
-        Err(error) => {
-            write_stderr(&format!("error: {error}"));
-            ERROR
-        }
-    }
+/// Runs the command.
+pub(super) fn manual() -> CommandResult {
+    print(&String::from_utf8_lossy(&page()?));
+    Ok(FINE)
 }
 
 /// The page in the format of `man`.

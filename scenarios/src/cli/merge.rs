@@ -9,9 +9,10 @@ use sweep::header::Header;
 use sweep::report::Report;
 use sweep::results::{FOLDER, Results};
 
+use super::error::{CommandError, CommandResult};
 use super::strict::Strict;
 use super::sweep::{ChartOptions, finish};
-use super::{ERROR, write_stderr};
+use super::write_stderr;
 
 /// Merge the shards of a sweep, and list the missing runs
 #[derive(Debug, Args)]
@@ -46,26 +47,19 @@ pub(super) struct MergeArgs {
     strict: Strict,
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn merge(args: &MergeArgs) -> u8 {
-    merged(args).unwrap_or_else(|problem| {
-        write_stderr(&format!("error: {problem}"));
-        ERROR
-    })
-}
-
-fn merged(args: &MergeArgs) -> Result<u8, String> {
+/// Runs the command.
+pub(super) fn merge(args: &MergeArgs) -> CommandResult {
     let theme = args.charts.theme(".".as_ref())?;
     let folders: Vec<PathBuf> = args.folders.iter().map(|folder| of_sweep(folder)).collect();
     let results = Results::read(&folders)?;
     for folder in &folders {
         if !results.sources.iter().any(|source| source.path.starts_with(folder)) {
             let place = folder.join(FOLDER);
-            return Err(format!("there are no results of a sweep in {}", place.display()));
+            return Err(CommandError::user(format!("there are no results of a sweep in {}", place.display())));
         }
     }
     let headers: Vec<&Header> = results.sources.iter().map(|source| &source.header).collect();
-    let first = headers.first().copied().ok_or("there are no results")?;
+    let first = headers.first().copied().ok_or_else(|| CommandError::user("there are no results"))?;
     for source in &results.sources {
         first.check_same_runs(&source.header).map_err(|why| {
             let (path, first) = (source.path.display(), results.sources[0].path.display());

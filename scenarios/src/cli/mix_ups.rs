@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use clap::error::{ContextKind, ErrorKind};
+use diagnostics::Hint;
 use host_files::Entry;
 use inputs::files::UserFiles;
 use script::Script;
 use script::page::is_page;
 
+use super::error::CommandError;
 use super::folder::entries;
 use super::shell_words::path_word;
 
@@ -15,42 +17,14 @@ use super::shell_words::path_word;
 const DEPTH: usize = 3;
 const KUBECTL_WORDS: [&str; 8] = ["kubectl", "get", "apply", "create", "describe", "delete", "logs", "rollout"];
 
-/// Why a path of the command line is not what its command takes.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum InputError {
-    #[error("{0}")]
-    Unreadable(String),
-    #[error("{reason}{}", help_for_manifests(folder))]
-    NoCourse { folder: PathBuf, reason: String },
-    #[error(
-        "{} looks like manifests or a saved cluster, not a script or a page{}",
-        .0.display(), commands_for_manifests(.0)
-    )]
-    Manifests(PathBuf),
-    #[error("{} is a script, not manifests or a saved cluster{}", .0.display(), help_for_scripts(.0))]
-    Script(PathBuf),
-    #[error("{} is a page, not manifests or a saved cluster{}", .0.display(), help_for_scripts(.0))]
-    Page(PathBuf),
-}
-
-impl From<InputError> for String {
-    fn from(error: InputError) -> String {
-        error.to_string()
-    }
-}
-
 /// As [`Script::read`], for a path of the command line.
-pub(super) fn read_script(path: &Path) -> Result<Script, InputError> {
+pub(super) fn read_script(path: &Path) -> Result<Script, CommandError> {
     let read = Script::read(path);
     // A folder may hold a lesson beside its manifests.
     if UserFiles::real().unrecorded().has_folder(path) {
         let is_course = || has(path, is_script, DEPTH) || has(path, is_lesson, DEPTH);
         return read.map_err(|reason| {
-            if is_course() {
-                InputError::Unreadable(reason)
-            } else {
-                InputError::NoCourse { folder: path.into(), reason }
-            }
+            CommandError::user(reason).with_hints(if is_course() { Vec::new() } else { hints_for_manifests(path) })
         });
     }
 
@@ -60,53 +34,58 @@ pub(super) fn read_script(path: &Path) -> Result<Script, InputError> {
         |script| !is_runnable(path) && !script.is_page() && begins_as_data(&script.text),
     );
     if is_data {
-        return Err(InputError::Manifests(path.into()));
+        let message = format!("{} looks like manifests or a saved cluster, not a script or a page", path.display());
+        return Err(CommandError::user(message).with_hints(commands_for_manifests(path)));
     }
-    read.map_err(InputError::Unreadable)
+    Ok(read?)
 }
 
 /// An error if all that should be manifests is scripts and pages. Among manifests, they are skipped.
-pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), InputError> {
+pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), CommandError> {
     let are_runnable = paths.iter().all(|path| has(path, is_runnable, 0));
     let Some(path) = paths.first().filter(|_| are_runnable) else { return Ok(()) };
 
-    Err(if is_script(path) { InputError::Script(path.clone()) } else { InputError::Page(path.clone()) })
+    let what = if is_script(path) { "script" } else { "page" };
+    let message = format!("{} is a {what}, not manifests or a saved cluster", path.display());
+    Err(CommandError::user(message).with_hints(hints_for_scripts(path)))
 }
 
-/// Lines to append to an error; empty unless the path has manifests.
-pub(super) fn help_for_manifests(path: &Path) -> String {
-    if has(path, is_manifest, DEPTH) { commands_for_manifests(path) } else { String::new() }
+/// The commands that take the path, if it has manifests.
+pub(super) fn hints_for_manifests(path: &Path) -> Vec<Hint> {
+    if has(path, is_manifest, DEPTH) { commands_for_manifests(path) } else { Vec::new() }
 }
 
 /// The same for scripts and pages.
-pub(super) fn help_for_scripts(path: &Path) -> String {
+pub(super) fn hints_for_scripts(path: &Path) -> Vec<Hint> {
     let word = path_word(path);
     if has(path, is_runnable, 0) {
-        format!("\nhelp: `wavetank run {word}` runs it, and `wavetank test {word}` checks its results")
+        vec![Hint::new(format!("`wavetank run {word}` runs it, and `wavetank test {word}` checks its results"))]
     } else if (has(path, is_script, 1) || has(path, is_lesson, 1)) && !has(path, is_manifest, DEPTH) {
-        format!("\nhelp: {word} has scripts or pages; `wavetank run FILE` runs one")
+        vec![Hint::new(format!("{word} has scripts or pages; `wavetank run FILE` runs one"))]
     } else {
-        String::new()
+        Vec::new()
     }
 }
 
 /// For a file or a command of kubectl in the place of a command.
-pub(super) fn help_for_command(error: &clap::Error) -> Option<String> {
-    let typed = error.get(ContextKind::InvalidSubcommand).filter(|_| error.kind() == ErrorKind::InvalidSubcommand)?;
-    let typed = typed.to_string();
+pub(super) fn hints_for_command(error: &clap::Error) -> Vec<Hint> {
+    let typed = error.get(ContextKind::InvalidSubcommand).filter(|_| error.kind() == ErrorKind::InvalidSubcommand);
+    let Some(typed) = typed.map(ToString::to_string) else { return Vec::new() };
     if KUBECTL_WORDS.contains(&typed.as_str()) {
-        return Some("\nhelp: `wavetank shell` opens a terminal with kubectl on a simulated cluster".to_owned());
+        return vec![Hint::new("`wavetank shell` opens a terminal with kubectl on a simulated cluster")];
     }
-    [help_for_scripts(typed.as_ref()), help_for_manifests(typed.as_ref())].into_iter().find(|help| !help.is_empty())
+
+    let hints = hints_for_scripts(typed.as_ref());
+    if hints.is_empty() { hints_for_manifests(typed.as_ref()) } else { hints }
 }
 
-fn commands_for_manifests(path: &Path) -> String {
+fn commands_for_manifests(path: &Path) -> Vec<Hint> {
     let word = path_word(path);
-    format!(
-        "\nhelp: `wavetank check {word}` tests manifests or a saved cluster against failures\
-         \nhelp: `wavetank import {word} -o start.rhai` writes a script that starts from them\
-         \nhelp: `wavetank new --tests-for {word}` writes snapshot tests for manifests"
-    )
+    vec![
+        Hint::new(format!("`wavetank check {word}` tests manifests or a saved cluster against failures")),
+        Hint::new(format!("`wavetank import {word} -o start.rhai` writes a script that starts from them")),
+        Hint::new(format!("`wavetank new --tests-for {word}` writes snapshot tests for manifests")),
+    ]
 }
 
 /// Whether a text begins as YAML or JSON does, and as no script can.
@@ -126,7 +105,7 @@ fn has(path: &Path, is_wanted: fn(&Path) -> bool, depth: usize) -> bool {
 
     let is_skipped =
         |path: &Path| path.file_name().is_some_and(|it| it == "out" || it.as_encoded_bytes().starts_with(b"."));
-    entries(&files.folder(path), Path::new("")).unwrap_or_default().iter().any(|(below, entry)| {
+    entries(&files.folder(path), Path::new("")).iter().flatten().any(|(below, entry)| {
         matches!(entry, Ok(Entry::File { .. } | Entry::Folder))
             && !is_skipped(below)
             && has(below, is_wanted, depth - 1)

@@ -16,6 +16,7 @@ mod compare;
 mod completions;
 mod ctl;
 mod diff;
+mod error;
 mod explain;
 mod explore;
 mod export;
@@ -58,7 +59,9 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use inputs::files::{InputRecord, Role};
-use terminal::{print, print_json, write_stderr};
+
+use self::error::{CommandError, CommandResult};
+use self::terminal::{print, print_json, write_stderr};
 
 /// Deterministic simulator of a Kubernetes cluster
 ///
@@ -162,11 +165,6 @@ const CRASHED: u8 = panics::EXIT_CODE;
 /// With `--strict`: a run relied on something that is not simulated.
 const ASSUMED: u8 = 5;
 
-/// The exit code for the message of an error.
-fn error_code(problem: &str) -> u8 {
-    if panics::is_reported_in(problem) { CRASHED } else { ERROR }
-}
-
 /// The names of all commands, for the test that tries each.
 #[doc(hidden)]
 pub fn command_names() -> Vec<String> {
@@ -178,19 +176,21 @@ pub fn main() -> ExitCode {
     let read = InputRecord::start_command();
     let matches = help::with_whole_commands(overview::with_headings(Cli::command())).try_get_matches();
     let code = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(cli) => contained(|| run_command(cli.command)),
+        Ok(cli) => run_and_report(cli.command),
         Err(answer) => {
             // Help and version come this way as well; their code is 0.
             terminal::note_failure(help::print(&answer));
-            mix_ups::help_for_command(&answer).iter().for_each(|help| write_stderr(help));
+            let hints = mix_ups::hints_for_command(&answer);
+            if !hints.is_empty() {
+                write_stderr(&hints.iter().map(|hint| format!("\n{hint}")).collect::<String>());
+            }
             u8::try_from(answer.exit_code()).unwrap_or(ERROR)
         }
     };
     note_removed_secrets(read);
     match terminal::unwritten() {
         Some(problem) if code <= ERROR => {
-            write_stderr(&format!("error: cannot write to standard output: {problem}"));
-            ExitCode::from(ERROR)
+            ExitCode::from(CommandError::user(format!("cannot write to standard output: {problem}")).report())
         }
         _ => ExitCode::from(code),
     }
@@ -209,15 +209,14 @@ fn note_removed_secrets(read: &InputRecord) {
     }
 }
 
-/// The last resort: commands contain the panics of their runs themselves, to save what they can.
-fn contained(command: impl FnOnce() -> u8) -> u8 {
-    panics::contain(command).unwrap_or_else(|crash| {
-        write_stderr(&crash.report());
-        CRASHED
-    })
+/// Runs a command, and prints its error; returns the exit code.
+fn run_and_report(command: Command) -> u8 {
+    // The last resort: commands contain the panics of their runs themselves, to save what they can.
+    let result = panics::contain(|| run_command(command)).unwrap_or_else(|crash| Err(crash.into()));
+    result.unwrap_or_else(|error| error.report())
 }
 
-fn run_command(command: Command) -> u8 {
+fn run_command(command: Command) -> CommandResult {
     match command {
         Command::Run(args) => run::run(&args),
         Command::Shell(args) => shell::shell(&args),
@@ -248,10 +247,10 @@ fn run_command(command: Command) -> u8 {
 }
 
 /// `NAME=VALUE`, for `--set`.
-fn assignment(text: &str) -> Result<(String, String), String> {
+fn assignment(text: &str) -> Result<(String, String), &'static str> {
     match text.split_once('=') {
         Some((name, value)) if !name.is_empty() => Ok((name.to_string(), value.to_string())),
-        _ => Err("write it as NAME=VALUE, such as replicas=50".into()),
+        _ => Err("write it as NAME=VALUE, such as replicas=50"),
     }
 }
 

@@ -16,8 +16,9 @@ use wavetank_scripts::{ALL, EXERCISES, FIGURES, OUTAGES, PAGES, SAMPLE_CLUSTER, 
 
 use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
+use super::error::{CommandError, CommandResult};
 use super::shell_words::path_word;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{FINE, print, write_stderr};
 
 /// Write a script to start from, or tests for your manifests
 #[derive(Debug, Args)]
@@ -114,8 +115,8 @@ c.expect_within("1m", || c.pods().filter(|p| p.ready).len() == replicas, "all re
 c.kubectl("get pods -o wide");
 "#;
 
-/// Runs the command; returns the exit code.
-pub(super) fn new(args: &NewArgs) -> u8 {
+/// Runs the command.
+pub(super) fn new(args: &NewArgs) -> CommandResult {
     if !args.tests_for.is_empty() {
         return create_tests(args, args.name.as_deref().unwrap_or(Path::new("tests")));
     }
@@ -127,38 +128,21 @@ pub(super) fn new(args: &NewArgs) -> u8 {
         Some(name) => create(name, args.from).map(|path| wrote(&path, &next_steps(args.from, &path_word(&path)))),
         None => Ok(list()),
     };
-    match done {
-        Ok(text) => {
-            print(&text);
-            FINE
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
+    print(&done?);
+    Ok(FINE)
 }
 
-/// Writes tests for manifests; returns the exit code.
-fn create_tests(args: &NewArgs, folder: &Path) -> u8 {
+/// Writes tests for manifests.
+fn create_tests(args: &NewArgs, folder: &Path) -> CommandResult {
     let mut programs = BTreeSet::from_iter(args.allowed.programs().iter().copied());
     if args.tests_for.iter().any(|path| render::is_chart(&UserFiles::real(), path)) {
         RealDisk::allow_program(Program::Helm);
         programs.insert(Program::Helm);
     }
-    let generate = || -> Result<_, super::asking::Failure> {
-        args.allowed.apply()?;
-        let options = args.charts.options(&args.tests_for, args.namespace.as_deref())?;
-        Ok(test_generator::generate(&args.tests_for, folder, &options)?)
-    };
+    args.allowed.apply()?;
+    let options = args.charts.options(&args.tests_for, args.namespace.as_deref())?;
 
-    let generated = match generate() {
-        Ok(generated) => generated,
-        Err(error) => {
-            write_stderr(&format!("error: {error}"));
-            return ERROR;
-        }
-    };
+    let generated = test_generator::generate(&args.tests_for, folder, &options)?;
     generated.written.iter().for_each(|path| print(&format!("wrote {}\n", path.display())));
     generated.notes.iter().for_each(|note| print(&format!("note: {note}\n")));
 
@@ -174,7 +158,7 @@ fn create_tests(args: &NewArgs, folder: &Path) -> u8 {
             folder.join("lib").display(),
         ));
     }
-    FINE
+    Ok(FINE)
 }
 
 /// What to try with the new `file`.
@@ -209,17 +193,17 @@ fn text(from: Option<&Script>, file: &str) -> String {
     }
 }
 
-/// Writes the script; the error is a sentence.
-fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
+/// Writes the script.
+fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, CommandError> {
     let stem = name.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let ending = from.map_or("rhai", Script::extension);
     let stem = stem.strip_suffix(&format!(".{ending}")).unwrap_or(&stem).to_string();
     if stem.is_empty() || stem.contains(char::is_control) {
-        return Err(format!("{name:?} is not a name for a script"));
+        return Err(CommandError::user(format!("{name:?} is not a name for a script")));
     }
     let path = name.with_file_name(format!("{stem}.{ending}"));
     if path.parent().is_some_and(|folder| !Path::new(".").join(folder).exists()) {
-        return Err(format!("cannot write {}: its folder does not exist", path.display()));
+        return Err(CommandError::user(format!("cannot write {}: its folder does not exist", path.display())));
     }
 
     let text = text(from, &path_word(Path::new(&format!("{stem}.{ending}"))));
@@ -227,11 +211,11 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, String> {
     Ok(path)
 }
 
-/// Writes the file of a project; the error is a sentence.
-fn create_project(folder: &Path) -> Result<PathBuf, String> {
+/// Writes the file of a project.
+fn create_project(folder: &Path) -> Result<PathBuf, CommandError> {
     let path = folder.join(PROJECT_FILE);
     if path.symlink_metadata().is_ok() {
-        return Err(format!("{} exists already and is left as it is", path.display()));
+        return Err(CommandError::user(format!("{} exists already and is left as it is", path.display())));
     }
     writer::create(&path, simulation::project::STARTER, Readers::Usual)?;
     Ok(path)
@@ -259,9 +243,9 @@ mod tests {
         let path = create("first.rhai").unwrap();
         let text = String::from_utf8(std::fs::read(&path).unwrap()).unwrap();
         assert!(text.contains("wavetank run first.rhai"));
-        assert!(create("first").unwrap_err().contains("exists already"));
-        assert!(create("no/such").unwrap_err().contains("folder"));
-        assert!(create("two\nlines").unwrap_err().contains("not a name"));
+        assert!(create("first").unwrap_err().to_string().contains("exists already"));
+        assert!(create("no/such").unwrap_err().to_string().contains("folder"));
+        assert!(create("two\nlines").unwrap_err().to_string().contains("not a name"));
         std::fs::remove_dir_all(&folder).unwrap();
     }
 

@@ -8,6 +8,7 @@ use page::{Command, Directive, Page, Place, Step};
 use script::PageRun;
 use script::page::Form;
 
+use super::error::CommandError;
 use super::{page_sources, write_stderr};
 
 /// Whether a page has neither commands nor statements of a script.
@@ -24,13 +25,13 @@ pub(super) fn has_nothing_to_run(text: &str) -> bool {
 
 /// Writes the report and, with `update`, the page; adds what was written to the files of the run.
 pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: bool, written: &mut Written) {
-    let mut add = |path: &Path, result: Result<bool, String>| match result {
+    let mut add = |path: &Path, result: Result<bool, CommandError>| match result {
         Ok(true) => written.files.push(path.to_path_buf()),
         Ok(false) => {}
-        Err(problem) => written.problems.push(problem),
+        Err(problem) => written.problems.push(problem.to_string()),
     };
     if let Some(report) = report {
-        add(report, writer::write(report, run.report()).map(|()| true).map_err(|error| error.to_string()));
+        add(report, writer::write(report, run.report()).map(|()| true).map_err(CommandError::from));
     }
     if update {
         add(path, write_outputs(run, path));
@@ -38,8 +39,8 @@ pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: b
 }
 
 /// Writes the outputs into the page; false if it has them already.
-pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> {
-    let cannot = |why: &dyn std::fmt::Display| format!("cannot update the page {}: {why}", path.display());
+pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandError> {
+    let cannot = |why: CommandError| why.with_context(format!("cannot update the page {}", path.display()));
     check_updatable(path)?;
     for (_, command, why) in in_doubt(run) {
         let own = path.display().to_string();
@@ -51,18 +52,19 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, String> 
     }
     if !run.page.origins.is_empty() {
         let script = super::mix_ups::read_script(path)?;
-        let (page, outputs) = with_outputs(run, &script.text).map_err(|why| cannot(&why))?;
+        let (page, outputs) = with_outputs(run, &script.text).map_err(cannot)?;
         let edits = page::edits(&page, &outputs);
-        return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run))
-            .map_err(|why| cannot(&why));
+        return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run)).map_err(cannot);
     }
-    let bytes = files::bytes(path, files::MAX_FILE).map_err(|error| cannot(&error))?;
-    let text = String::from_utf8(bytes).map_err(|_| cannot(&"it is not text in UTF-8; save it as UTF-8"))?;
-    let new = updated(run, &text).map_err(|why| cannot(&why))?;
+    let bytes = files::bytes(path, files::MAX_FILE).map_err(|error| cannot(error.into()))?;
+    let text = String::from_utf8(bytes)
+        .map_err(|_| cannot(CommandError::user("it is not text in UTF-8; save it as UTF-8")))?;
+    let (page, outputs) = with_outputs(run, &text).map_err(cannot)?;
+    let new = page::update(&page, &outputs);
     if new == text {
         return Ok(false);
     }
-    writer::update(path, new).map(|()| true).map_err(|error| cannot(&error))
+    writer::update(path, new).map(|()| true).map_err(|error| cannot(error.into()))
 }
 
 /// The outputs for which the page has no place, and what to do about it, as a phrase.
@@ -77,28 +79,23 @@ pub(super) fn inline_outputs(run: &PageRun) -> Option<String> {
     Some(format!("the output of {commands}; move a command into a code block, and --update writes its output"))
 }
 
-/// Checks that outputs can be written into a page; the error is a sentence.
-pub(super) fn check_updatable(path: &Path) -> Result<(), String> {
+/// Checks that outputs can be written into a page.
+pub(super) fn check_updatable(path: &Path) -> Result<(), CommandError> {
     match Form::of(&path.to_string_lossy()) {
-        Some(Form::AsciiDoc) => Err(format!(
-            "cannot update the page {}: --update writes only Markdown\nhelp: `wavetank run PAGE -o FILE` lists the outputs",
-            path.display()
-        )),
+        Some(Form::AsciiDoc) => {
+            Err(CommandError::user(format!("cannot update the page {}: --update writes only Markdown", path.display()))
+                .with_hint("`wavetank run PAGE -o FILE` lists the outputs"))
+        }
         _ => Ok(()),
     }
 }
 
-/// The text of a page with the outputs of its run; the error is a phrase.
-pub(super) fn updated(run: &PageRun, text: &str) -> Result<String, String> {
-    with_outputs(run, text).map(|(page, outputs)| page::update(&page, &outputs))
-}
-
 /// A page with the names of its run, and the outputs that are to be written into it.
-fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>), String> {
-    let parsed = |text: &str| Page::parse(text).map_err(|_| "it has changed during the run".to_owned());
+fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>), CommandError> {
+    let parsed = |text: &str| Page::parse(text).map_err(|_| CommandError::user("it has changed during the run"));
     let page = parsed(text)?;
     if !page.commands().map(|command| &command.text).eq(run.page.commands().map(|command| &command.text)) {
-        return Err("it has changed during the run".to_owned());
+        return Err(CommandError::user("it has changed during the run"));
     }
     let names = renamed(&page, run);
     let with_names = |(number, line)| page::translate(line, names.get(&number).copied().unwrap_or_default());

@@ -7,6 +7,7 @@ use artifacts::writer;
 use page::{Edit, Origins};
 use script::page::Form;
 
+use super::error::CommandError;
 use super::write_stderr;
 
 /// For lines of a page or file, the author's names with those of the run.
@@ -14,7 +15,12 @@ pub(super) type Renamed<'a> = BTreeMap<usize, &'a [(String, String)]>;
 
 /// Makes the edits of a page in the Markdown files that its lines come from; false if no file changes. The error
 /// is a phrase.
-pub(super) fn write(folder: &Path, origins: &Origins, edits: &[Edit], renamed: &Renamed<'_>) -> Result<bool, String> {
+pub(super) fn write(
+    folder: &Path,
+    origins: &Origins,
+    edits: &[Edit],
+    renamed: &Renamed<'_>,
+) -> Result<bool, CommandError> {
     let place = |line: usize| origins.place(line).filter(|(file, _)| Form::of(file) == Some(Form::Markdown));
     let mut files: BTreeMap<&str, (Vec<Edit>, Renamed<'_>)> = BTreeMap::new();
     for (line, names) in renamed {

@@ -3,11 +3,10 @@
 //! The run that the user sees comes after that and is a replay, so it has the same bytes as every later one.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use artifacts::writer::{self, WriteError};
+use artifacts::writer;
 use clap::Args;
 use host_files::program::on_path;
 use inputs::files::UserFiles;
@@ -16,6 +15,7 @@ use real_time::Programs;
 use script::{Options, Script, Unwatched};
 use wavetank_engine::container::shell::is_shell;
 
+use super::error::CommandError;
 use super::write_stderr;
 
 #[derive(Debug, Args)]
@@ -25,22 +25,6 @@ pub(super) struct RecordPrograms {
     /// They run with your permissions, so use this only for lessons that you trust
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = program)]
     record_programs: Vec<(String, PathBuf)>,
-}
-
-#[derive(Debug, thiserror::Error)]
-pub(super) enum RecordError {
-    #[error("cannot replace {}: {}", .0.display(), .1)]
-    Earlier(PathBuf, FormatError),
-    #[error("cannot make a temporary folder for the programs: {0}")]
-    Workspace(io::Error),
-    #[error("cannot record `{0}`: {1}")]
-    Program(String, io::Error),
-    #[error("the recording would have more than {} MiB, which is the maximum", MAX_RECORDING >> 20)]
-    TooLarge,
-    #[error("nothing was recorded, because the run has stopped:\n{0}")]
-    Stopped(String),
-    #[error(transparent)]
-    Write(#[from] WriteError),
 }
 
 fn program(name: &str) -> Result<(String, PathBuf), &'static str> {
@@ -55,7 +39,7 @@ fn program(name: &str) -> Result<(String, PathBuf), &'static str> {
 
 impl RecordPrograms {
     /// Does nothing if no program is named. An error or a signal leaves the earlier recording as it is.
-    pub(super) fn record(&self, script: &Script, options: &Options) -> Result<(), RecordError> {
+    pub(super) fn record(&self, script: &Script, options: &Options) -> Result<(), CommandError> {
         if self.record_programs.is_empty() {
             return Ok(());
         }
@@ -68,7 +52,9 @@ impl RecordPrograms {
             return Ok(());
         }
 
-        let recording = recorder.finish().map_err(|failure| RecordError::Program(failure.0.line(), failure.1))?;
+        let recording = recorder
+            .finish()
+            .map_err(|failure| CommandError::user(format!("cannot record `{}`: {}", failure.0.line(), failure.1)))?;
         ran?;
         if recording.runs.is_empty() {
             write_stderr(&format!("note: {} calls none of the programs, so it has no recording", script.name));
@@ -82,19 +68,23 @@ impl RecordPrograms {
 
         let text = recording.text();
         if text.len() as u64 > MAX_RECORDING {
-            return Err(RecordError::TooLarge);
+            return Err(CommandError::user(format!(
+                "the recording would have more than {} MiB, which is the maximum",
+                MAX_RECORDING >> 20
+            )));
         }
         writer::update(path, text)?;
         write_stderr(&format!("recorded      {}", path.display()));
         Ok(())
     }
 
-    fn recorder(&self, earlier: Recording) -> Result<Recorder, RecordError> {
+    fn recorder(&self, earlier: Recording) -> Result<Recorder, CommandError> {
         let paths: BTreeMap<String, PathBuf> = self.record_programs.iter().cloned().collect();
         let names = paths.keys().cloned().collect();
         let announce = |line: &str| write_stderr(&format!("recording     {}", line.replace(char::is_control, " ")));
 
-        let programs = Programs::new(paths, announce).map_err(RecordError::Workspace)?;
+        let programs = Programs::new(paths, announce)
+            .map_err(|error| CommandError::user(format!("cannot make a temporary folder for the programs: {error}")))?;
         if !programs.sees_reads() {
             write_stderr(
                 "warning: the temporary folder has no access times, so a replay checks only the files that a command \
@@ -106,7 +96,7 @@ impl RecordPrograms {
 }
 
 /// The recording that is there. A damaged one is replaced, but no other file.
-fn earlier(path: &Path) -> Result<Recording, RecordError> {
+fn earlier(path: &Path) -> Result<Recording, CommandError> {
     let files = UserFiles::real().unrecorded();
     if !files.has(path) {
         return Ok(Recording::default());
@@ -115,18 +105,21 @@ fn earlier(path: &Path) -> Result<Recording, RecordError> {
     let text = files.read_up_to(path, MAX_RECORDING).map_err(FormatError::Unreadable);
     match text.and_then(|text| Recording::parse(&text)) {
         Err(FormatError::Damaged(_) | FormatError::Incomplete | FormatError::Version(_)) => Ok(Recording::default()),
-        read => read.map_err(|error| RecordError::Earlier(path.to_owned(), error)),
+        read => read.map_err(|error| CommandError::user(format!("cannot replace {}: {error}", path.display()))),
     }
 }
 
 /// Runs the page, and again with the other values of its exercises, as `wavetank test` will.
-fn run_all_variants(files: &UserFiles, script: &Script, options: &Options) -> Result<(), RecordError> {
+fn run_all_variants(files: &UserFiles, script: &Script, options: &Options) -> Result<(), CommandError> {
     let run_with = |seed: Option<u64>| {
         let mut options = options.clone();
         options.overrides.seed = seed;
         let run = script::run_with(files, script, &options, Box::new(Unwatched));
-        if let Some(report) = run.reports.first() {
-            return Err(RecordError::Stopped(report.render(false)));
+        if let Some(first) = run.reports.get(..1) {
+            return Err(CommandError::of_script_with_heading(
+                "nothing was recorded, because the run has stopped",
+                first,
+            ));
         }
 
         let seed = run.session.map(|session| session.world().setup().seed.0);

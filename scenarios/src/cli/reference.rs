@@ -4,6 +4,7 @@ mod commands;
 
 use clap::{Args, ValueEnum};
 
+use super::error::CommandResult;
 use super::{FINE, print};
 
 /// Print the reference of script functions, of the command line, of the limits, or of wavetank.toml
@@ -28,8 +29,8 @@ enum Topic {
     ProjectSchema,
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn reference(args: &ReferenceArgs) -> u8 {
+/// Runs the command.
+pub(super) fn reference(args: &ReferenceArgs) -> CommandResult {
     print(&match args.topic {
         Topic::Script => script::reference::markdown(),
         Topic::Commands => commands::markdown(),
@@ -37,5 +38,5 @@ pub(super) fn reference(args: &ReferenceArgs) -> u8 {
         Topic::Project => simulation::project::markdown(),
         Topic::ProjectSchema => simulation::project::schema(),
     });
-    FINE
+    Ok(FINE)
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use artifacts::charts::Drawings;
 use artifacts::{self, Format, Place, Written, writer};
 use clap::{Args, Parser};
+use diagnostics::Hint;
 use figures::chart_request;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
@@ -16,11 +17,12 @@ use simulation::session::{Nanos, Overrides};
 use wavetank_reports::pictures::Detail;
 
 use super::allow_read::AllowRead;
+use super::error::{CommandError, CommandResult};
 use super::record_programs::RecordPrograms;
 use super::strict::Strict;
 use super::summary::{summary, summary_json};
-use super::terminal::{self, Terminal, coloured, print, print_json, write_stderr};
-use super::{ERROR, FINE, assignment, next_steps, page, signals};
+use super::terminal::{self, Terminal, print, print_json, write_stderr};
+use super::{FINE, assignment, next_steps, page, signals};
 
 /// Run a script, or the commands of a Markdown page
 #[derive(Debug, Args)]
@@ -102,8 +104,8 @@ pub(super) struct CommonArgs {
 }
 
 impl CommonArgs {
-    /// The options of a run; the error is a sentence for the user.
-    pub(super) fn options(&self, page: bool) -> Result<Options, String> {
+    /// The options of a run.
+    pub(super) fn options(&self, page: bool) -> Result<Options, CommandError> {
         self.allowed.apply()?;
         let mut limits = Limits::default();
         for assignment in &self.limit {
@@ -155,21 +157,22 @@ struct Prepared {
     drawings: Drawings,
 }
 
-fn prepare(args: &RunArgs) -> Result<Prepared, String> {
+fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
     let script = super::mix_ups::read_script(&args.script)?;
     super::book::course::warn_of_unmatched_rules([&script.folder.join(&script.name)]);
     let for_pages = [
-        (args.update, "--update", ""),
-        (args.report.is_some(), "--report", ""),
-        (args.output.is_some(), "--output", "\nhelp: --out DIR names the folder for the files of a run"),
+        (args.update, "--update", None),
+        (args.report.is_some(), "--report", None),
+        (args.output.is_some(), "--output", Some("--out DIR names the folder for the files of a run")),
     ];
-    if let Some((_, option, help)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
+    if let Some((_, option, hint)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
         let path = args.script.display();
-        return Err(format!("{option} is for Markdown pages (*.md), not for the script {path}{help}"));
+        let message = format!("{option} is for Markdown pages (*.md), not for the script {path}");
+        return Err(CommandError::user(message).with_hints(hint.map(Hint::new)));
     }
     if script.is_page() && page::has_nothing_to_run(&script.text) {
         let what = "commands are in blocks such as ```sh, or follow a `$ `";
-        return Err(format!("the page {} has no commands: {what}", args.script.display()));
+        return Err(CommandError::user(format!("the page {} has no commands: {what}", args.script.display())));
     }
     if args.update {
         page::check_updatable(&args.script)?;
@@ -191,7 +194,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, String> {
     options.interrupt = signals::catch()?;
     let drawings = Drawings::of_script(&script, &args.font)?.with_detail(args.detail);
     options.fonts = drawings.theme.fonts.clone();
-    args.programs.record(&script, &options).map_err(|error| error.to_string())?;
+    args.programs.record(&script, &options)?;
     Ok(Prepared { script, options, place, drawings })
 }
 
@@ -207,15 +210,9 @@ fn adopt(recorded: real_time::Setting, options: &mut Options, endless: bool) {
     }
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn run(args: &RunArgs) -> u8 {
-    let prepared = match prepare(args) {
-        Ok(prepared) => prepared,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            return ERROR;
-        }
-    };
+/// Runs the command.
+pub(super) fn run(args: &RunArgs) -> CommandResult {
+    let prepared = prepare(args)?;
     let terminal = Terminal::new(args.quiet || args.json);
     let elapsed = clock();
     let run = script::run(&prepared.script, &prepared.options, Box::new(terminal.clone()));
@@ -223,18 +220,16 @@ pub(super) fn run(args: &RunArgs) -> u8 {
     let run = ManuallyDrop::new(run);
     let took = elapsed();
     terminal.clear();
-    let coloured_errors = coloured(&std::io::stderr());
-    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured_errors)));
+    terminal::report_errors(&run);
     run.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let interrupted = prepared.options.interrupt.signal().is_some();
     match (&run.session, run.transcript.text()) {
-        (None, _) if !run.reports.is_empty() => run.exit_code(),
+        (None, _) if !run.reports.is_empty() => Ok(run.exit_code()),
         (None, "") if !interrupted => {
             let problem = "it makes no cluster and prints nothing; `wavetank new NAME` writes a script to start from";
-            write_stderr(&format!("error: the script {} does nothing: {problem}", args.script.display()));
-            ERROR
+            Err(CommandError::user(format!("the script {} does nothing: {problem}", args.script.display())))
         }
-        _ => keep(&run, took, args, &prepared),
+        _ => Ok(keep(&run, took, args, &prepared)),
     }
 }
 
@@ -247,23 +242,23 @@ struct Typed {
 
 /// Runs a script as `wavetank run SCRIPT` does, without transcript and summary; returns its trace and exit code.
 /// An interrupted run writes nothing, and has no trace.
-pub(super) fn quietly(script: &Path) -> Result<(Option<PathBuf>, u8), String> {
+pub(super) fn quietly(script: &Path) -> Result<(Option<PathBuf>, u8), CommandError> {
     let words = [OsStr::new("run"), OsStr::new("--"), script.as_os_str()];
-    let args = Typed::try_parse_from(words).map_err(|error| error.to_string())?.args;
+    let args = Typed::try_parse_from(words).map_err(CommandError::user)?.args;
     let Prepared { script, options, place, drawings } = prepare(&args)?;
     let run = script::run(&script, &options, Box::new(Unwatched));
-    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
+    terminal::report_errors(&run);
     run.checks.failed.iter().for_each(|check| write_stderr(&format!("✗ {}   {}", check.message, check.place)));
     if let Some(signal) = options.interrupt.signal() {
         return Ok((None, signals::exit_code(signal)));
     }
     if run.session.is_none() {
-        return Err(format!("{} has not started a cluster", args.script.display()));
+        return Err(CommandError::user(format!("{} has not started a cluster", args.script.display())));
     }
     let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;
     let code = terminal::report(&written).max(options.interrupt.signal().map_or(run.exit_code(), signals::exit_code));
     let trace = written.files.iter().find(|file| file.extension().is_some_and(|ending| ending == "jsonl"));
-    Ok((Some(trace.ok_or("the trace of the run could not be written")?.clone()), code))
+    Ok((Some(trace.ok_or_else(|| CommandError::user("the trace of the run could not be written"))?.clone()), code))
 }
 
 /// Writes the files of a run and prints its summary; returns the exit code.

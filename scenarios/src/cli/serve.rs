@@ -12,6 +12,7 @@ use std::sync::mpsc;
 
 use artifacts::writer::{self, Growing};
 use clap::Args;
+use diagnostics::Diagnostic;
 use go::shellescape;
 use https::Server;
 use https::access::Access;
@@ -23,6 +24,7 @@ use simulation::project::{ProjectError, ProjectFile};
 use self::credentials::Credentials;
 use self::start::{Started, unix_nanos};
 use super::allow_read::AllowRead;
+use super::error::{CommandError, CommandResult, ErrorKind};
 use super::strict::Strict;
 use super::{CRASHED, ERROR, FINE, assignment, print, signals, write_stderr};
 
@@ -97,15 +99,8 @@ const BARE: &str = "cluster(#{ only: \"api-server\" });\n";
 /// Said after a crash.
 const AFTER_CRASH: &str = "the cluster goes on, but the interrupted work is lost; start it again for reliable results";
 
-/// Runs the command; returns the exit code.
-pub(super) fn serve(args: &ServeArgs) -> u8 {
-    served(args).unwrap_or_else(|problem| {
-        write_stderr(&format!("error: {problem}"));
-        ERROR
-    })
-}
-
-fn served(args: &ServeArgs) -> Result<u8, String> {
+/// Runs the command.
+pub(super) fn serve(args: &ServeArgs) -> CommandResult {
     let interrupt = signals::catch()?;
     signals::catch_hang_up(&interrupt)?;
     args.allowed.apply()?;
@@ -124,7 +119,10 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     {
         let (kind, ending) = if script.is_page() { ("page", "md") } else { ("script", "rhai") };
         let name = record.with_extension(ending);
-        return Err(format!("the recording is a {kind}, as what it begins with: name it {}", name.display()));
+        return Err(CommandError::user(format!(
+            "the recording is a {kind}, as what it begins with: name it {}",
+            name.display()
+        )));
     }
     let mut options = Options { interrupt: interrupt.clone(), until: PAGE_HORIZON, ..Options::default() };
     (options.overrides.seed, options.overrides.profile) = (args.seed, args.profile.clone());
@@ -158,7 +156,10 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
     live.set_plans(plans);
     live.catch_up(reached.and_then(|reached| u64::try_from(unix_nanos() - reached).ok()).unwrap_or(0));
     live.print_assumptions(write_stderr);
-    live.on_crash(|crash| write_stderr(&format!("{}\nnote: {AFTER_CRASH}", crash.report())));
+    live.on_crash(|crash| {
+        CommandError::from(crash.clone()).report();
+        write_stderr(&format!("note: {AFTER_CRASH}"));
+    });
     let code = match args.command.split_first() {
         Some((program, rest)) => {
             let mut command = command::Running::start(program, rest, &credentials)?;
@@ -180,15 +181,24 @@ fn served(args: &ServeArgs) -> Result<u8, String> {
         }
     };
     drop(server);
-    if live.is_stuck() {
-        write_stderr("error: the cluster has stopped, because each of its steps crashes");
-    }
-    let code = if live.is_stuck() || live.has_crashed() && code == FINE { CRASHED } else { code };
+    let code = if live.is_stuck() {
+        CommandError::new(
+            ErrorKind::Crash,
+            Diagnostic::new("the cluster has stopped, because each of its steps crashes"),
+        )
+        .report()
+    } else if live.has_crashed() && code == FINE {
+        CRASHED
+    } else {
+        code
+    };
     let code = if live.has_failed_plan() && code == FINE { ERROR } else { code };
     let code = args.strict.exit_code(code, !live.assumptions().is_empty());
     let (_, recording) = live.finish();
     match (record, recording.and_then(|recording| recording.problem)) {
-        (Some(part), Some(problem)) => Err(format!("cannot write {}: {problem}", part.path.display())),
+        (Some(part), Some(problem)) => {
+            Err(CommandError::user(format!("cannot write {}: {problem}", part.path.display())))
+        }
         (Some(part), None) => {
             part.finish()?;
             write_stderr(&format!("note: `wavetank run {}` repeats the session", shell_word(&part.path)));
@@ -213,10 +223,10 @@ fn reachable(address: IpAddr) -> IpAddr {
 }
 
 /// A recording replaces only another one: its name looks like that of a script.
-fn begin_recording(path: &Path) -> Result<(Growing, File), String> {
+fn begin_recording(path: &Path) -> Result<(Growing, File), CommandError> {
     let old = || UserFiles::real().unrecorded().read(path).unwrap_or_default();
     if path.exists() && !(path.is_file() && script::recorded::options(&old()).is_some()) {
-        return Err(format!("{} exists, and is no recording; choose another file", path.display()));
+        return Err(CommandError::user(format!("{} exists, and is no recording; choose another file", path.display())));
     }
     Ok(Growing::create(path)?)
 }

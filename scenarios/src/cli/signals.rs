@@ -8,11 +8,13 @@ use script::Interrupt;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
+use super::error::CommandError;
+
 /// Offset of the exit code of a program that was ended by a signal, as in shells.
 const SIGNALLED: u8 = 128;
 
-/// Installs the handlers of both signals; the error is a sentence.
-pub(super) fn catch() -> Result<Interrupt, String> {
+/// Installs the handlers of both signals.
+pub(super) fn catch() -> Result<Interrupt, CommandError> {
     let interrupt = Interrupt::default();
     let second = Arc::new(AtomicBool::new(false));
     let register = |signal| {
@@ -44,7 +46,7 @@ pub(super) fn catch_suspension() -> std::io::Result<Arc<AtomicBool>> {
 
 /// Lets a terminal that is closed end the run, too. Without a terminal, as under `nohup`, nothing changes.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "Windows has no such signal"))]
-pub(super) fn catch_hang_up(interrupt: &Interrupt) -> Result<(), String> {
+pub(super) fn catch_hang_up(interrupt: &Interrupt) -> Result<(), CommandError> {
     #[cfg(unix)]
     if std::io::IsTerminal::is_terminal(&std::io::stderr()) {
         let signal = signal_hook::consts::SIGHUP;

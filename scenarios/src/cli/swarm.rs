@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::{Output, Place, Source, TRACE, check_folder};
 use clap::Args;
+use diagnostics::Hint;
 use indicatif::ProgressBar;
 use rayon::prelude::*;
 use simulation::duration;
@@ -12,10 +13,11 @@ use swarm::report::{failure, replay};
 use swarm::{Choice, Options, Outcome, Plan, Summary, run, run_kept, shrink};
 use sweep::seeds::{SeedList, SeedsError};
 
+use super::error::{CommandError, CommandResult};
 use super::json_flag::JsonFlag;
 use super::terminal::{self, progress};
 use super::threads::{jobs, pool};
-use super::{ERROR, FAILED, FINE, print, print_json, write_stderr};
+use super::{FAILED, FINE, print, print_json};
 use simulation::number::counted;
 
 /// Test the simulator itself on random clusters with random workloads and faults
@@ -103,28 +105,18 @@ fn length(text: &str) -> Result<Nanos, String> {
     }
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn swarm(args: &SwarmArgs) -> u8 {
+/// Runs the command.
+pub(super) fn swarm(args: &SwarmArgs) -> CommandResult {
     let choice = Choice { only: args.only.clone(), without: args.without.clone() };
     let options = Options { length: args.length, choice, renewals: args.compare_fast_paths };
     if let Some(name) = options.choice.unknown() {
         let known: Vec<&str> = swarm::plan::kinds().map(|kind| kind.name).collect();
-        let hint = simulation::hints::did_you_mean(name, known.iter().copied()).unwrap_or_default();
-        write_stderr(&format!("error: there is no kind `{name}`; there are {}\n{hint}", known.join(", ")));
-        return ERROR;
+        let hint = simulation::hints::did_you_mean(name, known.iter().copied()).map(Hint::without_label);
+        let message = format!("there is no kind `{name}`; there are {}", known.join(", "));
+        return Err(CommandError::user(message).with_hints(hint));
     }
-    if let Some(Err(problem)) = args.out.as_deref().map(check_folder) {
-        write_stderr(&format!("error: {problem}"));
-        return ERROR;
-    }
-    let pool = match pool(args.jobs) {
-        Ok(pool) => pool,
-        Err(error) => {
-            write_stderr(&format!("error: {error}"));
-            return ERROR;
-        }
-    };
-    pool.install(|| several(args, &options))
+    args.out.as_deref().map_or(Ok(()), check_folder)?;
+    Ok(pool(args.jobs)?.install(|| several(args, &options)))
 }
 
 fn several(args: &SwarmArgs, options: &Options) -> u8 {
@@ -192,26 +184,20 @@ fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut 
         summary.smallest.insert(outcome.seed, small);
     }
     match args.out.as_ref().filter(|_| outcome.failure.is_some() || args.seed.is_some()) {
-        Some(folder) => keep(outcome, options, folder),
+        Some(folder) => keep(outcome, options, folder).unwrap_or_else(|error| error.report()),
         None => FINE,
     }
 }
 
 /// Writes plan and trace of a seed; returns the exit code.
-fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> u8 {
+fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> CommandResult {
     let seed = outcome.seed;
     let plan = Plan::draw(seed, options.length, &options.choice);
     let mut text = format!("{}\ncluster {}\n", replay(seed, options), plan.cluster);
     for step in &plan.steps {
         text += &format!("[{:>9.3}s] {:<18} {:?}\n", step.at as f64 / 1e9, step.name(), step.action);
     }
-    let mut output = match Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM) {
-        Ok(output) => output,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            return ERROR;
-        }
-    };
+    let mut output = Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM)?;
     output.add("plan.txt", |out| out.write_all(text.as_bytes()));
     if let (_, Some(session)) = run_kept(seed, &Options { renewals: false, ..options.clone() }) {
         output.add(TRACE, |out| session.trace_jsonl(out));
@@ -223,7 +209,7 @@ fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> u8 {
         output.add(account_file, |out| writeln!(out, "{account:#}"));
         output.add(trace_file, |out| session.trace_jsonl(out));
     }
-    terminal::report(&output.finish())
+    Ok(terminal::report(&output.finish()))
 }
 
 #[cfg(test)]

@@ -27,6 +27,7 @@ use sweep::work::{Stopped, Work};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_reports::Theme;
 
+use super::error::{CommandError, CommandResult};
 use super::run::{CommonArgs, clock, profile};
 use super::seeds::note_single;
 use super::strict::Strict;
@@ -157,15 +158,7 @@ fn profiles(text: &str) -> Result<Setting, String> {
     Ok(setting)
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn sweep(args: &SweepArgs) -> u8 {
-    swept(args).unwrap_or_else(|problem| {
-        write_stderr(&format!("error: {problem}"));
-        ERROR
-    })
-}
-
-fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
+fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
     let script = super::mix_ups::read_script(&args.script)?;
     let place = Place::of_script(&script, args.out.as_deref(), "-sweep");
     place.check()?;
@@ -178,7 +171,9 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
     // The column `profile` of the results belongs to a setting of that name, so the latency profile cannot vary then.
     if let Some(profiles) = args.profile.as_ref().filter(|_| has_profile) {
         let [name] = profiles.values.as_slice() else {
-            return Err("--profile takes one name here, because the script has a setting named profile".to_owned());
+            return Err(CommandError::user(
+                "--profile takes one name here, because the script has a setting named profile",
+            ));
         };
         options.overrides.profile = Some(name.clone());
         arguments.extend(["--profile".to_owned(), name.clone()]);
@@ -187,7 +182,9 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
     for setting in args.set.iter().chain(&args.vary).chain(args.profile.iter().filter(|_| !has_profile)) {
         if grid.iter().any(|other| other.name == setting.name) {
             let name = &setting.name;
-            return Err(format!("{name} is given twice; write all values together: --set {name}=A,B,C"));
+            return Err(CommandError::user(format!(
+                "{name} is given twice; write all values together: --set {name}=A,B,C"
+            )));
         }
         grid.push(setting.clone());
     }
@@ -200,19 +197,22 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
         let sha256 = inputs::digest_of(files::read(path).unwrap_or_default().as_bytes());
         files.insert(name.clone(), SchedulerFile { path: path.display().to_string(), sha256 });
         if schedulers.insert(name.clone(), from_file(path)?).is_some() {
-            return Err(format!("--scheduler {name} is given twice"));
+            return Err(CommandError::user(format!("--scheduler {name} is given twice")));
         }
     }
     if !schedulers.is_empty() {
         if grid.iter().any(|setting| setting.name == SCHEDULER) {
-            return Err("--scheduler cannot be combined with a setting named scheduler".to_owned());
+            return Err(CommandError::user("--scheduler cannot be combined with a setting named scheduler"));
         }
         let values = schedulers.keys().cloned().collect();
         grid.push(Setting { name: SCHEDULER.to_owned(), values });
     }
     let grid = Grid(grid);
     if grid.len() > MAX_CONFIGURATIONS {
-        return Err(format!("{} combinations of settings are more than {MAX_CONFIGURATIONS}", grid.len()));
+        return Err(CommandError::user(format!(
+            "{} combinations of settings are more than {MAX_CONFIGURATIONS}",
+            grid.len()
+        )));
     }
     let seeds = match (&args.seeds, args.common.seed()) {
         (Some(seeds), _) => seeds.clone(),
@@ -221,7 +221,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
     };
     let runs = grid.len().saturating_mul(seeds.as_slice().len());
     if runs > MAX_RUNS {
-        return Err(format!("{runs} runs are more than {MAX_RUNS}; take fewer seeds or values"));
+        return Err(CommandError::user(format!("{runs} runs are more than {MAX_RUNS}; take fewer seeds or values")));
     }
     if let (Some(_), [seed]) = (&args.seeds, seeds.as_slice()) {
         note_single(*seed);
@@ -244,7 +244,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, String> {
 }
 
 /// Finds wrong names and values before they have cost a run for each seed.
-fn check_values(header: &Header, script: Option<&Parsed>) -> Result<(), String> {
+fn check_values(header: &Header, script: Option<&Parsed>) -> Result<(), CommandError> {
     for Setting { name, values } in &header.grid.0 {
         values.iter().try_for_each(|value| match name.as_str() {
             SCHEDULER if !header.schedulers.is_empty() => Ok(()),
@@ -272,10 +272,11 @@ impl Prepared {
     }
 }
 
-fn swept(args: &SweepArgs) -> Result<u8, String> {
+/// Runs the command.
+pub(super) fn sweep(args: &SweepArgs) -> CommandResult {
     args.cluster.check()?;
     if args.json && args.cluster.returns_early() {
-        return Err("--json prints the report, so with --on it needs --wait".to_owned());
+        return Err(CommandError::user("--json prints the report, so with --on it needs --wait"));
     }
     let mut prepared = prepare(args)?;
     let folders = [prepared.folder.clone()];
@@ -318,12 +319,8 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
     };
     let stopped = pool.install(|| work(&prepared, &open, is_new));
     match stopped {
-        Err(Stopped::Unwritable(problem)) => return Err(problem),
-        Err(Stopped::Mistake(reports)) => {
-            let coloured = coloured(&std::io::stderr());
-            reports.iter().for_each(|report| write_stderr(&report.render(coloured)));
-            return Ok(ERROR);
-        }
+        Err(Stopped::Unwritable(problem)) => return Err(problem.into()),
+        Err(Stopped::Mistake(reports)) => return Err(CommandError::of_script(&reports, coloured(&std::io::stderr()))),
         Ok(()) => {}
     }
     if let Some(signal) = prepared.options.interrupt.signal() {
@@ -353,7 +350,12 @@ fn swept(args: &SweepArgs) -> Result<u8, String> {
 }
 
 /// Submits the sweep to Slurm or Kubernetes.
-fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: &[Task], pool: &rayon::ThreadPool) -> Result<Handed, String> {
+fn hand_over(
+    args: &SweepArgs,
+    prepared: &Prepared,
+    runs: &[Task],
+    pool: &rayon::ThreadPool,
+) -> Result<Handed, CommandError> {
     if args.cluster.copies_inputs() {
         pool.install(|| trials::read_inputs(prepared, runs));
     }
@@ -362,7 +364,7 @@ fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: &[Task], pool: &rayon:
         let (task, interrupt) = (*runs.first()?, &prepared.options.interrupt);
         Some(pool.install(|| sweep::run::run(script, || prepared.options(&task), interrupt, task))?.0)
     };
-    args.cluster.submit(&Sweep {
+    let handed = args.cluster.submit(&Sweep {
         script: &prepared.script,
         files: [&args.script].into_iter().chain(&args.scheduler).cloned().collect(),
         values: prepared.header.grid.0.iter().flat_map(|setting| &setting.values).map(String::as_str).collect(),
@@ -375,7 +377,8 @@ fn hand_over(args: &SweepArgs, prepared: &Prepared, runs: &[Task], pool: &rayon:
         interrupt: &prepared.options.interrupt,
         print: if args.json { write_stderr } else { print },
         print_progress: write_stderr,
-    })
+    })?;
+    Ok(handed)
 }
 
 /// Works through the open runs and shows the progress.
@@ -432,7 +435,7 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
 }
 
 /// Prints and writes the report; returns the exit code.
-pub(super) fn finish(report: &Report, place: &Place, theme: &Theme, json: bool, strict: Strict) -> Result<u8, String> {
+pub(super) fn finish(report: &Report, place: &Place, theme: &Theme, json: bool, strict: Strict) -> CommandResult {
     print(&if json { String::from_utf8_lossy(&report.json()?).into_owned() } else { text(report) });
     let (written, warnings) = report.write(place, theme)?;
     warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));

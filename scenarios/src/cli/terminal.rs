@@ -1,25 +1,26 @@
 //! Printing: results go to standard output, errors and progress to standard error.
 
 use std::ffi::OsString;
-use std::io::{ErrorKind, IsTerminal, Write};
+use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
 use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
-use script::Watcher;
+use script::{Run, Watcher};
 use simulation::duration;
 use simulation::number::with_commas;
 use simulation::session::Nanos;
 use simulation::transcript::Line;
 
-use super::{FINE, error_code};
+use super::FINE;
+use super::error::{CommandError, ErrorKind};
 
 /// The first error while writing to standard output.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
 
 /// Prints to standard output.
 pub(super) fn print(text: &str) {
-    let mut out = std::io::stdout().lock();
+    let mut out = io::stdout().lock();
     note_failure(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
 }
 
@@ -29,9 +30,9 @@ pub(super) fn print_json(value: &serde_json::Value) {
 }
 
 /// Keeps an error of standard output until the end of the program. A closed pipe, as with `| head`, is not an error.
-pub(super) fn note_failure(printed: std::io::Result<()>) {
+pub(super) fn note_failure(printed: io::Result<()>) {
     if let Err(error) = printed
-        && error.kind() != ErrorKind::BrokenPipe
+        && error.kind() != io::ErrorKind::BrokenPipe
     {
         UNWRITTEN.get_or_init(|| error.to_string());
     }
@@ -44,14 +45,22 @@ pub(super) fn unwritten() -> Option<&'static str> {
 
 /// Prints an error, a warning or a note to standard error, as whole lines.
 pub(super) fn write_stderr(text: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "{}", text.trim_end_matches('\n'));
+    let _ = writeln!(io::stderr().lock(), "{}", text.trim_end_matches('\n'));
 }
 
 /// Prints notes and errors about written files to standard error; returns the exit code.
 pub(super) fn report(written: &Written) -> u8 {
     written.notes.iter().for_each(|note| write_stderr(&format!("note: {note}")));
-    written.problems.iter().for_each(|problem| write_stderr(&format!("error: {problem}")));
-    written.problems.iter().map(|problem| error_code(problem)).max().unwrap_or(FINE)
+    let kind = ErrorKind::crash_if(!written.crashes.is_empty());
+    let errors = written.problems.iter().map(|problem| CommandError::user(problem).with_kind(kind));
+    errors.map(|error| error.report()).fold(FINE, u8::max)
+}
+
+/// Prints the errors that have stopped a run, for commands that go on to save what the run has produced.
+pub(super) fn report_errors(run: &Run) {
+    if !run.reports.is_empty() {
+        CommandError::of_script(&run.reports, coloured(&io::stderr())).report();
+    }
 }
 
 /// Whether colours and a progress bar can be shown: on a terminal that supports them, unless `NO_COLOR` is set
@@ -67,7 +76,7 @@ fn allows_colours(variable: impl Fn(&str) -> Option<OsString>) -> bool {
 
 /// A progress bar on standard error, hidden if that is no terminal.
 pub(super) fn progress(bar: ProgressBar, template: &str) -> ProgressBar {
-    if !coloured(&std::io::stderr()) {
+    if !coloured(&io::stderr()) {
         return ProgressBar::hidden();
     }
     if let Ok(style) = ProgressStyle::with_template(template) {
@@ -87,7 +96,7 @@ pub(super) struct Terminal {
 impl Terminal {
     pub(super) fn new(quiet: bool) -> Self {
         let bar = progress(ProgressBar::new_spinner(), "{spinner} {msg}");
-        Terminal { coloured: coloured(&std::io::stdout()), quiet, bar }
+        Terminal { coloured: coloured(&io::stdout()), quiet, bar }
     }
 
     pub(super) fn clear(&self) {

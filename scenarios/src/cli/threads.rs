@@ -1,5 +1,7 @@
 //! The threads of commands that make many runs.
 
+use super::error::{CommandError, CommandResult};
+
 /// Largest number of threads; each has its own stack.
 const MAX_JOBS: usize = 1_024;
 /// Stack of a thread: nested values of scripts are processed recursively. [bytes]
@@ -17,35 +19,34 @@ pub(super) fn jobs(text: &str) -> Result<usize, String> {
     jobs.ok_or_else(|| format!("a whole number up to {MAX_JOBS} is needed"))
 }
 
-/// This many threads, or one for each core. The error is a sentence.
-pub(super) fn pool(jobs: Option<usize>) -> Result<rayon::ThreadPool, String> {
+/// This many threads, or one for each core.
+pub(super) fn pool(jobs: Option<usize>) -> Result<rayon::ThreadPool, CommandError> {
     build(jobs.unwrap_or(0), STACK)
 }
 
 /// The same with at most a thread for each run. A script that works in `run` must not overflow the stack in `test`.
-pub(super) fn pool_for_tests(jobs: Option<usize>, runs: usize) -> Result<rayon::ThreadPool, String> {
+pub(super) fn pool_for_tests(jobs: Option<usize>, runs: usize) -> Result<rayon::ThreadPool, CommandError> {
     let count = or_cores(jobs.unwrap_or(0)).min(runs.max(1));
     build(count, MAIN_STACK).or_else(|_| build(count, SMALLEST_STACK))
 }
 
 /// Runs a whole command in a pool with a thread for each core. Each thread has its own heap, so the runs can then use
 /// the memory that reading their files has freed.
-pub(super) fn in_pool<T: Send, E: Send + From<String>>(command: impl FnOnce() -> Result<T, E> + Send) -> Result<T, E> {
-    pool(None)?.install(|| panics::contain(command)).unwrap_or_else(|crash| crash.resume())
+pub(super) fn in_pool(command: impl FnOnce() -> CommandResult + Send) -> CommandResult {
+    pool(None)?.install(|| panics::contain(command))?
 }
 
 fn or_cores(jobs: usize) -> usize {
     if jobs > 0 { jobs } else { std::thread::available_parallelism().map_or(1, usize::from) }
 }
 
-fn build(jobs: usize, largest_stack: usize) -> Result<rayon::ThreadPool, String> {
+fn build(jobs: usize, largest_stack: usize) -> Result<rayon::ThreadPool, CommandError> {
     let count = or_cores(jobs);
     let pool =
         rayon::ThreadPoolBuilder::new().num_threads(jobs).stack_size(stack(address_space(), count, largest_stack));
     pool.build().map_err(|error| {
-        format!(
-            "cannot start {count} threads: {error}\n\
-             help: there is too little memory or address space (ulimit -v), or a limit on processes; take fewer --jobs"
+        CommandError::user(format!("cannot start {count} threads: {error}")).with_hint(
+            "there is too little memory or address space (ulimit -v), or a limit on processes; take fewer --jobs",
         )
     })
 }

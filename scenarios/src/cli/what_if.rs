@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use artifacts::writer;
 use clap::Args;
+use diagnostics::Place;
 use import::SAVE_COMMAND;
 use inputs::files::UserFiles;
 use serde_json::json;
@@ -22,12 +23,13 @@ use what_if::error::AnswerError;
 use what_if::remedy::Remedies;
 use what_if::{Asked, EXAMPLES, patch};
 
-use super::asking::{self, ClusterOptions, Failure, Meter};
+use super::asking::{self, ClusterOptions, Meter};
+use super::error::{CommandError, CommandResult};
 use super::object;
 use super::strict::{self, Strict};
 use super::upgrade::UpgradeOptions;
 use super::why::is_bitmap;
-use super::{FAILED, FINE, error_code, print, print_json, write_stderr};
+use super::{FAILED, FINE, print, print_json, write_stderr};
 
 /// Pixels of a bitmap per unit of the drawing.
 const SCALE: f64 = 2.0;
@@ -159,30 +161,22 @@ Examples:
     )
 }
 
-fn price(text: &str) -> Result<(String, f64), String> {
-    let wrong = || "write it as TYPE=PRICE, such as m5.large=0.096".to_owned();
-    let (name, price) = text.rsplit_once('=').ok_or_else(wrong)?;
+fn price(text: &str) -> Result<(String, f64), &'static str> {
+    let wrong = "write it as TYPE=PRICE, such as m5.large=0.096";
+    let (name, price) = text.rsplit_once('=').ok_or(wrong)?;
     let price = price.parse::<f64>().ok().filter(|price| price.is_finite() && *price >= 0.0);
-    Ok((name.to_owned(), price.ok_or_else(wrong)?))
+    Ok((name.to_owned(), price.ok_or(wrong)?))
 }
 
-/// Runs the command; returns the exit code.
-pub(super) fn what_if(args: &WhatIfArgs) -> u8 {
+/// Runs the command.
+pub(super) fn what_if(args: &WhatIfArgs) -> CommandResult {
     let meter = Meter::new();
-    let answered = super::threads::in_pool(|| answered(args, &meter));
-    meter.clear();
-    meter.exit_code(match answered {
-        Ok(code) => code,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            error_code(&problem.to_string())
-        }
-    })
+    meter.finish(super::threads::in_pool(|| answered(args, &meter)))
 }
 
 /// Prints the answer; returns the exit code.
-fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
-    let words = args.words().map_err(String::from)?;
+fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
+    let words = args.words()?;
     let is_file = |pair: &&[String]| ["-f", "-k", "fit"].contains(&&*pair[0]);
     let named: Vec<PathBuf> = words.windows(2).filter(is_file).map(|pair| PathBuf::from(&pair[1])).collect();
     let origin = args.cluster.origin(&args.from)?;
@@ -218,13 +212,7 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> Result<u8, Failure> {
 }
 
 /// `before` are the statements of `--patch`.
-fn ask(
-    args: &WhatIfArgs,
-    cluster: &Cluster,
-    asked: &Asked,
-    before: Option<&str>,
-    meter: &Meter,
-) -> Result<u8, Failure> {
+fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>, meter: &Meter) -> CommandResult {
     let mut forks = cluster.start(&asking::chosen_seeds(args.seed, &args.seeds), &asked.question.files)?;
     let (mut assumed, mut assumptions) = (asked.question.assumed.clone(), Assumptions::default());
     if let Some(steps) = before {
@@ -310,7 +298,7 @@ fn print_cost(cost: Option<((f64, f64), Vec<&str>)>, has_prices: bool) {
     }
 }
 
-fn draw(chart: Option<&Chart>, path: &Path) -> Result<(), String> {
+fn draw(chart: Option<&Chart>, path: &Path) -> Result<(), CommandError> {
     let Some(chart) = chart else {
         write_stderr("warning: no workload lost pods, so there is no chart");
         return Ok(());
@@ -320,7 +308,7 @@ fn draw(chart: Option<&Chart>, path: &Path) -> Result<(), String> {
         true => series::png(chart, &theme, SCALE),
         false => series::svg(chart, &theme).map(String::into_bytes),
     };
-    let bytes = drawn.map_err(|error| format!("{}: {error}", path.display()))?;
+    let bytes = drawn.map_err(|error| CommandError::from(error).at(Place::file(path)))?;
     Ok(writer::write(path, bytes)?)
 }
 

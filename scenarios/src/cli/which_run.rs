@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use artifacts::stored::{Stored, out, runs};
 use clap::Args;
 
+use super::error::CommandError;
 use super::write_stderr;
 
 /// The run of a command that reads one.
@@ -17,9 +18,9 @@ pub(super) struct WhichRun {
 
 impl WhichRun {
     /// Opens the run. `older` is the run in the command's older spelling.
-    pub(super) fn open(&self, older: Option<&Path>) -> Result<Stored, String> {
+    pub(super) fn open(&self, older: Option<&Path>) -> Result<Stored, CommandError> {
         if let Some(named) = self.run.as_deref().or(older) {
-            return Stored::open(Some(named));
+            return Ok(Stored::open(Some(named))?);
         }
         let runs = runs();
         if let [_, .., latest] = runs.as_slice() {
@@ -27,6 +28,6 @@ impl WhichRun {
             let out = out()?.display().to_string();
             write_stderr(&format!("note: reading {latest}, the latest of {count} runs in {out}/; --run names another"));
         }
-        Stored::open(runs.last().map(PathBuf::as_path))
+        Ok(Stored::open(runs.last().map(PathBuf::as_path))?)
     }
 }

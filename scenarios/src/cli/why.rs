@@ -7,9 +7,10 @@ use artifacts::writer;
 use clap::{Args, ValueEnum};
 use wavetank_reports::story::{self, Log, Question, Story};
 
+use super::error::{CommandError, CommandResult};
 use super::object;
 use super::which_run::WhichRun;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{FINE, print};
 
 /// Show when and why an object reached a state
 #[derive(Debug, Args)]
@@ -83,21 +84,13 @@ const SCALE: f64 = 2.0;
 /// Width and font size of the waterfall, for a whole slide. [px]
 const SLIDE: (u32, f64) = (1200, 18.0);
 
-/// Runs the command; returns the exit code.
-pub(super) fn why(args: &WhyArgs) -> u8 {
-    match answer(args) {
-        Ok(text) => {
-            print(&text);
-            FINE
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
+/// Runs the command.
+pub(super) fn why(args: &WhyArgs) -> CommandResult {
+    print(&answer(args)?);
+    Ok(FINE)
 }
 
-fn answer(args: &WhyArgs) -> Result<String, String> {
+fn answer(args: &WhyArgs) -> Result<String, CommandError> {
     let target = object::parse(&args.object, args.namespace.as_deref())?;
     let run = args.run.open(args.older_run.as_deref())?;
     let log = log_of(&run)?;
@@ -111,7 +104,7 @@ fn answer(args: &WhyArgs) -> Result<String, String> {
     let story = Story::of(&log, &question)?;
     let bytes = shaped(&story, &run, args)?;
     match &args.file {
-        None => String::from_utf8(bytes).map_err(|_| "a bitmap needs a file: give one with -o".to_owned()),
+        None => String::from_utf8(bytes).map_err(|_| CommandError::user("a bitmap needs a file: give one with -o")),
         Some(path) => {
             writer::write(path, bytes)?;
             match (args.json, is_picture(path)) {
@@ -124,13 +117,13 @@ fn answer(args: &WhyArgs) -> Result<String, String> {
 }
 
 /// All records of a run, for stories.
-pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, String> {
+pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, CommandError> {
     let mut log = Log::new(run.setup(), run.zero());
     run.each_record(|record| log.take(record))?;
     Ok(log)
 }
 
-fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, String> {
+fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
     let shape = match args.format {
         Shape::Text if args.file.as_deref().is_some_and(is_picture) => Shape::Waterfall,
         Shape::Text if args.json => Shape::Json,
@@ -144,7 +137,7 @@ fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, String
     }
 }
 
-fn waterfall(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, String> {
+fn waterfall(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
     let theme = artifacts::charts::theme(run.folder(), &[])?;
     let theme = if args.dark { theme.darkened() } else { theme };
     let theme = theme.with_width(SLIDE.0).with_font_size(SLIDE.1).with_smallest(SLIDE.1);
@@ -153,11 +146,11 @@ fn waterfall(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, Str
     } else {
         story::svg(story, &theme).map(String::into_bytes)
     };
-    drawn.map_err(|error| error.to_string())
+    Ok(drawn?)
 }
 
-fn json(story: &Story) -> Result<String, String> {
-    serde_json::to_string_pretty(story).map(|text| text + "\n").map_err(|error| error.to_string())
+fn json(story: &Story) -> Result<String, CommandError> {
+    Ok(serde_json::to_string_pretty(story)? + "\n")
 }
 
 fn ends_with(path: &Path, wanted: &str) -> bool {

@@ -71,7 +71,12 @@ pub struct Unanswered {
     #[serde(skip)]
     pub kind: Kind,
     pub question: String,
-    pub error: String,
+    #[serde(serialize_with = "serialize_message")]
+    pub error: AnswerError,
+}
+
+fn serialize_message<S: serde::Serializer>(error: &AnswerError, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(error)
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -147,11 +152,9 @@ impl Survey {
             let own: Vec<_> = runs.by_ref().take(forks.len()).collect();
             match own.into_iter().collect::<Result<(Vec<_>, Vec<_>), _>>() {
                 Err(AnswerError::Interrupted) => self.not_reached += 1,
-                Err(why) => self.unanswered.push(Unanswered {
-                    kind: failure.kind,
-                    question: failure.question,
-                    error: why.to_string(),
-                }),
+                Err(why) => {
+                    self.unanswered.push(Unanswered { kind: failure.kind, question: failure.question, error: why })
+                }
                 Ok((runs, drawn)) => {
                     let timelines = drawn.into_iter().flatten().collect();
                     self.failures.push(Tried { timelines, ..Tried::of(failure, asked, forks, runs) });

@@ -21,8 +21,8 @@ pub(super) struct Attempt {
     pub error: Option<(String, Place)>,
     /// Whether the error is a panic of the simulator.
     pub crashed: bool,
-    /// All errors, as they are shown to the script's author.
-    pub reports: String,
+    /// All errors.
+    pub reports: Vec<script::Report>,
     /// End of virtual time. [ns]
     pub end: u64,
     /// When which client has changed an object.
@@ -70,7 +70,7 @@ impl Attempt {
         let run = run(&script, options, Box::new(Unwatched));
         if let Some(crash) = run.crash() {
             let error = Some((crash.message.clone(), crash.place.clone()));
-            return Attempt { reports: crash.render(false), error, crashed: true, ..Attempt::default() };
+            return Attempt { reports: vec![crash.clone()], error, crashed: true, ..Attempt::default() };
         }
         let results = run.checks.passed + run.checks.failed.len() as u64;
         let mut failed: Vec<FailedCheck> = Vec::new();
@@ -84,7 +84,7 @@ impl Attempt {
             results,
             crashed: false,
             error: run.reports.first().map(|report| (report.message.clone(), report.place.clone())),
-            reports: run.reports.iter().map(|report| report.render(false)).collect(),
+            reports: run.reports,
             end: run.session.as_ref().map_or(0, |session| session.now()),
             writes: run.session.as_ref().map(writes).unwrap_or_default(),
         }

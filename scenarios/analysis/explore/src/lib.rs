@@ -18,5 +18,5 @@ mod shrink;
 mod tokens;
 mod variants;
 
-pub use search::{Broken, Prepared, Search, Stopped, prepare, search};
+pub use search::{Broken, PrepareError, Prepared, Search, Stopped, prepare, prepare_search, search};
 pub use shrink::{Smallest, shrink};

@@ -65,13 +65,33 @@ pub struct Prepared {
 /// without them, so that an attempt needs no flags to be repeated. The error, a report with all its lines, is one
 /// in the script, or says that it has no expectation.
 pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, String> {
+    prepare_search(script, options).map_err(|error| match error {
+        PrepareError::Script(_) => error.to_string(),
+        PrepareError::NoExpectation(_) => format!("error: {error}\n"),
+    })
+}
+
+/// Why a script cannot be explored.
+#[derive(Debug, thiserror::Error)]
+pub enum PrepareError {
+    /// The script has errors, or the simulator has crashed in it.
+    #[error("{}", .0.iter().map(|report| report.render(false)).collect::<String>())]
+    Script(Vec<script::Report>),
+    #[error(
+        "the script {0} has no expectation that could break; \
+         state one, such as always(|| pods().len() < 5, \"fewer than five pods\")"
+    )]
+    NoExpectation(String),
+}
+
+/// [`prepare`] with an error that tells a crash from an error in the script.
+pub fn prepare_search(script: &Script, options: &Options) -> Result<Prepared, PrepareError> {
     let first = Attempt::run_with_writes(script, options);
     if options.interrupt.signal().is_none() && !first.reports.is_empty() {
-        return Err(first.reports);
+        return Err(PrepareError::Script(first.reports));
     }
     if options.interrupt.signal().is_none() && first.results == 0 {
-        let hint = "state one, such as always(|| pods().len() < 5, \"fewer than five pods\")";
-        return Err(format!("error: the script {} has no expectation that could break; {hint}\n", script.name));
+        return Err(PrepareError::NoExpectation(script.name.clone()));
     }
     let text = written_out(&script.text, &options.settings, options.overrides.profile.as_deref());
     let mut options = options.clone();

@@ -69,8 +69,8 @@ fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {
 }
 
 fn record(run: &Run, task: Task) -> Record {
-    if let Some(report) = run.crash() {
-        return empty(task, Ending::Crashed(report.message.trim_start_matches(panics::HEADING).to_owned()));
+    if let Some(crash) = run.reports.iter().find_map(|report| report.crash.as_ref()) {
+        return empty(task, Ending::Crashed(crash.cause.clone()));
     }
     if let Some(report) = run.reports.first() {
         return empty(task, Ending::Stopped(format!("{}   {}", report.message, report.place)));

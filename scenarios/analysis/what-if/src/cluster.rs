@@ -509,7 +509,7 @@ impl Fork {
             check_interrupt(&*self.progress)?;
 
             if let Some(report) = run.reports.first() {
-                return Err(AnswerError::Script(report.render(false)));
+                return Err(AnswerError::of_report(report));
             }
             let left_out = run.commands.iter().find_map(|command| saved_cluster::undefined_kinds(&command.output));
             let judged = run.session.and_then(|session| Some((Verdict::of(&session)?, session)));

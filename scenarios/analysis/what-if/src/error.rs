@@ -1,5 +1,6 @@
 //! Why a question has no answer. The messages are sentences for the user.
 
+use diagnostics::Diagnostic;
 use import::SAVE_COMMAND;
 
 /// A question that cannot be read.
@@ -38,19 +39,53 @@ impl QuestionError {
 
 /// A run that gives no answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum AnswerError {
-    #[error("`--nodes` is for manifests; the saved cluster has its own nodes")]
     OwnNodes,
     /// The cluster cannot be started.
-    #[error("{0}")]
     Start(String),
-    #[error("the question cannot be answered: {0}")]
     Script(String),
     /// A command that makes the change was refused.
-    #[error("{line} fails: {output}")]
-    Command { line: String, output: String },
-    #[error("{crash}, with seed {seed}\nhelp: {}", panics::HELP)]
-    Crash { crash: String, seed: u64 },
-    #[error("interrupted before there was an answer")]
+    Command {
+        line: String,
+        output: String,
+    },
+    Crash {
+        crash: String,
+        seed: u64,
+    },
     Interrupted,
+    /// The simulator has crashed in the question's script; the text is the script's report.
+    #[doc(hidden)]
+    CrashInScript(String),
+}
+
+impl AnswerError {
+    /// The error for a script that has stopped with this report.
+    pub(crate) fn of_report(report: &script::Report) -> Self {
+        let text = report.render(false);
+        if report.is_crash() { AnswerError::CrashInScript(text) } else { AnswerError::Script(text) }
+    }
+
+    /// Whether the cause is a bug in wavetank, and not the user's input.
+    #[doc(hidden)]
+    pub fn is_crash(&self) -> bool {
+        matches!(self, AnswerError::Crash { .. } | AnswerError::CrashInScript(_))
+    }
+
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            AnswerError::OwnNodes => Diagnostic::new("`--nodes` is for manifests; the saved cluster has its own nodes"),
+            AnswerError::Start(why) => Diagnostic::new(why),
+            AnswerError::Script(why) | AnswerError::CrashInScript(why) => {
+                Diagnostic::new(format!("the question cannot be answered: {why}"))
+            }
+            AnswerError::Command { line, output } => Diagnostic::new(format!("{line} fails: {output}")),
+            AnswerError::Crash { crash, seed } => {
+                Diagnostic::new(format!("{crash}, with seed {seed}")).with_hint(panics::HELP)
+            }
+            AnswerError::Interrupted => Diagnostic::new("interrupted before there was an answer"),
+        }
+    }
 }

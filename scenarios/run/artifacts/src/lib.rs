@@ -83,23 +83,23 @@ pub fn write(
             if *name == LESSON {
                 let file = place.script_name().unwrap_or_else(|| title.to_owned());
                 if let Ok(Some(lesson)) = panics::contain(|| lesson::Lesson::of_page(run, title, &file))
-                    .inspect_err(|crash| output.lacks(name, crash))
+                    .inspect_err(|crash| output.note_crash(name, crash))
                 {
                     output.add(name, |out| out.write_all(&lesson.json()?));
                 }
                 continue;
             }
             // A panic, in drawing or because the run has crashed, must not prevent the other files.
-            let made = panics::contain(|| content(format, name, run, title, charts));
-            match made.unwrap_or_else(|crash| Err(crash.to_string())) {
-                Ok(Some(bytes)) => output.add(name, |out| out.write_all(&bytes)),
-                Ok(None) => {}
-                Err(problem) => output.lacks(name, &problem),
+            match panics::contain(|| content(format, name, run, title, charts)) {
+                Ok(Ok(Some(bytes))) => output.add(name, |out| out.write_all(&bytes)),
+                Ok(Ok(None)) => {}
+                Ok(Err(problem)) => output.lacks(name, &problem),
+                Err(crash) => output.note_crash(name, &crash),
             }
         }
     }
     let saved = panics::contain(|| run.session.as_ref().map(|session| session.saved()).unwrap_or_default());
-    let saved = saved.inspect_err(|crash| output.lacks(SAVED, crash)).unwrap_or_default();
+    let saved = saved.inspect_err(|crash| output.note_crash(SAVED, crash)).unwrap_or_default();
     // `/a` and `a` have the same place there. The relative one is written.
     let files: BTreeMap<&str, &[u8]> = saved.files().collect();
     for (path, content) in files {

@@ -116,6 +116,9 @@ pub struct Report {
     pub trail: Vec<String>,
     /// What to do.
     pub hint: Option<String>,
+    /// The panic that has ended the run; `None` for an error in the script.
+    #[doc(hidden)]
+    pub crash: Option<panics::Crash>,
 }
 
 impl Report {
@@ -134,12 +137,12 @@ impl Report {
         // Rhai points at the dot before a field.
         let dot = line.as_ref().and_then(|line| line.chars().nth(place.column.checked_sub(1)?));
         place.column += usize::from(dot == Some('.'));
-        Report { message: problem.message, place, line, trail: Vec::new(), hint: problem.hint }
+        Report { message: problem.message, place, line, trail: Vec::new(), hint: problem.hint, crash: None }
     }
 
     /// Whether it is about a crash of the simulator, and not about an error in the script.
     pub fn is_crash(&self) -> bool {
-        self.hint.as_deref() == Some(panics::HELP)
+        self.crash.is_some()
     }
 
     /// The report as text, ended by a line break; with colours for a terminal.

@@ -146,6 +146,7 @@ fn crashed(host: &Shared, script: &Script, sources: &Sources, crash: Crash) -> R
     let place = host.crashed_at.take().unwrap_or(Place { file: script.name.clone(), line: 0, column: 0 });
     // Without seed and time, so that the runs of a sweep with the same cause are listed together.
     let mut report = Report::at(Problem::new(crash.to_string()).hint(panics::HELP), place, sources);
+    report.crash = Some(crash.clone());
     let crash = match &host.session {
         Some(session) => crash.at(session.world().setup().seed.0, session.now()),
         None => crash,

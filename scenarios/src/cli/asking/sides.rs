@@ -10,7 +10,8 @@ use simulation::project::ProjectFile;
 use simulation::saved_cluster::is_standard_input;
 use what_if::cluster::Cluster;
 
-use super::{ClusterOptions, Failure, Meter, Origin, check_standard_input};
+use super::{ClusterOptions, Meter, Origin, check_standard_input};
+use crate::cli::error::CommandError;
 use crate::cli::mix_ups;
 
 /// Number of characters by which a commit is shown.
@@ -49,7 +50,7 @@ pub(in crate::cli) struct Environment {
 }
 
 impl ClusterOptions {
-    pub(in crate::cli) fn inputs(&self, named: &Named<'_>) -> Result<Inputs, Failure> {
+    pub(in crate::cli) fn inputs(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
         check_standard_input(&[named.paths, named.cluster, named.change, named.base, named.deleted].concat())?;
         if named.base.is_empty() { self.without_base(named) } else { self.with_base(named) }
     }
@@ -59,11 +60,11 @@ impl ClusterOptions {
         inputs: &Inputs,
         environment: &Environment,
         meter: &Arc<Meter>,
-    ) -> Result<Cluster, Failure> {
-        Ok(self.cluster_of(&environment.cluster, &inputs.options, &inputs.project, &inputs.paths, meter)?)
+    ) -> Result<Cluster, CommandError> {
+        self.cluster_of(&environment.cluster, &inputs.options, &inputs.project, &inputs.paths, meter)
     }
 
-    fn without_base(&self, named: &Named<'_>) -> Result<Inputs, Failure> {
+    fn without_base(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
         let files = UserFiles::real();
         mix_ups::expect_manifests(named.change)?;
         let origin = self.origin(&[named.paths, named.cluster].concat())?;
@@ -83,7 +84,7 @@ impl ClusterOptions {
         Ok(Inputs { environments, ..origin.inputs(&options) })
     }
 
-    fn with_base(&self, named: &Named<'_>) -> Result<Inputs, Failure> {
+    fn with_base(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
         let files = UserFiles::real();
         let is_cluster = |path: &PathBuf| !named.change.is_empty() || render::is_saved_cluster(&files, path);
         let (cluster, manifests): (Vec<PathBuf>, Vec<PathBuf>) = named.paths.iter().cloned().partition(is_cluster);
@@ -148,14 +149,16 @@ impl Origin {
 }
 
 /// `None` if the base is files. A name that is both is a folder with `-f`, and else a revision.
-fn revision(files: &UserFiles, named: &Named<'_>, manifests: &Path) -> Result<Option<Revision>, Failure> {
+fn revision(files: &UserFiles, named: &Named<'_>, manifests: &Path) -> Result<Option<Revision>, CommandError> {
     let [name] = named.base else { return Ok(None) };
     if is_standard_input(name) || files.has(name) && !named.change.is_empty() {
         return Ok(None);
     }
     match Revision::open(&nearest_folder(files, manifests), &name.to_string_lossy()) {
         Err(_) if files.has(name) => Ok(None),
-        Ok(_) if is_standard_input(manifests) => Err("git has no earlier version of standard input; name files".into()),
+        Ok(_) if is_standard_input(manifests) => {
+            Err(CommandError::user("git has no earlier version of standard input; name files"))
+        }
         opened => Ok(Some(opened?)),
     }
 }

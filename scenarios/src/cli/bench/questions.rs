@@ -5,9 +5,9 @@ use std::path::Path;
 use artifacts::writer;
 use clap::Parser;
 
-use crate::cli::asking::Failure;
+use crate::cli::error::{CommandError, ErrorKind};
 use crate::cli::run::clock;
-use crate::cli::{Cli, FINE, run_command};
+use crate::cli::{CRASHED, Cli, FINE, run_and_report};
 
 #[derive(Clone, Copy)]
 pub(super) enum Question {
@@ -17,7 +17,7 @@ pub(super) enum Question {
 
 impl Question {
     /// Asks it about so many nodes, in a temporary folder, and returns how long that took. The answer is printed.
-    pub(super) fn seconds(self, nodes: usize) -> Result<f64, Failure> {
+    pub(super) fn seconds(self, nodes: usize) -> Result<f64, CommandError> {
         let folder = tempfile::tempdir()?;
         let before = std::env::current_dir()?;
 
@@ -27,7 +27,7 @@ impl Question {
         seconds
     }
 
-    fn ask_here(self, nodes: usize) -> Result<f64, Failure> {
+    fn ask_here(self, nodes: usize) -> Result<f64, CommandError> {
         // A project around the folder must not change what is measured.
         writer::write(Path::new(inputs::files::PROJECT_FILE), "")?;
         writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
@@ -40,9 +40,12 @@ impl Question {
         let command = Cli::try_parse_from(line.split(' ')).expect("a valid command").command;
 
         let time = clock();
-        match run_command(command) {
+        match run_and_report(command) {
             FINE => Ok(time().as_secs_f64()),
-            code => Err(format!("`{line}` has exited with code {code}").into()),
+            code => {
+                let error = CommandError::user(format!("`{line}` has exited with code {code}"));
+                Err(error.with_kind(ErrorKind::crash_if(code == CRASHED)))
+            }
         }
     }
 }

@@ -3,45 +3,37 @@
 use std::path::{Path, PathBuf};
 
 use ::book::live::{BUILT, FOLDER};
-use browser::{Bundle, BundleError};
+use browser::Bundle;
 use inputs::files::{Inputs, MAX_FILE, MISSING};
 use script::console::Source;
 use script::{Options, Run, Script, Unwatched};
 
+use super::super::error::CommandError;
 use super::super::{print, write_stderr};
 
 /// Where the files are, seen from the program's folder: in the archive, and in a checkout.
 const PLACES: [&str; 2] = ["../share/wavetank/browser", "../browser/files"];
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum LiveError {
-    #[error(
-        "--live needs the simulator for browsers, and there is no {}\n\
-         help: the wheel and the archive of wavetank include it; `cargo install` does not. \
-         In a checkout, scenarios/web/browser/build.sh builds it; \
-         then give the folder that it prints to --browser-files",
-        .0.display()
-    )]
-    Missing(PathBuf),
-    #[error("cannot read {}: {}", .0.display(), .1)]
-    Unreadable(PathBuf, String),
-    #[error(transparent)]
-    Bundle(#[from] BundleError),
-    #[error(transparent)]
-    Json(#[from] serde_json::Error),
-}
-
 /// Their names in the site, and their contents.
-pub(super) fn built_files(named: Option<&Path>) -> Result<Vec<(String, Vec<u8>)>, LiveError> {
+pub(super) fn built_files(named: Option<&Path>) -> Result<Vec<(String, Vec<u8>)>, CommandError> {
     let program = std::env::current_exe().and_then(|path| path.canonicalize()).unwrap_or_default();
     let usual = PLACES.map(|place| program.with_file_name(place));
     let folder = named.or(usual.iter().map(PathBuf::as_path).find(|folder| folder.is_dir())).unwrap_or(&usual[0]);
     let read = |name: &&str| match artifacts::files::bytes(&folder.join(name), MAX_FILE) {
         Ok(content) => Ok((format!("{FOLDER}/{name}"), content)),
-        Err(error) if error == MISSING => Err(LiveError::Missing(folder.join(name))),
-        Err(error) => Err(LiveError::Unreadable(folder.join(name), error)),
+        Err(error) if error == MISSING => Err(missing_simulator(&folder.join(name))),
+        Err(error) => Err(CommandError::user(format!("cannot read {}: {error}", folder.join(name).display()))),
     };
     BUILT.iter().map(read).collect()
+}
+
+fn missing_simulator(file: &Path) -> CommandError {
+    let message = format!("--live needs the simulator for browsers, and there is no {}", file.display());
+    CommandError::user(message).with_hint(
+        "the wheel and the archive of wavetank include it; `cargo install` does not. \
+         In a checkout, scenarios/web/browser/build.sh builds it; \
+         then give the folder that it prints to --browser-files",
+    )
 }
 
 /// What the browser runs, as JSON; `None` without a cluster. Says which files that publishes, and whether they suffice.
@@ -50,7 +42,7 @@ pub(super) fn bundle(
     options: &Options,
     run: &Run,
     inputs: &Inputs,
-) -> Result<Option<String>, LiveError> {
+) -> Result<Option<String>, CommandError> {
     let Some(session) = &run.session else { return Ok(None) };
     let bundle = Bundle::of(session.files(), inputs, script, options)?;
     bundle.paths().for_each(|path| print(&format!("published     {path}, which {} reads\n", script.name)));

@@ -19,10 +19,11 @@ use script::page::is_scenario;
 use script::{Interrupt, Run, Script, Unwatched};
 
 use self::sources::Found;
+use super::error::{CommandError, CommandResult};
 use super::page::has_nothing_to_run;
 use super::record_programs::RecordPrograms;
 use super::run::{CommonArgs, profile};
-use super::{ERROR, FINE, print, signals, terminal, write_stderr};
+use super::{FINE, print, signals, terminal, write_stderr};
 
 /// Make a web site of pages and scripts
 #[derive(Debug, Args)]
@@ -65,32 +66,20 @@ pub(super) struct BookArgs {
 /// The files written.
 const BOOK: Source = Source { manifest: "wavetank-book.json", files: &[] };
 
-/// Runs the command; returns the exit code.
-pub(super) fn book(args: &BookArgs) -> u8 {
-    match written(args) {
-        Ok(code) => code,
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
-}
-
-fn written(args: &BookArgs) -> Result<u8, String> {
+/// Runs the command.
+pub(super) fn book(args: &BookArgs) -> CommandResult {
     let place = Place::folder(args.out.clone());
     place.check()?;
     args.common.allowed.apply()?;
-    let built = args.live.then(|| live::built_files(args.browser_files.as_deref())).transpose();
-    let built = built.map_err(|error| error.to_string())?.unwrap_or_default();
+    let built = args.live.then(|| live::built_files(args.browser_files.as_deref())).transpose()?;
 
     let project = course::project_of(args.paths.first().map_or(Path::new("."), PathBuf::as_path))?;
     if args.paths.is_empty() && project.chapters()?.is_empty() {
-        return Err(
-            "no page is named\nhelp: name a PATH, or list `chapters` below [course] in wavetank.toml".to_owned()
-        );
+        return Err(CommandError::user("no page is named")
+            .with_hint("name a PATH, or list `chapters` below [course] in wavetank.toml"));
     }
     let paths = if args.paths.is_empty() { vec![project.course_folder().path.join(".")] } else { args.paths.clone() };
-    let sources = sources::find(&paths).map_err(|error| error.to_string())?;
+    let sources = sources::find(&paths)?;
     course::warn_of_unmatched_rules(sources.iter().map(|source| &source.path));
 
     let is_one_page = matches!(&args.paths[..], [path] if path.is_file() || is_scenario(&UserFiles::real(), path))
@@ -112,9 +101,8 @@ fn written(args: &BookArgs) -> Result<u8, String> {
         let (chapter, worst, failed) = match made {
             Ok(made) => made?,
             Err(crash) => {
-                write_stderr(&crash.report());
+                code = CommandError::from(crash).report();
                 print(&format!("{:<14}{}\n", "left out", source.path.display()));
-                code = super::CRASHED;
                 continue;
             }
         };
@@ -140,7 +128,7 @@ fn written(args: &BookArgs) -> Result<u8, String> {
         output.keep_earlier();
     }
 
-    for (name, content) in files.into_iter().chain(built) {
+    for (name, content) in files.into_iter().chain(built.into_iter().flatten()) {
         output.add(&name, |out| out.write_all(&content));
     }
     let written = output.finish();
@@ -163,7 +151,7 @@ fn folder_name(path: &Path) -> Option<String> {
 }
 
 /// Runs a page or script; returns it with the exit code of the run, and lines for its failed expectations.
-fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), String> {
+fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), CommandError> {
     let script = Script::read(&source.path)?;
     let record = InputRecord::default();
     let files = UserFiles::real().recorded_in(&record);
@@ -174,7 +162,7 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
     options.interrupt = interrupt.clone();
     let runs = !script.is_page() || !has_nothing_to_run(&script.text);
     if runs {
-        args.programs.record(&script, &options).map_err(|error| error.to_string())?;
+        args.programs.record(&script, &options)?;
     }
     let run = runs.then(|| script::run_with(&files, &script, &options, Box::new(Unwatched)));
     let mut lesson = match &run {
@@ -189,20 +177,21 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
     let (source, overviews) = (source.path.clone(), Vec::new());
     let mut chapter = Chapter { lesson, source, figures: Vec::new(), pictures, viewer: None, overviews, bundle: None };
     let Some(run) = run else { return Ok((chapter, FINE, String::new())) };
-    run.reports.iter().for_each(|report| write_stderr(&report.render(false)));
+    if !run.reports.is_empty() {
+        CommandError::of_script(&run.reports, false).report();
+    }
     if let Some(session) = run.session.as_ref().filter(|session| run.crash().is_none() && session.now() > 0) {
         let drawings = Drawings::of_script(&script, &[])?;
         let forks = run.forks.iter().map(|(number, copy)| (Some(*number), copy));
         for (fork, session) in [(None, session)].into_iter().chain(forks) {
-            let charts = Sections::of(session).map_err(|error| error.to_string())?;
-            let drawn = figures(&chapter.lesson, &charts, fork, &drawings.theme);
-            chapter.figures.extend(drawn.map_err(|error| error.to_string())?);
+            let charts = Sections::of(session)?;
+            chapter.figures.extend(figures(&chapter.lesson, &charts, fork, &drawings.theme)?);
         }
         chapter.viewer = run_page::themed(&run, name, &drawings.theme)?;
         chapter.overviews = whole_run(&run, name, &drawings)?;
     }
     if args.live && run.reports.is_empty() {
-        chapter.bundle = live::bundle(&script, &options, &run, &record.inputs()).map_err(|error| error.to_string())?;
+        chapter.bundle = live::bundle(&script, &options, &run, &record.inputs())?;
     }
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));
@@ -210,7 +199,7 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
 }
 
 /// The timeline of a run in both themes, and the resilience chart of a run with faults.
-fn whole_run(run: &Run, name: &str, light: &Drawings) -> Result<Vec<Overview>, String> {
+fn whole_run(run: &Run, name: &str, light: &Drawings) -> Result<Vec<Overview>, CommandError> {
     let mut dark = light.clone();
     dark.theme = light.theme.darkened();
     let timelines = light.svg(run, name)?.zip(dark.svg(run, name)?);

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use host_files::Entry;
 use inputs::files::{Folder, UserFiles, common_folder};
 use script::page::{Form, is_page, is_scenario};
-use simulation::project::ProjectError;
 
+use super::super::error::CommandError;
 use super::super::folder::entries;
-use super::super::mix_ups::help_for_manifests;
+use super::super::mix_ups::hints_for_manifests;
 use super::super::write_stderr;
 use super::course::project_of;
 
@@ -19,25 +19,11 @@ pub(in crate::cli) struct Found {
     pub name: Option<String>,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(in crate::cli) enum NotFound {
-    #[error("there is no file or folder {}", .0.display())]
-    Missing(PathBuf),
-    #[error("{} is neither a page (*.md) nor a script (*.rhai){}", .0.display(), help_for_manifests(.0))]
-    OtherFile(PathBuf),
-    #[error("there is no page (*.md) or script (*.rhai) in {}{}", .0.display(), help_for_manifests(.0))]
-    Empty(PathBuf),
-    #[error("{0}")]
-    Unreadable(String),
-    #[error(transparent)]
-    Project(#[from] ProjectError),
-}
-
 /// Files that stand for their folders.
 const INDEXES: [&str; 3] = ["readme", "index", "_index"];
 
 /// The named files in their order, and those of the named folders.
-pub(in crate::cli) fn find(paths: &[PathBuf]) -> Result<Vec<Found>, NotFound> {
+pub(in crate::cli) fn find(paths: &[PathBuf]) -> Result<Vec<Found>, CommandError> {
     let mut found = Vec::new();
     for path in paths {
         let before = found.len();
@@ -47,23 +33,25 @@ pub(in crate::cli) fn find(paths: &[PathBuf]) -> Result<Vec<Found>, NotFound> {
                 walk(&UserFiles::real().of_script(path, true).folder(path), Path::new(""), &mut found)?;
             }
         } else if !path.exists() {
-            return Err(NotFound::Missing(path.clone()));
+            return Err(CommandError::user(format!("there is no file or folder {}", path.display())));
         } else if is_source(path) {
             let folder = path.canonicalize().ok().and_then(|path| Some(path.parent()?.file_name()?.to_owned()));
             let name = folder.filter(|_| is_index(path)).map(|folder| folder.to_string_lossy().into_owned());
             found.push(Found { path: path.clone(), name });
         } else {
-            return Err(NotFound::OtherFile(path.clone()));
+            let message = format!("{} is neither a page (*.md) nor a script (*.rhai)", path.display());
+            return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
         if found.len() == before {
-            return Err(NotFound::Empty(path.clone()));
+            let message = format!("there is no page (*.md) or script (*.rhai) in {}", path.display());
+            return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
     }
     Ok(found)
 }
 
 /// The chapters in a folder that its project lists, in that order.
-pub(in crate::cli) fn chapters_in(folder: &Path) -> Result<Vec<Found>, NotFound> {
+pub(in crate::cli) fn chapters_in(folder: &Path) -> Result<Vec<Found>, CommandError> {
     let files = UserFiles::real();
     let project = project_of(folder)?;
     let root = project.course_folder();
@@ -109,9 +97,9 @@ fn is_index(path: &Path) -> bool {
 }
 
 /// Adds the pages of a folder, then its scripts. If it has none but an index, its folders are the chapters.
-fn walk(named: &Folder, below: &Path, found: &mut Vec<Found>) -> Result<(), NotFound> {
+fn walk(named: &Folder, below: &Path, found: &mut Vec<Found>) -> Result<(), CommandError> {
     let (mut paths, mut folders) = (Vec::new(), Vec::new());
-    for (path, entry) in entries(named, below).map_err(NotFound::Unreadable)? {
+    for (path, entry) in entries(named, below)? {
         let name = path.file_name().unwrap_or_default();
         match entry {
             Ok(Entry::Folder) if !name.as_encoded_bytes().starts_with(b".") => folders.push(below.join(name)),

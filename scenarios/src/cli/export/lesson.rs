@@ -11,24 +11,30 @@ use artifacts::writer::{self, Batch};
 use figures::chart_request::Sections;
 use wavetank_reports::export::markdown::Picture;
 
+use super::super::error::CommandError;
 use super::super::{print, write_stderr};
 use super::{Files, beside, is_terminal, link, stem};
 
 /// Writes the slides: Marp Markdown with its charts, and a PDF beside it. A name that ends with `.pdf` gets the PDF
 /// alone.
-pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
-    let lesson = Lesson::stored(run).map_err(|error| error.to_string())?;
+pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> Result<Vec<PathBuf>, CommandError> {
+    let lesson = Lesson::stored(run)?;
     let ending = named.and_then(Path::extension).map(|ending| ending.to_ascii_lowercase());
     let path = match (named, ending.as_ref().and_then(|ending| ending.to_str())) {
         (None, _) => run.folder().join("slides.md"),
         (Some(path), _) if is_terminal(path) => path.to_owned(),
         (Some(folder), ending) if folder.is_dir() || ending.is_none() => folder.join("slides.md"),
         (Some(path), Some("md" | "pdf")) => path.to_owned(),
-        (Some(path), _) => return Err(format!("{} ends with neither .md nor .pdf, and is no folder", path.display())),
+        (Some(path), _) => {
+            return Err(CommandError::user(format!(
+                "{} ends with neither .md nor .pdf, and is no folder",
+                path.display()
+            )));
+        }
     };
     report(&lesson, &path);
     let is_pdf = path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("pdf"));
-    let charts = (lesson.end > 0).then(|| Sections::of(run)).transpose().map_err(|error| error.to_string())?;
+    let charts = (lesson.end > 0).then(|| Sections::of(run)).transpose()?;
     let deck = Deck::of(&lesson, charts.as_ref(), &artifacts::charts::theme(run.folder(), fonts)?);
     if is_pdf {
         writer::write(&path, pdf(&deck)?)?;
@@ -42,7 +48,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
     let address = |name: &str| {
         if is_terminal(&path) { run.folder().join(within(name)).display().to_string() } else { within(name) }
     };
-    let marp = deck.marp(&address).map_err(|error| error.to_string())?;
+    let marp = deck.marp(&address)?;
 
     let mut batch = Batch::beside(&place).recognising(deck::is_unchanged);
     let asked =
@@ -71,8 +77,8 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
 }
 
 /// Draws the deck, and says what the PDF lacks.
-fn pdf(deck: &Deck) -> Result<Vec<u8>, String> {
-    let (pdf, missing) = deck.pdf().map_err(|error| error.to_string())?;
+fn pdf(deck: &Deck) -> Result<Vec<u8>, CommandError> {
+    let (pdf, missing) = deck.pdf()?;
     missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     if deck.own_charts().next().is_some() {
         write_stderr(

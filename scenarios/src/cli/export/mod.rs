@@ -22,8 +22,9 @@ use wavetank_reports::export::transcript::{Kind, Piece, pieces};
 use wavetank_reports::export::{asciinema, counts};
 
 use super::book::sources::is_source;
+use super::error::{CommandError, CommandResult};
 use super::which_run::WhichRun;
-use super::{ERROR, FINE, print, write_stderr};
+use super::{FINE, print, write_stderr};
 
 /// Write a run as slides, or in the format of another tool
 #[derive(Debug, Args)]
@@ -78,22 +79,15 @@ const CHARTS: [(&str, &str); 3] = [
     ("resilience.svg", "Ready pods of each workload during the faults"),
 ];
 
-/// Runs the command; returns the exit code.
-pub(super) fn export(args: &ExportArgs) -> u8 {
-    match exported(args) {
-        Ok((files, code)) => {
-            files.iter().for_each(|path| print(&format!("written       {}\n", path.display())));
-            code
-        }
-        Err(problem) => {
-            write_stderr(&format!("error: {problem}"));
-            ERROR
-        }
-    }
+/// Runs the command.
+pub(super) fn export(args: &ExportArgs) -> CommandResult {
+    let (files, code) = exported(args)?;
+    files.iter().for_each(|path| print(&format!("written       {}\n", path.display())));
+    Ok(code)
 }
 
 /// The files, and the exit code of the run if it was made just now.
-fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), String> {
+fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), CommandError> {
     let (run, code) = match args.script.as_deref() {
         Some(script) if is_source(script) && !script.is_dir() || is_scenario(&UserFiles::real(), script) => {
             let (trace, code) = super::run::quietly(script)?;
@@ -108,7 +102,7 @@ fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), String> {
     Ok((written(args, &run)?, code))
 }
 
-fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {
+fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, CommandError> {
     let name = match args.format {
         Format::Slides => return lesson::slides(run, args.file.as_deref(), &args.font),
         Format::Markdown => format!("{}.md", run.name()),
@@ -139,7 +133,7 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {
 
     let mut problem = None;
     let fill = |out: &mut dyn Write| {
-        fill(run, args.format, &path, &page, out).map_err(|why| io::Error::other(problem.insert(why).clone()))
+        fill(run, args.format, &path, &page, out).map_err(|why| io::Error::other(problem.insert(why).to_string()))
     };
     let finished =
         if is_named { batch.finish_with(&path, fill) } else { batch.fill(&name, fill).and_then(|_| batch.finish()) };
@@ -147,11 +141,11 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, String> {
 }
 
 /// The run as Markdown, and the author's pictures.
-fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), String> {
+fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), CommandError> {
     let pictures = CHARTS.iter().filter(|(file, _)| run.folder().join(file).is_file());
     let pictures = pictures.map(|(file, text)| Picture { path: link(run, path, file), text: (*text).into() });
     let pictures: Vec<Picture> = pictures.collect();
-    if let Some(lesson) = Lesson::stored_page(run).map_err(|error| error.to_string())? {
+    if let Some(lesson) = Lesson::stored_page(run)? {
         return Ok(lesson::markdown(run, &lesson, path, &pictures));
     }
     let (mut pieces, mut texts) = (transcript(run)?, BTreeMap::new());
@@ -164,12 +158,12 @@ fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), String> {
     Ok((page, Files::new()))
 }
 
-/// Writes the content, which for Markdown is `page`; the error is a sentence.
-fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Write) -> Result<(), String> {
+/// Writes the content, which for Markdown is `page`.
+fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Write) -> Result<(), CommandError> {
     let plain = |result: io::Result<()>| match result {
         // As with `| head`.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        other => other.map_err(|error| format!("cannot write {}: {error}", path.display())),
+        other => other.map_err(|error| CommandError::user(format!("cannot write {}: {error}", path.display()))),
     };
     match format {
         Format::Markdown => plain(out.write_all(page.as_bytes())),
@@ -184,7 +178,7 @@ fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Wri
             each(run, &mut |record| log.take(record)).and_then(plain)
         }
         Format::Perfetto => {
-            let mut trace = Perfetto::new(run.setup(), run.zero(), out).map_err(|error| error.to_string())?;
+            let mut trace = Perfetto::new(run.setup(), run.zero(), out)?;
             each(run, &mut |record| trace.take(record)).and_then(plain)?;
             plain(trace.finish())
         }
@@ -199,7 +193,7 @@ fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Wri
 }
 
 /// Passes all records on; the inner result is the first error of `take`.
-fn each(run: &Stored, take: &mut dyn FnMut(&Record) -> io::Result<()>) -> Result<io::Result<()>, String> {
+fn each(run: &Stored, take: &mut dyn FnMut(&Record) -> io::Result<()>) -> Result<io::Result<()>, CommandError> {
     let mut result = Ok(());
     run.each_record(|record| {
         if result.is_ok() {
@@ -209,9 +203,8 @@ fn each(run: &Stored, take: &mut dyn FnMut(&Record) -> io::Result<()>) -> Result
     Ok(result)
 }
 
-fn transcript(run: &Stored) -> Result<Vec<Piece>, String> {
-    let text =
-        run.file("transcript.txt").ok_or_else(|| LessonError::NoTranscript(run.folder().to_owned()).to_string())?;
+fn transcript(run: &Stored) -> Result<Vec<Piece>, CommandError> {
+    let text = run.file("transcript.txt").ok_or_else(|| LessonError::NoTranscript(run.folder().to_owned()))?;
     Ok(pieces(&text))
 }
 
@@ -239,7 +232,7 @@ fn beside(run: &Stored, page: &Path) -> bool {
     folder.canonicalize().is_ok_and(|folder| run.folder().canonicalize().is_ok_and(|run| run == folder))
 }
 
-fn chart_copies(run: &Stored, page: &Path) -> Result<Files, String> {
+fn chart_copies(run: &Stored, page: &Path) -> Result<Files, CommandError> {
     if is_terminal(page) || beside(run, page) {
         return Ok(Vec::new());
     }

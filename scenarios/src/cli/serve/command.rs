@@ -6,6 +6,7 @@ use std::process::{Child, Command};
 use script::Interrupt;
 
 use super::credentials::Credentials;
+use crate::cli::error::CommandError;
 use crate::cli::{ERROR, FINE, signals};
 
 pub(super) struct Running {
@@ -15,8 +16,11 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// The error is a sentence.
-    pub(super) fn start(program: &OsStr, arguments: &[OsString], credentials: &Credentials) -> Result<Self, String> {
+    pub(super) fn start(
+        program: &OsStr,
+        arguments: &[OsString],
+        credentials: &Credentials,
+    ) -> Result<Self, CommandError> {
         let mut command = Command::new(program);
         command.args(arguments).envs(credentials.kubeconfig()).envs(credentials.etcdctl());
         let child = command.spawn().map_err(|error| format!("cannot run {}: {error}", program.to_string_lossy()))?;

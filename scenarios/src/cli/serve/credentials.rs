@@ -9,6 +9,8 @@ use https::Server;
 use https::access::{Access, MARK};
 use tempfile::NamedTempFile;
 
+use crate::cli::error::CommandError;
+
 pub(super) struct Credentials {
     kubeconfig: CredentialFile,
     /// Certificates of etcd's client and of the authority.
@@ -26,7 +28,7 @@ impl Credentials {
         for_command: bool,
         access: &Access,
         server: &Server,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, CommandError> {
         let path = kubeconfig.or((!for_command).then_some(Path::new("wavetank.kubeconfig")));
         let beside = |extension: &str| path.map(|path| path.with_extension(extension));
         let [certificates, key] = access.etcd_files();
@@ -65,7 +67,7 @@ struct CredentialFile {
 
 impl CredentialFile {
     /// Without a path it is a temporary one.
-    fn write(path: Option<&Path>, text: &str) -> Result<Self, String> {
+    fn write(path: Option<&Path>, text: &str) -> Result<Self, CommandError> {
         let Some(path) = path else {
             let wrong = |error| format!("cannot write a temporary file for credentials: {error}");
             let mut file = NamedTempFile::new().map_err(wrong)?;
@@ -76,11 +78,11 @@ impl CredentialFile {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if File::open(&path).is_ok_and(|old| matches!(old.try_lock(), Err(TryLockError::WouldBlock))) {
             let help = "end it, or choose another file with --kubeconfig";
-            return Err(format!("{} belongs to a cluster that is running: {help}", path.display()));
+            return Err(CommandError::user(format!("{} belongs to a cluster that is running: {help}", path.display())));
         }
         if path.exists() && !artifacts::files::read(&path).is_ok_and(|old| old.starts_with(MARK)) {
             let help = "it was not written by wavetank, or has been changed; choose another file with --kubeconfig";
-            return Err(format!("{} exists: {help}", path.display()));
+            return Err(CommandError::user(format!("{} exists: {help}", path.display())));
         }
         let wrong = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
         let mut file = NamedTempFile::new_in(path.parent().unwrap_or(Path::new("."))).map_err(wrong)?;

@@ -8,8 +8,8 @@ use script::{Options, Plans, Run, Script};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{calendar, json};
 
-use super::super::terminal::{Terminal, coloured};
-use super::super::write_stderr;
+use super::super::error::CommandError;
+use super::super::terminal::{Terminal, report_errors};
 
 /// [ns]
 const SECOND: i64 = 1_000_000_000;
@@ -27,7 +27,11 @@ pub(super) struct Started {
 }
 
 /// A run that ends no later than the `clock` shows. Errors of the script are printed.
-pub(super) fn in_the_past(script: &Script, options: &Options, clock: impl Fn() -> i64) -> Result<Started, String> {
+pub(super) fn in_the_past(
+    script: &Script,
+    options: &Options,
+    clock: impl Fn() -> i64,
+) -> Result<Started, CommandError> {
     let mut begin = clock().div_euclid(SECOND);
     let mut started = from_date(script, options, begin)?;
 
@@ -43,18 +47,18 @@ pub(super) fn in_the_past(script: &Script, options: &Options, clock: impl Fn() -
 }
 
 /// `begin`: [s since 1970]
-fn from_date(script: &Script, options: &Options, begin: i64) -> Result<Started, String> {
+fn from_date(script: &Script, options: &Options, begin: i64) -> Result<Started, CommandError> {
     let date = calendar::rfc3339(begin);
     let mut options = options.clone();
     options.overrides.date = Some(date.clone());
     let (run, plans) = script::run_keeping_plans(&UserFiles::real(), script, &options, Box::new(Terminal::new(true)));
-    run.reports.iter().for_each(|report| write_stderr(&report.render(coloured(&std::io::stderr()))));
+    report_errors(&run);
 
     let Some(world) = run.session.as_ref().filter(|_| run.reports.is_empty()).map(|session| session.world()) else {
         return Ok(Started { run, plans, date, reached: None });
     };
     if world.setup().only_etcd {
-        return Err(format!("the cluster of {} has no API server", script.name));
+        return Err(CommandError::user(format!("the cluster of {} has no API server", script.name)));
     }
 
     let shown = |at| json::unix(world.setup().wall(at));

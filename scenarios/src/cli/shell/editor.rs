@@ -1,30 +1,30 @@
 //! The user's own editor, on a temporary copy of a simulated file.
 
 use std::path::Path;
-use std::process::{Command, ExitStatus};
+use std::process::Command;
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum EditorError {
-    #[error("cannot use a temporary file: {0}")]
-    File(#[from] std::io::Error),
-    #[error("cannot start the editor `{0}`: {1}\nhelp: name yours in the variable EDITOR")]
-    Start(String, std::io::Error),
-    #[error("the editor has ended with {0}; nothing is changed")]
-    Failed(ExitStatus),
-}
+use crate::cli::error::CommandError;
 
 /// The text as the user leaves it. The ending of `name` tells the editor its language.
-pub(super) fn edited(name: &str, text: &str) -> Result<String, EditorError> {
-    let folder = tempfile::tempdir()?;
+pub(super) fn edited(name: &str, text: &str) -> Result<String, CommandError> {
+    let folder = tempfile::tempdir().map_err(unusable_file)?;
     let ending = Path::new(name).extension().filter(|it| it.as_encoded_bytes().iter().all(u8::is_ascii_alphanumeric));
     let file = folder.path().join("wavetank").with_extension(ending.unwrap_or("yaml".as_ref()));
-    std::fs::write(&file, text)?;
+    std::fs::write(&file, text).map_err(unusable_file)?;
     let named = ["VISUAL", "EDITOR"].into_iter().filter_map(|name| std::env::var_os(name)?.into_string().ok());
     let editor = named.into_iter().find(|it| !it.trim().is_empty()).unwrap_or_else(|| "vi".to_owned());
     let mut words = editor.split_whitespace();
     let status = Command::new(words.next().unwrap_or_default()).args(words).arg(&file).status();
-    match status.map_err(|error| EditorError::Start(editor.clone(), error))? {
-        status if status.success() => Ok(artifacts::files::read(&file).map_err(std::io::Error::other)?),
-        status => Err(EditorError::Failed(status)),
+    let status = status.map_err(|error| {
+        CommandError::user(format!("cannot start the editor `{editor}`: {error}"))
+            .with_hint("name yours in the variable EDITOR")
+    })?;
+    if !status.success() {
+        return Err(CommandError::user(format!("the editor has ended with {status}; nothing is changed")));
     }
+    artifacts::files::read(&file).map_err(unusable_file)
+}
+
+fn unusable_file(error: impl std::fmt::Display) -> CommandError {
+    CommandError::user(format!("cannot use a temporary file: {error}"))
 }

@@ -11,7 +11,7 @@ use rustyline::{CompletionType, Config, Context, Editor, ExternalPrinter};
 use script::Interrupt;
 use script::console::{Action, Console, Input, Pace};
 
-use super::super::{print, signals, write_stderr};
+use super::super::{print, signals};
 use super::{editor, save, text};
 
 /// Time between two steps of the cluster.
@@ -145,7 +145,7 @@ fn carry_out(console: &mut Console, input: Input, interrupt: &Interrupt) -> bool
             let input = match edited {
                 Ok(saved) => Input::Edited((saved != edit.text).then_some(saved)),
                 Err(error) => {
-                    write_stderr(&format!("error: {error}"));
+                    error.report();
                     Input::Wait(0)
                 }
             };

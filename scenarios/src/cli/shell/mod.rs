@@ -11,13 +11,14 @@ use std::path::{Path, PathBuf};
 use artifacts::writer::{self, Readers};
 use clap::Args;
 use inputs::files::UserFiles;
-use script::console::{Action, Console, Input, LinkError, OpenError, Pace, Record, Reply, Source, Start};
+use script::console::{Action, Console, Input, Pace, Record, Reply, Source, Start};
 use simulation::transcript::{Kind, Line};
 use wavetank_engine::kernel::hash_bytes;
 
+use super::error::{CommandError, CommandResult};
 use super::run::CommonArgs;
 use super::terminal::coloured;
-use super::{CRASHED, ERROR, FINE, print, signals, write_stderr};
+use super::{FINE, print, signals};
 
 /// Type commands into a simulated cluster, or do the exercises of a page
 #[derive(Debug, Args)]
@@ -50,44 +51,19 @@ pub(super) struct ShellArgs {
     common: CommonArgs,
 }
 
-#[derive(Debug, thiserror::Error)]
-enum Error {
-    #[error("error: {0}")]
-    Arguments(String),
-    #[error("error: {0}")]
-    Link(#[from] LinkError),
-    #[error(transparent)]
-    Open(#[from] OpenError),
-    #[error("error: cannot read standard input: {0}")]
-    Input(#[from] std::io::Error),
-    #[error("error: cannot use the terminal: {0}")]
-    Terminal(#[from] rustyline::error::ReadlineError),
-}
-
 /// Seeds of students are short enough to be read out.
 const STUDENT_SEEDS: u64 = 1_000_000;
 
-/// Runs the command; returns the exit code.
-pub(super) fn shell(args: &ShellArgs) -> u8 {
-    match run(args) {
-        Ok(has_assumptions) => args.common.strict.exit_code(FINE, has_assumptions),
-        Err(error) => {
-            write_stderr(&error.to_string());
-            if matches!(error, Error::Open(OpenError::Crash(_))) { CRASHED } else { ERROR }
-        }
-    }
-}
-
-/// Returns whether the session has assumed anything.
-fn run(args: &ShellArgs) -> Result<bool, Error> {
-    let mut options = args.common.options(true).map_err(Error::Arguments)?;
+/// Runs the command.
+pub(super) fn shell(args: &ShellArgs) -> CommandResult {
+    let mut options = args.common.options(true)?;
     let is_interactive = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if is_interactive {
-        options.interrupt = signals::catch_each_interrupt()?;
+        options.interrupt = signals::catch_each_interrupt().map_err(unreadable_input)?;
     }
     let interrupt = options.interrupt.clone();
-    let script = args.script.as_deref().map(super::mix_ups::read_script).transpose();
-    let source = match script.map_err(|error| Error::Arguments(error.to_string()))? {
+    let script = args.script.as_deref().map(super::mix_ups::read_script).transpose()?;
+    let source = match script {
         Some(script) => Source { files: UserFiles::real(), script, options },
         None => Source::empty(UserFiles::real(), options),
     };
@@ -105,17 +81,23 @@ fn run(args: &ShellArgs) -> Result<bool, Error> {
     let (mut console, reply) = Console::open(source, record)?;
     print(&text(&reply));
     if is_interactive {
-        keyboard::converse(&mut console, &interrupt)?
+        keyboard::converse(&mut console, &interrupt)
+            .map_err(|error| CommandError::user(format!("cannot use the terminal: {error}")))?
     } else {
         read_lines(&mut console)?
     }
-    Ok(console.has_assumptions())
+    Ok(args.common.strict.exit_code(FINE, console.has_assumptions()))
+}
+
+fn unreadable_input(error: std::io::Error) -> CommandError {
+    CommandError::user(format!("cannot read standard input: {error}"))
 }
 
 /// Types the lines of standard input. Time passes as in a page, so the same lines give the same output.
-fn read_lines(console: &mut Console) -> Result<(), Error> {
+fn read_lines(console: &mut Console) -> Result<(), CommandError> {
     for line in std::io::stdin().lock().split(b'\n') {
-        let line = String::from_utf8_lossy(&line?).trim_start_matches('\u{feff}').trim_end_matches('\r').to_owned();
+        let line = line.map_err(unreadable_input)?;
+        let line = String::from_utf8_lossy(&line).trim_start_matches('\u{feff}').trim_end_matches('\r').to_owned();
         print(&text(&Reply::of(Kind::Command, &format!("{}{line}", console.prompt().unwrap_or_else(|| "$ ".into())))));
         let (recorded, reply) = (console.record().inputs.len(), console.input(Input::Line(line)));
         print(&text(&reply));
@@ -123,7 +105,7 @@ fn read_lines(console: &mut Console) -> Result<(), Error> {
             Some(Action::Exit) => break,
             Some(Action::Save { file, text }) => save(&file, &text),
             Some(Action::Edit(_)) => {
-                write_stderr("error: an editor needs a terminal; use sed, or a here-document");
+                CommandError::user("an editor needs a terminal; use sed, or a here-document").report();
                 print(&text(&console.input(Input::Wait(0))));
             }
             Some(Action::Clear) | None => {}
@@ -145,6 +127,6 @@ fn text(reply: &Reply) -> String {
 fn save(file: &str, text: &str) {
     match writer::create(Path::new(file), text, Readers::Usual) {
         Ok(()) => print(&format!("wrote {file}; `wavetank run {file} --update` adds the outputs\n")),
-        Err(error) => write_stderr(&format!("error: {error}")),
+        Err(error) => _ = CommandError::from(error).report(),
     }
 }

@@ -11,10 +11,11 @@ use sweep::results::Results;
 use sweep::run::{Task, run_with};
 
 use super::{ERROR, Prepared};
+use crate::cli::error::CommandError;
 
 /// Maximum number of configurations that are all tried. Of more, each value of each setting is.
 const MAX_CONFIGURATIONS: usize = 64;
-const HELP: &str = "help: keep them and choose another folder with --out, or delete them with --restart";
+const HINT: &str = "keep them and choose another folder with --out, or delete them with --restart";
 
 /// Adds the files of the sweep's configurations to the inputs of the command. The submission itself tries the first of
 /// the `open` runs.
@@ -33,7 +34,7 @@ pub(super) fn read_inputs(prepared: &Prepared, open: &[Task]) {
 }
 
 /// Refuses results that do not belong to this sweep.
-pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[Task]) -> Result<(), String> {
+pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[Task]) -> Result<(), CommandError> {
     let Some(first) = results.sources.first() else { return Ok(()) };
     let found = results.finder(&prepared.header.grid);
     let finished =
@@ -53,10 +54,13 @@ pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[T
 
     for source in &results.sources {
         let same = prepared.header.check_same_runs(&source.header);
-        same.map_err(|why| format!("the results in {} {why}\n{HELP}", source.path.display()))?;
+        same.map_err(|why| {
+            CommandError::user(format!("the results in {} {why}", source.path.display())).with_hint(HINT)
+        })?;
     }
-    let folder = prepared.folder.display();
-    changed.map_or(Ok(()), |name| Err(format!("the results in {folder} were made before {name} was changed\n{HELP}")))
+    let Some(name) = changed else { return Ok(()) };
+    let message = format!("the results in {} were made before {name} was changed", prepared.folder.display());
+    Err(CommandError::user(message).with_hint(HINT))
 }
 
 fn inputs_of(prepared: &Prepared, task: &Task) -> Inputs {

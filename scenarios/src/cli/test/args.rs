@@ -9,6 +9,7 @@ use simulation::duration::{self, Nanos};
 use sweep::plan::Shard;
 use sweep::seeds::SeedList;
 
+use crate::cli::error::CommandError;
 use crate::cli::run::CommonArgs;
 use crate::cli::shell_words::{path_word, word};
 use crate::cli::{asking, assignment, threads};
@@ -113,34 +114,29 @@ pub(super) enum Unreferenced {
     Delete,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum ReportError {
-    #[error("--json and --report cannot both be printed; name a file for the report with -o")]
-    BothPrinted,
-    #[error("-o names the file of --report junit; GitHub reads annotations from what is printed")]
-    NotForFiles,
-    #[error("cannot write the report to {}: it is a folder", .0.display())]
-    IsFolder(PathBuf),
-    #[error("cannot write the report to {}: its folder does not exist", .0.display())]
-    NoFolder(PathBuf),
-}
-
 impl TestArgs {
     /// Checks before the tests run that the report can be written.
-    pub(super) fn check_report(&self) -> Result<(), ReportError> {
+    pub(super) fn check_report(&self) -> Result<(), CommandError> {
         if self.json && self.prints_junit() {
-            return Err(ReportError::BothPrinted);
+            return Err(CommandError::user(
+                "--json and --report cannot both be printed; name a file for the report with -o",
+            ));
         }
 
         let Some(out) = &self.out else { return Ok(()) };
         if !self.report.contains(&ReportFormat::Junit) {
-            return Err(ReportError::NotForFiles);
+            return Err(CommandError::user(
+                "-o names the file of --report junit; GitHub reads annotations from what is printed",
+            ));
         }
         if out.is_dir() {
-            return Err(ReportError::IsFolder(out.clone()));
+            return Err(CommandError::user(format!("cannot write the report to {}: it is a folder", out.display())));
         }
         if !folder_of(out).is_dir() {
-            return Err(ReportError::NoFolder(out.clone()));
+            return Err(CommandError::user(format!(
+                "cannot write the report to {}: its folder does not exist",
+                out.display()
+            )));
         }
         Ok(())
     }
@@ -149,7 +145,7 @@ impl TestArgs {
         self.report.contains(&ReportFormat::Junit) && self.out.is_none()
     }
 
-    pub(super) fn options(&self, is_page: bool) -> Result<Options, String> {
+    pub(super) fn options(&self, is_page: bool) -> Result<Options, CommandError> {
         let mut options = self.common.options(is_page)?;
         options.settings.clone_from(&self.set);
         options.overrides.profile.clone_from(&self.profile);

@@ -8,6 +8,7 @@ use script::{FailedCheck, Interrupt, Place, Run};
 use simulation::duration;
 
 use super::parallel::TIMED_OUT;
+use crate::cli::error::{CommandError, ErrorKind};
 use crate::cli::{ASSUMED, CRASHED, ERROR, FAILED};
 
 #[derive(Debug)]
@@ -103,6 +104,17 @@ impl Failure {
     pub fn prepend(&mut self, lines: &str) {
         self.text.insert_str(0, lines);
         self.coloured.insert_str(0, lines);
+    }
+}
+
+impl From<CommandError> for Failure {
+    fn from(error: CommandError) -> Failure {
+        let kind = match error.kind() {
+            ErrorKind::User => Kind::Error,
+            ErrorKind::Crash => Kind::Crashed,
+            ErrorKind::Interrupted { .. } => Kind::Interrupted,
+        };
+        Failure::new(kind, error)
     }
 }
 

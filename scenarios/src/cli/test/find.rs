@@ -9,9 +9,10 @@ use inputs::files::{Folder, Refusal, UserFiles};
 use script::page::{is_marked, is_page, is_scenario};
 
 use super::super::book::course::project_of;
-use super::super::book::sources::{NotFound, chapters_in};
+use super::super::book::sources::chapters_in;
+use super::super::error::CommandError;
 use super::super::folder::entries;
-use super::super::mix_ups::help_for_manifests;
+use super::super::mix_ups::hints_for_manifests;
 use super::super::write_stderr;
 
 /// Files found below the paths.
@@ -29,8 +30,8 @@ pub(super) struct Found {
     outputs: BTreeSet<PathBuf>,
 }
 
-/// Finds scripts; the error is a sentence for the user.
-pub(super) fn find(paths: &[PathBuf]) -> Result<Found, String> {
+/// Finds scripts.
+pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
     let mut found = Found::default();
     for path in paths {
         match path.is_dir() {
@@ -38,7 +39,7 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, String> {
                 let before = found.scripts.len();
                 walk(&UserFiles::real().folder(path), Path::new(""), &mut found)?;
                 let marked = BTreeSet::from_iter(found.scripts.iter().map(|path| path.canonicalize().ok()));
-                let chapters = chapters(path).map_err(|error| error.to_string())?;
+                let chapters = chapters(path)?;
                 found.scripts.extend(chapters.into_iter().filter(|path| !marked.contains(&path.canonicalize().ok())));
                 // Nothing says that a scenario is meant for wavetank, so other tests come first.
                 let scenarios = std::mem::take(&mut found.scenarios);
@@ -50,25 +51,26 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, String> {
                 found.scripts.push(path.clone());
             }
             false if path.is_file() => {
-                return Err(format!(
-                    "{} is not a script or a page: the name must end in .rhai, .md, .mdx or .adoc{}",
-                    path.display(),
-                    help_for_manifests(path)
-                ));
+                let message = format!(
+                    "{} is not a script or a page: the name must end in .rhai, .md, .mdx or .adoc",
+                    path.display()
+                );
+                return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
             }
-            false => return Err(format!("there is no file or folder {}", path.display())),
+            false => return Err(CommandError::user(format!("there is no file or folder {}", path.display()))),
         }
     }
     if found.scripts.is_empty() && found.refused.is_empty() {
-        let help = paths.first().map(|path| help_for_manifests(path)).unwrap_or_default();
+        let hints = paths.iter().take(1).flat_map(|path| hints_for_manifests(path));
         let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
-        return Err(format!("there is no script (*.rhai) or page for wavetank (*.md) in {}{help}", paths.join(", ")));
+        let message = format!("there is no script (*.rhai) or page for wavetank (*.md) in {}", paths.join(", "));
+        return Err(CommandError::user(message).with_hints(hints));
     }
     Ok(found)
 }
 
 /// The chapters of a course in a folder. Its project's file says that they are meant for wavetank.
-pub(super) fn chapters(folder: &Path) -> Result<Vec<PathBuf>, NotFound> {
+pub(super) fn chapters(folder: &Path) -> Result<Vec<PathBuf>, CommandError> {
     // Each test reports a project's file that cannot be read.
     if project_of(folder).is_err() {
         return Ok(Vec::new());
@@ -90,7 +92,7 @@ fn is_marked_page(path: &Path) -> bool {
     is_page(&path.to_string_lossy()) && files::read(path).is_ok_and(|text| is_marked(&text))
 }
 
-fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), String> {
+fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), CommandError> {
     let mut entries = entries(named, below)?;
     if entries.iter().any(|(path, entry)| path.ends_with(RUN.manifest) && matches!(entry, Ok(Entry::File { .. }))) {
         found.outputs.extend(writer::written_in(&named.path.join(below), &RUN));
@@ -145,7 +147,7 @@ mod tests {
         };
         assert_eq!(names(&found.scripts), ["a.rhai", "b.rhai", "deep/c.rhai", "lab.md"]);
         assert_eq!(names(&found.orphans), ["gone.transcript.txt", "lost.snapshot"]);
-        assert!(find(&[folder.join("nowhere")]).unwrap_err().contains("no file or folder"));
-        assert!(find(&[folder.join("a.trace")]).unwrap_err().contains("is not a script"));
+        assert!(find(&[folder.join("nowhere")]).unwrap_err().to_string().contains("no file or folder"));
+        assert!(find(&[folder.join("a.trace")]).unwrap_err().to_string().contains("is not a script"));
     }
 }

@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
+use super::super::error::CommandError;
 use super::outcome::{Outcome, with_slashes};
 use crate::cli::strict;
 
 /// The text of the report.
-pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, String> {
+pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, CommandError> {
     let mut suite = TestSuite::new("wavetank test");
     suite.set_time(took);
     for outcome in outcomes {
@@ -39,7 +40,7 @@ pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, Str
     }
     let mut report = Report::new("wavetank");
     report.set_time(took).add_test_suite(suite);
-    report.to_string().map_err(|error| format!("cannot write the report: {error}"))
+    report.to_string().map_err(|error| CommandError::user(format!("cannot write the report: {error}")))
 }
 
 /// Removes the two non-characters that XML forbids; the library already removes control characters.

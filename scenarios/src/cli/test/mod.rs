@@ -26,8 +26,6 @@ mod run_files;
 mod suite;
 mod trial;
 
-use std::error::Error;
-
 use artifacts::writer;
 
 use self::args::ReportFormat;
@@ -35,18 +33,12 @@ pub(super) use self::args::TestArgs;
 use self::console::Console;
 use self::plan::Plan;
 use self::suite::Suite;
+use super::error::CommandResult;
 use super::run::clock;
-use super::{ERROR, print, print_json, signals, threads, write_stderr};
+use super::{print, print_json, signals, threads};
 
-/// Runs the command; returns the exit code.
-pub(super) fn test(args: &TestArgs) -> u8 {
-    run_and_report(args).unwrap_or_else(|error| {
-        write_stderr(&format!("error: {error}"));
-        ERROR
-    })
-}
-
-fn run_and_report(args: &TestArgs) -> Result<u8, Box<dyn Error>> {
+/// Runs the command.
+pub(super) fn test(args: &TestArgs) -> CommandResult {
     args.check_report()?;
     let plan = Plan::of(args)?;
     let pool = threads::pool_for_tests(args.jobs, plan.runs().count())?;

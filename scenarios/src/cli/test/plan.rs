@@ -1,6 +1,5 @@
 //! Selects the tests, and gives each its settings: those of the flags, or else of the table `[test]` of its project.
 
-use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,7 +8,6 @@ use inputs::files::{Refusal, UserFiles};
 use script::{Options, is_page};
 use simulation::duration;
 use simulation::project::ProjectFile;
-use sweep::plan::Shard;
 use sweep::seeds::SeedList;
 
 use super::args::{TestArgs, folder_of};
@@ -17,6 +15,7 @@ use super::find::{Found, find};
 use super::obsolete::Obsolete;
 use super::outcome::with_slashes;
 use super::page;
+use crate::cli::error::CommandError;
 use crate::cli::{asking, seeds};
 
 pub(super) struct Plan {
@@ -39,18 +38,8 @@ pub(super) struct Test {
     pub is_strict: bool,
 }
 
-#[derive(Debug, thiserror::Error)]
-enum NoTests {
-    #[error("no tests are named\nhelp: name scripts, pages or folders, or set `paths` in [test] of wavetank.toml")]
-    Named,
-    #[error("--filter matches no test\nhelp: it is searched for in paths such as {example}")]
-    Filter { example: String },
-    #[error("the shard {shard} has no test: the selection has only {}\nhelp: use fewer shards", counted(*.tests, "test"))]
-    Shard { shard: Shard, tests: usize },
-}
-
 impl Plan {
-    pub fn of(args: &TestArgs) -> Result<Plan, Box<dyn Error>> {
+    pub fn of(args: &TestArgs) -> Result<Plan, CommandError> {
         // The search follows symlinks into the allowed folders.
         args.common.allowed.apply()?;
         let found = find(&paths(args)?)?;
@@ -61,7 +50,7 @@ impl Plan {
         let scripts = Vec::from_iter(found.scripts.iter().filter(|path| selection.takes(path)));
         let refused = Vec::from_iter(found.refused.iter().filter(|(path, _)| selection.takes(path)).cloned());
         if scripts.is_empty() && refused.is_empty() {
-            return Err(selection.why_empty(&found).into());
+            return Err(selection.why_empty(&found));
         }
 
         let mut obsolete = Obsolete::all(&found.orphans);
@@ -85,7 +74,7 @@ impl Plan {
 }
 
 impl Test {
-    fn new(path: &Path, args: &TestArgs) -> Result<Test, Box<dyn Error>> {
+    fn new(path: &Path, args: &TestArgs) -> Result<Test, CommandError> {
         let files = UserFiles::real();
         let folder = folder_of(path);
         // The run reports a file that cannot be read, as an error of this test alone.
@@ -131,16 +120,20 @@ impl Selection<'_> {
         self.args.shard.is_none_or(|shard| shard.has(self.matched - 1))
     }
 
-    fn why_empty(&self, found: &Found) -> NoTests {
+    fn why_empty(&self, found: &Found) -> CommandError {
         if let Some(shard) = self.args.shard.filter(|_| self.matched > 0) {
-            return NoTests::Shard { shard, tests: self.matched };
+            let message =
+                format!("the shard {shard} has no test: the selection has only {}", counted(self.matched, "test"));
+            return CommandError::user(message).with_hint("use fewer shards");
         }
         let first = found.scripts.first().or(found.refused.first().map(|(path, _)| path));
-        NoTests::Filter { example: with_slashes(first.expect("a search that finds nothing is an error")) }
+        let example = with_slashes(first.expect("a search that finds nothing is an error"));
+        CommandError::user("--filter matches no test")
+            .with_hint(format!("it is searched for in paths such as {example}"))
     }
 }
 
-fn paths(args: &TestArgs) -> Result<Vec<PathBuf>, Box<dyn Error>> {
+fn paths(args: &TestArgs) -> Result<Vec<PathBuf>, CommandError> {
     if !args.paths.is_empty() {
         return Ok(args.paths.clone());
     }
@@ -149,7 +142,11 @@ fn paths(args: &TestArgs) -> Result<Vec<PathBuf>, Box<dyn Error>> {
     if paths.is_empty() {
         paths = super::find::chapters(&project.course_folder().path.join("."))?;
     }
-    if paths.is_empty() { Err(NoTests::Named.into()) } else { Ok(paths) }
+    if paths.is_empty() {
+        return Err(CommandError::user("no tests are named")
+            .with_hint("name scripts, pages or folders, or set `paths` in [test] of wavetank.toml"));
+    }
+    Ok(paths)
 }
 
 /// The report must not replace a script or a snapshot, even one whose test does not run.

@@ -38,7 +38,7 @@ impl Change {
     pub fn write(&self, test: &Path) -> Result<bool, Failure> {
         match self {
             Change::Snapshot { new, .. } => new.write(test).map(|()| true).map_err(Failure::error),
-            Change::Page(run) => write_outputs(run, test).map_err(Failure::error),
+            Change::Page(run) => Ok(write_outputs(run, test)?),
         }
     }
 }

@@ -22,7 +22,8 @@ use self::download::Client;
 use self::named::Named;
 use self::save::Saver;
 use self::state::{State, Status};
-use super::{ERROR, FAILED, FINE, print, print_json, write_stderr};
+use super::error::{CommandError, CommandResult};
+use super::{ERROR, FAILED, FINE, print, print_json};
 
 /// Maximum number of downloads of one command.
 const MAX_DOWNLOADS: usize = 1_000;
@@ -68,16 +69,17 @@ pub(super) struct UrlsArgs {
     json: bool,
 }
 
-pub(super) fn urls(args: &UrlsArgs) -> u8 {
+pub(super) fn urls(args: &UrlsArgs) -> CommandResult {
     let (named, errors) = named::find(&args.paths, &args.url);
-    errors.iter().for_each(|error| write_stderr(&format!("error: {error}")));
+    let code = errors.iter().map(CommandError::report).fold(FINE, u8::max);
     let mut states: Vec<State> = named.iter().map(|named| State::of(named, &args.allow_host)).collect();
 
     let is_wanted = |state: &State| args.fetch && (state.status == Status::Missing || args.update && state.is_fetched);
     let wanted = states.iter().filter(|state| is_wanted(state)).count();
     if wanted > MAX_DOWNLOADS {
-        write_stderr(&format!("error: {wanted} URLs are more than the limit of {MAX_DOWNLOADS}; name fewer pages"));
-        return ERROR;
+        return Err(CommandError::user(format!(
+            "{wanted} URLs are more than the limit of {MAX_DOWNLOADS}; name fewer pages"
+        )));
     }
 
     let mut saver = Saver::new(Client::new(&args.allow_host, args.timeout), args.update, &named);
@@ -97,13 +99,13 @@ pub(super) fn urls(args: &UrlsArgs) -> u8 {
     }
 
     let has = |status| states.iter().any(|state| state.status == status);
-    if !errors.is_empty() || has(Status::Failed) {
+    Ok(code.max(if has(Status::Failed) {
         ERROR
     } else if has(Status::Changed) || args.check && has(Status::Missing) {
         FAILED
     } else {
         FINE
-    }
+    }))
 }
 
 fn print_entry(named: &Named, state: &State) {

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
+use diagnostics::Place;
 use inputs::files::UserFiles;
 use page::{Directive, Page, Step, UrlFinder, UrlUse};
 use script::Script;
 use script::page::{Form, apply_course, is_page, is_scenario, start_folder};
-use simulation::project::{ProjectError, ProjectFile};
+use simulation::project::ProjectFile;
 use simulation::web::{Repository, URLS, Web, saved_pages};
 
 use super::hosts;
+use crate::cli::error::CommandError;
 
 /// Folders that programs fill.
 const SKIPPED: [&str; 4] = ["node_modules", "out", "target", URLS];
@@ -27,18 +29,6 @@ pub(super) struct Named {
     pub folder: PathBuf,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum FindError {
-    #[error("there is no page (*.md) or script (*.rhai) in {}", .0.display())]
-    Empty(PathBuf),
-    #[error("{0}")]
-    Unreadable(String),
-    #[error("{}:{}: {}", .0.display(), .1.line, .1.text)]
-    Directive(PathBuf, page::DirectiveError),
-    #[error(transparent)]
-    Project(#[from] ProjectError),
-}
-
 /// A URL where it is named.
 struct Mention {
     url: String,
@@ -47,18 +37,21 @@ struct Mention {
 }
 
 /// The URLs of these paths, sorted; or else the `given` ones, for these paths.
-pub(super) fn find(paths: &[PathBuf], given: &[String]) -> (Vec<Named>, Vec<FindError>) {
+pub(super) fn find(paths: &[PathBuf], given: &[String]) -> (Vec<Named>, Vec<CommandError>) {
     // Saved files are read here and may be replaced later, so they are no inputs.
     let files = UserFiles::real().unrecorded();
     let mut all = BTreeMap::new();
     let mut errors = Vec::new();
     for path in paths {
         let sources = sources(&files, path);
-        errors.extend(sources.is_empty().then(|| FindError::Empty(path.clone())));
+        if sources.is_empty() {
+            errors
+                .push(CommandError::user(format!("there is no page (*.md) or script (*.rhai) in {}", path.display())));
+        }
         errors.extend(sources.iter().filter_map(|source| add(&files, source, given, &mut all).err()));
     }
 
-    errors.dedup_by_key(|error| error.to_string());
+    errors.dedup();
     (all.into_values().collect(), errors)
 }
 
@@ -83,8 +76,8 @@ fn add(
     path: &Path,
     given: &[String],
     all: &mut BTreeMap<(String, PathBuf), Named>,
-) -> Result<(), FindError> {
-    let script = Script::read_with(files, path).map_err(FindError::Unreadable)?;
+) -> Result<(), CommandError> {
+    let script = Script::read_with(files, path)?;
     let files = files.of_script(&script.folder, script.is_page());
     let project = ProjectFile::find(&files, &script.folder)?;
 
@@ -110,11 +103,12 @@ fn add(
     Ok(())
 }
 
-fn mentions(files: &UserFiles, script: &Script, project: &ProjectFile) -> Result<Vec<Mention>, FindError> {
+fn mentions(files: &UserFiles, script: &Script, project: &ProjectFile) -> Result<Vec<Mention>, CommandError> {
     let mut reader = Reader::default();
     let path = script.folder.join(&script.name);
     if script.is_page() {
-        let mut page = Page::parse(&script.text).map_err(|errors| FindError::Directive(path, errors[0].clone()))?;
+        let mut page = Page::parse(&script.text)
+            .map_err(|errors| CommandError::user(&errors[0].text).at(Place::line(path, errors[0].line)))?;
         apply_course(&mut page, script, project, false);
         reader.read_page(&page, script);
     } else {

@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::PathBuf;
 
+use diagnostics::Diagnostic;
 use script::Run;
 use script::page::causes::Cause;
 use serde::{Deserialize, Serialize};
@@ -173,16 +174,27 @@ pub enum Verdict {
 
 /// Why a stored run gives no lesson.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum LessonError {
-    #[error(
-        "{} has no transcript.txt\nhelp: `wavetank run SCRIPT` writes one, unless --format leaves it out",
-        .0.display()
-    )]
     NoTranscript(PathBuf),
-    #[error("{} is damaged: {}\nhelp: run the page again", .0.display(), .1)]
     Damaged(PathBuf, serde_json::Error),
-    #[error("{} was written by a newer version of wavetank", .0.display())]
     Newer(PathBuf),
+}
+
+impl LessonError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            LessonError::NoTranscript(folder) => Diagnostic::new(format!("{} has no transcript.txt", folder.display()))
+                .with_hint("`wavetank run SCRIPT` writes one, unless --format leaves it out"),
+            LessonError::Damaged(file, why) => {
+                Diagnostic::new(format!("{} is damaged: {why}", file.display())).with_hint("run the page again")
+            }
+            LessonError::Newer(file) => {
+                Diagnostic::new(format!("{} was written by a newer version of wavetank", file.display()))
+            }
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]

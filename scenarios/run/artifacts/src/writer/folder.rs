@@ -9,9 +9,11 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use panics::Crash;
+
 use super::inputs::Protected;
 use super::place::Place;
-use super::staging::{Staging, beside};
+use super::staging::{Staging, beside, crash_in};
 use crate::manifest::{Entry, Manifest, Source, folders};
 use crate::unlisted;
 
@@ -39,6 +41,9 @@ pub struct Written {
     pub notes: Vec<String>,
     /// Why files are missing, a sentence each.
     pub problems: Vec<String>,
+    /// The panics among the causes of `problems`.
+    #[doc(hidden)]
+    pub crashes: Vec<Crash>,
 }
 
 fn cannot_write(path: &Path, error: &dyn std::fmt::Display) -> String {
@@ -75,8 +80,17 @@ impl Output {
     pub fn add(&mut self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
         match self.staging.add(name, fill) {
             Ok(entry) => self.staged.push((name.to_owned(), entry)),
-            Err(error) => self.lacks(name, &error),
+            Err(error) => match crash_in(&error) {
+                Some(crash) => self.note_crash(name, crash),
+                None => self.lacks(name, &error),
+            },
         }
+    }
+
+    /// Records that a file could not be created because of a panic.
+    pub(crate) fn note_crash(&mut self, name: &str, crash: &Crash) {
+        self.lacks(name, crash);
+        self.written.crashes.push(crash.clone());
     }
 
     /// Says that the command has not made all its files, so that no earlier one is removed.

@@ -22,6 +22,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use diagnostics::Diagnostic;
 use wavetank_reports::fill_whole;
 
 pub use self::batch::Batch;
@@ -34,25 +35,41 @@ use crate::manifest::{Manifest, Source};
 
 /// Why a file is not written.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 #[non_exhaustive]
 pub enum WriteError {
     #[error(transparent)]
     Input(#[from] Overwrites),
-    #[error(
-        "{} was written or changed by something other than wavetank\nhelp: move it, or choose another place for the output",
-        .0.display()
-    )]
     Foreign(PathBuf),
-    #[error("{} exists already and is left as it is; choose another name", .0.display())]
     Exists(PathBuf),
-    #[error("cannot write {}: {}", .0.display(), .1)]
     System(PathBuf, io::Error),
     #[doc(hidden)]
-    #[error("cannot remove {}: {}", .0.display(), .1)]
     NotRemoved(PathBuf, io::Error),
 }
 
 impl WriteError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            WriteError::Input(error) => Diagnostic::new(error),
+            WriteError::Foreign(path) => {
+                Diagnostic::new(format!("{} was written or changed by something other than wavetank", path.display()))
+                    .with_hint("move it, or choose another place for the output")
+            }
+            WriteError::Exists(path) => {
+                Diagnostic::new(format!("{} exists already and is left as it is; choose another name", path.display()))
+            }
+            WriteError::System(path, why) => Diagnostic::new(format!("cannot write {}: {why}", path.display())),
+            WriteError::NotRemoved(path, why) => Diagnostic::new(format!("cannot remove {}: {why}", path.display())),
+        }
+    }
+
+    /// Whether wavetank has panicked while it made the content of the file.
+    #[doc(hidden)]
+    pub fn is_crash(&self) -> bool {
+        matches!(self, WriteError::System(_, why) if staging::crash_in(why).is_some())
+    }
+
     fn at(path: &Path) -> impl Fn(io::Error) -> WriteError {
         move |error| WriteError::System(path.to_owned(), error)
     }

@@ -7,6 +7,8 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use panics::Crash;
+
 use crate::manifest::{Digesting, Entry, Manifest};
 
 /// Prefix of the temporary subfolders.
@@ -59,6 +61,11 @@ impl Drop for Staging {
         // If this fails, the next run removes it.
         let _ = fs::remove_dir_all(&self.path);
     }
+}
+
+/// The panic that an error of [`Staging::add`] stands for, if any.
+pub(super) fn crash_in(error: &io::Error) -> Option<&Crash> {
+    error.get_ref()?.downcast_ref()
 }
 
 /// A path with a further ending, and with a number if that is taken: `a.rhai.part`, `a.rhai-2.part`.

@@ -22,6 +22,7 @@ mod trouble;
 mod typing;
 mod written;
 
+use diagnostics::Diagnostic;
 use inputs::files::UserFiles;
 use simulation::project::ProjectFile;
 use simulation::session::Session;
@@ -87,16 +88,33 @@ pub enum Action {
 pub enum OpenError {
     #[error("{}", .0.iter().map(|report| report.render(false)).collect::<String>().trim_end())]
     Script(Vec<Report>),
-    #[error("error: the script makes no cluster\nhelp: begin it with cluster(#{{ nodes: 3 }});")]
+    #[error("error: {}", self.diagnostic())]
     NoCluster,
-    #[error("error: there is no exercise {wanted}; the page has {count}")]
+    #[error("error: {}", self.diagnostic())]
     NoExercise { wanted: usize, count: usize },
-    #[error("error: the set-up of the exercise has failed: {0}")]
+    #[error("error: {}", self.diagnostic())]
     Setup(String),
     #[error("interrupted")]
     Interrupted,
     #[error("{}", .0.report())]
     Crash(#[from] panics::Crash),
+}
+
+impl OpenError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            OpenError::NoCluster => {
+                Diagnostic::new("the script makes no cluster").with_hint("begin it with cluster(#{ nodes: 3 });")
+            }
+            OpenError::NoExercise { wanted, count } => {
+                Diagnostic::new(format!("there is no exercise {wanted}; the page has {count}"))
+            }
+            OpenError::Setup(why) => Diagnostic::new(format!("the set-up of the exercise has failed: {why}")),
+            OpenError::Crash(crash) => Diagnostic::new(crash).with_hint(panics::HELP),
+            OpenError::Script(_) | OpenError::Interrupted => Diagnostic::new(self),
+        }
+    }
 }
 
 impl Source {
