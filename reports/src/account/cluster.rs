@@ -6,7 +6,7 @@ use protocol::process::Process;
 use protocol::setup::Setup;
 use serde::{Deserialize, Serialize};
 
-use super::{Nanos, Steps, Subject};
+use super::{Nanos, Refusal, Steps, Subject};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -56,6 +56,12 @@ pub struct Fault {
     pub ended: Option<Nanos>,
     /// What it does to whom. Most have one kind.
     pub targets: BTreeMap<FaultKind, Vec<Target>>,
+    /// The names by which the script has called the targets: `zone/a`, `etcd`. A registry has none.
+    #[serde(default)]
+    pub names: Vec<String>,
+    /// Of a partition: the side that the script has cut off, or that cannot send.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cut_off: Vec<Target>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -112,9 +118,17 @@ pub struct FailedCommand {
     pub exit_code: i32,
     /// The last lines of its standard error.
     pub error: Option<String>,
+    /// The first 20 of its requests that the API server has refused, without those that succeeded at a later attempt.
+    #[serde(default)]
+    pub refusals: Vec<Refusal>,
 }
 
 impl Fault {
+    /// Its kind; the first, if it has several. `None` if a trace has only a label of an unknown form.
+    pub fn kind(&self) -> Option<FaultKind> {
+        self.targets.keys().next().copied()
+    }
+
     pub(crate) fn nodes_without_power(&self) -> impl Iterator<Item = &str> {
         self.targets.get(&FaultKind::NoPower).into_iter().flatten().filter_map(Target::node)
     }

@@ -6,12 +6,17 @@
 mod cluster;
 #[doc(hidden)]
 pub mod details;
+mod fault_labels;
+mod known_faults;
+mod messages;
 mod pairs;
 mod reason;
+mod refusal;
 mod steps;
 mod subject;
 mod totals;
 mod traffic;
+mod wait_cause;
 mod workload;
 
 use std::collections::BTreeMap;
@@ -20,11 +25,20 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
+pub(crate) use self::fault_labels::{is_label_of_power_loss, zone_of};
+#[doc(hidden)]
+pub use self::known_faults::KnownFaults;
+#[doc(hidden)]
+pub use self::messages::QuotaExcess;
 pub use self::reason::Reason;
+pub use self::refusal::{Refusal, Status, StatusCause, StatusDetails};
 pub use self::steps::Steps;
 pub use self::subject::Subject;
 pub use self::totals::Totals;
 pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic, Unanswered};
+#[doc(hidden)]
+pub use self::wait_cause::NodeRefusal;
+pub use self::wait_cause::{Probe, WaitCause};
 pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
 
 /// An instant since the start of the script, or a duration. [ns]

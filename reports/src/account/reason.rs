@@ -12,7 +12,7 @@ use super::Subject;
 const MAX_NAMED: usize = 3;
 
 /// A cause of a finding. The variants go from what took a pod away to what kept it from coming back. Each `message` is
-/// the cluster's own.
+/// the cluster's own, and is for readers; rules ask [`Reason::cause`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Reason {

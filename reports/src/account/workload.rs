@@ -25,10 +25,10 @@ pub struct Workload {
     #[serde(with = "pairs")]
     pub removals: BTreeMap<Reason, Vec<Removal>>,
     /// What kept pods from being ready: one wait for each pod and time.
-    #[serde(with = "pairs")]
+    #[serde(serialize_with = "pairs::serialize_with_causes", deserialize_with = "pairs::deserialize")]
     pub waits: BTreeMap<Reason, Vec<Wait>>,
     /// Why and when pods could not be created.
-    #[serde(with = "pairs")]
+    #[serde(serialize_with = "pairs::serialize_with_causes", deserialize_with = "pairs::deserialize")]
     pub refusals: BTreeMap<Reason, Vec<Nanos>>,
     #[serde(with = "pairs")]
     pub restarts: BTreeMap<Restart, Vec<Nanos>>,

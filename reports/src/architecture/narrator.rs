@@ -20,6 +20,7 @@ use super::journal::Journal;
 use super::objects::Objects;
 use super::processes::Processes;
 use super::step::{Act, Effect, Place, Step};
+use crate::account::KnownFaults;
 use crate::duration::SECOND;
 use crate::from_trace::Reported;
 
@@ -70,6 +71,12 @@ impl Narrator {
             persisted: BTreeMap::new(),
         };
         (narrator, journal)
+    }
+
+    /// The faults whose kinds and targets it need not read from their labels. Add a fault before its record.
+    #[doc(hidden)]
+    pub fn known_faults(&mut self) -> &mut KnownFaults {
+        &mut self.processes.faults
     }
 
     /// Adds a pod or a node that exists before the first record, as its last write has left it.

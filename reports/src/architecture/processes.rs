@@ -11,11 +11,11 @@ use protocol::trace::{Record, What};
 use super::cluster::{Fault, Role, Roster, Trouble, Update};
 use super::journal::Journal;
 use super::step::{Act, Step};
-
-const ZONE: &str = "topology.kubernetes.io/zone";
+use crate::account::{self, FaultKind, KnownFaults, Target};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Processes {
+    pub faults: KnownFaults,
     /// The roles that records have shown.
     roles: BTreeMap<Process, Role>,
     /// Whether it is too late to learn which member led etcd at the start.
@@ -49,7 +49,7 @@ impl Processes {
         let mut step = Step { record: record.id.0, cause: 0, at, act, object: None, updates };
         // A fault and the ends or starts of the processes that it hits are one step, in whichever order they come.
         if let Act::Fault { name, is_over } = &step.act {
-            let (hits, is_over) = (fault(name, setup, &journal.roster).hits, *is_over);
+            let (hits, is_over) = (effect_of(&self.faults.get(name, setup), &journal.roster).hits, *is_over);
             let is_part = |other: &Step| match other.act {
                 Act::Starts(process) => is_over && other.at == at && hits.contains(&process),
                 Act::Ends(process, _) => !is_over && other.at == at && hits.contains(&process),
@@ -73,7 +73,8 @@ impl Processes {
         let becomes = |act, process, role| Some((act, vec![Update::Process(process, role)]));
         match (&record.note.what, process(record.note.by)) {
             (What::FaultBegan { fault: name }, _) => {
-                let update = Update::Fault(name.clone(), Some(fault(name, setup, &journal.roster)));
+                let update =
+                    Update::Fault(name.clone(), Some(effect_of(&self.faults.get(name, setup), &journal.roster)));
                 Some((Act::Fault { name: name.clone(), is_over: false }, vec![update]))
             }
             (What::FaultEnded { fault: name }, _) => {
@@ -155,43 +156,42 @@ fn process(agent: Agent) -> Option<Process> {
     })
 }
 
-/// What a fault does to which processes. The trace has only its name, such as `slow disk of etcd-0 (fsync 1s)`.
-fn fault(name: &str, setup: &Setup, roster: &Roster) -> Fault {
-    let is_machine = name.starts_with("node/") || name.starts_with("zone/");
-    // The other side of a cut works as before.
-    let cut = name.split_once(" cut off from ").or_else(|| name.split_once(" cannot send to "));
-    let trouble = match () {
-        () if name.ends_with(" down") && is_machine => Trouble::NoPower,
-        () if name.ends_with(" down") => Trouble::Down,
-        () if name.starts_with("shutdown of ") => Trouble::ShutsDown,
-        () if name.ends_with(" hangs") => Trouble::Hangs,
-        () if cut.is_some() => Trouble::Other("cut off".to_owned()),
-        () if name.contains(" between ") => Trouble::Other("bad link".to_owned()),
-        () => Trouble::Other(name.split_once(" of ").map_or("fault", |(what, _)| what).to_owned()),
+/// What a fault does to which processes.
+fn effect_of(fault: &account::Fault, roster: &Roster) -> Fault {
+    let other = |words: &str| Trouble::Other(words.to_owned());
+    let trouble = match fault.kind() {
+        Some(FaultKind::NoPower) => Trouble::NoPower,
+        Some(FaultKind::Down) => Trouble::Down,
+        Some(FaultKind::ShutDown) => Trouble::ShutsDown,
+        Some(FaultKind::Hang) => Trouble::Hangs,
+        Some(FaultKind::Partition) => other("cut off"),
+        Some(FaultKind::BadLink) => other("bad link"),
+        Some(FaultKind::SlowDisk) => other("slow disk"),
+        Some(FaultKind::FullDisk) => other("full disk"),
+        Some(FaultKind::SlowCpu) => other("slow CPU"),
+        Some(FaultKind::ClockSkew) => other("clock"),
+        Some(FaultKind::WatchDelay | FaultKind::WatchDrop) => other("watches"),
+        Some(FaultKind::Registry | FaultKind::Pressure | FaultKind::PodNetwork | FaultKind::Webhook) | None => {
+            other("fault")
+        }
     };
-    let words = cut.map_or(name, |(side, _)| side).split([' ', ',']);
-    let hits: BTreeSet<Process> = words.flat_map(|word| named(word, setup, roster)).collect();
+
+    // The other side of a cut works as before.
+    let all = fault.targets.values().flatten().filter(|_| fault.cut_off.is_empty());
+    let hits: BTreeSet<Process> = all.chain(&fault.cut_off).filter_map(|target| process_of(target, roster)).collect();
     Fault { trouble, hits: hits.into_iter().collect() }
 }
 
-/// The processes that a word names: one, all replicas of one, or the kubelets of a node or a zone.
-fn named(word: &str, setup: &Setup, roster: &Roster) -> Vec<Process> {
-    let (kind, name) = word.split_once('/').unwrap_or(("node", word));
-    match (kind, roster.node(name)) {
-        ("node" | "kubelet", Some(node)) => vec![Process::Kubelet(node)],
-        ("kube-proxy", Some(node)) => vec![Process::Proxy(node)],
-        ("zone", _) => {
-            let nodes = (0..).zip(&setup.nodes);
-            let within =
-                nodes.filter(|(_, node)| node.labels.iter().any(|(key, zone)| &**key == ZONE && &**zone == name));
-            within.map(|(number, _)| Process::Kubelet(number)).collect()
-        }
-        _ => {
-            let is_replica = |rest: &str| rest.strip_prefix('-').is_some_and(|number| number.parse::<u8>().is_ok());
-            let is_named = |process: &Process| {
-                process.name(setup).strip_prefix(word).is_some_and(|rest| rest.is_empty() || is_replica(rest))
-            };
-            roster.processes.keys().copied().chain((0..roster.members).map(Process::Etcd)).filter(is_named).collect()
-        }
-    }
+/// A node stands for its kubelet.
+fn process_of(target: &Target, roster: &Roster) -> Option<Process> {
+    Some(match target {
+        Target::Node(node) | Target::Kubelet(node) => Process::Kubelet(roster.node(node)?),
+        Target::KubeProxy(node) => Process::Proxy(roster.node(node)?),
+        Target::Etcd(member) => Process::Etcd(*member),
+        Target::ApiServer(number) => Process::ApiServer(*number),
+        Target::ControllerManager(number) => Process::ControllerManager(*number),
+        Target::Scheduler(number) => Process::Scheduler(*number),
+        Target::CustomController(number) => Process::Custom(*number),
+        Target::Outside | Target::Registry(_) | Target::Webhook(_) => return None,
+    })
 }

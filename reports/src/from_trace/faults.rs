@@ -1,43 +1,52 @@
 //! Shaded bands for faults: those of the script, and processes that were down.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use etcd::EtcdNote;
 use kernel::Instant;
 use kernel::sort::SharedSort;
-use objects::labels::{ZONE, ZONE_BETA};
 use protocol::client::Agent;
 use protocol::process::Process;
-use protocol::setup::{NodeSpec, Setup};
+use protocol::setup::Setup;
 use protocol::trace::{Record, What};
 
 use super::drawing::Window;
+use crate::account::KnownFaults;
 use crate::timeline::Band;
 
 pub(super) struct Faults<'a> {
     window: Window,
     setup: &'a Setup,
+    pub known: KnownFaults,
+    /// The nodes of each fault that switches machines off, by its label.
+    power_losses: BTreeMap<String, BTreeSet<String>>,
     /// Active faults and their start.
     open: BTreeMap<String, Instant>,
     bands: Vec<Band>,
 }
 
-pub(crate) fn zone_of(node: &NodeSpec) -> Option<&str> {
-    let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
-    label(ZONE).or_else(|| label(ZONE_BETA))
-}
-
 impl<'a> Faults<'a> {
     pub fn new(window: Window, setup: &'a Setup) -> Self {
-        Faults { window, setup, open: BTreeMap::new(), bands: Vec::new() }
+        Faults {
+            window,
+            setup,
+            known: KnownFaults::default(),
+            power_losses: BTreeMap::new(),
+            open: BTreeMap::new(),
+            bands: Vec::new(),
+        }
     }
 
     pub fn take(&mut self, record: &Record) {
         match &record.note.what {
-            What::FaultBegan { fault } => self.began(fault, record.at),
+            What::FaultBegan { fault } => {
+                self.note_power_loss(fault);
+                self.began(fault, record.at);
+            }
             What::FaultEnded { fault } => self.ended(fault, record.at),
             What::Ended { .. } | What::Etcd(EtcdNote::Stopped) => {
-                if let Some(down) = self.down(record.note.by).filter(|down| !self.without_power(down)) {
+                if let Some(down) = self.down(record.note.by).filter(|_| !self.is_kubelet_without_power(record.note.by))
+                {
                     self.began(&down, record.at);
                 }
             }
@@ -50,22 +59,32 @@ impl<'a> Faults<'a> {
         }
     }
 
-    pub fn finish(mut self) -> Vec<Band> {
+    pub fn finish(&mut self) -> Vec<Band> {
         let open = std::mem::take(&mut self.open);
         for (fault, start) in open {
             self.band(&fault, start, self.window.end);
         }
         self.bands.shared_sort_by_key(|band| band.start);
-        self.bands
+        std::mem::take(&mut self.bands)
     }
 
-    /// Whether this is the kubelet of a node that has no power.
-    fn without_power(&self, down: &str) -> bool {
-        let Some(node) = down.strip_prefix("kubelet/") else { return false };
-        let spec = self.setup.nodes.iter().find(|spec| node.strip_suffix(" down") == Some(&*spec.name));
-        let zone = spec.and_then(zone_of);
-        self.open.contains_key(&format!("node/{node}"))
-            || zone.is_some_and(|zone| self.open.contains_key(&format!("zone/{zone} down")))
+    /// The nodes that the fault with this label has switched off.
+    pub fn nodes_without_power(&self, label: &str) -> Option<&BTreeSet<String>> {
+        self.power_losses.get(label)
+    }
+
+    fn is_kubelet_without_power(&self, agent: Agent) -> bool {
+        let Agent::Kubelet(node) = agent else { return false };
+        let Some(node) = self.setup.nodes.get(node as usize) else { return false };
+        self.open.keys().filter_map(|label| self.power_losses.get(label)).any(|nodes| nodes.contains(&*node.name))
+    }
+
+    fn note_power_loss(&mut self, label: &str) {
+        let fault = self.known.get(label, self.setup);
+        let nodes: BTreeSet<String> = fault.nodes_without_power().map(str::to_owned).collect();
+        if !nodes.is_empty() {
+            self.power_losses.insert(label.to_owned(), nodes);
+        }
     }
 
     fn began(&mut self, fault: &str, at: Instant) {

@@ -29,7 +29,8 @@ mod scheduler;
 mod traffic;
 pub(crate) mod workloads;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use kernel::Instant;
 use objects::{Key, Kind};
@@ -46,7 +47,6 @@ use self::controllers::Controllers;
 use self::drawing::Window;
 use self::etcd::Etcd;
 use self::faults::Faults;
-pub(crate) use self::faults::zone_of;
 use self::kubelets::Kubelets;
 pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
@@ -54,6 +54,8 @@ use self::scheduler::Schedulers;
 use self::traffic::Users;
 #[doc(hidden)]
 pub use self::traffic::count_losses;
+use crate::account::KnownFaults;
+pub(crate) use crate::account::zone_of;
 use crate::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline, version};
 
 /// The timeline of the records between `zero` and `end`. A span that began earlier starts at `zero`, if its first
@@ -105,6 +107,13 @@ impl<'a> Builder<'a> {
         }
     }
 
+    /// Takes the kinds and targets of faults from the run's account, and not from their labels.
+    #[doc(hidden)]
+    pub fn with_faults(mut self, known: KnownFaults) -> Self {
+        self.faults.known = known;
+        self
+    }
+
     /// Handles the next record; records after the end are ignored.
     pub fn take(&mut self, record: &Record) {
         if self.reported.is_new(record) {
@@ -130,7 +139,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Puts the parts of all readers together.
-    pub fn finish(self, title: &str) -> Timeline {
+    pub fn finish(mut self, title: &str) -> Timeline {
         let (client, marks) = self.clients.finish();
         let mut lanes = vec![client];
         lanes.extend(self.users.finish());
@@ -143,7 +152,9 @@ impl<'a> Builder<'a> {
         let mut pods = self.pods.finish();
         let bands = self.faults.finish();
         for band in &bands {
-            show_power_loss(band, &mut pods, self.setup);
+            if let Some(nodes) = self.faults.nodes_without_power(&band.label) {
+                show_power_loss(band, nodes, &mut pods);
+            }
         }
 
         Timeline {
@@ -162,16 +173,10 @@ impl<'a> Builder<'a> {
 
 /// Marks the pods on the nodes that a fault has switched off. Their own records cannot show it: a kubelet without power
 /// reports nothing.
-fn show_power_loss(fault: &Band, pods: &mut [PodBar], setup: &Setup) {
-    let typed = account::labels::fault(&fault.label, setup);
-    let nodes: Vec<&str> = typed.nodes_without_power().collect();
-    if nodes.is_empty() {
-        return;
-    }
-
+fn show_power_loss(fault: &Band, nodes: &BTreeSet<String>, pods: &mut [PodBar]) {
     for pod in pods {
         let is_single_pod = pod.count == 1;
-        if is_single_pod && pod.node.as_deref().is_some_and(|node| nodes.contains(&node)) {
+        if is_single_pod && pod.node.as_deref().is_some_and(|node| nodes.contains(node)) {
             pods::lose_power(pod, fault);
         }
     }
@@ -257,9 +262,21 @@ impl Reported {
 
 /// The parts that all charts of a run share: the script's marks and the bands of faults.
 pub fn marks_and_faults(records: &[Record], setup: &Setup, zero: Instant, end: Instant) -> (Vec<Mark>, Vec<Band>) {
+    marks_and_known_faults(records, setup, KnownFaults::default(), zero..end)
+}
+
+/// The same with the kinds and targets of faults from the run's account.
+#[doc(hidden)]
+pub fn marks_and_known_faults(
+    records: &[Record],
+    setup: &Setup,
+    known: KnownFaults,
+    Range { start: zero, end }: Range<Instant>,
+) -> (Vec<Mark>, Vec<Band>) {
     let window = Window { zero, end };
     let mut clients = Clients::new(window);
     let mut faults = Faults::new(window, setup);
+    faults.known = known;
 
     for record in records.iter().take_while(|record| record.at <= end) {
         clients.take(record);

@@ -19,7 +19,7 @@ use protocol::setup::Setup;
 use protocol::trace::Record;
 use trace_file::jsonl::PresentPod;
 
-use crate::account::Account;
+use crate::account::{Account, KnownFaults};
 use crate::canvas::Scene;
 use crate::cascade;
 use crate::from_trace::losses::{LossPeriod, Losses};
@@ -173,6 +173,12 @@ impl<'a> Facts<'a> {
             queues: Queues::new(zero, end),
             losses: Losses::new(zero, end),
         }
+    }
+
+    /// See [`Builder::with_faults`].
+    #[doc(hidden)]
+    pub fn with_faults(self, known: KnownFaults) -> Self {
+        Facts { timeline: self.timeline.with_faults(known), ..self }
     }
 
     /// Adds the pods that exist when the script starts.

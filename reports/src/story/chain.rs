@@ -110,20 +110,18 @@ fn last_write(log: &Log<'_>, place: Place, entry: &Entry) -> Option<Place> {
     commits[..before].last().map(|commit| *commit as Place)
 }
 
-/// The last fault that names the node, or the end of its kubelet.
+/// The last fault that strikes the node, or the end of its kubelet.
 fn fault_of_node(log: &Log<'_>, place: Place, entry: &Entry) -> Option<Place> {
     let node = &log.object(entry).filter(|object| object.kind == Kind::Node)?.key.name;
     let number = log.setup.nodes.iter().position(|spec| *spec.name == **node);
     landmark(log, place, |landmark| match &landmark.act {
-        Act::FaultBegan(fault) => names(fault, node),
+        Act::FaultBegan(label) => {
+            let fault = log.faults.get(label, log.setup);
+            fault.targets.values().flatten().any(|target| target.node() == Some(node))
+        }
         Act::Ended => number.is_some_and(|number| landmark.by == Agent::Kubelet(number as u32)),
         _ => false,
     })
-}
-
-/// Whether a text contains a name as a word: `node/worker-1 loses power` does not name `worker-10`.
-fn names(text: &str, name: &str) -> bool {
-    text.split(|letter: char| letter.is_whitespace() || "/,:|".contains(letter)).any(|word| word == name)
 }
 
 fn start_of(log: &Log<'_>, place: Place, agent: Agent) -> Option<Place> {

@@ -18,12 +18,15 @@ use trace_file::jsonl;
 /// The reasons of events that say why a pod does not start.
 const OBSTACLES: [&str; 4] = ["Failed", "FailedAttachVolume", "FailedCreatePodSandBox", "FailedMount"];
 
+use crate::account::KnownFaults;
+
 /// Position of an entry in the log.
 pub(super) type Place = usize;
 
 /// The records of a run, in order.
 pub struct Log<'a> {
     pub(super) setup: &'a Setup,
+    pub(super) faults: KnownFaults,
     zero: Instant,
     entries: Vec<Entry>,
     objects: Vec<Object>,
@@ -123,6 +126,7 @@ impl<'a> Log<'a> {
     pub fn new(setup: &'a Setup, zero: Instant) -> Log<'a> {
         Log {
             setup,
+            faults: KnownFaults::default(),
             zero,
             entries: Vec::new(),
             objects: Vec::new(),
@@ -134,6 +138,12 @@ impl<'a> Log<'a> {
             checks: BTreeMap::new(),
             queued_pulls: BTreeMap::new(),
         }
+    }
+
+    /// Takes the targets of faults from the run's account, and not from their labels.
+    #[doc(hidden)]
+    pub fn with_faults(self, faults: KnownFaults) -> Self {
+        Log { faults, ..self }
     }
 
     /// Adds the next record.

@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::account::is_label_of_power_loss;
 pub use crate::chart::values::{Band, Mark};
 pub use crate::meanings::{PodState, SpanKind, TickKind};
 
@@ -32,9 +33,7 @@ pub struct Timeline {
 impl Timeline {
     /// The name of a pod's state. One that has failed just as machines went down has lost its node.
     pub(crate) fn state_title(&self, segment: &Segment) -> &'static str {
-        let is_cause = |band: &Band| {
-            band.start == segment.start && ["node/", "zone/"].iter().any(|kind| band.label.starts_with(kind))
-        };
+        let is_cause = |band: &Band| band.start == segment.start && is_label_of_power_loss(&band.label);
         if segment.state == PodState::Failed && self.bands.iter().any(is_cause) {
             "node down"
         } else {

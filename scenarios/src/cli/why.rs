@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use artifacts::stored::Stored;
 use artifacts::writer;
 use clap::{Args, ValueEnum};
+use figures::chart_request::Source;
 use wavetank_reports::story::{self, Log, Question, Story};
 
 use super::error::{CommandError, CommandResult};
@@ -118,7 +119,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
 
 /// All records of a run, for stories.
 pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, CommandError> {
-    let mut log = Log::new(run.setup(), run.zero());
+    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
     run.each_record(|record| log.take(record))?;
     Ok(log)
 }

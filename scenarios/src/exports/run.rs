@@ -66,9 +66,11 @@ pub mod spec {
 /// Clusters that were saved.
 pub mod saved_cluster {
     pub use crate::with_real_disk::read_saved_cluster as read;
+    #[allow(deprecated)]
+    pub use simulation::saved_cluster::undefined_kinds;
     pub use simulation::saved_cluster::{
         Placement, SETTLING, demands, is_standard_input, read_change, read_named, take_over, unbuilt_in_script,
-        undefined_kinds, unknowns, zero,
+        unknowns, zero,
     };
 }
 

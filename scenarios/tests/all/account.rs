@@ -39,6 +39,29 @@ fn a_bad_release_has_its_reason_and_its_failed_command() -> Result<(), Error> {
 }
 
 #[test]
+fn a_failed_command_has_the_requests_that_were_refused_for_good() -> Result<(), Error> {
+    let mut cluster = shop()?;
+    let settings = |name: &str| format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
+    let budget = "create pdb web --selector=app=web --min-available=2";
+    assert!(cluster.apply(&[settings("Wrong"), settings("right")].join("---\n")).is_err());
+    assert!(cluster.kubectl("scale deployment/missing --replicas=1").is_err());
+    cluster.kubectl(budget)?;
+    assert!(cluster.kubectl("drain worker-1 --timeout=20s").is_err());
+
+    let account = cluster.account();
+    let refusals = account.failed_commands.iter().flat_map(|command| &command.refusals);
+    let shown = refusals.map(|it| format!("{} {} {} {}", it.verb, it.resource, it.status.code, it.status.reason));
+    let expected =
+        ["create configmaps 422 Invalid", "get deployments 404 NotFound", "create pods/eviction 429 TooManyRequests"];
+    assert_eq!(Vec::from_iter(shown), expected);
+
+    let invalid = &account.failed_commands[0].refusals[0];
+    assert_eq!((invalid.name.as_deref(), &*invalid.status.details.causes[0].field), (Some("Wrong"), "metadata.name"));
+    assert_eq!(account.workload("deployment/web").unwrap().failed_evictions.len(), 1);
+    Ok(())
+}
+
+#[test]
 fn a_node_without_power_serves_nothing_before_the_cluster_notices() -> Result<(), Error> {
     let mut cluster = shop()?;
     cluster.crash("node/worker-1")?;

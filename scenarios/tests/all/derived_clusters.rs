@@ -198,3 +198,21 @@ fn a_project_describes_its_own_operator() {
     folder.write("wavetank.toml", "[operators.\"Ledger.example.com\"]\npods = \"${members}\"\n");
     ask(&folder, "upgrade").ends(2).prints_error("names no field");
 }
+
+#[test]
+fn the_advice_for_a_workload_that_never_ran_goes_by_the_cause_of_its_wait() {
+    let from =
+        |name: &str| json!({"env": [{"name": "A", "valueFrom": {"configMapKeyRef": {"name": name, "key": "b"}}}]});
+    let mut without_image = web(json!({}), json!({}));
+    without_image["spec"]["template"]["spec"]["containers"][0]["image"] = "nginx:does-not-exist".into();
+
+    for (broken, advice) in [
+        (without_image, "correct the name or the tag of its image"),
+        (web(json!({}), from("absent")), "add the missing object"),
+        (web(json!({}), from("settings")), "add the missing key"),
+    ] {
+        let settings = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}});
+        let folder = with_app("advice", &[broken, workload("Deployment", "api", 2, json!({}), json!({})), settings]);
+        ask(&folder, "scale api 3").says(advice);
+    }
+}

@@ -2,12 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 
 use artifacts::stored::Stored;
 use figures::chart_request::{self, Request};
+use figures::film_request;
+use wavetank::Cluster;
+use wavetank_engine::Fault;
 use wavetank_reports::Theme;
-use wavetank_reports::account::{Account, Steps, Target};
-use wavetank_reports::pictures::Kind;
+use wavetank_reports::account::{Account, Steps, Target, WaitCause};
+use wavetank_reports::pictures::{Detail, Kind};
 
 use crate::folder::Folder;
 
@@ -146,6 +150,54 @@ fn the_label_of_a_fault_gives_its_kind_and_targets() {
 
     assert_eq!(derived.faults.len(), faults.len());
     assert_eq!(derived.faults, observed.faults);
+}
+
+#[test]
+fn a_run_of_an_earlier_version_gets_the_values_that_its_account_lacks() {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/snapshots/account-1");
+    let copy = |name: &str| fs::read_to_string(stored.join(name)).unwrap();
+    let old = Folder::outside_of_repositories();
+    old.write("out/a/trace.jsonl", &copy("trace.jsonl"));
+    old.write(FILE, &copy("account.json"));
+    let new = Folder::outside_of_repositories();
+    new.write("a.rhai", &copy("faults.rhai"));
+    new.run("run -q a.rhai --format trace").ends(0);
+
+    let faults = |folder: &Folder| {
+        let all = open(folder).account().unwrap().faults.into_iter();
+        Vec::from_iter(all.map(|fault| (fault.label, fault.targets, fault.names, fault.cut_off)))
+    };
+    assert_eq!(faults(&old).len(), 3);
+    assert_eq!(faults(&old), faults(&new));
+
+    let account = open(&old).account().unwrap();
+    let mut waits = account.workload("pod/broken").unwrap().waits.keys();
+    assert!(waits.any(|reason| reason.cause() == Some(WaitCause::ImagePull)));
+    assert!(!old.read(FILE).contains("image-pull") && new.read(FILE).contains(r#""cause":"image-pull""#));
+
+    // Without the account, the labels in the trace give the same picture.
+    let picture = || {
+        old.run("chart --kind architecture --detail high -o a.svg").ends(0);
+        old.read("a.svg")
+    };
+    let with_account = picture();
+    fs::remove_file(old.0.join(FILE)).unwrap();
+    assert!(picture() == with_account);
+    assert!([">cut off<", ">hangs<", ">no power<"].iter().all(|tag| with_account.contains(tag)));
+}
+
+#[test]
+fn a_picture_goes_by_what_a_fault_does_and_not_by_its_label() {
+    let picture = |label: &str, part: Fault| {
+        let mut cluster = Cluster::builder().nodes(2).build().unwrap();
+        cluster.session().begin_fault(label, vec![part]);
+        cluster.kubectl("get nodes").unwrap();
+        let request = Request { detail: Detail::High, ..Request::default() };
+        film_request::film(&request, cluster.session(), &Theme::light()).unwrap().animated_svg()
+    };
+
+    assert!(picture("storm", Fault::NoPower(0)).contains("no power"));
+    assert!(!picture("node/worker-1 down", Fault::PodNetwork(0)).contains("loses power"));
 }
 
 #[test]

@@ -4,7 +4,6 @@
 //! script. These stay unknown. Its instants are those at which an API server learned of a write: a little later than
 //! in an observed account.
 
-pub(super) mod labels;
 mod last_report;
 pub(super) mod traffic;
 
@@ -24,7 +23,7 @@ use self::traffic::Streams;
 use super::Reported;
 use super::drawing::Window;
 use super::replicas::Replicas;
-use crate::account::{Account, FailedCommand, Fault, Nanos, NodeState, Restart, Subject};
+use crate::account::{Account, FailedCommand, Fault, KnownFaults, Nanos, NodeState, Restart, Subject};
 
 /// Gets the records of a run one by one.
 pub struct AccountBuilder<'a> {
@@ -36,6 +35,7 @@ pub struct AccountBuilder<'a> {
     replicas: Replicas,
     last_report: LastReport,
     streams: Streams,
+    known_faults: KnownFaults,
     /// The index of each fault that has not ended, by its label.
     open_faults: BTreeMap<Arc<str>, usize>,
     running_commands: BTreeMap<Agent, Arc<str>>,
@@ -55,11 +55,16 @@ impl<'a> AccountBuilder<'a> {
             replicas: Replicas::new(zero, end),
             last_report: LastReport::default(),
             streams: Streams::new(window),
+            known_faults: KnownFaults::default(),
             open_faults: BTreeMap::new(),
             running_commands: BTreeMap::new(),
             started: BTreeMap::new(),
             restarts: BTreeMap::new(),
         }
+    }
+
+    pub fn with_faults(self, known_faults: KnownFaults) -> Self {
+        AccountBuilder { known_faults, ..self }
     }
 
     pub fn take(&mut self, record: &Record) {
@@ -112,7 +117,7 @@ impl<'a> AccountBuilder<'a> {
 
     fn fault_began(&mut self, label: &Arc<str>) {
         let began = self.account.end;
-        let fault = Fault { began, ..labels::fault(label, self.setup) };
+        let fault = Fault { began, ended: None, ..self.known_faults.get(label, self.setup).into_owned() };
         let nodes: BTreeSet<&str> = fault.nodes_without_power().collect();
         nodes.iter().for_each(|node| self.set_power(node, false));
         self.replicas.lose_power(&nodes, began);
@@ -149,7 +154,12 @@ impl<'a> AccountBuilder<'a> {
 
     fn command_ended(&mut self, agent: Agent, exit_code: i32) {
         if let Some(line) = self.running_commands.remove(&agent).filter(|_| exit_code != 0) {
-            let failed = FailedCommand { ended: self.account.end, line: line.to_string(), exit_code, error: None };
+            let failed = FailedCommand {
+                ended: self.account.end,
+                line: line.to_string(),
+                exit_code,
+                ..FailedCommand::default()
+            };
             self.account.failed_commands.push(failed);
         }
     }

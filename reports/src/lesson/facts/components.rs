@@ -335,7 +335,7 @@ impl Assembly<'_> {
     /// Adds any other fault.
     fn fault(&mut self, fault: &Fault, periods: &[Period]) {
         let label = fault.label.as_str();
-        let kind = fault.targets.keys().next().copied();
+        let kind = fault.kind();
         let (part, name, what) = match self.subject(fault) {
             Some((word, part, name)) => (part, name, label.strip_prefix(&word).unwrap_or(label).trim_start()),
             None if kind == Some(FaultKind::Registry) => (Part::Other, REGISTRY.to_owned(), label),
@@ -353,7 +353,7 @@ impl Assembly<'_> {
     /// The lane of a fault: that of its first target, or of the other end of its link, as the script has called it.
     fn subject(&self, fault: &Fault) -> Option<(String, Part, String)> {
         let mut lanes = fault.targets.values().flatten().take(2).flat_map(|target| self.lanes(target));
-        lanes.find(|(spelling, ..)| fault.label.split([' ', ',']).any(|word| word == spelling))
+        lanes.find(|(spelling, ..)| fault.names.contains(spelling))
     }
 
     /// The spellings of a target in scripts, each with its lane.

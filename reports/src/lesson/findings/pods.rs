@@ -7,6 +7,7 @@ use kernel::sort::SharedSort;
 use objects::Kind;
 
 use super::{Finding, Topic, emerging};
+use crate::account::NodeRefusal;
 use crate::duration::SECOND;
 use crate::lesson::facts::{BackOff, CORDONED, Command, Component, Deed, Facts, Pod, State, Workload};
 use crate::lesson::model::value_at;
@@ -165,24 +166,17 @@ fn without_container(workload: &Workload, period: Period) -> Option<Finding> {
 
 /// The reasons in `0/3 nodes are available: 3 Insufficient cpu. preemption: …`, without numbers and details.
 fn reasons(message: &str) -> String {
-    let listed = message.split_once("available: ").map_or(message, |(_, rest)| rest);
-    let listed = listed.split(". ").next().unwrap_or_default().trim_end_matches('.');
-    let each = listed.split(", ").map(|reason| {
-        let reason = reason.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == ' ');
-        let reason = reason
-            .trim_start_matches("node(s) ")
-            .trim_start_matches("were ")
-            .trim_start_matches("had ")
-            .trim_start_matches("have ");
-        reason.split(" {").next().unwrap_or(reason).trim_end_matches("(s)")
-    });
-    let mut each: Vec<&str> = each.collect();
+    let mut clauses = Vec::from_iter(NodeRefusal::clauses(message));
     // A control plane node has a taint in every message.
-    if each.len() > 1 {
-        each.retain(|reason| !reason.starts_with("untolerated taint"));
+    if clauses.len() > 1 {
+        clauses.retain(|(refusal, _)| *refusal != NodeRefusal::Taint);
     }
-    each.truncate(2);
-    each.join(", ")
+
+    let shortened = clauses.into_iter().take(2).map(|(_, words)| {
+        let words = ["node(s) ", "were ", "had ", "have "].into_iter().fold(words, str::trim_start_matches);
+        words.split(" {").next().unwrap_or(words).trim_end_matches("(s)")
+    });
+    Vec::from_iter(shortened).join(", ")
 }
 
 /// A workload that has not recovered at the end.

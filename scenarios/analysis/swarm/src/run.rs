@@ -333,7 +333,8 @@ impl Run {
                 }
             } else if let Some(exit) = read.and_then(|read| self.session.poll(read)) {
                 self.ledger[place].read = None;
-                if exit.stderr.contains("NotFound") {
+                let report = read.and_then(|read| self.session.command_report(read));
+                if report.is_some_and(|report| report.refusals.iter().any(|refusal| refusal.status.is_not_found())) {
                     return Err(self.lost(place, "is not found by a look that came after"));
                 }
                 if exit.code == 0 {

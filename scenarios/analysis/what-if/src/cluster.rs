@@ -27,7 +27,7 @@ use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
 use crate::nodes::Nodes;
-use crate::objection::{UNKNOWN_FIELD, short_output};
+use crate::objection::short_output;
 use crate::paths::{common_folder, names_from};
 use crate::provisioning::autoscaler;
 pub use crate::provisioning::{Autoscaler, Group};
@@ -511,7 +511,7 @@ impl Fork {
             if let Some(report) = run.reports.first() {
                 return Err(AnswerError::of_report(report));
             }
-            let left_out = run.commands.iter().find_map(|command| saved_cluster::undefined_kinds(&command.output));
+            let left_out = run.commands.iter().find_map(|command| saved_cluster::left_out_kinds(&command.report));
             let judged = run.session.and_then(|session| Some((Verdict::of(&session)?, session)));
             let (verdict, session) = judged.ok_or_else(|| AnswerError::Script("the run has no verdict".to_owned()))?;
             Ok((
@@ -525,7 +525,7 @@ impl Fork {
 
 /// The error for a command that has not made its change. kubectl only warns of a misspelt field in a patch.
 pub(crate) fn refused_change(command: &Typed) -> Option<AnswerError> {
-    (is_refused_change(command) || command.output.contains(UNKNOWN_FIELD)).then(|| {
+    (is_refused_change(command) || command.report.dropped_fields().next().is_some()).then(|| {
         let line = command.line.split(" <<").next().unwrap_or_default().to_owned();
         AnswerError::Command { line, output: short_output(&command.output) }
     })
@@ -533,9 +533,8 @@ pub(crate) fn refused_change(command: &Typed) -> Option<AnswerError> {
 
 /// A drain that fails or is cut short is an answer; other commands make the change itself.
 fn is_refused_change(command: &Typed) -> bool {
-    let is_cut_short = command.line.starts_with("kubectl drain") && !command.line.contains("--timeout");
     command.code.is_some_and(|code| code != 0)
-        && !is_cut_short
-        && !command.output.contains("error: unable to drain node")
-        && saved_cluster::undefined_kinds(&command.output).is_none()
+        && !command.report.is_interrupted
+        && command.report.undrained_nodes().next().is_none()
+        && saved_cluster::left_out_kinds(&command.report).is_none()
 }

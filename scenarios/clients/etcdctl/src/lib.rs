@@ -81,6 +81,7 @@ impl ::replay::Program for Etcdctl {
     type Call = Call;
     type Answer = Answer;
     type Loop = Loop;
+    type Error = ();
     const NO_CALL: Call = Call::Sleep { ns: 0 };
 
     fn at(answer: &Answer) -> i64 {

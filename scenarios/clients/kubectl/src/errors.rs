@@ -7,8 +7,24 @@ use api::json::{list, text};
 use api::resources::UnknownResource;
 use serde_json::Value;
 
+use crate::UndrainedNode;
+
 /// The server's address in the kubeconfig.
 pub(crate) const SERVER: &str = "127.0.0.1:6443";
+
+/// An error with which kubectl has ended. It names what a host cannot see in the answers of the API server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum KubectlError {
+    /// A manifest has a kind that the cluster does not serve, so no request was sent for it.
+    UnknownKind {
+        api_version: String,
+        kind: String,
+    },
+    Undrained(UndrainedNode),
+    /// Any other error, such as a refused request.
+    Other,
+}
 
 /// A failure of kubectl.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,6 +33,10 @@ pub(crate) enum Failure {
     Status(Value),
     /// An error of kubectl itself, printed after `error: `.
     Message(String),
+    /// Like `Message`, for a manifest of a kind that the cluster does not serve.
+    UnknownKind { api_version: String, kind: String, message: String },
+    /// A drain has given up on these nodes, as has been printed.
+    Undrained(Vec<UndrainedNode>),
     /// An error that is printed as it is.
     Plain(String),
     /// Invalid arguments: message, and the command whose help is recommended.
@@ -59,6 +79,15 @@ impl Failure {
         }
     }
 
+    pub fn into_errors(self) -> Vec<KubectlError> {
+        match self {
+            Failure::Many(failures) => failures.into_iter().flat_map(Failure::into_errors).collect(),
+            Failure::UnknownKind { api_version, kind, .. } => vec![KubectlError::UnknownKind { api_version, kind }],
+            Failure::Undrained(nodes) => nodes.into_iter().map(KubectlError::Undrained).collect(),
+            _ => vec![KubectlError::Other],
+        }
+    }
+
     /// The reason of an API status.
     pub fn reason(&self) -> &str {
         match self {
@@ -79,7 +108,7 @@ impl Failure {
     pub fn text(&self) -> String {
         match self {
             Failure::Status(status) => text(status, "/message").to_string(),
-            Failure::Message(text) | Failure::Plain(text) => text.clone(),
+            Failure::Message(text) | Failure::Plain(text) | Failure::UnknownKind { message: text, .. } => text.clone(),
             Failure::Usage(text, command) => format!("{text}\nSee '{command} -h' for help and examples"),
             Failure::Flag(text, command) => format!("{text}\nSee '{command} --help' for usage."),
             Failure::Refused => format!("dial tcp {SERVER}: connect: connection refused"),
@@ -90,7 +119,7 @@ impl Failure {
             }
             Failure::Exit(code) => format!("command terminated with exit code {code}"),
             Failure::Ended(_) => String::new(),
-            Failure::Help | Failure::Silent => String::new(),
+            Failure::Help | Failure::Silent | Failure::Undrained(_) => String::new(),
         }
     }
 
@@ -106,6 +135,7 @@ impl Failure {
                 Failure::Status(status)
             }
             Failure::Message(_) => Failure::Message(text),
+            Failure::UnknownKind { api_version, kind, .. } => Failure::UnknownKind { api_version, kind, message: text },
             other => other,
         }
     }
@@ -132,7 +162,7 @@ pub(crate) fn message(failure: &Failure) -> String {
             [one] => message(one),
             many => many.iter().map(one_of_many).collect::<Vec<_>>().join("\n"),
         },
-        Failure::Help | Failure::Silent | Failure::Ended(_) => String::new(),
+        Failure::Help | Failure::Silent | Failure::Ended(_) | Failure::Undrained(_) => String::new(),
         Failure::Exit(_) | Failure::Plain(_) => failure.text(),
         other => standard(other).unwrap_or_else(|| {
             let text = other.text();

@@ -102,7 +102,8 @@ pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_docume
 
 pub use command_table::{flag_names, verbs};
 pub use commands::ignored_flags;
-pub use drain::Drain;
+pub use drain::{Drain, DrainError, UndrainedNode};
+pub use errors::KubectlError;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;
 pub use go_path::clean as clean_path;
@@ -151,6 +152,7 @@ impl ::replay::Program for Kubectl {
     type Call = Call;
     type Answer = Answer;
     type Loop = Loop;
+    type Error = KubectlError;
     const NO_CALL: Call = Call::Sleep { ns: 0 };
 
     fn at(answer: &Answer) -> i64 {
@@ -255,6 +257,7 @@ pub fn execute(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files) -> Run 
 /// The same with a choice of the order in which a drain evicts.
 pub fn execute_with(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files, order: EvictionOrder) -> Run {
     let mut session = Session::new(replay, files, order);
+    let mut errors = Vec::new();
     let progress = match commands::dispatch(&mut session) {
         Ok(()) => Progress::Done { exit_code: 0 },
         Err(Stop::Waiting(call)) => Progress::Waiting(*call),
@@ -267,8 +270,9 @@ pub fn execute_with(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files, or
                 errors::Failure::Exit(code) | errors::Failure::Ended(code) => code,
                 _ => 1,
             };
+            errors = failure.into_errors();
             Progress::Done { exit_code }
         }
     };
-    session.finish(progress)
+    Run { errors, ..session.finish(progress) }
 }

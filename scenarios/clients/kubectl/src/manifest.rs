@@ -140,12 +140,13 @@ fn validate(source: &str, document: &Value) -> Result<(), Failure> {
 fn info(session: &Session, source: &str, mut object: Value) -> Result<Info, Failure> {
     let (api_version, kind) = (text(&object, "/apiVersion"), text(&object, "/kind"));
     let Some(resource) = Resource::of_manifest_among(api_version, kind, &session.discovered) else {
-        return Err(Failure::message(format!(
+        let message = format!(
             "resource mapping not found for name: \"{}\" namespace: \"{}\" from \"{source}\": no matches for kind \
              \"{kind}\" in version \"{api_version}\"\nensure CRDs are installed first",
             text(&object, "/metadata/name"),
             text(&object, "/metadata/namespace"),
-        )));
+        );
+        return Err(Failure::UnknownKind { api_version: api_version.to_owned(), kind: kind.to_owned(), message });
     };
     check_metadata(&object).map_err(|why| Failure::message(format!("unable to decode \"{source}\": {why}")))?;
     if resource.namespaced {

@@ -18,6 +18,8 @@ pub trait Program: Clone + Debug + Default + Send + 'static {
     type Answer: Clone + Debug + Send + Sync + 'static;
     /// The state of a loop that needs none of the earlier answers.
     type Loop: Clone + Debug + Send + 'static;
+    /// Why the program has failed, for a host that would otherwise have to read its standard error.
+    type Error: Clone + Debug + Send + 'static;
 
     /// A call that needs no answer: a program that the host has given up stops at it.
     const NO_CALL: Self::Call;
@@ -105,6 +107,8 @@ pub struct Run<P: Program> {
     pub resume: Option<Resume<P::Loop>>,
     /// Watches that the process has closed, by their number among those it has opened, from 0.
     pub closed: Vec<usize>,
+    /// What a program that is done has reported as errors.
+    pub errors: Vec<P::Error>,
 }
 
 /// Runs `program` from its start (or its resume point) with the recorded answers, up to its first unanswered call or
@@ -246,6 +250,7 @@ impl<'a, P: Program> Replay<'a, P> {
             stderr: std::mem::take(&mut self.stderr),
             resume: self.resume.take(),
             closed: std::mem::take(&mut self.closed),
+            errors: Vec::new(),
         }
     }
 }
@@ -270,6 +275,7 @@ mod tests {
         type Call = &'static str;
         type Answer = i64;
         type Loop = i64;
+        type Error = ();
         const NO_CALL: &'static str = "nothing";
 
         fn at(answer: &i64) -> i64 {

@@ -155,7 +155,8 @@ impl Drawings {
         if session.world().trace().records().is_empty() || end <= zero {
             return Ok(None);
         }
-        let mut builder = from_trace::Builder::new(session.world().setup(), zero, end);
+        let mut builder =
+            from_trace::Builder::new(session.world().setup(), zero, end).with_faults(session.known_faults());
         let read = session.each_record(Wanted::All, |record| builder.take(record));
         if let Some(gap) = session.trace_gap() {
             return Err(gap);

@@ -13,10 +13,10 @@ use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
-use wavetank_reports::account::Account;
+use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::series::{Panel, read_csv, read_expectations};
 
-use crate::account_file::AccountFile;
+use crate::account_file::{AccountError, AccountFile};
 use crate::format::{LESSON, TRACE};
 use crate::manifest::Manifest;
 
@@ -59,6 +59,12 @@ impl Source for Stored {
 
     fn account(&self) -> Result<Account, String> {
         Stored::account(self)
+    }
+
+    fn known_faults(&self) -> KnownFaults {
+        // What is drawn from the trace alone must not fail for a damaged account.
+        let account = AccountFile::find(self.folder()).and_then(|file| self.read_account(&file).ok());
+        account.into_iter().flat_map(|account| account.faults).collect()
     }
 }
 
@@ -160,7 +166,7 @@ impl Stored {
     /// A sentence for the user, with the path of the file that is damaged, too new, or of another run.
     pub fn account(&self) -> Result<Account, String> {
         let Some(file) = AccountFile::find(self.folder()) else { return derived_account(self) };
-        match file.read(&self.header) {
+        match self.read_account(&file) {
             Ok(account) => Ok(account),
             // A trace with another name need not belong to its folder.
             Err(_) if !self.trace.ends_with(TRACE) => derived_account(self),
@@ -169,6 +175,12 @@ impl Stored {
                 file.path().display()
             )),
         }
+    }
+
+    fn read_account(&self, file: &AccountFile<'_>) -> Result<Account, AccountError> {
+        let mut account = file.read(&self.header)?;
+        account.complete_faults(&self.setup);
+        Ok(account)
     }
 
     /// Passes all records to `take`, in order.

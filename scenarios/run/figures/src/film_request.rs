@@ -81,6 +81,7 @@ pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, 
     let scope = |of: &String| Scope::of(&chart_request::log(run)?, of, request.namespace.as_deref());
     let scope = request.of.as_ref().map(scope).transpose().map_err(FilmError::Chart)?;
     let (mut narrator, mut journal) = Narrator::new(setup, zero, MAX_STEPS);
+    *narrator.known_faults() = run.known_faults();
     narrator.start_with_header(run.present(), setup, &mut journal);
     let mut has_server = !setup.nodes.is_empty() && !setup.only_etcd;
     let read = run.each(&mut |record| {

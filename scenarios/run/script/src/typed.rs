@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use simulation::session::{ProcessId, Session};
+use simulation::session::{CommandReport, ProcessId, Session};
 
 /// A command with its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,6 +14,9 @@ pub struct Typed {
     /// Its exit code; if it was piped through tools, that of the last one. `None` if it was still running when the
     /// script ended.
     pub code: Option<i32>,
+    /// Of kubectl: what the API server has refused and warned of, and its own errors.
+    #[doc(hidden)]
+    pub report: CommandReport,
 }
 
 /// The commands of a run, in the order in which they were typed.
@@ -65,6 +68,9 @@ impl CommandLog {
         for (process, place) in self.places.extract_if(.., |_, place| *place >= first) {
             if let Some(exit) = session.poll(process) {
                 self.typed[place].code.get_or_insert(exit.code);
+            }
+            if let Some(report) = session.command_report(process) {
+                self.typed[place].report.clone_from(report);
             }
         }
     }

@@ -75,7 +75,7 @@ fn state(session: &Session) -> Value {
     let setup = world.setup();
     let faults = world.fault_log().iter().filter(|fault| fault.ended.is_none()).map(|fault| {
         let began = fault.began.since(session.zero()).as_nanos() / 1_000;
-        json!({"name": &*fault.name, "began": began, "mend": mend(&fault.name, &fault.parts)})
+        json!({"name": &*fault.name, "began": began, "mend": mend(&session.logged_fault(fault).names, &fault.parts)})
     });
     let members = (0..world.etcd().len() as u8).map(Process::Etcd);
     let processes = Process::control_plane(setup).chain(members);
@@ -109,16 +109,14 @@ fn process_state(world: &World, process: Process) -> &'static str {
     }
 }
 
-/// The order that ends a fault, if there is one. Faults of processes are named after what they concern.
-fn mend(name: &str, parts: &[Fault]) -> Option<String> {
+/// The command that ends a fault, if there is one. `names` are those by which the script has called its targets.
+fn mend(names: &[String], parts: &[Fault]) -> Option<String> {
     let is_down = |part: &Fault| matches!(part, Fault::Down { .. } | Fault::NoPower(_) | Fault::ShutDown(_));
     if parts.iter().any(is_down) {
-        let subject = name.strip_suffix(" down").or_else(|| name.strip_prefix("shutdown of "));
-        return subject.map(|subject| format!("restart {subject}"));
+        return Some(format!("restart {}", names.first()?));
     }
     if parts.iter().any(|part| matches!(part, Fault::Hangs(_))) {
-        let subject = name.strip_suffix(" hangs")?;
-        return Some(format!("resume {}", subject.strip_prefix("each kubelet of ").unwrap_or(subject)));
+        return Some(format!("resume {}", names.first()?));
     }
     parts.iter().any(|part| !part.is_of_a_process()).then(|| "heal".to_owned())
 }

@@ -72,7 +72,7 @@ fn object_to_ask_about(session: &Session, failure: &str) -> Option<String> {
         Reverse((mention, is_short, workload.pods.changes().last().map(|(at, _)| *at)))
     });
 
-    let mut log = Log::new(Source::setup(session), Source::zero(session));
+    let mut log = Log::new(Source::setup(session), Source::zero(session)).with_faults(session.known_faults());
     Source::each(session, &mut |record| log.take(record)).ok()?;
 
     workloads.iter().map(|workload| &workload.subject).find_map(|subject| {

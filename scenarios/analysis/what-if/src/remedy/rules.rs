@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 use verdict::{Effect, Finding, NeededBy, Reason};
 use wavetank_engine::objects::labels::{HOSTNAME, ZONE};
-use wavetank_engine::objects::quantity::Quantity;
+use wavetank_reports::account::{NodeRefusal, QuotaExcess, WaitCause};
 
 use super::facts::Facts;
 use super::workload::{BUDGET, Proposal, Workload, higher_minimum};
@@ -15,7 +15,7 @@ pub(super) fn proposals(finding: &Finding, facts: &Facts, earlier: &[Change], as
     let workload = Workload::of(finding, facts, earlier);
     let workload = workload.as_ref();
     let quotas = finding.reasons.iter().filter_map(|reason| match reason {
-        Reason::Quota { quota, message } => higher_quota(quota, message, &finding.effect, facts),
+        Reason::Quota { quota, .. } => higher_quota(quota, &reason.quota_excess(), &finding.effect, facts),
         _ => None,
     });
 
@@ -53,19 +53,17 @@ pub(super) fn proposals(finding: &Finding, facts: &Facts, earlier: &[Change], as
 
 /// Whether the new pod of a rolling update waits for a volume that the old one keeps.
 pub(super) fn hangs_on_disk(finding: &Finding) -> bool {
-    let is_in_use = |reason: &Reason| match reason {
-        Reason::NotReady { message, .. } => message.contains("Multi-Attach"),
-        Reason::Unschedulable { message } | Reason::NoRoom { message, .. } => message.contains("ReadWriteOncePod"),
-        _ => false,
-    };
+    let is_in_use = |reason: &Reason| reason.cause() == Some(WaitCause::VolumeInUse);
     let is_rollout = finding.who.kind == "Deployment" && matches!(finding.effect, Effect::RolloutStuck { .. });
     is_rollout && finding.reasons.iter().any(is_in_use)
 }
 
 /// Whether other pods, likely the old ones, keep the new pod of a rollout off their nodes.
 pub(super) fn hangs_on_pods(finding: &Finding) -> bool {
-    let names_pods = |message: &str| message.contains("anti-affinity") || message.contains("free ports");
-    let is_kept_off = |reason: &Reason| matches!(reason, Reason::Unschedulable { message } if names_pods(message));
+    let is_by_pod = |refusal: &NodeRefusal| matches!(refusal, NodeRefusal::PodAntiAffinity | NodeRefusal::HostPort);
+    let is_kept_off = |reason: &Reason| {
+        matches!(reason, Reason::Unschedulable { .. }) && reason.node_refusals().iter().any(is_by_pod)
+    };
     matches!(finding.effect, Effect::RolloutStuck { .. }) && finding.reasons.iter().any(is_kept_off)
 }
 
@@ -191,22 +189,14 @@ fn only_strictest(places: &[String], workload: Option<&Workload<'_>>, facts: &Fa
     Some(Proposal::Try(budgets.into_iter().map(deleted).collect()))
 }
 
-/// From `exceeded quota: team, requested: pods=1, used: pods=4, limited: pods=4`.
-fn higher_quota(quota: &str, message: &str, effect: &Effect, facts: &Facts) -> Option<Proposal> {
+fn higher_quota(quota: &str, excess: &[QuotaExcess], effect: &Effect, facts: &Facts) -> Option<Proposal> {
     let object = target("v1", "ResourceQuota", quota).filter(|it| facts.object(&it.who).is_some())?;
     let pods = match effect {
         Effect::Missing { available, desired } => desired - available,
         _ => 1,
     };
-    let amounts = |label: &str| {
-        let list = message.split_once(label).map_or("", |(_, rest)| rest.split(", ").next().unwrap_or(rest));
-        list.split(',')
-            .filter_map(|pair| pair.split_once('='))
-            .filter_map(|it| Some((it.0, Quantity::parse(it.1).ok()?)))
-    };
-    let raised = amounts("requested: ").filter_map(|(name, each)| {
-        let (_, used) = amounts("used: ").find(|(other, _)| *other == name)?;
-        Some((name, used.saturating_add(each.saturating_mul(pods)).canonical()))
+    let raised = excess.iter().map(|excess| {
+        (excess.resource.as_str(), excess.used.saturating_add(excess.requested.saturating_mul(pods)).canonical())
     });
     let raised: Vec<(&str, String)> = raised.collect();
     let note = raised.iter().map(|(name, amount)| format!("{name} up to {amount}")).collect::<Vec<_>>().join(", ");

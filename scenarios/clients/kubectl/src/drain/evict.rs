@@ -16,7 +16,7 @@ use super::super::flags::DryRun;
 use super::super::replay::{Session, Step, attempt};
 use super::super::{ApiCall, ApiVerb, EvictionOrder, Loop, errors::Failure};
 use super::filters::is_skipped;
-use super::{Drain, Options, PodDelete};
+use super::{Drain, DrainError, Options, PodDelete};
 
 /// Time between a refused eviction and the next attempt – constant; Kubernetes: EvictErrorRetryDelay, 5 s. [ns]
 const RETRY_INTERVAL: i64 = 5_000_000_000;
@@ -38,7 +38,7 @@ type Planned = (i64, usize, NextStep);
 pub(super) struct Wait {
     pods: Arc<[PodDelete]>,
     steps: Vec<Planned>,
-    errors: Vec<String>,
+    errors: Vec<DrainError>,
     /// [ns since the Unix epoch]
     deadline: Option<i64>,
 }
@@ -47,10 +47,10 @@ pub(super) struct Wait {
 pub(super) fn begin(session: &mut Session, pods: Vec<PodDelete>, options: &Options) -> Step<Wait> {
     let (mut steps, mut errors) = (Vec::new(), Vec::new());
     if options.disable_eviction {
-        match attempt(delete_all(session, &pods, options))? {
+        match delete_all(session, &pods, options)? {
             Ok(()) if options.dry_run == DryRun::Server => {}
             Ok(()) => steps.extend((0..pods.len()).map(|pod| (session.now(), pod, NextStep::Check))),
-            Err(failure) => errors.push(failure.text()),
+            Err(error) => errors.push(error),
         }
     } else if !pods.is_empty() {
         let last = pods.len().saturating_sub(1);
@@ -70,7 +70,7 @@ pub(super) fn begin(session: &mut Session, pods: Vec<PodDelete>, options: &Optio
 }
 
 /// Carries out the steps until every pod is gone or has failed; returns the errors.
-pub(super) fn finish(session: &mut Session, state: &mut Drain, options: &Options) -> Step<Vec<String>> {
+pub(super) fn finish(session: &mut Session, state: &mut Drain, options: &Options) -> Step<Vec<DrainError>> {
     loop {
         let size = state.wait.as_ref().map_or(0, |wait| wait.pods.len());
         session.checkpoint(size, || Loop::Drain(Box::new(state.clone())));
@@ -89,15 +89,18 @@ pub(super) fn finish(session: &mut Session, state: &mut Drain, options: &Options
                 match try_to_evict(session, &pod, deadline, options)? {
                     Ok(Some((at, next))) => wait.steps.push((at, index, next)),
                     Ok(None) => {}
-                    Err(why) => wait.errors.push(why),
+                    Err(why) => wait.errors.push(DrainError::of_pod(&pod, why)),
                 }
             }
             NextStep::Check => match check_gone(session, &pod, at, deadline, options)? {
                 Some(Ok(())) => wait.steps.push((at.saturating_add(CHECK_INTERVAL), index, NextStep::Check)),
-                Some(Err(why)) if options.disable_eviction => return Ok(vec![why]),
-                Some(Err(why)) => wait.errors.push(format!(
-                    "error when waiting for pod \"{}\" in namespace \"{}\" to terminate: {why}",
-                    pod.name, pod.namespace
+                Some(Err(why)) if options.disable_eviction => return Ok(vec![DrainError::of_pod(&pod, why)]),
+                Some(Err(why)) => wait.errors.push(DrainError::of_pod(
+                    &pod,
+                    format!(
+                        "error when waiting for pod \"{}\" in namespace \"{}\" to terminate: {why}",
+                        pod.name, pod.namespace
+                    ),
                 )),
                 None => {}
             },
@@ -227,7 +230,7 @@ fn sleep_until(session: &mut Session, at: i64) -> Step<()> {
 }
 
 /// Deletes the pods without eviction, so PodDisruptionBudgets do not apply.
-fn delete_all(session: &mut Session, pods: &[PodDelete], options: &Options) -> Step<()> {
+fn delete_all(session: &mut Session, pods: &[PodDelete], options: &Options) -> Step<Result<(), DrainError>> {
     for pod in pods {
         let mut body = json!({"apiVersion": "v1", "kind": "DeleteOptions"});
         if options.grace_period >= 0 {
@@ -240,9 +243,9 @@ fn delete_all(session: &mut Session, pods: &[PodDelete], options: &Options) -> S
             ..Resource::PODS.call(ApiVerb::Delete, Some(&pod.namespace))
         };
         match attempt(session.call(call))? {
-            Err(failure) if !failure.is_not_found() => return Err(failure.into()),
+            Err(failure) if !failure.is_not_found() => return Ok(Err(DrainError::of_pod(pod, failure.text()))),
             _ => {}
         }
     }
-    Ok(())
+    Ok(Ok(()))
 }

@@ -2,6 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/drain/drain.go (`RunDrain`), pkg/drain/drain.go.
 
+mod error;
 mod evict;
 mod filters;
 #[cfg(test)]
@@ -17,7 +18,10 @@ use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, Loop};
 use api::resources::Resource;
+use error::aggregate;
+pub use error::{DrainError, UndrainedNode};
 use filters::{PodDeleteStatus, pod_delete_status};
+use objects::Key;
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("force", ' ', Takes::Bool),
@@ -63,8 +67,7 @@ pub struct Drain {
     nodes: Arc<[Info]>,
     /// Number of nodes that are finished.
     done: usize,
-    /// Nodes that could not be drained, and why.
-    failed: Vec<(String, Vec<String>)>,
+    failed: Vec<UndrainedNode>,
     /// The pods of the current node.
     wait: Option<evict::Wait>,
 }
@@ -94,12 +97,12 @@ pub(crate) fn drain(session: &mut Session, args: &Args) -> Step<()> {
                 session.error_line(&format!(
                     "error: unable to drain node \"{name}\" due to error: {text}, continuing command..."
                 ));
-                state.failed.push((name.clone(), errors));
+                state.failed.push(UndrainedNode { name: name.clone(), errors });
             }
         }
         state.done += 1;
     }
-    report(session, &state.failed)
+    report(session, state.failed)
 }
 
 fn start(session: &mut Session, args: &Args, options: &Options) -> Step<Drain> {
@@ -115,27 +118,19 @@ fn start(session: &mut Session, args: &Args, options: &Options) -> Step<Drain> {
     Ok(Drain { nodes: nodes.into(), done: 0, failed: Vec::new(), wait: None })
 }
 
-fn report(session: &mut Session, failed: &[(String, Vec<String>)]) -> Step<()> {
+fn report(session: &mut Session, failed: Vec<UndrainedNode>) -> Step<()> {
     if failed.is_empty() {
         return Ok(());
     }
     session.error_line("There are pending nodes to be drained:");
-    for (name, _) in failed {
+    for UndrainedNode { name, .. } in &failed {
         session.error_line(&format!(" {name}"));
     }
-    match failed {
-        [(_, errors)] => errors.iter().for_each(|error| session.error_line(error)),
-        many => many.iter().for_each(|(_, errors)| session.error_line(&aggregate(errors))),
+    match failed.as_slice() {
+        [node] => node.errors.iter().for_each(|error| session.error_line(&error.message)),
+        many => many.iter().for_each(|node| session.error_line(&node.message())),
     }
-    Err(Failure::Silent.into())
-}
-
-/// An aggregate of errors as Go prints it.
-fn aggregate(errors: &[String]) -> String {
-    match errors {
-        [one] => one.clone(),
-        many => format!("[{}]", many.join(", ")),
-    }
+    Err(Failure::Undrained(failed).into())
 }
 
 fn drain_one(
@@ -143,7 +138,7 @@ fn drain_one(
     node: &Info,
     state: &mut Drain,
     options: &Options,
-) -> Step<Result<(), Vec<String>>> {
+) -> Step<Result<(), Vec<DrainError>>> {
     if state.wait.is_none() {
         let (pods, warnings, errors) = pods_to_delete(session, node, options)?;
         if !errors.is_empty() {
@@ -185,7 +180,7 @@ fn pods_to_delete(
     session: &mut Session,
     node: &Info,
     options: &Options,
-) -> Step<(Vec<PodDelete>, Vec<String>, Vec<String>)> {
+) -> Step<(Vec<PodDelete>, Vec<String>, Vec<DrainError>)> {
     let call = ApiCall {
         label_selector: options.pod_selector.clone(),
         field_selector: Some(format!("spec.nodeName={}", node.name)),
@@ -194,13 +189,13 @@ fn pods_to_delete(
     };
     let found = match attempt(session.list(call))? {
         Ok(found) => found,
-        Err(failure) => return Ok((Vec::new(), Vec::new(), vec![failure.text()])),
+        Err(failure) => return Ok((Vec::new(), Vec::new(), vec![DrainError::of_node(failure.text())])),
     };
     let pods: Vec<_> = found.items().collect();
     let (mut deletes, mut warnings, mut errors) = (Vec::new(), Vec::new(), Vec::new());
     for pod in pods {
         let (namespace, name) = (api::json::namespace(pod), api::json::name(pod));
-        let pod_name = format!("{namespace}/{name}");
+        let key = Key::new(namespace, name);
         let (delete, warning, error) = match pod_delete_status(session, pod, options)? {
             PodDeleteStatus::Okay => (true, None, None),
             PodDeleteStatus::DeleteWithWarning(warning) => (true, Some(warning), None),
@@ -212,19 +207,23 @@ fn pods_to_delete(
             let uid = api::json::text(pod, "/metadata/uid").to_string();
             deletes.push(PodDelete { namespace: namespace.into(), name: name.into(), uid });
         }
-        note(&mut warnings, warning, &pod_name);
-        note(&mut errors, error, &pod_name);
+        note(&mut warnings, warning, &key);
+        note(&mut errors, error, &key);
     }
-    let lines = |notes: Vec<(String, Vec<String>)>| -> Vec<String> {
-        notes.into_iter().map(|(text, pods)| format!("{text}: {}", pods.join(", "))).collect()
+    let line = |text: &str, pods: &[Key]| {
+        let names = Vec::from_iter(pods.iter().map(|pod| format!("{}/{}", pod.namespace, pod.name)));
+        format!("{text}: {}", names.join(", "))
     };
-    Ok((deletes, lines(warnings), lines(errors)))
+    let warnings = warnings.iter().map(|(text, pods)| line(text, pods));
+    let errors =
+        errors.into_iter().map(|(text, pods)| DrainError { message: line(&text, &pods), pods, was_tried: false });
+    Ok((deletes, warnings.collect(), errors.collect()))
 }
 
-fn note(notes: &mut Vec<(String, Vec<String>)>, text: Option<String>, pod: &str) {
+fn note(notes: &mut Vec<(String, Vec<Key>)>, text: Option<String>, pod: &Key) {
     let Some(text) = text else { return };
     match notes.iter_mut().find(|(known, _)| *known == text) {
-        Some((_, pods)) => pods.push(pod.into()),
-        None => notes.push((text, vec![pod.into()])),
+        Some((_, pods)) => pods.push(pod.clone()),
+        None => notes.push((text, vec![pod.clone()])),
     }
 }

@@ -12,7 +12,7 @@ use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
 use wavetank_engine::trace::jsonl::PresentPod;
-use wavetank_reports::account::Account;
+use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::from_trace::AccountBuilder;
 use wavetank_reports::lesson::figure::Figure;
@@ -118,6 +118,11 @@ pub trait Source {
     fn account(&self) -> Result<Account, String> {
         derived_account(self)
     }
+    /// What the labels of faults in the records stand for; by default, the labels themselves are read.
+    #[doc(hidden)]
+    fn known_faults(&self) -> KnownFaults {
+        KnownFaults::default()
+    }
 }
 
 /// The partial account that the records of a run give.
@@ -166,6 +171,10 @@ impl Source for Session {
 
     fn account(&self) -> Result<Account, String> {
         Ok(Session::account(self))
+    }
+
+    fn known_faults(&self) -> KnownFaults {
+        Session::known_faults(self)
     }
 }
 
@@ -251,7 +260,8 @@ impl Request {
     }
 
     fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
-        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?));
+        let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?))
+            .with_faults(run.known_faults());
         if scope.is_none() {
             facts.start_with(run.present());
         }
@@ -311,7 +321,7 @@ fn subject(kind: Kind) -> &'static str {
 }
 
 pub(crate) fn log(run: &dyn Source) -> Result<Log<'_>, String> {
-    let mut log = Log::new(run.setup(), run.zero());
+    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
     run.each(&mut |record| log.take(record))?;
     Ok(log)
 }

@@ -14,7 +14,10 @@ use std::sync::Arc;
 use simulation::duration;
 use simulation::session::sampler::{Leadership, MemberSample, Sample};
 use simulation::session::{Nanos, Session};
+use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::{Duration, Spread};
+use wavetank_engine::trace::{Note, What};
+use wavetank_reports::account::{Fault, FaultKind, Target};
 use wavetank_reports::from_trace;
 use wavetank_reports::series::{Chart, Hue, Limit, Line, Panel, Period, Point, Unit};
 
@@ -27,7 +30,7 @@ pub fn chart(session: &Session, title: &str) -> Option<Chart> {
         return None;
     }
     let setup = world.setup();
-    let (marks, bands) = from_trace::marks_and_faults(world.trace().landmarks(), setup, session.zero(), world.now());
+    let (marks, bands) = session.marks_and_bands();
     let view = View::new(samples, session.sampler().interval(), world.etcd().len());
     let quota = setup.profile.etcd.quota_bytes;
     let mut panels =
@@ -35,7 +38,7 @@ pub fn chart(session: &Session, title: &str) -> Option<Chart> {
     if view.samples.iter().any(|sample| !sample.reads.is_empty() || !sample.writes.is_empty()) {
         panels.extend([view.latency(), view.rates()]);
     }
-    if bands.iter().any(|band| band.label.starts_with("kube-apiserver")) {
+    if has_lost_api_server(session) {
         panels.push(view.watches());
     }
     panels.extend(api_server::panels(session, &view));
@@ -44,6 +47,19 @@ pub fn chart(session: &Session, title: &str) -> Option<Chart> {
     panels.extend(traffic::panels(&session.flows(), session.zero(), end));
     let subtitle = from_trace::subtitle(setup);
     Some(Chart { title: title.to_owned(), subtitle, start: 0, end, panels, marks, bands })
+}
+
+/// Whether an API server has ended, hung or been cut off, so that its clients had to open their watches again.
+fn has_lost_api_server(session: &Session) -> bool {
+    let is_server = |target: &Target| matches!(target, Target::ApiServer(_));
+    let is_lost = |fault: &Fault| {
+        let stopped = [FaultKind::Down, FaultKind::Hang].iter().filter_map(|kind| fault.targets.get(kind)).flatten();
+        stopped.chain(&fault.cut_off).any(is_server)
+    };
+    let is_end = |note: &Note| matches!((note.by, &note.what), (Agent::ApiServer(_), What::Ended { .. }));
+
+    session.faults().iter().any(is_lost)
+        || session.world().trace().landmarks().iter().any(|record| is_end(&record.note))
 }
 
 /// Limit on the windows of a chart.

@@ -6,7 +6,7 @@ use std::ops::Range;
 use rhai::Dynamic;
 use serde_json::{Value, json};
 use simulation::duration;
-use wavetank_reports::account::{Account, Count, Nanos, Service, Traffic, Workload};
+use wavetank_reports::account::{Account, Count, Nanos, Service, Traffic, WaitCause, Workload};
 
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_script;
@@ -26,6 +26,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         | | `fewest_available`, `restarts` | in the period |\n\
         | | `below_desired`, `without_any` | how long it had too few pods, and none |\n\
         | | `reasons` | a list: why pods went, waited, or were refused |\n\
+        | | `causes` | a list: the [causes](account.md#why-pods-wait) of the waits and refusals, such as `image-pull` |\n\
         | `services[\"service/web\"]` | `ready_endpoints`, `fewest_ready_endpoints` | at the end; in the period |\n\
         | `traffic[\"web\"]` | `served`, `lost` | numbers of requests, if they are \
         [exact](account.md#requests-in-a-period) |\n\
@@ -34,7 +35,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         | `nodes[\"worker-1\"]` | `state`, `cordoned`, `has_power` | at the end |\n\
         | `leaders[\"etcd\"]` | | the leader at the end; also of each Lease in `kube-system` |\n\n\
         Outside of the namespace `default`, a name is like `deployment/web (shop)`. The lists `faults` (`label`, \
-        `began`, `ended`, `targets`) and `failed_commands` (`line`, `exit_code`, `error`) have those of the period.",
+        `began`, `ended`, `targets`) and `failed_commands` (`line`, `exit_code`, `error`, `refusals`) have those of \
+        the period.",
     example: "run_until(\"1m\");\n\
         kubectl(\"rollout restart deployment/web\");\n\
         run_for(\"30s\");\n\
@@ -91,7 +93,7 @@ fn excerpt(account: &Account, period: &Period) -> Value {
     });
     let failed = account.failed_commands.iter().filter(|command| period.instants().contains(&command.ended));
     let failed =
-        failed.map(|command| json!({"line": command.line, "exit_code": command.exit_code, "error": command.error}));
+        failed.map(|command| json!({"line": command.line, "exit_code": command.exit_code, "error": command.error, "refusals": command.refusals}));
 
     json!({
         "workloads": Value::from_iter(account.workloads.iter().filter_map(|one| workload(one, period))),
@@ -110,7 +112,9 @@ fn workload(workload: &Workload, period: &Period) -> Option<(String, Value)> {
     let removals = workload.removals.iter().filter(|(_, all)| all.iter().any(|removal| is_within(&removal.at)));
     let waits = workload.waits.iter().filter(|(_, all)| all.iter().any(|wait| wait.time_in(period.instants()) > 0));
     let refusals = workload.refusals.iter().filter(|(_, all)| all.iter().any(is_within));
-    let reasons = removals.map(|pair| pair.0).chain(waits.map(|pair| pair.0)).chain(refusals.map(|pair| pair.0));
+    let waiting = Vec::from_iter(waits.map(|pair| pair.0).chain(refusals.map(|pair| pair.0)));
+    let reasons = removals.map(|pair| pair.0).chain(waiting.iter().copied());
+    let causes: BTreeSet<WaitCause> = waiting.iter().filter_map(|reason| reason.cause()).collect();
 
     let figures = json!({
         "desired": pods.desired,
@@ -121,6 +125,7 @@ fn workload(workload: &Workload, period: &Period) -> Option<(String, Value)> {
         "below_desired": workload.time_below_desired(period.time()).map(seconds),
         "without_any": workload.time_without_pods(period.time()).map(seconds),
         "reasons": Value::from_iter(reasons.map(ToString::to_string)),
+        "causes": causes,
     });
     Some((workload.subject.to_string(), figures))
 }

@@ -44,7 +44,7 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
         let problem = Problem::new("`why` needs the trace, which this cluster does not keep");
         return Err(problem.hint("leave `trace: \"fingerprint\"` out of the map given to `cluster`").into());
     }
-    let mut log = Log::new(session.world().setup(), session.zero());
+    let mut log = Log::new(session.world().setup(), session.zero()).with_faults(session.known_faults());
     let read = each_record_of_stored(session, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
     let (object, namespace) = (&target.object, target.namespace.as_deref());

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use serde::Serialize;
+use wavetank_reports::account::NodeRefusal;
 use wavetank_reports::account::{Reason, Subject};
 
 pub use self::name::FindingName;
@@ -223,10 +224,11 @@ impl Finding {
 
     /// False if the scheduler has refused every node for a reason that would remain without the volume.
     fn may_volume_decide(&self) -> bool {
+        // The scheduler looks at resources first, so a full node may also be one that the volume rules out.
+        let may_be_for_volume =
+            |refusal: &NodeRefusal| refusal.is_about_volume() || matches!(refusal, NodeRefusal::Insufficient(_));
         self.reasons.iter().all(|reason| match reason {
-            Reason::Unschedulable { message } => {
-                ["volume", "Volume", "Insufficient", "Too many pods"].iter().any(|word| message.contains(word))
-            }
+            Reason::Unschedulable { .. } => reason.node_refusals().iter().any(may_be_for_volume),
             _ => true,
         })
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use import::{Inferred, Saved};
 use k8s_openapi::api::core::v1::PersistentVolume;
+use kubectl::KubectlError;
 use objects::attachment::Disk;
 use serde_json::Value;
 use wavetank_engine::addons::stand_in::operators::{Operators, pods_of_nodes};
@@ -13,6 +14,7 @@ use wavetank_engine::apiserver::injections::Injections;
 use wavetank_engine::objects::{ContainerState, Object, OwnerReference, Pod};
 
 use super::{Placement, scales, stand_ins, stored};
+use crate::session::CommandReport;
 
 /// Number of objects that a line names.
 const NAMED: usize = 3;
@@ -74,6 +76,20 @@ pub fn unread(saved: &Saved) -> Vec<String> {
 }
 
 /// The line about what `kubectl apply` has left out, if its only errors are custom resources without a definition.
+pub fn left_out_kinds(report: &CommandReport) -> Option<String> {
+    let custom_kind = |error: &KubectlError| match error {
+        KubectlError::UnknownKind { api_version, kind } => {
+            import::is_custom_group(api_version.split_once('/')?.0).then(|| kind.clone())
+        }
+        _ => None,
+    };
+    let kinds: Vec<String> = report.errors.iter().map(custom_kind).collect::<Option<_>>()?;
+    // A change of nothing but these has no answer.
+    line(kinds.into_iter(), without_definition).filter(|_| report.has_accepted_request)
+}
+
+/// The line about custom resources without a definition, from the output of `kubectl apply`.
+#[deprecated(note = "it depends on kubectl's wording; `Ran::left_out` has the same line")]
 pub fn undefined_kinds(output: &str) -> Option<String> {
     let kind = |error: &str| {
         let (kind, version) = error.split_once("no matches for kind \"")?.1.split_once("\" in version \"")?;

@@ -225,6 +225,7 @@ impl Session {
             saved: SavedFiles::default(),
             exec_rules: Vec::new(),
             scopes: faults::Scopes::default(),
+            known_faults: Default::default(),
             endings: super::endings::Endings::default(),
             following: follower::Following::default(),
             recorder: None,

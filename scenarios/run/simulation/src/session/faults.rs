@@ -1,16 +1,20 @@
 //! Starting and ending faults, by the names that scripts use.
 //!
 //! A fault that begins within a scope ([`Session::open_scope`]) belongs to it. When the scope's time is over, its
-//! faults are ended and no others ([`Session::end_faults`]). All faults begin in [`Session::begin_fault`], so new kinds
+//! faults are ended and no others ([`Session::end_faults`]). All faults pass through one function, so new kinds
 //! support scopes without extra code; [`wavetank_engine::faults`] describes how to add one.
+
+use std::collections::BTreeSet;
 
 use wavetank_engine::faults::{DropWhen, Fault, FaultId};
 use wavetank_engine::kernel::{Duration, Endpoint, Trouble};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
+use wavetank_reports::account::{self, FaultKind};
 
 use super::Session;
 use super::endings::Part;
+use super::observer::faults::{FaultRegister, description, target_at, targets_by_kind};
 use super::places::NODE;
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
@@ -21,7 +25,7 @@ pub(super) struct Scopes {
     /// The open scopes, innermost last. `None` keeps new faults out of the enclosing scope.
     open: Vec<Option<Vec<FaultId>>>,
     /// Every fault that has ever belonged to a scope.
-    owned: std::collections::BTreeSet<FaultId>,
+    owned: BTreeSet<FaultId>,
 }
 
 impl Session {
@@ -47,7 +51,9 @@ impl Session {
 
     /// The transcript's text for a fault that has just ended.
     pub fn end_text(&self, fault: &str) -> String {
-        let Some(subject) = fault.strip_suffix(DOWN) else { return format!("ended: {fault}") };
+        let known = self.known_faults.get(fault, self.world.setup());
+        let is_down = matches!(known.kind(), Some(FaultKind::Down | FaultKind::NoPower));
+        let Some(subject) = known.names.first().filter(|_| is_down) else { return format!("ended: {fault}") };
         let has_power = |node: &u32| !self.world.powerless().any(|other| other == *node);
         if let Some(Ok(nodes)) = self.machines(subject)
             && nodes.iter().all(has_power)
@@ -63,9 +69,24 @@ impl Session {
         }
     }
 
-    /// Begins a fault. All faults pass through here.
+    /// Begins a fault. Its name is for readers; reports go by its parts.
     pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
-        let id = self.world.begin_fault(name, parts);
+        let mut fault = self.known_faults.get(name, self.world.setup()).into_owned();
+        fault.targets = targets_by_kind(&parts, self.world.setup());
+        self.begin_described(fault, parts)
+    }
+
+    /// The same for a fault whose targets the script has called by these names.
+    pub(super) fn begin_fault_of(&mut self, names: &[&str], label: &str, parts: Vec<Fault>) {
+        self.begin_described(description(label, names, &parts, self.world.setup()), parts);
+    }
+
+    /// All faults pass through here.
+    fn begin_described(&mut self, fault: account::Fault, parts: Vec<Fault>) -> FaultId {
+        let label = fault.label.clone();
+        FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() }.add(fault);
+
+        let id = self.world.begin_fault(&label, parts);
         self.world.cut_traffic_results();
         self.observe();
         self.endings.started(Part::Fault(id));
@@ -128,8 +149,9 @@ impl Session {
         if !self.scoped() && !processes.iter().any(|process| self.world.is_running(*process)) {
             return Err(format!("`{name}` is not running\nstart it with restart(\"{name}\")"));
         }
-        let down = self.down(&processes, name);
-        self.begin_fault(&down, processes.into_iter().map(|process| Fault::Down { process, gently }).collect());
+        let subject = self.name_of_stopped(&processes, name);
+        let parts = processes.into_iter().map(|process| Fault::Down { process, gently }).collect();
+        self.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
         Ok(format!("{name} {}", if gently { "is terminated (SIGTERM)" } else { "is killed (SIGKILL)" }))
     }
 
@@ -138,7 +160,7 @@ impl Session {
             let texts: Result<Vec<String>, String> = nodes.iter().map(|node| self.shut_down_node(*node)).collect();
             return Ok(texts?.join("\n"));
         }
-        self.begin_fault(&format!("{name}{DOWN}"), nodes.into_iter().map(Fault::NoPower).collect());
+        self.begin_fault_of(&[name], &format!("{name}{DOWN}"), nodes.into_iter().map(Fault::NoPower).collect());
         Ok(format!("{name} loses power"))
     }
 
@@ -183,7 +205,8 @@ impl Session {
             });
         }
         let target = kubelets(name);
-        self.begin_fault(&format!("{target}{HANGS}"), processes.into_iter().map(Fault::Hangs).collect());
+        let subject = if name.starts_with(NODE) { &target } else { name };
+        self.begin_fault_of(&[subject], &format!("{target}{HANGS}"), processes.into_iter().map(Fault::Hangs).collect());
         Ok(format!("{target} hangs (SIGSTOP)"))
     }
 
@@ -201,25 +224,30 @@ impl Session {
         Ok(format!("{} continues (SIGCONT)", kubelets(name)))
     }
 
-    /// The name of the fault for stopped processes. For a kubelet it is always the process name, whichever alias the
-    /// script used.
-    fn down(&self, processes: &[Process], name: &str) -> String {
+    /// What a fault calls stopped processes. For a kubelet it is the process name, whichever alias the script used.
+    fn name_of_stopped(&self, processes: &[Process], name: &str) -> String {
         match processes {
-            [process @ Process::Kubelet(_)] => format!("{}{DOWN}", process.name(self.world.setup())),
-            _ => format!("{name}{DOWN}"),
+            [process @ Process::Kubelet(_)] => process.name(self.world.setup()).to_string(),
+            _ => name.to_owned(),
         }
     }
 
     /// Cuts every link from one of `from` to one of `to`; with `both`, the opposite direction as well.
     pub fn cut(&mut self, from: &[&str], to: &[&str], both: bool) -> Result<String, String> {
         let pairs = self.pairs(from, to)?;
+        let names = [from, to].concat();
         let (from, to) = (listed(from), listed(to));
         let name = match both {
             true => format!("{from} cut off from {to}"),
             false => format!("{from} cannot send to {to}"),
         };
         let directions = |(a, b)| [Some(Fault::Cut { from: a, to: b }), both.then_some(Fault::Cut { from: b, to: a })];
-        self.begin_fault(&name, pairs.into_iter().flat_map(directions).flatten().collect());
+        let senders: BTreeSet<Endpoint> = pairs.iter().map(|(sender, _)| *sender).collect();
+        let parts: Vec<Fault> = pairs.into_iter().flat_map(directions).flatten().collect();
+
+        let mut fault = description(&name, &names, &parts, self.world.setup());
+        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.world.setup())));
+        self.begin_described(fault, parts);
         Ok(if both { format!("network partition: {name}") } else { name })
     }
 
@@ -236,7 +264,7 @@ impl Session {
             self.replace(links);
         }
         let directions = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
-        self.begin_fault(&name, pairs.iter().copied().flat_map(directions).collect());
+        self.begin_fault_of(&[a, b].concat(), &name, pairs.iter().copied().flat_map(directions).collect());
         Ok(name)
     }
 
@@ -265,7 +293,7 @@ impl Session {
             return Ok(format!("disk of {name}: {what}"));
         }
         let fault = format!("slow disk of {name} ({what})");
-        self.begin_fault(&fault, vec![part]);
+        self.begin_fault_of(&[name], &fault, vec![part]);
         Ok(fault)
     }
 
@@ -276,7 +304,7 @@ impl Session {
             None => vec![self.member(name, "have a disk")?],
         };
         let fault = format!("full disk of {name}");
-        self.begin_fault(&fault, members.into_iter().map(Fault::FullDisk).collect());
+        self.begin_fault_of(&[name], &fault, members.into_iter().map(Fault::FullDisk).collect());
         Ok(fault)
     }
 
@@ -291,7 +319,7 @@ impl Session {
             return Ok(format!("CPU of {name}: as in the profile"));
         }
         let fault = format!("slow CPU of {name} (×{factor})");
-        self.begin_fault(&fault, parts);
+        self.begin_fault_of(&[name], &fault, parts);
         Ok(fault)
     }
 
@@ -311,7 +339,7 @@ impl Session {
         }
         let sign = if by < 0 { "-" } else { "+" };
         let fault = format!("clock of {name} {sign}{}", time(by.unsigned_abs()));
-        self.begin_fault(&fault, parts);
+        self.begin_fault_of(&[name], &fault, parts);
         Ok(fault)
     }
 
@@ -323,7 +351,11 @@ impl Session {
             return Ok(format!("watches of {name}: no delay"));
         }
         let fault = format!("watches of {name} delayed (+{})", time(by.as_nanos()));
-        self.begin_fault(&fault, clients.into_iter().map(|client| Fault::WatchDelay { client, by }).collect());
+        self.begin_fault_of(
+            &[name],
+            &fault,
+            clients.into_iter().map(|client| Fault::WatchDelay { client, by }).collect(),
+        );
         Ok(fault)
     }
 
@@ -338,7 +370,7 @@ impl Session {
         let how = if expired { "expire" } else { "break" };
         let fault = format!("watches of {name} {how} ({often})");
         let part = |client| Fault::WatchDrop { client, when, expired };
-        self.begin_fault(&fault, clients.into_iter().map(part).collect());
+        self.begin_fault_of(&[name], &fault, clients.into_iter().map(part).collect());
         Ok(fault)
     }
 

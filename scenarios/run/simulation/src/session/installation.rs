@@ -8,6 +8,7 @@ use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::kernel::Duration;
 
+use super::CommandReport;
 use super::creation::{Interrupted, run_until};
 use super::{Session, ready};
 
@@ -55,8 +56,8 @@ impl Session {
         let (first, rest): (Vec<&Value>, Vec<&Value>) =
             manifests.iter().partition(|it| stage(it) == Stage::Definitions);
         for items in [first, rest] {
-            if let Some(refusal) = self.apply_manifests(&items, "strict")? {
-                return Err(format!("the manifests cannot be applied: {refusal}"));
+            if let Some((stderr, _)) = self.apply_manifests(&items, "strict")? {
+                return Err(format!("the manifests cannot be applied: {stderr}"));
             }
         }
 
@@ -99,19 +100,20 @@ impl Session {
     }
 
     fn apply_or_note(&mut self, items: &[&Value]) -> Result<(), String> {
-        let Some(refusal) = self.apply_manifests(items, "strict")? else { return Ok(()) };
+        let Some((stderr, report)) = self.apply_manifests(items, "strict")? else { return Ok(()) };
         let [item] = items else {
             // kubectl's errors do not always name their object.
             return items.iter().try_for_each(|item| self.apply_or_note(&[item]));
         };
 
-        let errors = Vec::from_iter(refusal.lines().filter(|line| !line.starts_with("Warning"))).join(" ");
+        let errors = Vec::from_iter(stderr.lines().filter(|line| !line.starts_with("Warning"))).join(" ");
         let cause: String = errors.rsplit("\"STDIN\": ").next().unwrap_or_default().chars().take(MESSAGE).collect();
 
         // Helm installs such an object. Left out, it would count as new in each change, and could not get worse.
-        if let Some((_, fields)) = cause.split_once("strict decoding error: ")
+        if let Some(fields) = report.refused_fields()
             && self.apply_manifests(items, "ignore")?.is_none()
         {
+            let fields: String = fields.chars().take(MESSAGE).collect();
             let pruned = Inert::new(item, &format!("was installed without its {fields}"), "kubectl would refuse it");
             Arc::make_mut(&mut self.refused).pruned.push(pruned);
             return Ok(());
@@ -124,8 +126,12 @@ impl Session {
         Ok(())
     }
 
-    /// Returns kubectl's errors, if it fails.
-    fn apply_manifests(&mut self, items: &[&Value], validation: &str) -> Result<Option<String>, String> {
+    /// Returns kubectl's standard error and its report, if it fails.
+    fn apply_manifests(
+        &mut self,
+        items: &[&Value],
+        validation: &str,
+    ) -> Result<Option<(String, CommandReport)>, String> {
         // `apply` copies an object to an annotation, which may be smaller than the object.
         let (large, small): (Vec<&Value>, Vec<&Value>) = items.iter().partition(|it| is_large(it));
         let steps = [("apply --server-side -f -", large), ("apply -f -", small)];
@@ -143,7 +149,8 @@ impl Session {
                 }
             };
             if exit.code != 0 {
-                return Ok(Some(exit.stderr.trim().to_owned()));
+                let report = self.command_report(process).expect("kubectl has a report");
+                return Ok(Some((exit.stderr.trim().to_owned(), report.clone())));
             }
         }
         Ok(None)

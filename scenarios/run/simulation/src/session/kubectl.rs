@@ -13,6 +13,7 @@ use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Kind, json, versions};
 use wavetank_engine::world::Mail;
 
+use super::command_report::CommandReport;
 use super::dial::{self, Dial};
 use super::process::Pending;
 use super::programs::ExecRule;
@@ -51,6 +52,7 @@ pub(super) struct Kubectl {
     followed: (usize, usize),
     /// Fields it has written that have no effect in the simulator.
     pub(super) ignored: Vec<Ignored>,
+    pub(super) report: CommandReport,
 }
 
 impl Kubectl {
@@ -81,6 +83,7 @@ impl Kubectl {
             elsewhere: Vec::new(),
             followed: (0, 0),
             ignored: Vec::new(),
+            report: CommandReport::default(),
         }
     }
 
@@ -203,6 +206,9 @@ impl Kubectl {
     }
 
     pub(super) fn answer(&mut self, answer: Answer) -> bool {
+        if let Some(Call::Api(call)) = &self.program.waiting {
+            self.report.note_answer(call, &answer);
+        }
         self.program.answer(answer);
         true
     }
@@ -215,6 +221,9 @@ impl Kubectl {
         let order = self.eviction_order;
         let output = self.program.run(move |replay| kubectl::execute_with(replay, &*files, order));
         self.closed.extend(output.closed.iter().filter_map(|stream| self.streams.get(*stream)));
+        if let Some(code) = output.exit {
+            self.report.note_exit(code, std::mem::take(&mut self.program.errors));
+        }
         output
     }
 

@@ -7,6 +7,7 @@ mod api_server;
 mod assuming;
 mod callers;
 mod calls;
+mod command_report;
 mod creation;
 mod custom_metrics;
 mod dial;
@@ -74,10 +75,13 @@ use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::trace::jsonl::PresentPod;
 use wavetank_engine::trace::{Note, TraceLevel, What};
 use wavetank_engine::world::Mail;
+use wavetank_reports::account::KnownFaults;
 use wavetank_reports::player::history::History;
 
 pub use self::callers::CallId;
 use self::callers::Callers;
+#[doc(hidden)]
+pub use self::command_report::CommandReport;
 #[doc(hidden)]
 pub use self::creation::CommonStart;
 use self::dial::Job;
@@ -213,6 +217,7 @@ pub struct Session {
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,
     scopes: faults::Scopes,
+    known_faults: KnownFaults,
     endings: endings::Endings,
     observer: observer::Observer,
     following: follower::Following,
@@ -504,10 +509,12 @@ impl Session {
             let now = self.world.now().since(self.zero).as_nanos();
             let ended = running.exit.is_some();
             if let Some(exit) = running.exit.as_ref().filter(|exit| exit.code != 0) {
-                self.observer.command_failed(now, &running.line, exit);
-                self.observer.note_failed_evictions(&self.world, now, &exit.stderr);
-                if let Some(baseline) = &self.following.baseline {
-                    self.following.unevicted.extend(baseline.unevicted(&mut self.observer, &self.world, &exit.stderr));
+                self.observer.command_failed(now, &running.line, exit, running.report());
+                for node in running.report().into_iter().flat_map(CommandReport::undrained_nodes) {
+                    self.observer.note_failed_evictions(&self.world, now, node);
+                    if let Some(baseline) = &self.following.baseline {
+                        self.following.unevicted.extend(baseline.unevicted(&mut self.observer, &self.world, node));
+                    }
                 }
             }
             match self.clients.contains_key(&process) {

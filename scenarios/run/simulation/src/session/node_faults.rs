@@ -31,7 +31,7 @@ impl Session {
             let Fault::Registry { scope: other, trouble: now } = part else { return false };
             *other == scope && Registries::same_sort(*now, trouble)
         });
-        self.begin_fault(&fault, vec![Fault::Registry { scope, trouble }]);
+        self.begin_fault_of(&[], &fault, vec![Fault::Registry { scope, trouble }]);
         fault
     }
 
@@ -61,7 +61,7 @@ impl Session {
         let texts: Vec<String> =
             left.iter().map(|(signal, amount)| format!("{} {}", signal.name(), amount.text())).collect();
         let fault = format!("pressure on {name} ({})", texts.join(", "));
-        self.begin_fault(&fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
+        self.begin_fault_of(&[&name], &fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
         Ok(fault)
     }
 
@@ -74,7 +74,7 @@ impl Session {
         let part = |place| if let Endpoint::Kubelet(node) = place { Some(Fault::PodNetwork(node)) } else { None };
         let parts: Option<Vec<Fault>> = places.into_iter().map(part).collect();
         let fault = format!("no pod network on {name}");
-        self.begin_fault(&fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
+        self.begin_fault_of(&[name], &fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
         Ok(fault)
     }
 
@@ -95,7 +95,8 @@ impl Session {
             ));
         }
         let grace = self.world.setup().kubelet.shutdown_grace;
-        self.begin_fault(&format!("shutdown of {NODE}{name}"), vec![Fault::ShutDown(index)]);
+        let machine = format!("{NODE}{name}");
+        self.begin_fault_of(&[&machine], &format!("shutdown of {machine}"), vec![Fault::ShutDown(index)]);
         let grace = match grace == Duration::ZERO {
             true => "at once: its kubelet has no shutdown_grace_period".to_owned(),
             false => format!("its pods have {} to stop", crate::duration::text(grace.as_nanos())),

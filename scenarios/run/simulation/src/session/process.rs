@@ -11,6 +11,7 @@ use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::world::{EtcdMail, Mail};
 use wavetank_engine::{World, etcd};
 
+use super::command_report::CommandReport;
 use super::dial::Job;
 use super::etcdctl::Etcdctl;
 use super::kubectl::Kubectl;
@@ -184,6 +185,14 @@ impl Running {
         }
     }
 
+    /// Only kubectl has one.
+    pub(super) fn report(&self) -> Option<&CommandReport> {
+        match &self.program {
+            Program::Kubectl(kubectl) => Some(&kubectl.report),
+            Program::Etcdctl(_) | Program::Typed(_) => None,
+        }
+    }
+
     /// Keeps what a typed command has printed.
     pub(super) fn note_output(&mut self, stream: Stream, text: &str) {
         match stream {
@@ -199,6 +208,9 @@ impl Running {
 
     /// Ctrl-C.
     pub(super) fn interrupt(&mut self) {
+        if let Program::Kubectl(kubectl) = &mut self.program {
+            kubectl.report.is_interrupted = true;
+        }
         self.end(130);
     }
 

@@ -13,6 +13,8 @@ pub(super) struct Suspended<P: Program> {
     stack: Coroutine<Run<P>, Arc<P::Answer>>,
     /// The call it waits for.
     pub(super) waiting: Option<P::Call>,
+    /// What it has reported at its end.
+    pub(super) errors: Vec<P::Error>,
 }
 
 /// Output of a program up to its next call.
@@ -32,7 +34,7 @@ const SHORT: usize = 4;
 
 impl<P: Program> Suspended<P> {
     pub(super) fn new(process: Process<P>) -> Self {
-        Suspended { process, stack: Coroutine::default(), waiting: None }
+        Suspended { process, stack: Coroutine::default(), waiting: None, errors: Vec::new() }
     }
 
     /// Runs the program up to its next call or its end.
@@ -43,6 +45,7 @@ impl<P: Program> Suspended<P> {
         }
         let answered = self.process.answered();
         self.process.forget(&run);
+        self.errors = run.errors;
         let exit = match run.progress {
             Progress::Done { exit_code } => Some(exit_code),
             Progress::Waiting(call) => {

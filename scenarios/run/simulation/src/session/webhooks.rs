@@ -74,7 +74,7 @@ impl Session {
     fn trouble_webhook(&mut self, name: &str, trouble: WebhookTrouble, fault: &str) -> Result<(), String> {
         let full = self.webhook_named(name)?;
         self.replace(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
-        self.begin_fault(fault, vec![Fault::Webhook { name: full, trouble }]);
+        self.begin_fault_of(&[&format!("webhook/{name}")], fault, vec![Fault::Webhook { name: full, trouble }]);
         Ok(())
     }
 }

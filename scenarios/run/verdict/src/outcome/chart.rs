@@ -68,8 +68,7 @@ fn chart(panels: impl Iterator<Item = Panel>, after: &Session, title: &str) -> O
         return None;
     }
     let world = after.world();
-    let (marks, bands) =
-        from_trace::marks_and_faults(world.trace().landmarks(), world.setup(), after.zero(), world.now());
+    let (marks, bands) = after.marks_and_bands();
 
     // A question runs for many minutes, in which an outage of seconds could not be seen.
     let last_event = recovery(&panels).map(|at| marks.iter().map(|mark| mark.at).fold(at, Nanos::max));

@@ -28,8 +28,7 @@ pub fn chart(session: &Session, title: &str) -> Option<Chart> {
     if panels.is_empty() || end == 0 {
         return None;
     }
-    let (_, bands) =
-        from_trace::marks_and_faults(world.trace().landmarks(), world.setup(), session.zero(), world.now());
+    let (_, bands) = session.marks_and_bands();
     let subtitle = from_trace::subtitle(world.setup());
     Some(Chart { title: format!("{title}: resilience"), subtitle, start: 0, end, panels, marks: marks(&report), bands })
 }

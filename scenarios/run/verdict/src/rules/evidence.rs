@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use wavetank_engine::objects::{Key, Kind, json};
+use wavetank_reports::account::WaitCause;
 
 use super::coverage::Unjudged;
 use super::inventory::Inventory;
@@ -12,6 +13,7 @@ use crate::text;
 
 /// The namespaces in which `like` installs pods. They are not the user's, and so no evidence.
 const OF_INSTALLER: [&str; 3] = ["kube-system", "local-path-storage", "kube-flannel"];
+const DESCRIBE_NODES: &str = "describe nodes that fit it in wavetank.toml, or save a cluster in which it runs";
 
 /// The number of workloads that were judged, and all that was not.
 pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unjudged>) {
@@ -114,21 +116,27 @@ fn is_changed(inventory: &Inventory, who: &Subject) -> bool {
 }
 
 fn never_ran(inventory: &Inventory, who: &Subject) -> Unjudged {
-    const DESCRIBE_NODES: &str = "describe nodes that fit it in wavetank.toml, or save a cluster in which it runs";
     if inventory.desired(who) == 0 {
         return Unjudged::new(who.clone(), "no node matches its pods", DESCRIBE_NODES);
     }
 
     let reason = obstacle(inventory, who);
     let why = reason.map_or_else(|| "it never ran".to_owned(), |reason| format!("it never ran: {reason}"));
-    let add = match reason {
-        _ if why.contains("not found") => "add the missing object to the files",
-        _ if why.contains("PersistentVolumeClaim") => "add the StorageClass or the volume of its claim to the files",
-        Some(Reason::NoRoom { .. } | Reason::Unschedulable { .. } | Reason::Volume { .. }) => DESCRIBE_NODES,
-        Some(Reason::Quota { .. } | Reason::Refused { .. }) => "change its pods, or the rule that refuses them",
+    Unjudged::new(who.clone(), why, advice(reason.and_then(Reason::cause).unwrap_or(WaitCause::Other)))
+}
+
+/// What lets a workload run whose pods wait for this cause.
+fn advice(cause: WaitCause) -> &'static str {
+    match cause {
+        WaitCause::MissingObject | WaitCause::MissingServiceAccount => "add the missing object to the files",
+        WaitCause::MissingKey => "add the missing key to its ConfigMap or Secret",
+        WaitCause::Quota | WaitCause::Admission => "change its pods, or the rule that refuses them",
+        WaitCause::UnboundClaim => "add the StorageClass or the volume of its claim to the files",
+        WaitCause::VolumeInUse => "give it a claim of its own: another pod uses its volume",
+        WaitCause::NoNode | WaitCause::NodeShortage => DESCRIBE_NODES,
+        WaitCause::ImagePull | WaitCause::InvalidImage => "correct the name or the tag of its image",
         _ => "save a cluster in which it runs, or describe its program under `images` in wavetank.toml",
-    };
-    Unjudged::new(who.clone(), why, add)
+    }
 }
 
 fn obstacle<'a>(inventory: &Inventory<'a>, who: &Subject) -> Option<&'a Reason> {

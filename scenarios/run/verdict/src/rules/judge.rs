@@ -13,6 +13,7 @@ use simulation::session::observer::obstacles::place;
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::Phase;
 use wavetank_engine::objects::{Kind, Name, Pod};
+use wavetank_reports::account::{NodeRefusal, Probe, WaitCause};
 
 use super::inventory::Inventory;
 use super::periods::{Periods, spans_since};
@@ -25,8 +26,6 @@ const STARTING: Nanos = 60 * SECOND;
 const BRIEF: Nanos = 5 * SECOND;
 /// Maximum time between an autoscaler's change and its event.
 const EVENT_DELAY: Nanos = 5 * SECOND;
-/// Beginnings of the kubelet's warnings about a program that may only be starting.
-const STARTING_UP: [&str; 2] = ["Readiness probe failed", "Startup probe failed"];
 
 pub(super) fn findings(inventory: &Inventory) -> Vec<Finding> {
     let Inventory { session, causes, followed, .. } = inventory;
@@ -55,12 +54,11 @@ pub(super) fn findings(inventory: &Inventory) -> Vec<Finding> {
     findings
 }
 
-/// The scheduler's reasons against the node of a DaemonSet's pod, without their numbers and those against other nodes.
-fn refusals(reason: &Reason) -> Option<BTreeSet<&str>> {
-    let Reason::Unschedulable { message } = reason else { return None };
-    let clauses = message.split_once(": ")?.1.split(". ").next()?.trim_end_matches('.').split(", ");
-    let texts = clauses.map(|clause| clause.trim_start_matches(|c: char| c.is_ascii_digit()));
-    Some(texts.filter(|text| !text.contains("[NodeAffinity]")).collect())
+/// The scheduler's reasons against the node of a DaemonSet's pod, without those against other nodes.
+fn refusals(reason: &Reason) -> Option<BTreeSet<NodeRefusal>> {
+    let mut refusals = matches!(reason, Reason::Unschedulable { .. }).then(|| reason.node_refusals())?;
+    refusals.remove(&NodeRefusal::OtherNode);
+    Some(refusals)
 }
 
 /// The course of a workload's available pods.
@@ -190,13 +188,9 @@ impl Case<'_> {
             // They are sorted by variant.
             let alike = delays.chunk_by(|a, b| discriminant(a.0) == discriminant(b.0));
             let longest = alike.filter_map(|all| all.iter().max_by_key(|(_, time)| **time));
-            obstacles.extend(longest.map(|(reason, _)| match reason {
-                Reason::NotReady { message, .. }
-                    if !until_end && STARTING_UP.iter().any(|it| message.starts_with(it)) =>
-                {
-                    Reason::SlowStart
-                }
-                other => (*other).clone(),
+            obstacles.extend(longest.map(|(reason, _)| match reason.cause() {
+                Some(WaitCause::Probe(Probe::Readiness | Probe::Startup)) if !until_end => Reason::SlowStart,
+                _ => (*reason).clone(),
             }));
         }
         let is_lost = reasons.iter().any(|reason| matches!(reason, Reason::NodeLost { .. }));

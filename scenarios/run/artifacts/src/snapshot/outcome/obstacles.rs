@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use wavetank_reports::account::{Nanos, Reason, Restart, Wait, Workload};
+use wavetank_reports::account::{Nanos, Reason, Restart, Wait, WaitCause, Workload};
 
 use super::spans::{self, Span, is_settled, latest};
 use super::{Outcome, SECOND, with_remark};
@@ -76,7 +76,7 @@ impl Outcome<'_> {
 
     fn wait(&self, workload: &Workload, start: &str, reason: &Reason) -> Fact {
         let remark = self.settings(&workload.subject).and_then(|settings| match reason {
-            Reason::NotReady { message, .. } => settings.of_probe(message),
+            _ if let Some(WaitCause::Probe(probe)) = reason.cause() => settings.of_probe(probe),
             Reason::NoRoom { .. } => settings.of_containers("resources/requests"),
             _ => None,
         });
@@ -84,9 +84,9 @@ impl Outcome<'_> {
     }
 
     fn restart(&self, workload: &Workload, restart: &Restart) -> Fact {
-        let remark = self.settings(&workload.subject).and_then(|settings| match &restart.probe {
+        let remark = self.settings(&workload.subject).and_then(|settings| match restart.failed_probe() {
             _ if is_out_of_memory(restart) => settings.of_containers("resources/limits/memory"),
-            Some(message) => settings.of_probe(message),
+            Some(probe) => settings.of_probe(probe),
             None => settings.of_containers("lifecycle/postStart").or_else(|| settings.of_containers("command")),
         });
 
@@ -100,13 +100,12 @@ impl Outcome<'_> {
 pub(super) fn is_stuck(workload: &Workload, at: Nanos) -> bool {
     let lasts = |(reason, wait): (&Reason, &Wait)| {
         let patience = if is_probe(reason) { LONG_WAIT } else { BRIEF_WAIT };
-        at - wait.from >= patience || is_exit(reason) || words(reason) == NO_IMAGE
+        at - wait.from >= patience || is_exit(reason) || reason.cause() == Some(WaitCause::ImagePull)
     };
 
     // Manifests often have a ServiceAccount after its workload, whose controller then waits out a back-off.
     let is_refused = refusal(workload, at).is_some_and(|reason| {
-        !reason.to_string().contains("error looking up service account")
-            || at - workload.refusals[reason][0] >= LONG_WAIT
+        reason.cause() != Some(WaitCause::MissingServiceAccount) || at - workload.refusals[reason][0] >= LONG_WAIT
     });
     open_waits(workload, at).any(lasts) || is_refused || is_flapping(workload, at)
 }
@@ -166,12 +165,11 @@ fn continues_loop(workload: &Workload, restart: &Restart, start: Nanos, at: Nano
 }
 
 fn is_probe(reason: &Reason) -> bool {
-    matches!(reason, Reason::NotReady { reason, .. } if reason == "Unhealthy")
+    matches!(reason.cause(), Some(WaitCause::Probe(_)))
 }
 
 fn is_exit(reason: &Reason) -> bool {
-    let exits = ["CrashLoopBackOff", "Error", "OOMKilled", "StartError", "RunContainerError", "PostStartHookError"];
-    matches!(reason, Reason::NotReady { reason, .. } if exits.contains(&reason.as_str()))
+    reason.cause() == Some(WaitCause::Crash)
 }
 
 fn is_out_of_memory(restart: &Restart) -> bool {
@@ -179,9 +177,9 @@ fn is_out_of_memory(restart: &Restart) -> bool {
 }
 
 fn restart_words(restart: &Restart) -> String {
-    let why = match (&restart.probe, restart.exit_code) {
+    let why = match (restart.failed_probe(), restart.exit_code) {
         _ if is_out_of_memory(restart) => "is OOMKilled".to_owned(),
-        (Some(message), _) => format!("fails its {} probe", probe_kind(message)),
+        (Some(probe), _) => format!("fails its {} probe", probe.name()),
         _ if restart.reason.as_deref() == Some("StartError") => "cannot run its command (StartError)".to_owned(),
         (None, Some(code)) => format!("exits with code {code}"),
         (None, None) => "exits".to_owned(),
@@ -189,22 +187,15 @@ fn restart_words(restart: &Restart) -> String {
     format!("the container {} {why}", restart.container)
 }
 
-/// `readiness` for `Readiness probe failed: …`.
-pub(super) fn probe_kind(message: &str) -> String {
-    message.split(' ').next().unwrap_or_default().to_lowercase()
-}
-
 /// A reason without tags of images, names of nodes, and numbers that other workloads change.
 fn words(reason: &Reason) -> String {
-    match reason {
-        Reason::NotReady { reason, .. } if reason == "ErrImagePull" || reason == "ImagePullBackOff" => {
-            NO_IMAGE.to_owned()
-        }
-        Reason::NotReady { reason, .. } if reason == "Evicted" || reason.starts_with("OutOf") => reason.clone(),
-        Reason::NotReady { message, .. } if is_probe(reason) => format!("the {} probe fails", probe_kind(message)),
-        Reason::Volume { claim, .. } => format!("the volume of {claim} is bound to some nodes"),
-        Reason::NoRoom { resources, .. } => format!("no node has room ({})", Reason::names(resources)),
-        Reason::Refused { .. } => reason.to_string(),
+    match (reason, reason.cause()) {
+        (_, Some(WaitCause::ImagePull)) => NO_IMAGE.to_owned(),
+        (_, Some(WaitCause::Probe(probe))) => format!("the {} probe fails", probe.name()),
+        (Reason::NotReady { reason, .. }, Some(WaitCause::NodeShortage)) => reason.clone(),
+        (Reason::Volume { claim, .. }, _) => format!("the volume of {claim} is bound to some nodes"),
+        (Reason::NoRoom { resources, .. }, _) => format!("no node has room ({})", Reason::names(resources)),
+        (Reason::Refused { .. }, _) => reason.to_string(),
         _ => reason.brief(),
     }
 }

@@ -6,9 +6,7 @@ use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Kind, json};
-use wavetank_reports::account::{Reason, Subject};
-
-use super::obstacles::probe_kind;
+use wavetank_reports::account::{Probe, Reason, Subject};
 
 pub(super) struct Settings<'a> {
     world: &'a World,
@@ -35,9 +33,8 @@ impl<'a> Settings<'a> {
         (!values.is_empty()).then(|| format!("{} is {}", path.replace('/', "."), values.join(" and ")))
     }
 
-    /// The probe that a message of the kubelet is about.
-    pub fn of_probe(&self, message: &str) -> Option<String> {
-        self.of_containers(&format!("{}Probe", probe_kind(message)))
+    pub fn of_probe(&self, probe: Probe) -> Option<String> {
+        self.of_containers(&format!("{}Probe", probe.name()))
     }
 
     pub fn of_readiness(&self) -> String {

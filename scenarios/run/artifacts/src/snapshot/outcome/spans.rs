@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use wavetank_reports::account::{Account, Nanos, Reason, RolloutState, Workload};
+use wavetank_reports::account::{Account, Nanos, RolloutState, Workload};
 
 use super::obstacles;
 
@@ -69,12 +69,7 @@ pub(super) fn template_changes(workload: &Workload, at: Nanos) -> u32 {
 
 /// The number of pods that had to go because of the node that they were on.
 pub(super) fn displaced(workload: &Workload, period: &Range<Nanos>) -> usize {
-    let is_of_node = |reason: &Reason| match reason {
-        Reason::Evicted { .. } | Reason::NodeLost { .. } => true,
-        Reason::Disrupted { message } => message.starts_with("Taint manager") || message.contains("node shutdown"),
-        _ => false,
-    };
-    let removals = workload.removals.iter().filter(|(reason, _)| is_of_node(reason)).flat_map(|(_, all)| all);
+    let removals = workload.removals.iter().filter(|(reason, _)| reason.is_caused_by_node()).flat_map(|(_, all)| all);
     removals.filter(|removal| period.contains(&removal.at)).count()
 }
 

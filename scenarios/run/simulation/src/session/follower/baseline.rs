@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kubectl::UndrainedNode;
 use wavetank_engine::World;
 use wavetank_engine::addons::stand_in::operators::pods_of_nodes;
 use wavetank_engine::kernel::{Duration, Instant};
@@ -148,28 +149,26 @@ impl Baseline {
         pod.node.as_ref().is_some_and(|node| self.failed_nodes.contains(node))
     }
 
-    /// The pods that a command has left, if its standard error says that a drain has failed.
-    pub fn unevicted(&self, observer: &mut Observer, world: &World, stderr: &str) -> Vec<Unevicted> {
-        let mut all = Vec::new();
-        let failures = stderr.lines().filter_map(|line| line.strip_prefix("error: unable to drain node \""));
-        for (node, error) in failures.filter_map(|rest| rest.split_once("\" due to error: ")) {
-            let failed = || Reason::DrainFailed { message: error.trim_end_matches(", continuing command...").into() };
-            let known = all.len();
-            for key in observer.pods_on(node) {
-                let observed = observer.pod(&key);
-                let owner = observer.account.workloads[observed.workload].subject.clone();
-                // A pod that was evicted may be back under its name.
-                let is_named = error.contains(&format!("\"{}\"", key.name)) || error.contains(&obstacles::place(&key));
-                if is_named && !owner.is_per_node() {
-                    let reason = self.why_it_stays(world, observed, node).unwrap_or_else(failed);
-                    all.push(Unevicted { node: node.to_owned(), pod: Some(key), owner, reason });
-                }
-            }
+    /// The pods that a drain has left on a node; the node itself, if no pod is the cause.
+    pub fn unevicted(&self, observer: &mut Observer, world: &World, undrained: &UndrainedNode) -> Vec<Unevicted> {
+        let node = &undrained.name;
+        let failed = || Reason::DrainFailed { message: undrained.message() };
+        // A pod that was evicted may be back under its name, so the errors decide.
+        let named: BTreeSet<&Key> = undrained.errors.iter().flat_map(|error| &error.pods).collect();
 
-            if all.len() == known {
-                let owner = Subject::new("Node", &Key::new("", node));
-                all.push(Unevicted { node: node.to_owned(), pod: None, owner, reason: failed() });
+        let mut all = Vec::new();
+        for key in observer.pods_on(node).into_iter().filter(|key| named.contains(key)) {
+            let observed = observer.pod(&key);
+            let owner = observer.owner_of(observed).clone();
+            if !owner.is_per_node() {
+                let reason = self.why_it_stays(world, observed, node).unwrap_or_else(failed);
+                all.push(Unevicted { node: node.clone(), pod: Some(key), owner, reason });
             }
+        }
+
+        if all.is_empty() {
+            let owner = Subject::new("Node", &Key::new("", node));
+            all.push(Unevicted { node: node.clone(), pod: None, owner, reason: failed() });
         }
         all
     }

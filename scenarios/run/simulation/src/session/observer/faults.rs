@@ -1,51 +1,108 @@
 //! The faults of a run with their kinds and targets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use wavetank_engine::Setup;
 use wavetank_engine::faults::Fault;
-use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::sort::SharedSort;
+use wavetank_engine::kernel::{Endpoint, Instant};
 use wavetank_engine::process::Process;
 use wavetank_engine::registry::Scope;
 use wavetank_engine::trace::What;
 use wavetank_engine::world::faults::Struck;
-use wavetank_engine::{Setup, World};
-use wavetank_reports::account::{self, FaultKind, Target};
-use wavetank_reports::from_trace::AccountBuilder;
+use wavetank_reports::account::{self, FaultKind, KnownFaults, Target};
+use wavetank_reports::from_trace::{AccountBuilder, marks_and_known_faults};
+use wavetank_reports::timeline::{Band, Mark};
 
-pub(super) fn of(world: &World, zero: Instant) -> Vec<account::Fault> {
-    let logged = world.fault_log().iter().map(|struck| fault(struck, world.setup(), zero));
-    let mut faults: Vec<account::Fault> = logged.chain(unlogged(world, zero)).collect();
-    faults.shared_sort_by_key(|fault| fault.began);
-    faults
+use crate::session::Session;
+use crate::session::states::States;
+
+/// The parts of a session that keep what the label of a fault stands for.
+pub(in crate::session) struct FaultRegister<'a> {
+    pub known: &'a mut KnownFaults,
+    pub states: Option<&'a mut States>,
 }
 
-/// What was done in a node's shell, such as moving a manifest away, has only a label among the trace's landmarks.
-fn unlogged(world: &World, zero: Instant) -> Vec<account::Fault> {
-    let logged: BTreeSet<(Instant, &str)> =
-        world.fault_log().iter().map(|struck| (struck.began, &*struck.name)).collect();
-    let records = world.trace().landmarks().iter().filter(|record| match &record.note.what {
-        What::FaultBegan { fault } => !logged.contains(&(record.at, &**fault)),
-        what => matches!(what, What::FaultEnded { .. }),
-    });
-
-    let mut builder = AccountBuilder::new(world.setup(), zero, world.now());
-    records.for_each(|record| builder.take(record));
-    builder.finish().faults
-}
-
-fn fault(struck: &Struck, setup: &Setup, zero: Instant) -> account::Fault {
-    let mut fault = account::Fault::default();
-    fault.label = struck.name.to_string();
-    fault.began = struck.began.since(zero).as_nanos();
-    fault.ended = struck.ended.map(|ended| ended.since(zero).as_nanos());
-
-    let mut known = BTreeSet::new();
-    for part in &struck.parts {
-        let new = targets(part, setup).into_iter().filter(|target| known.insert((kind(part), target.clone())));
-        fault.targets.entry(kind(part)).or_default().extend(new);
+impl FaultRegister<'_> {
+    /// Call it before the trace gets the fault's label.
+    pub fn add(&mut self, fault: account::Fault) {
+        if let Some(states) = &mut self.states {
+            states.describe_fault(fault.clone());
+        }
+        self.known.insert(fault);
     }
+}
+
+impl Session {
+    /// The faults so far, the oldest first.
+    #[doc(hidden)]
+    pub fn faults(&self) -> Vec<account::Fault> {
+        let logged = self.world.fault_log().iter().map(|struck| self.logged_fault(struck));
+        let mut faults: Vec<account::Fault> = logged.chain(self.unlogged_faults()).collect();
+        faults.shared_sort_by_key(|fault| fault.began);
+        faults
+    }
+
+    /// An entry of the engine's log, as the account has it.
+    #[doc(hidden)]
+    pub fn logged_fault(&self, struck: &Struck) -> account::Fault {
+        let mut fault = self.known_faults.get(&struck.name, self.world.setup()).into_owned();
+        fault.began = struck.began.since(self.zero).as_nanos();
+        fault.ended = struck.ended.map(|ended| ended.since(self.zero).as_nanos());
+        fault.targets = targets_by_kind(&struck.parts, self.world.setup());
+        fault
+    }
+
+    /// What the labels of faults in the trace stand for.
+    #[doc(hidden)]
+    pub fn known_faults(&self) -> KnownFaults {
+        self.known_faults.clone()
+    }
+
+    /// The marks of the script and the bands of its faults, for a chart.
+    #[doc(hidden)]
+    pub fn marks_and_bands(&self) -> (Vec<Mark>, Vec<Band>) {
+        let landmarks = self.world.trace().landmarks();
+        marks_and_known_faults(landmarks, self.world.setup(), self.known_faults(), self.zero..self.world.now())
+    }
+
+    /// What was done in a node's shell, such as moving a manifest away, has its times only among the trace's landmarks.
+    fn unlogged_faults(&self) -> Vec<account::Fault> {
+        let world = &self.world;
+        let logged: BTreeSet<(Instant, &str)> =
+            world.fault_log().iter().map(|struck| (struck.began, &*struck.name)).collect();
+        let records = world.trace().landmarks().iter().filter(|record| match &record.note.what {
+            What::FaultBegan { fault } => !logged.contains(&(record.at, &**fault)),
+            what => matches!(what, What::FaultEnded { .. }),
+        });
+
+        let mut builder = AccountBuilder::new(world.setup(), self.zero, world.now()).with_faults(self.known_faults());
+        records.for_each(|record| builder.take(record));
+        builder.finish().faults
+    }
+}
+
+/// A fault without its times. `names` are those by which the script has called its targets.
+pub(in crate::session) fn description(label: &str, names: &[&str], parts: &[Fault], setup: &Setup) -> account::Fault {
+    let mut fault = account::Fault::default();
+    fault.label = label.to_owned();
+    fault.names = names.iter().map(|name| (*name).to_owned()).collect();
+    fault.targets = targets_by_kind(parts, setup);
     fault
+}
+
+pub(in crate::session) fn target_at(endpoint: Endpoint, setup: &Setup) -> Option<Target> {
+    Process::at(endpoint).map_or(Some(Target::Outside), |process| Target::of(process, setup))
+}
+
+pub(in crate::session) fn targets_by_kind(parts: &[Fault], setup: &Setup) -> BTreeMap<FaultKind, Vec<Target>> {
+    let mut all: BTreeMap<FaultKind, Vec<Target>> = BTreeMap::new();
+    let mut known = BTreeSet::new();
+    for part in parts {
+        let new = targets(part, setup).into_iter().filter(|target| known.insert((kind(part), target.clone())));
+        all.entry(kind(part)).or_default().extend(new);
+    }
+    all
 }
 
 fn kind(fault: &Fault) -> FaultKind {
@@ -71,7 +128,6 @@ fn kind(fault: &Fault) -> FaultKind {
 
 fn targets(fault: &Fault, setup: &Setup) -> Vec<Target> {
     let name = |node: u32| setup.nodes[node as usize].name.to_string();
-    let process = |endpoint| Process::at(endpoint).map_or(Some(Target::Outside), |process| Target::of(process, setup));
 
     match fault {
         Fault::NoPower(node) | Fault::ShutDown(node) | Fault::PodNetwork(node) | Fault::Pressure { node, .. } => {
@@ -82,6 +138,6 @@ fn targets(fault: &Fault, setup: &Setup) -> Vec<Target> {
             vec![Target::Registry(Some(name.to_string()))]
         }
         Fault::Webhook { name, .. } => vec![Target::Webhook(name.to_string())],
-        other => other.strikes().into_iter().flatten().filter_map(process).collect(),
+        other => other.strikes().into_iter().flatten().filter_map(|endpoint| target_at(endpoint, setup)).collect(),
     }
 }

@@ -5,7 +5,7 @@
 mod details;
 mod drains;
 mod events;
-mod faults;
+pub(super) mod faults;
 mod nodes;
 pub mod obstacles;
 mod pods;
@@ -25,7 +25,7 @@ use wavetank_reports::account::{Account, Condition, CustomResource, FailedComman
 
 pub(crate) use self::pods::ObservedPod;
 use self::workloads::Owner;
-use super::{Exit, Nanos, Session};
+use super::{CommandReport, Exit, Nanos, Session};
 
 /// Owners come before their pods, and pods before the slices that name them.
 const KINDS: [Kind; 11] = [
@@ -45,6 +45,8 @@ static PREFIXES: LazyLock<[(Kind, String); 11]> = LazyLock::new(|| KINDS.map(|ki
 
 /// How much of a failed command's standard error is kept.
 const ERROR_LINES: usize = 5;
+/// How many of its refused requests are kept. Each message may quote a whole object.
+const REFUSALS: usize = 20;
 
 #[derive(Clone, Debug, Default)]
 pub struct Observer {
@@ -85,7 +87,7 @@ impl Session {
     pub fn account(&self) -> Account {
         let mut account = self.observer.account.clone();
         account.end = self.now();
-        account.faults = faults::of(&self.world, self.zero);
+        account.faults = self.faults();
 
         let flows = self.flows();
         account.traffic = flows.iter().map(|flow| traffic::of(flow, self.zero)).collect();
@@ -144,13 +146,14 @@ impl Observer {
         self.revision = revision;
     }
 
-    pub fn command_failed(&mut self, at: Nanos, line: &str, exit: &Exit) {
+    pub fn command_failed(&mut self, at: Nanos, line: &str, exit: &Exit, report: Option<&CommandReport>) {
         let lines: Vec<&str> = exit.stderr.lines().collect();
         let mut failed = FailedCommand::default();
         failed.ended = at;
         failed.line = line.to_owned();
         failed.exit_code = exit.code;
         failed.error = Some(lines[lines.len().saturating_sub(ERROR_LINES)..].join("\n"));
+        failed.refusals.extend(report.into_iter().flat_map(|report| &report.refusals).take(REFUSALS).cloned());
         self.account.failed_commands.push(failed);
     }
 

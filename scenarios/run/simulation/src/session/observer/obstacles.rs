@@ -8,7 +8,7 @@ use wavetank_engine::World;
 use wavetank_engine::objects::pod::ContainerState;
 use wavetank_engine::objects::{ContainerStatus, Key, Kind, Pod, json};
 use wavetank_engine::protocol::backoff::CRASH_LOOP_FORGOTTEN;
-use wavetank_reports::account::Reason;
+use wavetank_reports::account::{NodeRefusal, Reason};
 
 /// `shop/web-0`
 pub fn place(key: &Key) -> String {
@@ -66,10 +66,11 @@ fn without_node(world: &World, pod: &Pod, message: &str) -> Vec<Reason> {
     // The rest says that preemption does not help either.
     let ends = [" no new claims", " preemption:"].iter().filter_map(|rest| message.find(rest));
     let message = message[..ends.min().unwrap_or(message.len())].trim_end_matches('.').to_owned();
-    let lacking = message.split("Insufficient ").skip(1).filter_map(|rest| rest.split([',', ' ']).next());
-    let counts = [("Too many pods", "pods"), ("exceed max volume count", "volumes")];
-    let exceeded = counts.into_iter().filter(|(text, _)| message.contains(text)).map(|(_, counted)| counted);
-    let resources: BTreeSet<String> = lacking.chain(exceeded).map(str::to_owned).collect();
+    let lacking = NodeRefusal::all_in(&message).into_iter().filter_map(|refusal| match refusal {
+        NodeRefusal::Insufficient(resource) => Some(resource),
+        _ => None,
+    });
+    let resources: BTreeSet<String> = lacking.collect();
     let volume = volume(world, pod);
     // The scheduler also counts full nodes that the volume rules out: it looks at resources first.
     if resources.is_empty() || volume.as_ref().is_some_and(|volume| !has_open_node(world, volume)) {

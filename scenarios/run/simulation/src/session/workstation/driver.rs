@@ -19,6 +19,7 @@ use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{TerminalId, plugins};
 use crate::session::callers::HttpClient;
 use crate::session::local::listener_at;
+use crate::session::observer::faults::FaultRegister;
 use crate::session::process::{Pending, Wake};
 use crate::session::saved::SavedFiles;
 use crate::session::{ProcessId, Session};
@@ -37,7 +38,8 @@ impl Session {
     /// `None` until the machine is opened.
     pub(in crate::session) fn hosts(&mut self) -> Option<Hosts<'_>> {
         let station = self.workstation.as_mut()?;
-        Some(Hosts { station, world: &mut self.world, etcd_files: &mut self.machine })
+        let faults = FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() };
+        Some(Hosts { station, world: &mut self.world, etcd_files: &mut self.machine, faults })
     }
 
     /// For work that comes from a terminal or a program of the machine.
@@ -53,7 +55,8 @@ impl Session {
 
     fn network(&mut self) -> Network<'_> {
         let station = self.workstation.as_mut().expect(IS_OPEN);
-        let hosts = Hosts { station, world: &mut self.world, etcd_files: &mut self.machine };
+        let faults = FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() };
+        let hosts = Hosts { station, world: &mut self.world, etcd_files: &mut self.machine, faults };
         Network { hosts, processes: &self.processes, next_request: &mut self.next_request }
     }
 

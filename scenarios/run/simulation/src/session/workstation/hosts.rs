@@ -14,12 +14,14 @@ use wavetank_engine::setup::Setup;
 use super::machine::{absolute, clock};
 use super::{TERMINAL, Workstation};
 use crate::session::Machine;
+use crate::session::observer::faults::FaultRegister;
 
 pub(in crate::session) struct Hosts<'a> {
     pub(super) station: &'a mut Workstation,
     pub(super) world: &'a mut World,
     /// The content of etcd's snapshots and data directories, which the files of nodes only name.
     pub(super) etcd_files: &'a mut Machine,
+    pub(super) faults: FaultRegister<'a>,
 }
 
 impl Hosts<'_> {

@@ -4,17 +4,20 @@
 //! Left out, with the assumption `duplicate-manifest`: of two files for one pod, the one that was just written counts
 //! until the next listing of the folder.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::Value;
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::Content;
 use wavetank_engine::distribution::STATIC_PODS;
+use wavetank_engine::faults::Fault;
 use wavetank_engine::kubelet::read_static_pod;
+use wavetank_engine::process::Process;
 
 use super::installed::MANIFESTS;
 use crate::session::faults::DOWN;
+use crate::session::observer::faults::description;
 use crate::session::workstation::hosts::Hosts;
 
 #[derive(Clone, Default)]
@@ -87,11 +90,12 @@ pub(in crate::session::workstation) fn items(list: &Value) -> impl Iterator<Item
 
 impl Hosts<'_> {
     /// The names of the control plane's processes that have a manifest on a node.
-    fn described_components(&self, node: u32) -> BTreeSet<String> {
+    fn described_components(&self, node: u32) -> BTreeMap<String, Process> {
         let (setup, machine) = (self.world.setup(), self.node_machine(node));
         let there =
             STATIC_PODS.iter().filter(|name| machine.is_some_and(|it| it.manifests.of_component(name).is_some()));
-        there.filter_map(|name| Some(setup.process_of(node, name)?.name(setup).to_string())).collect()
+        let processes = there.filter_map(|name| setup.process_of(node, name));
+        processes.map(|process| (process.name(setup).to_string(), process)).collect()
     }
 
     /// The file that counts for each pod. Reports those that a later file with other content overrides.
@@ -137,8 +141,15 @@ impl Hosts<'_> {
         }
         // Charts find an outage by its fault.
         let has = self.described_components(node);
-        had.difference(&has).for_each(|name| self.world.fault_began(&format!("{name}{DOWN}")));
-        has.difference(&had).for_each(|name| self.world.fault_ended(&format!("{name}{DOWN}")));
+        for (name, process) in had.iter().filter(|(name, _)| !has.contains_key(*name)) {
+            let label = format!("{name}{DOWN}");
+            let parts = [Fault::Down { process: *process, gently: true }];
+            self.faults.add(description(&label, &[name], &parts, self.world.setup()));
+            self.world.fault_began(&label);
+        }
+        for name in has.keys().filter(|name| !had.contains_key(*name)) {
+            self.world.fault_ended(&format!("{name}{DOWN}"));
+        }
         // Before the kubelet starts any of them.
         let read =
             self.check_components(node, &files).into_iter().map(|path| (path.clone(), files.content(&path).ok()));

@@ -11,10 +11,12 @@ use wavetank_engine::container::files::Files;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::process::Process;
+use wavetank_reports::account::{FaultKind, Target};
 
 use super::NodeMachine;
 use super::kubelet::{self, Failure, Started, Starting};
 use crate::session::faults::DOWN;
+use crate::session::observer::faults::{description, target_at};
 use crate::session::workstation::hosts::Hosts;
 
 /// Where units are; the first one wins.
@@ -180,7 +182,7 @@ impl Hosts<'_> {
         self.note_change(node, unit, "Stopped");
         if unit == Unit::Containerd {
             self.world.set_runtime(node, false);
-            self.world.fault_began(&self.runtime_fault(node));
+            self.begin_runtime_fault(node);
             let error = "rpc error: code = Unavailable desc = connection error: dial unix \
                          /run/containerd/containerd.sock: connect: no such file or directory";
             return self.log_kubelet(
@@ -195,8 +197,11 @@ impl Hosts<'_> {
         let cut = machine.services.cut.take();
         if state == State::Running {
             let process = Process::Kubelet(node);
-            let name = format!("{}{DOWN}", process.name(self.world.setup()));
-            self.world.begin_fault(&name, vec![Fault::Down { process, gently: true }]);
+            let name = process.name(self.world.setup()).to_string();
+            let label = format!("{name}{DOWN}");
+            let parts = vec![Fault::Down { process, gently: true }];
+            self.faults.add(description(&label, &[&name], &parts, self.world.setup()));
+            self.world.begin_fault(&label, parts);
         }
         self.world.end_faults(cut.as_slice());
     }
@@ -266,8 +271,14 @@ impl Hosts<'_> {
         let (process, setup) = (Process::Kubelet(node), self.world.setup().clone());
         let cut = unconnected.as_ref().map(|_| {
             let (kubelet, servers) = (process.endpoint(), (0..setup.api_servers).map(Endpoint::ApiServer));
-            let cuts = servers.map(|to| Fault::Cut { from: kubelet, to }).collect();
-            self.world.begin_fault(&format!("{} has a wrong kubeconfig", process.name(&setup)), cuts)
+            let cuts: Vec<Fault> = servers.map(|to| Fault::Cut { from: kubelet, to }).collect();
+            let name = process.name(&setup);
+            let label = format!("{name} has a wrong kubeconfig");
+
+            let mut fault = description(&label, &[&name], &cuts, &setup);
+            fault.cut_off.extend(target_at(kubelet, &setup));
+            self.faults.add(fault);
+            self.world.begin_fault(&label, cuts)
         });
         if let Some(machine) = self.node_machine_mut(node) {
             (machine.services.retry, machine.services.status, machine.services.cut) = (None, "", cut);
@@ -314,6 +325,15 @@ impl Hosts<'_> {
         if let Some(machine) = self.node_machine_mut(node) {
             machine.services.changed[unit as usize] = Some(now);
         }
+    }
+
+    fn begin_runtime_fault(&mut self, node: u32) {
+        let label = self.runtime_fault(node);
+        let name = self.node_name(node).to_string();
+        let mut fault = description(&label, &[&name], &[], self.world.setup());
+        fault.targets.insert(FaultKind::Down, vec![Target::Node(name)]);
+        self.faults.add(fault);
+        self.world.fault_began(&label);
     }
 
     fn runtime_fault(&self, node: u32) -> String {

@@ -1,11 +1,13 @@
-//! Reads the kind and the targets of a fault from its label, which is all that a trace has of it.
+//! Reads a fault from its label. This is the only reader of labels, and it serves runs that have nothing better: a trace
+//! without its account, an account that an earlier version has stored, a fault that a Rust program has named itself.
 
 use std::collections::BTreeSet;
 
+use objects::labels::{ZONE, ZONE_BETA};
 use protocol::process::Process;
-use protocol::setup::Setup;
+use protocol::setup::{NodeSpec, Setup};
 
-use crate::account::{Fault, FaultKind, Target};
+use super::{Account, Fault, FaultKind, Target};
 
 /// A phrase that only the labels of one kind contain, unless an earlier row applies.
 const PHRASES: [(&str, FaultKind); 17] = [
@@ -28,10 +30,44 @@ const PHRASES: [(&str, FaultKind); 17] = [
     ("registr", FaultKind::Registry),
 ];
 
+impl Account {
+    /// Adds what an account of an earlier version lacks: the names of its faults, and the sides of its partitions.
+    #[doc(hidden)]
+    pub fn complete_faults(&mut self, setup: &Setup) {
+        for fault in self.faults.iter_mut().filter(|fault| fault.names.is_empty()) {
+            let labelled = read(&fault.label, setup);
+            fault.names = labelled.names;
+            fault.cut_off = labelled.cut_off;
+        }
+    }
+}
+
 /// A fault without its times. A label of an unknown form gives no kind, and an unknown name no target.
-pub(in crate::from_trace) fn fault(label: &str, setup: &Setup) -> Fault {
-    let targets = kind(label).map(|kind| (kind, targets(label, kind, setup)));
-    Fault { label: label.to_owned(), targets: targets.into_iter().collect(), ..Fault::default() }
+pub(super) fn read(label: &str, setup: &Setup) -> Fault {
+    let mut fault = Fault { label: label.to_owned(), ..Fault::default() };
+    let kind = kind(label);
+    fault.targets.extend(kind.map(|kind| (kind, targets(label, kind, setup))));
+
+    if kind != Some(FaultKind::Registry) {
+        let is_name = |word: &&str| word.starts_with("webhook/") || !processes(word, setup).is_empty();
+        let names = label.split([' ', ',']).filter(is_name);
+        fault.names = names.map(|name| if name == "nodes" { "all nodes" } else { name }.to_owned()).collect();
+    }
+    if kind == Some(FaultKind::Partition) {
+        let sides = label.split_once(" cut off from ").or_else(|| label.split_once(" cannot send to "));
+        fault.cut_off = targets(sides.map_or(label, |(first, _)| first), FaultKind::Partition, setup);
+    }
+    fault
+}
+
+/// For a timeline, which users can store and build themselves, and whose bands have only a label.
+pub(crate) fn is_label_of_power_loss(label: &str) -> bool {
+    kind(label) == Some(FaultKind::NoPower)
+}
+
+pub(crate) fn zone_of(node: &NodeSpec) -> Option<&str> {
+    let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
+    label(ZONE).or_else(|| label(ZONE_BETA))
 }
 
 fn kind(label: &str) -> Option<FaultKind> {
@@ -85,9 +121,9 @@ fn processes(word: &str, setup: &Setup) -> Vec<Process> {
 
     let name = word.strip_prefix("node/").unwrap_or(word);
     let zone = word.strip_prefix("zone/");
-    let nodes = (0..).zip(&setup.nodes).filter(|(_, node)| {
-        word == "nodes" || &*node.name == name || zone.is_some() && crate::from_trace::zone_of(node) == zone
-    });
+    let nodes = (0..)
+        .zip(&setup.nodes)
+        .filter(|(_, node)| word == "nodes" || &*node.name == name || zone.is_some() && zone_of(node) == zone);
 
     let replicas = Process::control_plane(setup).filter(|process| {
         let name = process.name(setup);
