@@ -16,7 +16,7 @@ use crate::drive::{Test, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Host, borrow};
 use crate::imports::{Texts, lock};
-use crate::page::{LACKS_FILE, desk, folder_name};
+use crate::page::{LeftOut, desk, folder_name};
 use crate::words::{self, Program, undent};
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -184,16 +184,17 @@ fn opened(files: &UserFiles, folder: &Path, texts: Option<&Texts>) -> Vec<PathBu
 }
 
 /// Says why the terminal lacks files that a command has used; returns that for one which the command has missed.
-pub(crate) fn explain_refused(call: &Call<'_>, command: &str, errors: &str) -> Fallible<Option<String>> {
+pub(crate) fn explain_refused(call: &Call<'_>, command: &str, errors: &str) -> Fallible<Option<LeftOut>> {
     const SHOWN: usize = 3;
     let mut host = borrow(call.host);
     let used = host.refused.used_by(command, errors).take(SHOWN);
-    let used: Vec<(String, bool)> =
-        used.map(|(path, why, missed)| (format!("{LACKS_FILE}{path}: {why}"), missed)).collect();
-    for (text, _) in &used {
-        host.say(Kind::Simulator, &format!("wavetank: {text}"))?;
+    let used: Vec<(LeftOut, bool)> = used
+        .map(|(path, why, missed)| (LeftOut::RefusedFile { path: path.to_string(), why: why.to_string() }, missed))
+        .collect();
+    for (reason, _) in &used {
+        host.say(Kind::Simulator, &format!("wavetank: {reason}"))?;
     }
-    Ok(used.into_iter().find_map(|(text, missed)| missed.then_some(text)))
+    Ok(used.into_iter().find_map(|(reason, missed)| missed.then_some(reason)))
 }
 
 /// Shows a command and types it.

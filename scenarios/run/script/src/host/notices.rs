@@ -12,7 +12,7 @@ use crate::errors::{Fallible, Place};
 use crate::imports::lock;
 use crate::notices::checked_results::CheckedResults;
 use crate::notices::{FailedCommand, SAVED, SHOWN, failed};
-use crate::page::{STALE_RECORDING, of_program};
+use crate::page::LeftOut;
 
 impl Host {
     /// Adds the notices about a process that has ended.
@@ -127,10 +127,14 @@ impl Host {
     }
 
     /// Why a program, or a recorded command line, has not run.
-    pub fn why_missing(&mut self, name: &str) -> Fallible<String> {
+    pub fn why_missing(&mut self, name: &str) -> Fallible<LeftOut> {
         self.report_stale_recordings()?;
         let is_stale = self.noticing.stale.iter().any(|line| line == name);
-        Ok(if is_stale && !self.is_interactive { format!("`{name}` {STALE_RECORDING}") } else { of_program(name) })
+        Ok(if is_stale && !self.is_interactive {
+            LeftOut::StaleRecording(name.to_owned())
+        } else {
+            LeftOut::program(name)
+        })
     }
 
     /// Adds the notice about an assumption, unless it is known.

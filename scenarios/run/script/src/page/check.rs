@@ -5,7 +5,7 @@ use page::{Check, Exercise};
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Exit, Nanos, Session};
 
-use super::of_program;
+use super::LeftOut;
 
 const SCRIPT: &str = "/opt/lesson/check.sh";
 /// How long a command in a copy may take. [ns]
@@ -61,7 +61,7 @@ fn run(copy: &mut Session, at: TerminalId, check: &Check, folder: &Folder) -> Ve
     };
     copy.save_file(at, SCRIPT, text.into_bytes());
     match in_copy(copy, at, &format!("cd; bash {options} {SCRIPT}")) {
-        (_, Some(program)) => Verdict::Unknown(of_program(&program)),
+        (_, Some(program)) => Verdict::Unknown(LeftOut::NotSimulated(Some(program)).to_string()),
         (Some(Exit { code: 0, .. }), _) => Verdict::Holds,
         (Some(Exit { stdout, stderr, .. }), _) => {
             let last = stderr.lines().chain(stdout.lines()).rfind(|line| !line.trim().is_empty());

@@ -32,6 +32,7 @@ mod files;
 pub(crate) mod folder_name;
 mod forks;
 mod highlights;
+mod left_out;
 #[cfg(test)]
 mod lesson_tests;
 mod lookup;
@@ -71,11 +72,12 @@ pub use self::course::{apply as apply_course, unmatched_rules};
 pub(crate) use self::desk::{Refused, desk, start_of};
 pub use self::desk::{is_marked, start_folder};
 pub(crate) use self::forks::Forked;
+#[doc(hidden)]
+pub use self::left_out::LeftOut;
 pub(crate) use self::moment::wait_before;
 pub(crate) use self::readable::readable;
 pub use self::report::Entry;
 use self::unsimulated::Unsimulated;
-pub(crate) use self::unsimulated::of_program;
 use crate::errors::{Place, Problem, Report, Sources};
 pub use crate::forms::{Form, is_scenario};
 use crate::script::Script;
@@ -101,6 +103,10 @@ pub struct Outcome {
     /// Why it did not run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skipped: Option<String>,
+    /// The same as a value, for a command that was reached.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub left_out: Option<LeftOut>,
     /// What the cluster showed after its failure, in a run for a site.
     #[serde(skip)]
     #[doc(hidden)]
@@ -117,16 +123,15 @@ pub const HOLDS_BEFORE: &str = "holds before its commands";
 /// The reason for which a line is left out that turned out to be an output.
 pub const PRINTED_ABOVE: &str = "it is the output of the command above";
 
-/// How the reason of a command ends whose recording does not fit.
-pub(crate) const STALE_RECORDING: &str = "has to be recorded again";
-
-/// How the reason of a command begins that has failed for lack of a file that may not be read.
-pub(crate) const LACKS_FILE: &str = "cannot read ";
-
 impl Outcome {
     /// Why it lacked a file that the disk has. Unlike other commands that are left out, the author can mend it.
     pub fn refused_file(&self) -> Option<&str> {
-        self.skipped.as_deref().filter(|reason| reason.starts_with(LACKS_FILE))
+        self.skipped.as_deref().filter(|_| matches!(self.left_out, Some(LeftOut::RefusedFile { .. })))
+    }
+
+    pub(crate) fn leave_out(&mut self, reason: Option<LeftOut>) {
+        self.skipped = reason.as_ref().map(ToString::to_string);
+        self.left_out = reason;
     }
 }
 
@@ -302,8 +307,8 @@ impl PageRun {
     pub fn programs_to_record(&self) -> Vec<&'static str> {
         let commands = self.page.commands().enumerate();
         let own = commands.filter(|(_, it)| it.place == page::Place::Machine && !it.text.contains(" -- "));
-        let reasons: Vec<_> = own.filter_map(|(number, _)| self.outcomes.get(&number)?.skipped.as_ref()).collect();
-        ["helm", "python", "python3"].into_iter().filter(|name| reasons.contains(&&of_program(name))).collect()
+        let reasons: Vec<_> = own.filter_map(|(number, _)| self.outcomes.get(&number)?.left_out.as_ref()).collect();
+        ["helm", "python", "python3"].into_iter().filter(|name| reasons.contains(&&LeftOut::program(name))).collect()
     }
 
     /// Whether the run has all that the page may show below a command: that of the commands before it, too, if one

@@ -13,7 +13,7 @@ use wavetank_engine::objects::{Kind, json};
 
 use super::highlights::without_highlights;
 use super::lookup::{Lookup, namespace_in};
-use super::{Following, PRINTED_ABOVE, blanks};
+use super::{Following, LeftOut, blanks};
 
 /// The port at which etcd serves clients.
 const ETCD: u64 = 2_379;
@@ -23,12 +23,12 @@ const OF_EXISTING: [&str; 11] =
 
 impl Following {
     /// The error says what is missing.
-    pub fn filled(&mut self, command: &Command, session: &Session) -> Result<String, String> {
+    pub fn filled(&mut self, command: &Command, session: &Session) -> Result<String, LeftOut> {
         if command.text.contains("{{< ") || command.text.contains("{{% ") {
-            return Err("the site has no value for a shortcode in it".to_owned());
+            return Err(LeftOut::Shortcode);
         }
         if self.was_printed(command) {
-            return Err(PRINTED_ABOVE.to_owned());
+            return Err(LeftOut::PrintedAbove);
         }
         self.find_counterparts(command, session);
         let translated = page::translate(&command.text, &self.names);
@@ -61,7 +61,7 @@ impl Following {
                     self.assume(LessonAssumption::Placeholder, &text[placeholder.range.clone()], &value);
                     filled.replace_range(placeholder.range.clone(), &value);
                 }
-                None => return Err(format!("nothing printed so far fits `{}`", &text[placeholder.range])),
+                None => return Err(LeftOut::NoValue(text[placeholder.range].to_owned())),
             }
         }
         if command.place == Place::Machine {

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use page::Command;
 
+use super::LeftOut;
+
 /// How tools, servers and kubectl say that they lack something.
 const PHRASES: [&str; 7] = [
     " is not simulated",
@@ -22,11 +24,11 @@ const STAND_IN: &str = "it answers with status 200";
 
 /// Variables, with their `$`, and files that such commands have filled, with the reasons.
 #[derive(Clone, Default)]
-pub(crate) struct Unsimulated(BTreeMap<String, String>);
+pub(crate) struct Unsimulated(BTreeMap<String, LeftOut>);
 
 impl Unsimulated {
     /// Why the output of a command is not a reader's. `missing` says why a program that it has called did not run.
-    pub fn reason(&mut self, command: &Command, missing: Option<String>, output: &str) -> Option<String> {
+    pub fn reason(&mut self, command: &Command, missing: Option<LeftOut>, output: &str) -> Option<LeftOut> {
         let (variables, files) = (assigned(&command.text), written(&command.text));
         let reason = missing.or_else(|| said(command, output)).or_else(|| {
             let read = words(&command.text).filter(|word| !files.contains(word)).map(str::to_owned);
@@ -43,19 +45,15 @@ impl Unsimulated {
     }
 }
 
-pub(crate) fn of_program(name: &str) -> String {
-    format!("`{name}` is not simulated")
-}
-
 /// The reason in an output, unless the page shows that very line.
-fn said(command: &Command, output: &str) -> Option<String> {
+fn said(command: &Command, output: &str) -> Option<LeftOut> {
     let is_news = |line: &&str| match &command.shown {
         Some(shown) => !shown.text.contains(line.trim()),
         None => !line.contains(STAND_IN),
     };
     let line = output.lines().filter(|line| PHRASES.iter().any(|phrase| line.contains(phrase))).find(is_news)?;
     let program = line.split_once(PROGRAM).and_then(|(before, _)| before.split_whitespace().next_back());
-    Some(program.map_or_else(|| "a part of the command is not simulated".to_owned(), of_program))
+    Some(LeftOut::NotSimulated(program.map(str::to_owned)))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -107,8 +105,8 @@ mod tests {
             ("echo $V; cat v.txt /dev/null", None, false),
         ] {
             let command = Command { text: text.to_owned(), ..Command::default() };
-            let reason = known.reason(&command, missing.map(of_program), "");
-            assert_eq!(reason, depends.then(|| of_program("helm")), "{text}");
+            let reason = known.reason(&command, missing.map(LeftOut::program), "");
+            assert_eq!(reason, depends.then(|| LeftOut::program("helm")), "{text}");
         }
     }
 }

@@ -30,7 +30,7 @@ use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
-use crate::page::{Following, Open, Outcome, is_about_policies, readable, wait_before};
+use crate::page::{Following, LeftOut, Open, Outcome, is_about_policies, readable, wait_before};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 pub(crate) const COMMAND_TIMEOUT: Nanos = 900_000_000_000;
@@ -108,21 +108,16 @@ fn with<T>(call: &Call<'_>, change: impl FnOnce(&mut Following) -> T) -> Fallibl
 /// Types a command, waits until it is done, and keeps its result.
 fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> {
     let mut outcome = Outcome { line: command.line, command: command.text.clone(), ..Outcome::default() };
-    let said = |reason: &String| if reason.is_empty() { "the page says so".to_owned() } else { reason.clone() };
-    let skip = command.skip.as_ref().map(said);
-    let (text, skip) = match skip {
-        Some(reason) => (command.text.clone(), Some(reason)),
-        None => match filled(call, command)? {
-            Ok(text) => (text, None),
-            Err(reason) => (command.text.clone(), Some(reason)),
-        },
-    };
-    if let Some(reason) = skip {
-        return left_out(call, outcome, number, reason);
+    if let Some(reason) = &command.skip {
+        return left_out(call, outcome, number, LeftOut::ByAuthor(reason.clone()));
     }
+    let text = match filled(call, command)? {
+        Ok(text) => text,
+        Err(reason) => return left_out(call, outcome, number, reason),
+    };
     let at = terminal_for(call, command)?;
     let Some(at) = at else {
-        return left_out(call, outcome, number, "no shell in a container is open".to_owned());
+        return left_out(call, outcome, number, LeftOut::NoShell);
     };
     choose_node(call, &text)?;
     free_ports(call, command, &text)?;
@@ -199,7 +194,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let unsimulated = with(call, |following| following.unsimulated.reason(command, missing, &outcome.output))?;
     let refused = explain_refused(call, &text, &outcome.output)?.filter(|_| !command.fails);
     let is_excused = unsimulated.is_some() && outcome.exit != Some(0);
-    outcome.skipped = refused.or(unsimulated);
+    outcome.leave_out(refused.or(unsimulated));
     check_failure(call, command, &outcome)?;
     outcome.sign = course::sign_of_failure(call, at, &text, &outcome);
     if let Some(exit) = exit.filter(|_| !command.fails && !is_excused) {
@@ -285,7 +280,7 @@ fn wait_for_shown(call: &Call<'_>, at: TerminalId, command: &Command, text: &str
 }
 
 /// Why a program that a command has called did not run. `missed`: the number of such calls in pods before it.
-fn missing_program(call: &Call<'_>, process: ProcessId, missed: u64) -> Fallible<Option<String>> {
+fn missing_program(call: &Call<'_>, process: ProcessId, missed: u64) -> Fallible<Option<LeftOut>> {
     let mut host = borrow(call.host);
     let session = host.session()?;
     let typed = session.take_missing(process).into_iter().next();
@@ -307,10 +302,10 @@ fn lacks_metrics(call: &Call<'_>, process: ProcessId, text: &str) -> Fallible<bo
 }
 
 /// Notes a command that does not run.
-fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: String) -> Fallible<()> {
+fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: LeftOut) -> Fallible<()> {
     let first = outcome.command.lines().next().unwrap_or_default();
     borrow(call.host).say(Kind::Simulator, &format!("· left out: {first}   ({reason})"))?;
-    outcome.skipped = Some(reason);
+    outcome.leave_out(Some(reason));
     with(call, |following| {
         following.forget_assumptions();
         following.run.outcomes.insert(number, outcome);
@@ -340,7 +335,7 @@ fn check_failure(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Falli
 }
 
 /// The command as a reader types it here, or what is missing for it.
-fn filled(call: &Call<'_>, command: &Command) -> Fallible<Result<String, String>> {
+fn filled(call: &Call<'_>, command: &Command) -> Fallible<Result<String, LeftOut>> {
     let mut host = borrow(call.host);
     let host = &mut *host;
     let (Some(session), Some(following)) = (&host.session, &mut host.page) else { return Ok(Ok(command.text.clone())) };

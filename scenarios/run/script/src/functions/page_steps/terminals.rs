@@ -185,7 +185,7 @@ fn stop(call: &Call<'_>, Open { process, command, .. }: Open) -> Fallible<()> {
     drop(host);
     with(call, |following| {
         if let Some(outcome) = following.run.outcomes.get_mut(&command) {
-            outcome.skipped = outcome.skipped.take().or(why);
+            outcome.leave_out(outcome.left_out.clone().or(why));
             outcome.output = readable(&known.output).into_owned();
             (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
         }

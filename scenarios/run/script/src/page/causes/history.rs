@@ -9,7 +9,7 @@ use super::{Cause, Owner, Remedy, Sign};
 use super::{command_pattern, forwards, is_kind, mentions, namespace, says_created, selector, words};
 use crate::page::course::heading_pattern;
 use crate::page::unsimulated::variables_read;
-use crate::page::{Outcome, PRINTED_ABOVE, PageRun, STALE_RECORDING};
+use crate::page::{LeftOut, Outcome, PageRun};
 
 /// Words of commands that make objects, whichever program has them.
 #[rustfmt::skip]
@@ -80,8 +80,8 @@ impl History<'_> {
 
     fn cause(&self) -> Option<Cause> {
         let Turn { outcome, text, .. } = self.own;
-        if let Some(reason) = &outcome.skipped {
-            return (reason != PRINTED_ABOVE).then(|| self.of_left_out(reason));
+        if let Some(reason) = &outcome.left_out {
+            return (*reason != LeftOut::PrintedAbove).then(|| self.of_left_out(reason));
         }
         // A job in the background, or the beginning of a pipe, fails without an exit code.
         if outcome.exit.is_none_or(|code| code == 0) && !outcome.stderr.to_lowercase().starts_with("error") {
@@ -114,26 +114,24 @@ impl History<'_> {
         self.past().filter(|turn| turn.cause.is_some()).find(|turn| is_meant(turn))?.passed_on()
     }
 
-    fn of_left_out(&self, reason: &str) -> Cause {
-        let Turn { command, text, outcome, .. } = self.own;
-        if command.skip.is_some() {
-            return Cause::new(Owner::Author, reason);
+    fn of_left_out(&self, reason: &LeftOut) -> Cause {
+        let Turn { command, text, .. } = self.own;
+        let cause = |owner| Cause::new(owner, reason.to_string());
+        match reason {
+            LeftOut::ByAuthor(_) => cause(Owner::Author),
+            _ if let Some(cause) = self.follows(|turn| Some(turn.number) == command.opened_by) => cause,
+            LeftOut::NotSimulated(program) => {
+                let called = program.clone().filter(|program| text.split_whitespace().next() == Some(program));
+                cause(Owner::Wavetank).with(called.map(|command| Remedy::Show { command }))
+            }
+            // The course can give a value only to a placeholder that the page itself has.
+            LeftOut::NoValue(blank) if page::placeholders(text).into_iter().any(|it| text[it.range] == *blank) => {
+                let cause = Cause::new(Owner::Setting, format!("`{blank}` has no value"));
+                cause.with(Remedy::Value { placeholder: blank.clone() })
+            }
+            LeftOut::RefusedFile { .. } | LeftOut::StaleRecording(_) => cause(Owner::Setting),
+            _ => cause(Owner::Unknown),
         }
-        if let Some(cause) = self.follows(|turn| Some(turn.number) == command.opened_by) {
-            return cause;
-        }
-
-        let quoted = reason.split('`').nth(1).unwrap_or_default().to_owned();
-        if reason.contains("not simulated") {
-            let is_called = text.split_whitespace().next() == Some(quoted.as_str());
-            return Cause::new(Owner::Wavetank, reason).with(is_called.then_some(Remedy::Show { command: quoted }));
-        }
-        if page::placeholders(text).into_iter().any(|placeholder| text[placeholder.range] == quoted) {
-            let cause = Cause::new(Owner::Setting, format!("`{quoted}` has no value"));
-            return cause.with(Remedy::Value { placeholder: quoted });
-        }
-        let is_mendable = outcome.refused_file().is_some() || reason.ends_with(STALE_RECORDING);
-        Cause::new(if is_mendable { Owner::Setting } else { Owner::Unknown }, reason)
     }
 
     /// The cause of the command that should have given a value to a variable.
