@@ -57,7 +57,7 @@ pub(super) struct DiffArgs {
 
 /// The runs that are named, and the latest ones in the place of those that are not.
 fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
-    let open = |run: &PathBuf| Stored::open(Some(run));
+    let open = |run: &PathBuf| Stored::find(Some(run));
     if let (Some(one), Some(two)) = (&args.one, &args.two) {
         return Ok([open(one)?, open(two)?]);
     }

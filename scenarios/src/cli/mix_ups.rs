@@ -17,14 +17,14 @@ use super::shell_words::path_word;
 const DEPTH: usize = 3;
 const KUBECTL_WORDS: [&str; 8] = ["kubectl", "get", "apply", "create", "describe", "delete", "logs", "rollout"];
 
-/// As [`Script::read`], for a path of the command line.
+/// As [`Script::load`], for a path of the command line.
 pub(super) fn read_script(path: &Path) -> Result<Script, CommandError> {
-    let read = Script::read(path);
+    let read = Script::load(&UserFiles::real(), path);
     // A folder may hold a lesson beside its manifests.
     if UserFiles::real().unrecorded().has_folder(path) {
         let is_course = || has(path, is_script, DEPTH) || has(path, is_lesson, DEPTH);
         return read.map_err(|reason| {
-            CommandError::user(reason).with_hints(if is_course() { Vec::new() } else { hints_for_manifests(path) })
+            CommandError::from(reason).with_hints(if is_course() { Vec::new() } else { hints_for_manifests(path) })
         });
     }
 

@@ -123,7 +123,7 @@ pub(super) struct ChartOptions {
 }
 
 impl ChartOptions {
-    pub(super) fn theme(&self, folder: &Path) -> Result<Theme, String> {
+    pub(super) fn theme(&self, folder: &Path) -> Result<Theme, CommandError> {
         let theme = artifacts::charts::theme(folder, &self.font)?;
         Ok(if self.dark { theme.darkened() } else { theme }.with_width(WIDTH))
     }
@@ -364,7 +364,7 @@ fn hand_over(
         let (task, interrupt) = (*runs.first()?, &prepared.options.interrupt);
         Some(pool.install(|| sweep::run::run(script, || prepared.options(&task), interrupt, task))?.0)
     };
-    let handed = args.cluster.submit(&Sweep {
+    let handed = args.cluster.submit_jobs(&Sweep {
         script: &prepared.script,
         files: [&args.script].into_iter().chain(&args.scheduler).cloned().collect(),
         values: prepared.header.grid.0.iter().flat_map(|setting| &setting.values).map(String::as_str).collect(),

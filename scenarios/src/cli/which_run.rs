@@ -20,7 +20,7 @@ impl WhichRun {
     /// Opens the run. `older` is the run in the command's older spelling.
     pub(super) fn open(&self, older: Option<&Path>) -> Result<Stored, CommandError> {
         if let Some(named) = self.run.as_deref().or(older) {
-            return Ok(Stored::open(Some(named))?);
+            return Ok(Stored::find(Some(named))?);
         }
         let runs = runs();
         if let [_, .., latest] = runs.as_slice() {
@@ -28,6 +28,6 @@ impl WhichRun {
             let out = out()?.display().to_string();
             write_stderr(&format!("note: reading {latest}, the latest of {count} runs in {out}/; --run names another"));
         }
-        Ok(Stored::open(runs.last().map(PathBuf::as_path))?)
+        Ok(Stored::find(runs.last().map(PathBuf::as_path))?)
     }
 }

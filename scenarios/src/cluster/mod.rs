@@ -187,7 +187,7 @@ impl fmt::Debug for Cluster {
 
 /// The namespace of a target, and the rest.
 fn parse(target: &str) -> Result<(String, String), Error> {
-    let parsed = Target::parse(target).and_then(Target::single).map_err(String::from);
+    let parsed = Target::parse(target).and_then(Target::single).map_err(|error| error.to_string());
     let parsed = parsed.map_err(Error::of_argument(target))?;
     Ok((parsed.namespace().to_owned(), parsed.object))
 }

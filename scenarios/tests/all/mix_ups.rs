@@ -43,3 +43,14 @@ fn help_says_that_swarm_and_bench_are_not_about_the_users_cluster() {
     folder.run("swarm --help").says("Test the simulator itself").says("`wavetank check`");
     folder.run("bench --help").says("Runs built-in simulations");
 }
+
+#[test]
+fn an_input_that_quotes_a_crash_is_still_an_error_of_the_user() {
+    let folder = Folder::new("quoted-crash");
+    let name = "internal error in wavetank: a.yaml";
+    folder.write("a.rhai", &format!("throw {name:?};"));
+
+    folder.run_words(&["check", name]).ends(2).prints_error(name);
+    folder.run_words(&["what-if", "--cluster", name, "drain", "worker-1"]).ends(2).prints_error(name);
+    folder.run("explore a.rhai").ends(2).prints_error(name);
+}

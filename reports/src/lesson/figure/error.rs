@@ -1,5 +1,7 @@
 //! Why a description does not fit a run. Each error says what the run has instead.
 
+use std::fmt;
+
 use crate::duration::short;
 
 /// Limit on the names in a list.
@@ -8,34 +10,72 @@ const LISTED: usize = 70;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FigureError {
-    #[error("no row is called {name:?}\nhelp: {}the run has {}", suggestion(.name, .known), list(.known))]
     NoRow { name: String, known: Vec<String> },
-    #[error("{pod:?} has no row {name:?}\nhelp: {}it has {}", suggestion(.name, .known), list(.known))]
     NoPart { pod: String, name: String, known: Vec<String> },
-    #[error("the row {0:?} is not in the figure\nhelp: add it to `rows`")]
     NotShown(String),
-    #[error(
-        "{name:?} is neither a time such as \"12s\" nor a mark or an event\nhelp: {}the marks are {}; the events are {}",
-        suggestion(.name, &[.marks.as_slice(), .known.as_slice()].concat()), list(.marks), list(.known)
-    )]
     NoEvent { name: String, marks: Vec<String>, known: Vec<String> },
-    #[error("the row {row:?} has no event {name:?}\nhelp: {}it has {}", suggestion(.name, .known), list(.known))]
     NoEventInRow { row: String, name: String, known: Vec<String> },
-    #[error("there is no {name:?} from {} to {}\nhelp: {}", short(.period.0), short(.period.1), happens(.instants))]
     NotInTime { name: String, period: (u64, u64), instants: Vec<u64> },
-    #[error("{0:?} is an instant, so a bracket cannot be `over` it\nhelp: give the bracket `from` and `to`")]
     NoLength(String),
-    #[error("there is no time from {} to {}: the run lasts {}", short(*.from), short(*.to), short(*.end))]
     NoTime { from: u64, to: u64, end: u64 },
-    #[error("the figure has no marks, so it has no steps\nhelp: call `mark` in the script, or list events in `steps`")]
     NoSteps,
-    #[error("the figure would have {found} {what}, and the limit is {limit}")]
     TooMany { what: &'static str, found: usize, limit: usize },
-    #[error("`names` needs one name for each run: {runs}, not {names}")]
     Names { names: usize, runs: usize },
 }
 
+impl fmt::Display for FigureError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message())?;
+        self.hint().map_or(Ok(()), |hint| write!(f, "\nhelp: {hint}"))
+    }
+}
+
 impl FigureError {
+    /// What is wrong, without the hint.
+    #[doc(hidden)]
+    pub fn message(&self) -> String {
+        match self {
+            FigureError::NoRow { name, .. } => format!("no row is called {name:?}"),
+            FigureError::NoPart { pod, name, .. } => format!("{pod:?} has no row {name:?}"),
+            FigureError::NotShown(row) => format!("the row {row:?} is not in the figure"),
+            FigureError::NoEvent { name, .. } => {
+                format!("{name:?} is neither a time such as \"12s\" nor a mark or an event")
+            }
+            FigureError::NoEventInRow { row, name, .. } => format!("the row {row:?} has no event {name:?}"),
+            FigureError::NotInTime { name, period: (from, to), .. } => {
+                format!("there is no {name:?} from {} to {}", short(*from), short(*to))
+            }
+            FigureError::NoLength(name) => format!("{name:?} is an instant, so a bracket cannot be `over` it"),
+            FigureError::NoTime { from, to, end } => {
+                format!("there is no time from {} to {}: the run lasts {}", short(*from), short(*to), short(*end))
+            }
+            FigureError::NoSteps => "the figure has no marks, so it has no steps".to_owned(),
+            FigureError::TooMany { what, found, limit } => {
+                format!("the figure would have {found} {what}, and the limit is {limit}")
+            }
+            FigureError::Names { names, runs } => format!("`names` needs one name for each run: {runs}, not {names}"),
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn hint(&self) -> Option<String> {
+        Some(match self {
+            FigureError::NoRow { name, known } => format!("{}the run has {}", suggestion(name, known), list(known)),
+            FigureError::NoPart { name, known, .. } | FigureError::NoEventInRow { name, known, .. } => {
+                format!("{}it has {}", suggestion(name, known), list(known))
+            }
+            FigureError::NotShown(_) => "add it to `rows`".to_owned(),
+            FigureError::NoEvent { name, marks, known } => {
+                let nearest = suggestion(name, &[marks.as_slice(), known].concat());
+                format!("{nearest}the marks are {}; the events are {}", list(marks), list(known))
+            }
+            FigureError::NotInTime { instants, .. } => happens(instants),
+            FigureError::NoLength(_) => "give the bracket `from` and `to`".to_owned(),
+            FigureError::NoSteps => "call `mark` in the script, or list events in `steps`".to_owned(),
+            FigureError::NoTime { .. } | FigureError::TooMany { .. } | FigureError::Names { .. } => return None,
+        })
+    }
+
     pub(super) fn check_limit(what: &'static str, found: usize, limit: usize) -> Result<(), FigureError> {
         if found > limit { Err(FigureError::TooMany { what, found, limit }) } else { Ok(()) }
     }

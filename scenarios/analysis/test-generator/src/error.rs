@@ -3,54 +3,46 @@
 use std::path::PathBuf;
 
 use artifacts::writer::WriteError;
+use diagnostics::Diagnostic;
 use inputs::render::RenderError;
 use simulation::project::ProjectError;
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 #[non_exhaustive]
 pub enum Error {
-    #[error("cannot read {path}: {why}")]
-    Unreadable { path: String, why: String },
-    #[error("tests cannot read standard input\nhelp: save the manifests in a file, and name that")]
+    Unreadable {
+        path: String,
+        why: String,
+    },
     StandardInput,
-    #[error("{0} belongs to a Helm chart\nhelp: name the folder of its Chart.yaml, with --values if it needs any")]
     Chart(String),
-    #[error("{folder} has kustomizations in its subfolders\nhelp: name the one to test: {}", .found.join(", "))]
-    Kustomizations { folder: String, found: Vec<String> },
+    Kustomizations {
+        folder: String,
+        found: Vec<String>,
+    },
     #[error(transparent)]
     Render(#[from] RenderError),
-    #[error("{0} has no Kubernetes manifests")]
     NoManifests(String),
-    #[error(
-        "the manifests have no Deployment, StatefulSet, DaemonSet, Job, CronJob or Pod, so there is nothing to test"
-    )]
     NoWorkloads,
-    #[error(
-        "the manifests have {object} twice, with different content: in {first} and in {second}\n\
-         help: name only the files that you deploy together, as in: wavetank new --tests-for {}",
-        command_line::quoted(.first)
-    )]
-    Duplicate { object: String, first: String, second: String },
-    #[error("the manifests have a {kind} with the invalid name or namespace {name:?}\nhelp: render templates first")]
-    InvalidName { kind: String, name: String },
-    #[error(
-        "{} is outside of the project in {}\n\
-         help: run this command, or `wavetank new --project`, in a folder that contains both manifests and tests",
-        .path.display(), .root.display()
-    )]
-    Outside { path: PathBuf, root: PathBuf },
-    #[error(
-        "a wavetank.toml in {} would be ignored, because {why}\nhelp: give the project a folder of its own",
-        .root.display()
-    )]
-    IgnoredProject { root: PathBuf, why: &'static str },
-    #[error(
-        "{} exists already, so nothing was written\n\
-         help: delete the old tests, or choose another folder: wavetank new FOLDER --tests-for PATH",
-        .0.display()
-    )]
+    Duplicate {
+        object: String,
+        first: String,
+        second: String,
+    },
+    InvalidName {
+        kind: String,
+        name: String,
+    },
+    Outside {
+        path: PathBuf,
+        root: PathBuf,
+    },
+    IgnoredProject {
+        root: PathBuf,
+        why: &'static str,
+    },
     Exists(PathBuf),
-    #[error("{0}")]
     Unwritable(String),
     #[error(transparent)]
     Project(#[from] ProjectError),
@@ -59,6 +51,54 @@ pub enum Error {
 }
 
 impl Error {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            Error::Unreadable { path, why } => Diagnostic::new(format!("cannot read {path}: {why}")),
+            Error::StandardInput => Diagnostic::new("tests cannot read standard input")
+                .with_hint("save the manifests in a file, and name that"),
+            Error::Chart(file) => Diagnostic::new(format!("{file} belongs to a Helm chart"))
+                .with_hint("name the folder of its Chart.yaml, with --values if it needs any"),
+            Error::Kustomizations { folder, found } => {
+                Diagnostic::new(format!("{folder} has kustomizations in its subfolders"))
+                    .with_hint(format!("name the one to test: {}", found.join(", ")))
+            }
+            Error::NoManifests(path) => Diagnostic::new(format!("{path} has no Kubernetes manifests")),
+            Error::NoWorkloads => Diagnostic::new(
+                "the manifests have no Deployment, StatefulSet, DaemonSet, Job, CronJob or Pod, \
+                 so there is nothing to test",
+            ),
+            Error::Duplicate { object, first, second } => {
+                let message =
+                    format!("the manifests have {object} twice, with different content: in {first} and in {second}");
+                let example = format!("wavetank new --tests-for {}", command_line::quoted(first));
+                Diagnostic::new(message)
+                    .with_hint(format!("name only the files that you deploy together, as in: {example}"))
+            }
+            Error::InvalidName { kind, name } => {
+                Diagnostic::new(format!("the manifests have a {kind} with the invalid name or namespace {name:?}"))
+                    .with_hint("render templates first")
+            }
+            Error::Outside { path, root } => {
+                let message = format!("{} is outside of the project in {}", path.display(), root.display());
+                Diagnostic::new(message).with_hint(
+                    "run this command, or `wavetank new --project`, in a folder that contains both manifests and tests",
+                )
+            }
+            Error::IgnoredProject { root, why } => {
+                Diagnostic::new(format!("a wavetank.toml in {} would be ignored, because {why}", root.display()))
+                    .with_hint("give the project a folder of its own")
+            }
+            Error::Exists(path) => {
+                Diagnostic::new(format!("{} exists already, so nothing was written", path.display()))
+                    .with_hint("delete the old tests, or choose another folder: wavetank new FOLDER --tests-for PATH")
+            }
+            Error::Unwritable(why) => Diagnostic::new(why),
+            Error::Render(error) => error.diagnostic(),
+            Error::Project(error) => error.diagnostic(),
+            Error::Write(error) => error.diagnostic(),
+        }
+    }
+
     pub(crate) fn unreadable(path: impl ToString, why: impl ToString) -> Self {
         Error::Unreadable { path: path.to_string(), why: why.to_string() }
     }

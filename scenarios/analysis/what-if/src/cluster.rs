@@ -16,7 +16,7 @@ use simulation::duration::Nanos;
 use simulation::number::counted;
 use simulation::policy::Policy;
 use simulation::saved_cluster;
-use simulation::session::{CommonStart, Overrides, Session, Start};
+use simulation::session::{CommonStart, Overrides, Session, Start, StartError};
 use simulation::transcript::Line;
 use verdict::coverage::Unjudged;
 use verdict::text::names;
@@ -330,9 +330,9 @@ impl Cluster {
     }
 
     /// A part of the start. If a signal has cut it short, that is the error.
-    fn starting<T>(&self, seed: u64, part: impl FnOnce() -> Result<T, String>) -> Result<T, AnswerError> {
+    fn starting<T>(&self, seed: u64, part: impl FnOnce() -> Result<T, StartError>) -> Result<T, AnswerError> {
         check_interrupt(&*self.progress)?;
-        let result = contained(seed, || part().map_err(AnswerError::Start));
+        let result = contained(seed, || part().map_err(AnswerError::of_start));
         check_interrupt(&*self.progress)?;
         result
     }

@@ -2,6 +2,7 @@
 
 use diagnostics::Diagnostic;
 use import::SAVE_COMMAND;
+use simulation::session::StartError;
 
 /// A question that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -61,6 +62,13 @@ pub enum AnswerError {
 }
 
 impl AnswerError {
+    pub(crate) fn of_start(error: StartError) -> Self {
+        match error {
+            StartError::Interrupted => AnswerError::Interrupted,
+            StartError::Failed(why) => AnswerError::Start(why),
+        }
+    }
+
     /// The error for a script that has stopped with this report.
     pub(crate) fn of_report(report: &script::Report) -> Self {
         let text = report.render(false);

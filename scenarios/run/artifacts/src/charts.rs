@@ -3,10 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use figures::chart_request::{self, FigureRequest, Material};
+use diagnostics::Diagnostic;
+use figures::chart_request::{self, ChartError, FigureRequest, Material, Unreadable};
 use inputs::files::UserFiles;
 use script::{Run, Script};
 use simulation::project::ProjectFile;
+use simulation::session::Session;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::font::MissingGlyphs;
@@ -21,10 +23,11 @@ use crate::format::Format;
 const SCALE: f64 = 2.0;
 
 /// The theme of the project of `folder`, or else of the working directory. The fonts supply letters that it lacks.
-pub fn theme(folder: &Path, fonts: &[PathBuf]) -> Result<Theme, String> {
+pub fn theme(folder: &Path, fonts: &[PathBuf]) -> Result<Theme, Diagnostic> {
     let files = UserFiles::real();
     let folder = if files.project_root(folder).is_some() { folder } else { Path::new(".") };
-    Ok(ProjectFile::find(&files, folder)?.theme(Drawings::with_fonts(fonts)?.theme.fonts)?)
+    let project = ProjectFile::find(&files, folder).map_err(|error| error.diagnostic())?;
+    project.theme(Drawings::with_fonts(fonts)?.theme.fonts).map_err(|error| error.diagnostic())
 }
 
 /// Draws the charts of a run. `None` means that there is nothing to draw.
@@ -91,11 +94,11 @@ impl Drawings {
 
     /// The same with the theme of a script's project.
     #[doc(hidden)]
-    pub fn of_script(script: &Script, fonts: &[PathBuf]) -> Result<Drawings, String> {
+    pub fn of_script(script: &Script, fonts: &[PathBuf]) -> Result<Drawings, Diagnostic> {
         let mut drawings = Drawings::with_fonts(fonts)?;
         // The run reports a project file that cannot be read.
         if let Ok(project) = ProjectFile::find(&UserFiles::real(), &script.folder) {
-            drawings.theme = project.theme(drawings.theme.fonts)?;
+            drawings.theme = project.theme(drawings.theme.fonts).map_err(|error| error.diagnostic())?;
         }
         Ok(drawings)
     }
@@ -120,16 +123,17 @@ impl Drawings {
     }
 
     /// The chart that the timeline's files show.
-    fn overview(&self, run: &Run, title: &str) -> Result<Option<Scene>, String> {
+    fn overview(&self, run: &Run, title: &str) -> Result<Option<Scene>, ChartError> {
         if self.detail != Detail::High {
             let brief = self.detail == Detail::Low;
-            return Ok(Drawings::lessons(run)?.map(|lessons| Drawings::lesson(&lessons, brief, &self.theme)));
+            let lessons = Drawings::lessons(run).map_err(|error| ChartError::Run(error.to_string()))?;
+            return Ok(lessons.map(|lessons| Drawings::lesson(&lessons, brief, &self.theme)));
         }
         Detailed::of(run, title)?.map(|detailed| detailed.scene(&self.theme)).transpose()
     }
 
     /// What the lesson of a run is drawn from; `None` if nothing was recorded, or no time has passed.
-    pub(crate) fn lessons(run: &Run) -> Result<Option<Lessons>, String> {
+    pub(crate) fn lessons(run: &Run) -> Result<Option<Lessons>, Unreadable> {
         let Some(session) = &run.session else { return Ok(None) };
         let trace = session.world().trace();
         if trace.records().is_empty() && trace.landmarks().is_empty() || session.now() == 0 {
@@ -177,7 +181,7 @@ pub(crate) struct Detailed {
 
 impl Detailed {
     /// `None` if there is no trace, or no time has passed.
-    pub fn of(run: &Run, title: &str) -> Result<Option<Detailed>, String> {
+    pub fn of(run: &Run, title: &str) -> Result<Option<Detailed>, ChartError> {
         let traced = run.session.as_ref().filter(|it| !it.world().trace().records().is_empty() && it.now() > 0);
         let Some(session) = traced else { return Ok(None) };
 
@@ -190,9 +194,15 @@ impl Detailed {
         self.materials[0].lessons()
     }
 
-    pub fn scene(&self, theme: &Theme) -> Result<Scene, String> {
+    pub fn scene(&self, theme: &Theme) -> Result<Scene, ChartError> {
         Ok(self.request.draw(&self.materials, theme)?.scene)
     }
+}
+
+fn draw_both_futures(copy: &Session, cluster: &Session, theme: &Theme) -> Result<Scene, ChartError> {
+    let request = FigureRequest::default();
+    let both = [request.read(copy, "the copy")?, request.read(cluster, "the cluster")?];
+    Ok(request.draw(&both, theme)?.scene)
 }
 
 impl Charts for Drawings {
@@ -201,12 +211,12 @@ impl Charts for Drawings {
     }
 
     fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(scene) = self.overview(run, title)? else { return Ok(None) };
+        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
         canvas::svg(&scene).map(|svg| Some(svg.into_bytes())).map_err(|error| error.to_string())
     }
 
     fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(scene) = self.overview(run, title)? else { return Ok(None) };
+        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
         self.bitmap(&scene).map(Some).map_err(|error| error.to_string())
     }
 
@@ -240,9 +250,7 @@ impl Charts for Drawings {
 
     fn futures(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, String> {
         if let (Some(session), Some(copy)) = (run.session.as_ref().filter(|it| it.now() > 0), &run.compared) {
-            let request = chart_request::FigureRequest::default();
-            let both = [request.read(&**copy, "the copy")?, request.read(session, "the cluster")?];
-            let scene = request.draw(&both, &self.theme)?.scene;
+            let scene = draw_both_futures(copy, session, &self.theme).map_err(|error| error.to_string())?;
             let drawn = if format == Format::Png { self.bitmap(&scene) } else { canvas::svg(&scene).map(Vec::from) };
             return drawn.map(Some).map_err(|error| error.to_string());
         }

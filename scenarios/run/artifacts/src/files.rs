@@ -34,7 +34,7 @@ pub fn read_manifest_in(folder: &Path, path: &str) -> Result<String, String> {
 /// Reads a file within `folder` as it is.
 pub fn bytes_in(folder: &Path, path: &str) -> Result<Vec<u8>, String> {
     // Not as a script would: a transcript or a snapshot that quotes a Secret is no saved cluster.
-    let (real, _) = UserFiles::real().folder(folder).locate(Path::new(path))?;
+    let (real, _) = UserFiles::real().folder(folder).locate(Path::new(path)).map_err(|why| why.to_string())?;
     bytes(&real, MAX_FILE)
 }
 
@@ -42,7 +42,7 @@ pub fn bytes_in(folder: &Path, path: &str) -> Result<Vec<u8>, String> {
 pub fn path_in(folder: &Path, path: &str) -> Result<PathBuf, String> {
     let folder = UserFiles::real().folder(folder);
     match folder.locate(Path::new(path)) {
-        Ok(_) | Err(Refusal::Missing) => Ok(folder.path_of(path)?),
-        Err(why) => Err(why.into()),
+        Ok(_) | Err(Refusal::Missing) => folder.path_of(path).map_err(|why| why.to_string()),
+        Err(why) => Err(why.to_string()),
     }
 }

@@ -1,6 +1,7 @@
 //! Builds the page of a run from its transcript, its charts, and what the session has collected; also that of a cluster
 //! that is still running.
 
+use diagnostics::Diagnostic;
 use script::Run;
 use simulation::session::Session;
 use simulation::transcript::{Kind, Transcript};
@@ -30,7 +31,7 @@ pub fn themed(run: &Run, title: &str, theme: &Theme) -> Result<Option<String>, S
         zero: zero(session),
         end: session.now().div_ceil(1_000),
         entries: entries(run),
-        charts: charts(run, title, theme)?,
+        charts: charts(run, title, theme).map_err(|error| error.to_string())?,
         history: &history,
     };
     Ok(Some(player::html(&page)))
@@ -60,8 +61,8 @@ pub fn drawn(session: Session) -> Result<String, String> {
         measured: Vec::new(),
         outline: Default::default(),
     };
-    let theme = crate::charts::theme(".".as_ref(), &[])?;
-    Ok(player::charts(&charts(&run, "The run so far", &theme)?))
+    let drawn = crate::charts::theme(".".as_ref(), &[]).and_then(|theme| charts(&run, "The run so far", &theme));
+    Ok(player::charts(&drawn.map_err(|error| error.to_string())?))
 }
 
 /// Unix time of the script's time zero. [s]
@@ -96,13 +97,13 @@ fn entries(run: &Run) -> Vec<Entry> {
 }
 
 /// The charts that a run has as files, in light and dark.
-fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, String> {
+fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, Diagnostic> {
     let mut charts = Vec::new();
     let lesson = |lessons: &_| chart("Lesson", theme, |theme| Ok(Drawings::lesson(lessons, false, theme)));
-    if let Some(detailed) = Detailed::of(run, title)? {
+    if let Some(detailed) = Detailed::of(run, title).map_err(|error| error.diagnostic())? {
         charts.push(lesson(detailed.lessons())?);
-        charts.push(chart("Timeline", theme, |theme| detailed.scene(theme))?);
-    } else if let Some(lessons) = Drawings::lessons(run)? {
+        charts.push(chart("Timeline", theme, |theme| detailed.scene(theme).map_err(|error| error.diagnostic()))?);
+    } else if let Some(lessons) = Drawings::lessons(run).map_err(Diagnostic::new)? {
         charts.push(lesson(&lessons)?);
     }
 
@@ -112,15 +113,15 @@ fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, String> {
         ("Resilience", session.and_then(|session| verdict::resilience::chart(session, title))),
     ] {
         let Some(model) = model else { continue };
-        charts.push(chart(name, theme, |theme| series::scene(&model, theme).map_err(|it| it.to_string()))?);
+        charts.push(chart(name, theme, |theme| series::scene(&model, theme).map_err(Diagnostic::new))?);
     }
     Ok(charts)
 }
 
-fn chart(name: &str, theme: &Theme, draw: impl Fn(&Theme) -> Result<Scene, String>) -> Result<Chart, String> {
+fn chart(name: &str, theme: &Theme, draw: impl Fn(&Theme) -> Result<Scene, Diagnostic>) -> Result<Chart, Diagnostic> {
     let light = draw(theme)?;
     let dark = draw(&theme.darkened())?;
-    let svg = |scene: &Scene| canvas::svg(scene).map_err(|error| error.to_string());
+    let svg = |scene: &Scene| canvas::svg(scene).map_err(Diagnostic::new);
     let axis = light.instants.iter().map(|(at, x)| (at / 1_000, *x)).collect();
     Ok(Chart { name: name.to_owned(), light: svg(&light)?, dark: svg(&dark)?, axis })
 }

@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
+use diagnostics::Diagnostic;
 use figures::chart_request::{Source, derived_account};
 use inputs::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
@@ -74,6 +75,12 @@ impl Stored {
     /// # Errors
     /// A sentence for the user, with the path.
     pub fn open(run: Option<&Path>) -> Result<Self, String> {
+        Self::find(run).map_err(|error| error.to_string())
+    }
+
+    /// [`Stored::open`] with the hint as a value.
+    #[doc(hidden)]
+    pub fn find(run: Option<&Path>) -> Result<Self, Diagnostic> {
         Self::read(trace_of(run, "")?)
     }
 
@@ -83,10 +90,10 @@ impl Stored {
     /// A sentence for the user, with the path.
     #[deprecated(note = "use `Stored::open`")]
     pub fn open_out(out: Option<&Path>) -> Result<Self, String> {
-        Self::read(trace_of(out, " with --out")?)
+        trace_of(out, " with --out").and_then(Self::read).map_err(|error| error.to_string())
     }
 
-    fn read(trace: PathBuf) -> Result<Self, String> {
+    fn read(trace: PathBuf) -> Result<Self, Diagnostic> {
         let mut lines = Lines::open(&trace)?;
         let first = lines.next()?.unwrap_or_default();
         let mut header = Header::parse(first).map_err(|error| lines.problem(error))?;
@@ -271,19 +278,22 @@ pub fn out() -> Result<PathBuf, ProjectError> {
 }
 
 /// Path of a run's trace.
-fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, String> {
+fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, Diagnostic> {
+    let out = || out().map_err(|error| error.diagnostic());
     let Some(given) = run else { return only_run(&out()?, how) };
     let named = if given.is_file() || given.join(TRACE).exists() { given.to_owned() } else { out()?.join(given) };
     let run = if named.is_dir() { &named } else { given };
     let trace = if run.is_file() { run.to_path_buf() } else { run.join(TRACE) };
     match trace.is_file() {
         true => Ok(trace),
-        false if run.is_dir() => Err(format!(
-            "{} is not the folder of a run, or of one without its trace: there is no {TRACE} in it\n\
-             help: `wavetank run SCRIPT` writes one, unless --format leaves it out",
-            run.display()
-        )),
-        false => Err(format!("there is no folder {}", run.display())),
+        false if run.is_dir() => {
+            let message = format!(
+                "{} is not the folder of a run, or of one without its trace: there is no {TRACE} in it",
+                run.display()
+            );
+            Err(Diagnostic::new(message).with_hint("`wavetank run SCRIPT` writes one, unless --format leaves it out"))
+        }
+        false => Err(Diagnostic::new(format!("there is no folder {}", run.display()))),
     }
 }
 
@@ -301,18 +311,16 @@ pub fn runs() -> Vec<PathBuf> {
 }
 
 /// `how` ends the advice to choose one of several.
-fn only_run(out: &Path, how: &str) -> Result<PathBuf, String> {
+fn only_run(out: &Path, how: &str) -> Result<PathBuf, Diagnostic> {
     let mut runs = runs_in(out);
     runs.sort();
     match &runs[..] {
         [only] => Ok(only.join(TRACE)),
-        [] => Err(format!(
-            "there is no run in {}/\nhelp: `wavetank run SCRIPT` writes one; or name the folder of a run",
-            out.display()
-        )),
+        [] => Err(Diagnostic::new(format!("there is no run in {}/", out.display()))
+            .with_hint("`wavetank run SCRIPT` writes one; or name the folder of a run")),
         several => {
             let names: Vec<String> = several.iter().map(|path| path.display().to_string()).collect();
-            Err(format!("there are several runs, {}; choose one{how}", names.join(", ")))
+            Err(Diagnostic::new(format!("there are several runs, {}; choose one{how}", names.join(", "))))
         }
     }
 }

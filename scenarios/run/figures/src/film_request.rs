@@ -1,5 +1,6 @@
 //! The chart `architecture`, which has many frames: as `wavetank chart` and the script function `chart` ask for it.
 
+use diagnostics::Diagnostic;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::trace::{TraceLevel, What};
 use wavetank_reports::architecture::{Film, Narrator, NoStory, Selection};
@@ -46,7 +47,7 @@ pub enum FilmError {
     Format(String),
     #[error("single frames are written as .svg, .png or .pdf, not as {0}")]
     FramesOfGif(String),
-    #[error("only the kind `{ARCHITECTURE}` has frames\nhelp: other charts build up with `steps`")]
+    #[error("{}", self.diagnostic())]
     NoFrames,
     #[error("the chart `{ARCHITECTURE}` shows all components, so it has no option `{0}`")]
     Option(&'static str),
@@ -63,6 +64,16 @@ pub enum FilmError {
     /// What all charts say of a run that cannot be read, or of an object or a mark that it lacks.
     #[error("{0}")]
     Chart(String),
+}
+
+impl FilmError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            FilmError::NoFrames => Diagnostic::new(format!("only the kind `{ARCHITECTURE}` has frames"))
+                .with_hint("other charts build up with `steps`"),
+            _ => Diagnostic::new(self),
+        }
+    }
 }
 
 /// Draws the story that a request asks for.

@@ -10,6 +10,8 @@ use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 use std::{env, fmt};
 
+use diagnostics::Diagnostic;
+
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(4);
 /// Maximum size of what a program prints. [bytes]
@@ -41,20 +43,36 @@ pub struct Call<'a> {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 #[non_exhaustive]
 pub enum ProgramError {
-    #[error("it needs {0}, which starts only with --allow-run {0}")]
     NotAllowed(Program),
-    #[error("{0} is not on the PATH\nhelp: install {names}", names = .0.names())]
     Missing(Program),
-    #[error("{0} was stopped at the time limit of {1} s")]
     TooSlow(Program, u64),
-    #[error("{0} was stopped, because it printed more than {MAX_OUTPUT} bytes")]
     TooLarge(Program),
-    #[error("{0} fails: {1}")]
     Failed(Program, String),
-    #[error("cannot run {0}: {1}")]
     System(Program, String),
+}
+
+impl ProgramError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            ProgramError::NotAllowed(program) => {
+                Diagnostic::new(format!("it needs {program}, which starts only with --allow-run {program}"))
+            }
+            ProgramError::Missing(program) => Diagnostic::new(format!("{program} is not on the PATH"))
+                .with_hint(format!("install {}", program.names())),
+            ProgramError::TooSlow(program, limit) => {
+                Diagnostic::new(format!("{program} was stopped at the time limit of {limit} s"))
+            }
+            ProgramError::TooLarge(program) => {
+                Diagnostic::new(format!("{program} was stopped, because it printed more than {MAX_OUTPUT} bytes"))
+            }
+            ProgramError::Failed(program, why) => Diagnostic::new(format!("{program} fails: {why}")),
+            ProgramError::System(program, why) => Diagnostic::new(format!("cannot run {program}: {why}")),
+        }
+    }
 }
 
 impl Program {

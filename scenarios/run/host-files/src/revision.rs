@@ -9,6 +9,8 @@ use std::ops::Bound::{Included, Unbounded};
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use diagnostics::Diagnostic;
+
 use crate::program::{Call, Program, ProgramError, TIME_LIMIT};
 use crate::{Disk, Entry, Links, RealDisk, TemporaryFile};
 
@@ -39,19 +41,36 @@ struct Blob {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 #[non_exhaustive]
 pub enum RevisionError {
-    #[error("{name}: no such file or directory, and it is not a git revision: {why}")]
-    NoRepository { name: String, why: String },
-    #[error(
-        "{0}: no such file or directory, and git knows no such revision\n\
-         help: a clone in CI often has one commit only; fetch the base branch with its history"
-    )]
+    NoRepository {
+        name: String,
+        why: String,
+    },
     Unknown(String),
-    #[error("the clone lacks files of {0}\nhelp: clone without --filter")]
     Partial(String),
     #[error(transparent)]
     Git(#[from] ProgramError),
+}
+
+impl RevisionError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            RevisionError::NoRepository { name, why } => {
+                Diagnostic::new(format!("{name}: no such file or directory, and it is not a git revision: {why}"))
+            }
+            RevisionError::Unknown(name) => {
+                Diagnostic::new(format!("{name}: no such file or directory, and git knows no such revision"))
+                    .with_hint("a clone in CI often has one commit only; fetch the base branch with its history")
+            }
+            RevisionError::Partial(name) => {
+                Diagnostic::new(format!("the clone lacks files of {name}")).with_hint("clone without --filter")
+            }
+            RevisionError::Git(error) => error.diagnostic(),
+        }
+    }
 }
 
 impl Revision {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use diagnostics::Diagnostic;
 use rhai::{Dynamic, EvalAltResult, Position};
 use simulation::target::TargetError;
 
@@ -39,6 +40,13 @@ impl Problem {
         Problem { message: message.to_string(), hint: Some(hint).filter(|hint| !hint.is_empty()) }
     }
 
+    /// The same error for a script, whose report has one line for all hints.
+    pub(super) fn of(diagnostic: &Diagnostic) -> Self {
+        let hints = Vec::from_iter(diagnostic.hints.iter().map(|hint| hint.text.as_str()));
+        let hint = crate::words::one_line(&hints.join("\n"));
+        Problem { message: diagnostic.without_hints(), hint: Some(hint).filter(|hint| !hint.is_empty()) }
+    }
+
     /// As an error that a script's `try` cannot catch, for limits.
     pub(super) fn fatal(self) -> Box<EvalAltResult> {
         EvalAltResult::ErrorTerminated(Dynamic::from(self), Position::NONE).into()
@@ -59,7 +67,7 @@ impl From<Problem> for Box<EvalAltResult> {
 
 impl From<TargetError> for Problem {
     fn from(error: TargetError) -> Self {
-        Problem::with_lines(&error.to_string())
+        Problem::of(&error.diagnostic())
     }
 }
 

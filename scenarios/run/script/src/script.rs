@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::{Diagnostic, Hint};
 use inputs::files::UserFiles;
 
 use crate::forms::{Form, INDEX, is_scenario};
@@ -27,18 +28,24 @@ impl Script {
     /// Reads a script, a page, or the folder of a scenario; the error is a sentence for the user, perhaps with a second
     /// one that says what to do.
     pub fn read_with(files: &UserFiles, path: &Path) -> Result<Script, String> {
+        Script::load(files, path).map_err(|error| error.to_string())
+    }
+
+    /// [`Script::read_with`] with the hint as a value.
+    #[doc(hidden)]
+    pub fn load(files: &UserFiles, path: &Path) -> Result<Script, Diagnostic> {
         let index = path.join(INDEX);
         let path = if files.has_folder(path) && is_scenario(files, path) { &index } else { path };
         let text = imports::read_text(files, path).map_err(|problem| {
             let file = path.with_extension("rhai");
-            let help = match files.has_folder(path) {
-                true => format!("\nhelp: `wavetank test {}` runs every script of a folder", path.display()),
-                false if !files.has(path) && files.has_file(&file) => {
-                    format!("\nhelp: did you mean {}?", file.display())
+            let hint = match files.has_folder(path) {
+                true => Some(format!("`wavetank test {}` runs every script of a folder", path.display())),
+                false => {
+                    (!files.has(path) && files.has_file(&file)).then(|| format!("did you mean {}?", file.display()))
                 }
-                false => String::new(),
             };
-            format!("cannot read the script {}: {problem}{help}", path.display())
+            Diagnostic::new(format!("cannot read the script {}: {problem}", path.display()))
+                .with_hints(hint.map(Hint::new))
         })?;
         let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));

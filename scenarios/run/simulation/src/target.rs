@@ -4,6 +4,8 @@
 
 use std::fmt;
 
+use diagnostics::{Diagnostic, Hint};
+
 /// The namespace that means all of them.
 pub const ALL_NAMESPACES: &str = "*";
 
@@ -111,27 +113,39 @@ fn is_name(word: &str) -> bool {
     !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '.')
 }
 
+impl TargetError {
+    #[doc(hidden)]
+    pub fn diagnostic(&self) -> Diagnostic {
+        const FORM: &str = "write it like \"deployment/web\" or \"deployment/web -n shop\"";
+        let error = |message: &str, hint: &str| Diagnostic::new(message).with_hints([Hint::without_label(hint)]);
+        match self {
+            TargetError::Empty => error("the target names no object", FORM),
+            TargetError::EmptyNamespace => error("the namespace before the colon is missing", FORM),
+            TargetError::UnknownFlag(flag) => {
+                error(&format!("a target has no flag {flag}"), "its flags are -n, -A and -l")
+            }
+            TargetError::NoValue(flag) => error(&format!("the flag {flag} needs a value"), FORM),
+            TargetError::TwoNamespaces(one, other) => error(
+                &format!("the target has two namespaces, `{one}` and `{other}`"),
+                &format!("give only one: {FORM}"),
+            ),
+            TargetError::AllNamespaces => error("this target must be in one namespace, not in all", FORM),
+            TargetError::Selector => error("labels (-l) cannot select this target", FORM),
+        }
+    }
+}
+
 /// A line with the error and one with a hint.
 impl fmt::Display for TargetError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const FORM: &str = "write it like \"deployment/web\" or \"deployment/web -n shop\"";
-        match self {
-            TargetError::Empty => write!(f, "the target names no object\n{FORM}"),
-            TargetError::EmptyNamespace => write!(f, "the namespace before the colon is missing\n{FORM}"),
-            TargetError::UnknownFlag(flag) => write!(f, "a target has no flag {flag}\nits flags are -n, -A and -l"),
-            TargetError::NoValue(flag) => write!(f, "the flag {flag} needs a value\n{FORM}"),
-            TargetError::TwoNamespaces(one, other) => {
-                write!(f, "the target has two namespaces, `{one}` and `{other}`\ngive only one: {FORM}")
-            }
-            TargetError::AllNamespaces => write!(f, "this target must be in one namespace, not in all\n{FORM}"),
-            TargetError::Selector => write!(f, "labels (-l) cannot select this target\n{FORM}"),
-        }
+        self.diagnostic().fmt(f)
     }
 }
 
 impl std::error::Error for TargetError {}
 
-/// For the functions of `Session`, whose errors are texts.
+/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
+#[cfg(not(clippy))]
 impl From<TargetError> for String {
     fn from(error: TargetError) -> String {
         error.to_string()

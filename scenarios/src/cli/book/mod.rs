@@ -152,7 +152,7 @@ fn folder_name(path: &Path) -> Option<String> {
 
 /// Runs a page or script; returns it with the exit code of the run, and lines for its failed expectations.
 fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), CommandError> {
-    let script = Script::read(&source.path)?;
+    let script = Script::load(&UserFiles::real(), &source.path)?;
     let record = InputRecord::default();
     let files = UserFiles::real().recorded_in(&record);
     let name = source.name.as_deref().unwrap_or(script.stem());

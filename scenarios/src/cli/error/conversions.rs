@@ -32,24 +32,26 @@ macro_rules! from_message {
     )*};
 }
 
-from_diagnostic![artifacts::lesson::LessonError,];
+from_diagnostic![
+    artifacts::lesson::LessonError,
+    figures::chart_request::ChartError,
+    figures::figure_text::FileError,
+    figures::film_request::FilmError,
+    host_files::revision::RevisionError,
+    inputs::render::RenderError,
+    simulation::project::ProjectError,
+    simulation::target::TargetError,
+    test_generator::Error,
+];
 
 from_message![
     // Many released functions return a text. None of them passes on a crash in it.
     String,
     browser::BundleError,
-    figures::chart_request::ChartError,
     figures::chart_request::Unreadable,
-    figures::figure_text::FileError,
-    figures::film_request::FilmError,
-    host_files::revision::RevisionError,
-    inputs::render::RenderError,
     script::console::LinkError,
     serde_json::Error,
-    simulation::project::ProjectError,
-    simulation::target::TargetError,
     std::io::Error,
-    test_generator::Error,
     wavetank_reports::ReportError,
     what_if::error::QuestionError,
 ];

@@ -3,7 +3,14 @@ use std::path::Path;
 use artifacts::writer::Batch;
 use artifacts::{Output, RUN};
 use check::survey::CheckError;
+use figures::chart_request::ChartError;
+use figures::figure_text;
+use host_files::program::{Program, ProgramError};
+use inputs::files::UserFiles;
+use inputs::render::RenderError;
 use script::{Options, Script, Unwatched, Watcher};
+use simulation::project::ProjectFile;
+use wavetank_reports::lesson::figure::FigureError;
 use what_if::error::AnswerError;
 
 use super::*;
@@ -98,4 +105,35 @@ fn manifests_in_the_place_of_a_script_get_the_commands_that_take_them() {
     assert!(error.diagnostic.message.ends_with("not a script or a page"), "{error}");
     let commands = Vec::from_iter(hints(&error).into_iter().filter_map(|hint| hint.split(' ').nth(1)));
     assert_eq!(commands, ["check", "import", "new"]);
+}
+
+#[test]
+fn errors_in_files_keep_their_place_and_their_hint() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("wavetank.toml");
+    std::fs::write(&file, "\nsed = 1\n").unwrap();
+    let error = CommandError::from(ProjectFile::find(&UserFiles::real(), folder.path()).err().unwrap());
+    assert_eq!(place(&error), Some((&*file, Some(2))));
+    assert_eq!((&*error.diagnostic.message, hints(&error)), ("unknown key `sed`", vec!["did you mean `seed`?"]));
+
+    let error = CommandError::from(figure_text::from_toml("a.toml", "\n\ntitel = \"a\"").unwrap_err());
+    assert_eq!((place(&error), hints(&error)), (Some((Path::new("a.toml"), Some(3))), vec!["did you mean `title`?"]));
+
+    let error = CommandError::from(RenderError::Syntax { path: "a.yaml".into(), line: 7, why: "no value".into() });
+    assert_eq!(place(&error), Some((Path::new("a.yaml"), Some(7))));
+    assert_eq!(error.lines(), "error: a.yaml, line 7: no value");
+}
+
+#[test]
+fn a_hint_stays_a_value_through_errors_that_wrap_it() {
+    let missing = RenderError::Program(ProgramError::Missing(Program::Helm));
+    let error = CommandError::from(test_generator::Error::Render(missing));
+    assert_eq!((&*error.diagnostic.message, hints(&error)), ("helm is not on the PATH", vec!["install helm"]));
+
+    let error = CommandError::from(ChartError::Figure(FigureError::NotShown("etcd".into())));
+    assert_eq!(hints(&error), ["add it to `rows`"]);
+
+    let folder = tempfile::tempdir().unwrap();
+    let error = mix_ups::read_script(folder.path()).unwrap_err();
+    assert!(matches!(hints(&error)[..], [hint] if hint.ends_with("runs every script of a folder")), "{error}");
 }

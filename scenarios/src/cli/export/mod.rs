@@ -95,7 +95,7 @@ fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), CommandError> {
                 write_stderr("interrupted: nothing is exported");
                 return Ok((Vec::new(), code));
             };
-            (Stored::open(Some(&trace))?, code)
+            (Stored::find(Some(&trace))?, code)
         }
         older => (args.run.open(older)?, FINE),
     };

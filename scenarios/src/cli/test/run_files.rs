@@ -12,6 +12,7 @@ use wavetank_reports::story::{Log, Question, Story};
 
 use super::console::Console;
 use super::outcome::Outcome;
+use crate::cli::error::CommandError;
 use crate::cli::shell_words::{path_word, word};
 
 /// Ends the name of the folder, so that the files of `wavetank run` stay.
@@ -25,7 +26,8 @@ pub(super) fn keep(script: &Script, run: &Run, outcome: &mut Outcome, console: &
     let failure = outcome.result.as_mut().expect_err("only a failed test keeps its run");
     let place = Place::of_script(script, None, ENDING);
 
-    let written = write(&place, script, run);
+    let written = write(&place, script, run)
+        .unwrap_or_else(|error| Written { problems: vec![error.to_string()], ..Written::default() });
     for problem in &written.problems {
         console.warn(&format!("the run of {} is not saved: {problem}", outcome.path.display()));
     }
@@ -54,10 +56,10 @@ pub(super) fn keep(script: &Script, run: &Run, outcome: &mut Outcome, console: &
     outcome.run_folder = Some(folder);
 }
 
-fn write(place: &Place, script: &Script, run: &Run) -> Written {
-    let drawings = place.check().and_then(|()| Drawings::of_script(script, &[]));
-    let written = drawings.and_then(|drawings| artifacts::write(place, &FORMATS, run, script.stem(), &drawings));
-    written.unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() })
+fn write(place: &Place, script: &Script, run: &Run) -> Result<Written, CommandError> {
+    place.check()?;
+    let drawings = Drawings::of_script(script, &[])?;
+    Ok(artifacts::write(place, &FORMATS, run, script.stem(), &drawings)?)
 }
 
 /// The arguments for a workload about which `why` has an answer: one that the failure names, or else one that lacks

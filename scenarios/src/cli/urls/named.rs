@@ -77,7 +77,7 @@ fn add(
     given: &[String],
     all: &mut BTreeMap<(String, PathBuf), Named>,
 ) -> Result<(), CommandError> {
-    let script = Script::read_with(files, path)?;
+    let script = Script::load(files, path)?;
     let files = files.of_script(&script.folder, script.is_page());
     let project = ProjectFile::find(&files, &script.folder)?;
 

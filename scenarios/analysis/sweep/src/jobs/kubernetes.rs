@@ -7,6 +7,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use diagnostics::Diagnostic;
 use inputs::files::InputRecord;
 use script::Script;
 use serde_json::{Value, json};
@@ -55,11 +56,11 @@ impl Cluster {
     }
 }
 
-/// Writes the manifest and submits it. The error is a sentence.
-pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result<Handed, String> {
+/// Writes the manifest and submits it.
+pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
     let cluster = Cluster::of(args)?;
     let read = InputRecord::start_command();
-    let here = (sweep.trial)(sweep.script).ok_or(INTERRUPTED)?;
+    let here = (sweep.trial)(sweep.script).ok_or_else(|| Diagnostic::new(INTERRUPTED))?;
     let copies = Copies::of_inputs(sweep.script, &read.inputs());
 
     // Results of another version of the script or of its files stay apart on the volume.
@@ -112,8 +113,8 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     let created = exists && String::from_utf8_lossy(&output.stdout).contains("job.batch/");
     if !output.status.success() && !created {
         let problem = refused(&command, output.status, &output.stderr);
-        let help = format!("help: `kubectl delete -f {file}` removes the earlier job and keeps its results");
-        return Err(if exists { format!("{problem}\n{help}") } else { problem });
+        let hint = format!("`kubectl delete -f {file}` removes the earlier job and keeps its results");
+        return Err(if exists { problem.with_hint(hint) } else { problem });
     }
     let kubectl = kubectl(&cluster);
     let submitted = format!(
@@ -132,22 +133,21 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     let child = start(command.arg(&fetch).stdout(std::io::stderr()), "a POSIX shell copies the results")?;
     match wait(child, sweep.interrupt)? {
         Waited::Ended(status) if status.success() => Ok(Handed::Back),
-        Waited::Ended(status) => {
-            Err(format!("the results were not copied ({status})\nhelp: `{fetch_and_merge}` tries again"))
-        }
+        Waited::Ended(status) => Err(Diagnostic::new(format!("the results were not copied ({status})"))
+            .with_hint(format!("`{fetch_and_merge}` tries again"))),
         Waited::Interrupted => Ok(stopped(sweep, &format!("kubectl delete -f {file}"))),
     }
 }
 
 /// Repeats the run `here` with the files of the ConfigMap: one that the script only lists would otherwise be missing
-/// without notice. The error is a sentence.
-fn check_figures(sweep: &Sweep<'_>, here: &Record, packed: &Packed) -> Result<(), String> {
+/// without notice.
+fn check_figures(sweep: &Sweep<'_>, here: &Record, packed: &Packed) -> Result<(), Diagnostic> {
     let there = packed.unpacked(|path| {
         (sweep.trial)(&Script { folder: path.parent().unwrap_or(path).to_path_buf(), ..sweep.script.clone() })
     });
     let there =
         there.map_err(|error| format!("cannot try the files of the ConfigMap in a temporary folder: {error}"))?;
-    let there = there.ok_or(INTERRUPTED)?;
+    let there = there.ok_or_else(|| Diagnostic::new(INTERRUPTED))?;
 
     let other = here.figures.iter().find(|figure| !there.figures.contains(figure));
     let difference = match (&there.end, other) {
@@ -156,16 +156,15 @@ fn check_figures(sweep: &Sweep<'_>, here: &Record, packed: &Packed) -> Result<()
         _ if there.end.word() != here.end.word() => format!("ends as \"{}\"", there.end.word()),
         _ => return Ok(()),
     };
-    Err(format!(
-        "with the files of the ConfigMap, the run with seed {} {difference}\n\
-         help: the ConfigMap has the files that the script reads; let it read those that it only lists, or put the \
+    let message = format!("with the files of the ConfigMap, the run with seed {} {difference}", here.seed);
+    Err(Diagnostic::new(message).with_hint(
+        "the ConfigMap has the files that the script reads; let it read those that it only lists, or put the \
          folder into the image and start `wavetank sweep --shard I/N` there",
-        here.seed
     ))
 }
 
-/// The ConfigMap and the Job. The error is a sentence.
-fn objects(job: &Job, cluster: &Cluster, results: &str, mut packed: Packed) -> Result<[Value; 2], String> {
+/// The ConfigMap and the Job.
+fn objects(job: &Job, cluster: &Cluster, results: &str, mut packed: Packed) -> Result<[Value; 2], Diagnostic> {
     let run = format!(
         "# A part that is started again goes on where it stopped.\n\
          cd {} || exit 2\n\

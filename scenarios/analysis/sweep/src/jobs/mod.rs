@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
+use diagnostics::Diagnostic;
 use script::{Interrupt, Script};
 use simulation::duration;
 
@@ -158,6 +159,12 @@ impl ClusterArgs {
 
     /// Writes the files for the engine and submits them. The error is a sentence.
     pub fn submit(&self, sweep: &Sweep<'_>) -> Result<Handed, String> {
+        self.submit_jobs(sweep).map_err(|error| error.to_string())
+    }
+
+    /// [`ClusterArgs::submit`] with the hint as a value.
+    #[doc(hidden)]
+    pub fn submit_jobs(&self, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
         let typed = words::typed()?;
         let job = self.job(sweep, &typed)?;
         match self.on {
@@ -204,15 +211,16 @@ impl ClusterArgs {
     }
 }
 
-/// Writes files into a subfolder of the sweep, and reports them; the error is a sentence.
-fn write(sweep: &Sweep<'_>, folder: &str, files: [(&str, String); 2]) -> Result<(), String> {
+/// Writes files into a subfolder of the sweep, and reports them.
+fn write(sweep: &Sweep<'_>, folder: &str, files: [(&str, String); 2]) -> Result<(), Diagnostic> {
     let mut batch = Batch::new(sweep.folder);
     let mut lines = String::new();
     for (name, text) in files {
-        lines += &format!("written    {}\n", batch.add(&format!("{folder}/{name}"), text)?.display());
+        let path = batch.add(&format!("{folder}/{name}"), text).map_err(|error| error.diagnostic())?;
+        lines += &format!("written    {}\n", path.display());
     }
 
-    batch.finish()?;
+    batch.finish().map_err(|error| error.diagnostic())?;
     (sweep.print)(&lines);
     Ok(())
 }

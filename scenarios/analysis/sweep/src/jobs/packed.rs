@@ -9,6 +9,7 @@ use std::{fs, io};
 use ::inputs::files::without_dots;
 use artifacts::{files, relative};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use diagnostics::Diagnostic;
 use host_files::RealDisk;
 use serde_json::{Map, Value, json};
 
@@ -106,16 +107,15 @@ impl Packed {
         path
     }
 
-    /// The error is a sentence.
-    pub(super) fn content(self) -> Result<Content, String> {
+    pub(super) fn content(self) -> Result<Content, Diagnostic> {
         let size: usize = self.files.iter().map(|(_, content)| content.len()).sum();
         if size > MAX_BYTES {
             let largest = self.files.iter().max_by_key(|(_, content)| content.len());
             let largest = largest.map(|(path, content)| format!("{path} has {}", content.len())).unwrap_or_default();
-            return Err(format!(
-                "the script and the files it reads have {size} bytes ({largest}); a ConfigMap can hold 1 MiB\n\
-                 help: put the files into the image or on the volume, and start `wavetank sweep --shard I/N` there"
-            ));
+            let message =
+                format!("the script and the files it reads have {size} bytes ({largest}); a ConfigMap can hold 1 MiB");
+            let hint = "put the files into the image or on the volume, and start `wavetank sweep --shard I/N` there";
+            return Err(Diagnostic::new(message).with_hint(hint));
         }
         let whole = json!(self.files).to_string();
         let (mut data, mut binary_data, mut items) = (Map::new(), Map::new(), Vec::new());

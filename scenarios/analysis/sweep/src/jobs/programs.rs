@@ -4,18 +4,19 @@ use std::io::ErrorKind;
 use std::process::{Child, Command, ExitStatus, Output};
 use std::time::Duration;
 
+use diagnostics::Diagnostic;
 use script::Interrupt;
 
 /// Time between two looks at a program that is waited for.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What a program has printed that was started and ended. The error is a sentence.
-pub(super) fn run(command: &mut Command, if_missing: &str) -> Result<Output, String> {
+/// What a program has printed that was started and ended.
+pub(super) fn run(command: &mut Command, if_missing: &str) -> Result<Output, Diagnostic> {
     command.output().map_err(|error| not_started(command, &error, if_missing))
 }
 
-/// The standard output of a program that ended well. The error is a sentence.
-pub(super) fn printed(command: &mut Command, if_missing: &str) -> Result<String, String> {
+/// The standard output of a program that ended well.
+pub(super) fn printed(command: &mut Command, if_missing: &str) -> Result<String, Diagnostic> {
     let output = run(command, if_missing)?;
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
@@ -24,7 +25,7 @@ pub(super) fn printed(command: &mut Command, if_missing: &str) -> Result<String,
 }
 
 /// Starts a program that ends when all parts have ended.
-pub(super) fn start(command: &mut Command, if_missing: &str) -> Result<Child, String> {
+pub(super) fn start(command: &mut Command, if_missing: &str) -> Result<Child, Diagnostic> {
     command.spawn().map_err(|error| not_started(command, &error, if_missing))
 }
 
@@ -36,7 +37,7 @@ pub(super) enum Waited {
 }
 
 /// Waits for the end of a program, or for a signal, which ends the program.
-pub(super) fn wait(mut child: Child, interrupt: &Interrupt) -> Result<Waited, String> {
+pub(super) fn wait(mut child: Child, interrupt: &Interrupt) -> Result<Waited, Diagnostic> {
     loop {
         if interrupt.signal().is_some() {
             // It may have got the signal as well, and have ended.
@@ -44,7 +45,7 @@ pub(super) fn wait(mut child: Child, interrupt: &Interrupt) -> Result<Waited, St
             let _ = child.wait();
             return Ok(Waited::Interrupted);
         }
-        if let Some(status) = child.try_wait().map_err(|error| error.to_string())? {
+        if let Some(status) = child.try_wait().map_err(Diagnostic::new)? {
             return Ok(Waited::Ended(status));
         }
         pause();
@@ -56,20 +57,20 @@ fn pause() {
     std::thread::sleep(PAUSE);
 }
 
-fn not_started(command: &Command, error: &std::io::Error, if_missing: &str) -> String {
+fn not_started(command: &Command, error: &std::io::Error, if_missing: &str) -> Diagnostic {
     let program = command.get_program().display();
     match error.kind() {
-        ErrorKind::NotFound => format!("the program {program} was not found\nhelp: {if_missing}"),
-        _ => format!("cannot start {program}: {error}"),
+        ErrorKind::NotFound => Diagnostic::new(format!("the program {program} was not found")).with_hint(if_missing),
+        _ => Diagnostic::new(format!("cannot start {program}: {error}")),
     }
 }
 
-/// The sentence about a program that has failed.
-pub(super) fn refused(command: &Command, status: ExitStatus, errors: &[u8]) -> String {
+/// The error about a program that has failed.
+pub(super) fn refused(command: &Command, status: ExitStatus, errors: &[u8]) -> Diagnostic {
     let program = command.get_program().display();
     let errors = String::from_utf8_lossy(errors);
-    match errors.trim() {
+    Diagnostic::new(match errors.trim() {
         "" => format!("{program} has failed ({status})"),
         errors => format!("{program} has failed: {errors}"),
-    }
+    })
 }

@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 use super::programs::{Waited, printed, refused, start, wait};
 use super::words::{quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
+use diagnostics::Diagnostic;
 use simulation::number::counted;
 
 /// Folder for scripts and log files, within that of the results.
@@ -18,7 +19,7 @@ const SWEEP: &str = "sweep.sh";
 const MERGE: &str = "merge.sh";
 const MERGE_LOG: &str = "merge.log";
 
-/// Reads an option of sbatch; the dashes may be left out. The error is a sentence.
+/// Reads an option of sbatch; the dashes may be left out.
 pub(super) fn option(text: &str) -> Result<String, String> {
     match text {
         "" => Err("an option is needed, such as --partition=long".to_owned()),
@@ -76,18 +77,18 @@ fn head(job: &Job, name: &str, own: &[String], options: &[String]) -> String {
     lines.fold("#!/bin/sh\n".to_owned(), |text, option| format!("{text}#SBATCH {option}\n"))
 }
 
-/// Writes the batch scripts and submits them. The error is a sentence.
-pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result<Handed, String> {
+/// Writes the batch scripts and submits them.
+pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
     let program = std::env::current_exe().map_err(|error| format!("cannot find the path of wavetank: {error}"))?;
     let program = super::utf8(&program)?;
     let folder = Path::new(&job.folder).join(FOLDER);
     let whole = Path::new(&job.directory).join(&folder);
     if whole.to_string_lossy().contains('%') {
         let help = "choose a folder without % with --out";
-        return Err(format!(
+        return Err(Diagnostic::new(format!(
             "Slurm takes the % in {} for a pattern, and writes no log files there; {help}",
             whole.display()
-        ));
+        )));
     }
     let parts = sweep_script(job, &program, &args.sbatch);
     write(sweep, FOLDER, [(SWEEP, parts), (MERGE, merge_script(job, &program, &args.sbatch))])?;
@@ -112,15 +113,16 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     let options: Vec<&str> = array.cluster.iter().chain([&after]).map(String::as_str).collect();
     let merge = printed(&mut sbatch(&folder, &options, MERGE), &if_missing);
     let merge = merge.map_err(|problem| {
-        let help = format!("help: `wavetank merge {}` makes it", quoted(&job.folder));
-        format!("job {} was submitted, but not the one for the report: {problem}\n{help}", array.id)
+        problem
+            .with_context(format!("job {} was submitted, but not the one for the report", array.id))
+            .with_hint(format!("`wavetank merge {}` makes it", quoted(&job.folder)))
     })?;
     (sweep.print)(&submitted(job, &array, Some(Submitted::of(&merge).id), &folder));
     Ok(Handed::Over)
 }
 
 /// Submits the parts and waits until all have ended.
-fn submit_and_wait(job: &Job, folder: &Path, if_missing: &str, sweep: &Sweep<'_>) -> Result<Handed, String> {
+fn submit_and_wait(job: &Job, folder: &Path, if_missing: &str, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
     let mut command = sbatch(folder, &["--wait"], SWEEP);
     let mut child = start(command.stdout(Stdio::piped()), if_missing)?;
     let mut array = String::new();
@@ -130,7 +132,7 @@ fn submit_and_wait(job: &Job, folder: &Path, if_missing: &str, sweep: &Sweep<'_>
     }
     let array = Submitted::of(&array);
     if array.id.is_empty() {
-        let status = child.wait().map_err(|error| error.to_string())?;
+        let status = child.wait().map_err(Diagnostic::new)?;
         return Err(refused(&command, status, &[]));
     }
     (sweep.print_progress)(&submitted(job, &array, None, folder));

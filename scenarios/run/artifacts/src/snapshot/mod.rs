@@ -139,7 +139,7 @@ impl Snapshot {
         let old = files::bytes(&path, u64::from(u32::MAX)).unwrap_or_default();
         let is_windows = old.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r"));
         let text = if is_windows { self.text().replace('\n', "\r\n") } else { self.text() };
-        crate::writer::update(&path, text)?;
+        crate::writer::update(&path, text).map_err(|error| error.to_string())?;
         version_1::remove(script)
     }
 

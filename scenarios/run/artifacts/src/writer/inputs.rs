@@ -23,6 +23,8 @@ impl fmt::Display for Overwrites {
 
 impl std::error::Error for Overwrites {}
 
+/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
+#[cfg(not(clippy))]
 impl From<Overwrites> for String {
     fn from(error: Overwrites) -> Self {
         error.to_string()

@@ -75,6 +75,8 @@ impl WriteError {
     }
 }
 
+/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
+#[cfg(not(clippy))]
 impl From<WriteError> for String {
     fn from(error: WriteError) -> Self {
         error.to_string()

@@ -78,7 +78,9 @@ impl Place {
     pub fn check(&self) -> Result<(), String> {
         match &self.folders {
             Folders::Named(folder) => super::check_folder(folder),
-            Folders::Free(names) => super::check_folder(&self.out.clone()?.join(&names[0])),
+            Folders::Free(names) => {
+                super::check_folder(&self.out.as_ref().map_err(ToString::to_string)?.join(&names[0]))
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 //! A figure as a user describes it, and its way from one or several runs to a picture.
 
+use diagnostics::{Diagnostic, Hint};
 use wavetank_reports::lesson::figure::{Description, Extras, Figure, FigureError, Run};
 use wavetank_reports::lesson::{Lessons, Look};
 use wavetank_reports::pictures::{Detail, Kind, Options};
@@ -31,21 +32,36 @@ pub struct FigureRequest {
 }
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum ChartError {
     #[error(transparent)]
     Figure(#[from] FigureError),
-    #[error("the chart `{kind}` has no rows on a time axis, so it has no option `{option}`")]
-    NoRows { kind: &'static str, option: &'static str },
-    #[error("the chart `{kind}` shows the whole cluster and cannot be limited to {of}\nhelp: these can: {others}")]
-    Unlimited { kind: &'static str, of: String, others: String },
+    NoRows {
+        kind: &'static str,
+        option: &'static str,
+    },
+    Unlimited {
+        kind: &'static str,
+        of: String,
+        others: String,
+    },
     /// The run cannot be read, or has nothing for this kind.
-    #[error("{0}")]
     Run(String),
 }
 
-impl From<ChartError> for String {
-    fn from(error: ChartError) -> String {
-        error.to_string()
+impl ChartError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            ChartError::Figure(error) => Diagnostic::new(error.message()).with_hints(error.hint().map(Hint::new)),
+            ChartError::NoRows { kind, option } => Diagnostic::new(format!(
+                "the chart `{kind}` has no rows on a time axis, so it has no option `{option}`"
+            )),
+            ChartError::Unlimited { kind, of, others } => {
+                Diagnostic::new(format!("the chart `{kind}` shows the whole cluster and cannot be limited to {of}"))
+                    .with_hint(format!("these can: {others}"))
+            }
+            ChartError::Run(why) => Diagnostic::new(why),
+        }
     }
 }
 
@@ -175,7 +191,7 @@ impl FigureRequest {
 
     fn material(&self, run: &dyn Source, name: &str, is_compared: bool) -> Result<Material, ChartError> {
         length(run).map_err(ChartError::Run)?;
-        let lessons = lessons(run).map_err(|error| ChartError::Run(error.into()))?;
+        let lessons = lessons(run).map_err(|error| ChartError::Run(error.to_string()))?;
         let mut material =
             Material { name: name.to_owned(), lessons, extras: Extras::default(), title: None, by: None };
 

@@ -183,6 +183,8 @@ impl Source for Session {
 #[error("{0}")]
 pub struct Unreadable(String);
 
+/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
+#[cfg(not(clippy))]
 impl From<Unreadable> for String {
     fn from(error: Unreadable) -> String {
         error.0
@@ -242,7 +244,8 @@ impl Request {
     /// # Errors
     /// A sentence for the user.
     pub fn scene(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
-        Ok(FigureRequest::from_request(self).figure(run, title, theme)?.scene)
+        let figure = FigureRequest::from_request(self).figure(run, title, theme);
+        figure.map(|figure| figure.scene).map_err(|error| error.to_string())
     }
 
     /// Lays out a cascade or a waterfall.

@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use simulation::hints::did_you_mean;
 use wavetank_reports::lesson::figure::{Bracket, Colors, Note, Rows, Span};
@@ -22,20 +23,46 @@ const MAX_TEXT: usize = 2_000;
 const HEIGHTS: RangeInclusive<f64> = 1.0..=30.0;
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum KeyError {
-    #[error("a {owner} has no option `{key}`\nhelp: {help}")]
-    Unknown { owner: &'static str, key: String, help: String },
-    #[error("`{key}` must be {wanted}, not {found}")]
-    Type { key: String, wanted: &'static str, found: String },
-    #[error("a {owner} needs {keys}")]
-    Missing { owner: &'static str, keys: String },
-    #[error("`{key}` is too long: the limit is {limit}")]
-    TooLong { key: String, limit: usize },
-    #[error("the file of a chart needs a name without folders, not {0:?}")]
+    Unknown {
+        owner: &'static str,
+        key: String,
+        help: String,
+    },
+    Type {
+        key: String,
+        wanted: &'static str,
+        found: String,
+    },
+    Missing {
+        owner: &'static str,
+        keys: String,
+    },
+    TooLong {
+        key: String,
+        limit: usize,
+    },
     File(String),
     /// None of the words that the key takes.
-    #[error("{0}")]
     Word(String),
+}
+
+impl KeyError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            KeyError::Unknown { owner, key, help } => {
+                Diagnostic::new(format!("a {owner} has no option `{key}`")).with_hint(help)
+            }
+            KeyError::Type { key, wanted, found } => Diagnostic::new(format!("`{key}` must be {wanted}, not {found}")),
+            KeyError::Missing { owner, keys } => Diagnostic::new(format!("a {owner} needs {keys}")),
+            KeyError::TooLong { key, limit } => Diagnostic::new(format!("`{key}` is too long: the limit is {limit}")),
+            KeyError::File(name) => {
+                Diagnostic::new(format!("the file of a chart needs a name without folders, not {name:?}"))
+            }
+            KeyError::Word(why) => Diagnostic::new(why),
+        }
+    }
 }
 
 /// Sets one key. `others` are the keys that the caller reads itself.

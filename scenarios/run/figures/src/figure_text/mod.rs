@@ -5,6 +5,7 @@
 mod keys;
 mod print;
 
+use diagnostics::{Diagnostic, Place};
 use serde_json::{Map, Value};
 use simulation::project::check_dotted_keys;
 use toml::de::{DeTable, DeValue};
@@ -17,13 +18,26 @@ use crate::chart_request::FigureRequest;
 const MAX_SIZE: usize = 256 * 1024;
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum FileError {
-    #[error("{file}:{line}: {message}\nhelp: a figure is described in TOML; `wavetank chart --describe` prints one")]
     Syntax { file: String, line: usize, message: String },
-    #[error("{file}:{line}: {error}")]
     Key { file: String, line: usize, error: KeyError },
-    #[error("{0} is too large for the description of a figure: the limit is {limit} KiB", limit = MAX_SIZE / 1024)]
     TooLarge(String),
+}
+
+impl FileError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            FileError::Syntax { file, line, message } => Diagnostic::new(message)
+                .at(Place::line(file, *line))
+                .with_hint("a figure is described in TOML; `wavetank chart --describe` prints one"),
+            FileError::Key { file, line, error } => error.diagnostic().at(Place::line(file, *line)),
+            FileError::TooLarge(file) => Diagnostic::new(format!(
+                "{file} is too large for the description of a figure: the limit is {} KiB",
+                MAX_SIZE / 1024
+            )),
+        }
+    }
 }
 
 /// Reads the text of a TOML file.

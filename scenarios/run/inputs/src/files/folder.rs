@@ -60,7 +60,7 @@ impl Folder {
 
     /// Reads a file as it is. The error is a phrase.
     pub fn bytes(&self, path: &str) -> Result<Vec<u8>, String> {
-        Ok(self.file(Path::new(path), MAX_FILE)?)
+        self.file(Path::new(path), MAX_FILE).map_err(|why| why.to_string())
     }
 
     /// Reads a file of at most `limit` bytes. One of a saved cluster comes without the values of its Secrets.

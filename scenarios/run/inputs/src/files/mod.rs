@@ -154,16 +154,16 @@ impl UserFiles {
 
     /// Reads a file of at most `limit` bytes as it is. The error is a phrase.
     pub fn bytes(&self, path: &Path, limit: u64) -> Result<Vec<u8>, String> {
-        let content = self.content(path, limit)?;
+        let content = self.content(path, limit).map_err(|why| why.to_string())?;
         self.record_argument(path);
         Ok(content)
     }
 
     /// Reads all of standard input, at most `limit` bytes. The error is a phrase, also for a terminal and for no input.
     pub fn standard_input(&self, limit: u64) -> Result<Vec<u8>, String> {
-        match self.disk.standard_input(limit + 1).map_err(Refusal::from)? {
+        match self.disk.standard_input(limit + 1).map_err(|error| Refusal::from(error).to_string())? {
             None => Err("it is a terminal; pipe the output of a command into wavetank, or name a file".to_owned()),
-            Some(bytes) if bytes.len() as u64 > limit => Err(Refusal::TooLarge(limit).into()),
+            Some(bytes) if bytes.len() as u64 > limit => Err(Refusal::TooLarge(limit).to_string()),
             Some(bytes) if bytes.trim_ascii().is_empty() => {
                 Err("it is empty; check that the command before the pipe has succeeded".to_owned())
             }

@@ -2,27 +2,47 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::{Diagnostic, Place};
 use host_files::program::ProgramError;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 #[non_exhaustive]
 pub enum RenderError {
-    #[error("{}: {why}", .path.display())]
-    Unreadable { path: PathBuf, why: String },
-    #[error("{}, line {line}: {why}", .path.display())]
-    Syntax { path: PathBuf, line: usize, why: String },
-    #[error("{0}\nhelp: if the real kustomize can build it, add --allow-run kustomize")]
+    Unreadable {
+        path: PathBuf,
+        why: String,
+    },
+    Syntax {
+        path: PathBuf,
+        line: usize,
+        why: String,
+    },
     Refused(String),
-    #[error("{0}")]
     Unsupported(String),
     /// `command` fetches it.
-    #[error("{what} is not on disk")]
-    NotOnDisk { what: String, command: Option<String> },
+    NotOnDisk {
+        what: String,
+        command: Option<String>,
+    },
     #[error(transparent)]
     Program(#[from] ProgramError),
 }
 
 impl RenderError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            RenderError::Unreadable { path, why } => Diagnostic::new(why).at(Place::file(path)),
+            RenderError::Syntax { path, line, why } => Diagnostic::new(why).at(Place::line_in_words(path, *line)),
+            RenderError::Refused(why) => {
+                Diagnostic::new(why).with_hint("if the real kustomize can build it, add --allow-run kustomize")
+            }
+            RenderError::Unsupported(why) => Diagnostic::new(why),
+            RenderError::NotOnDisk { what, .. } => Diagnostic::new(format!("{what} is not on disk")),
+            RenderError::Program(error) => error.diagnostic(),
+        }
+    }
+
     pub(super) fn unreadable(path: &Path, why: impl ToString) -> Self {
         RenderError::Unreadable { path: path.to_owned(), why: why.to_string() }
     }
@@ -55,10 +75,4 @@ impl RenderError {
 /// A word of a command that the user is to run.
 pub(super) fn quote(word: &str) -> String {
     go::shellescape::quote_unless(word, |c| c.is_ascii_alphanumeric() || "-_./:@+".contains(c))
-}
-
-impl From<RenderError> for String {
-    fn from(error: RenderError) -> Self {
-        error.to_string()
-    }
 }

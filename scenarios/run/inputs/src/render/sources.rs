@@ -35,7 +35,7 @@ pub fn is_standard_input(path: &Path) -> bool {
 /// # Errors
 /// Those of [`import::read`], and of rendering.
 pub fn read_named(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String> {
-    for_import(Tree::named(files, paths), paths)?.whole()
+    for_import(Tree::named(files, paths), paths).map_err(|error| error.to_string())?.whole()
 }
 
 /// The same for the files of a change, which may have no objects.
@@ -43,7 +43,7 @@ pub fn read_named(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String>
 /// # Errors
 /// Those of [`import::read_change`], and of rendering.
 pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String> {
-    for_import(Tree::named(files, paths), paths)?.saved()
+    for_import(Tree::named(files, paths), paths).map_err(|error| error.to_string())?.saved()
 }
 
 /// Reads a saved cluster from files and folders that a script names.
@@ -53,7 +53,7 @@ pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
     }
     let path = |name: &&str| folder.path_to_read(name.as_ref()).map_err(|why| format!("{name}: {why}"));
     let paths = names.iter().map(path).collect::<Result<Vec<_>, String>>()?;
-    for_import(Tree::of_script(folder), &paths)?.whole()
+    for_import(Tree::of_script(folder), &paths).map_err(|error| error.to_string())?.whole()
 }
 
 /// The first of these names that is a kustomization which a script in `folder` cannot build. Unlike the command line, a
@@ -163,8 +163,8 @@ impl import::Files for Sources<'_> {
             Some(named) => named.files.bytes(path, import::MAX_BYTES),
             None if path.as_os_str() == RENDERED => Ok(self.rendered.clone().into_bytes()),
             None => {
-                let (folder, below) = self.within(path).ok_or(Refusal::Above)?;
-                Ok(folder.with_secrets(below, Role::SavedCluster)?)
+                let (folder, below) = self.within(path).ok_or_else(|| Refusal::Above.to_string())?;
+                folder.with_secrets(below, Role::SavedCluster).map_err(|why| why.to_string())
             }
         }
     }

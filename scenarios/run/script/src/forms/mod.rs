@@ -77,7 +77,7 @@ impl Form {
 
 /// Reads a text by its path from a page's folder, as far as the page reaches. The error is a phrase.
 pub(crate) fn read(folder: &Folder, path: &str) -> Result<String, String> {
-    decode(folder.picture(path)?)
+    decode(folder.picture(path).map_err(|why| why.to_string())?)
 }
 
 /// Whether a folder is a scenario of Killercoda or Katacoda. Other programs write an `index.json` as well.

@@ -4,7 +4,7 @@ use figures::chart_request::{ChartError, FigureRequest, Picture, Request, named_
 use figures::figure_text::{self, Syntax};
 use figures::film_request::{self, ARCHITECTURE, FilmError, Output};
 use rhai::{Array, Dynamic, Map};
-use simulation::target::Target;
+use simulation::target::{Target, TargetError};
 use simulation::transcript::Kind as Line;
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::lesson::figure::Figure;
@@ -95,7 +95,7 @@ fn request(call: &Call<'_>, options: &Map) -> Fallible<FigureRequest> {
     }
 
     if let Some(of) = &request.of {
-        let target = single_target(of, request.namespace.as_deref()).map_err(problem)?;
+        let target = single_target(of, request.namespace.as_deref()).map_err(Problem::from)?;
         request.of = Some(target.object);
         request.namespace = target.namespace;
     }
@@ -106,8 +106,8 @@ fn request(call: &Call<'_>, options: &Map) -> Fallible<FigureRequest> {
     Ok(request)
 }
 
-fn single_target(of: &str, namespace: Option<&str>) -> Result<Target, String> {
-    Ok(Target::parse(of)?.in_namespace(namespace)?.single()?)
+fn single_target(of: &str, namespace: Option<&str>) -> Result<Target, TargetError> {
+    Target::parse(of)?.in_namespace(namespace)?.single()
 }
 
 /// Draws the cluster, or the forks in `runs`.

@@ -299,7 +299,7 @@ impl Host {
     pub fn theme(&self) -> Result<Theme, Problem> {
         let fonts = self.options.fonts.clone();
         let Some(project) = &self.project else { return Ok(Theme::light().with_fonts(fonts)) };
-        project.theme(fonts).map_err(|error| Problem::with_lines(&error.to_string().replace("\nhelp: ", "\n")))
+        project.theme(fonts).map_err(|error| Problem::of(&error.diagnostic()))
     }
 
     /// The cluster; a problem if there is none yet.

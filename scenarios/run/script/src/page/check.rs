@@ -1,6 +1,6 @@
 //! The check of an exercise. It runs in a copy of the cluster, so it changes nothing and takes no time.
 
-use inputs::files::{Folder, decode};
+use inputs::files::Folder;
 use page::{Check, Exercise};
 use simulation::session::workstation::{Awaited, TerminalId};
 use simulation::session::{Exit, Nanos, Session};
@@ -54,7 +54,7 @@ pub(crate) fn check(session: &Session, exercise: &Exercise, folder: &Folder, tri
 fn run(copy: &mut Session, at: TerminalId, check: &Check, folder: &Folder) -> Verdict {
     let (text, options) = match check {
         Check::Text(text) => (text.clone(), "-e"),
-        Check::File(file) => match folder.picture(file).map_err(String::from).and_then(decode) {
+        Check::File(file) => match crate::forms::read(folder, file) {
             Ok(text) => (text.replace("\r\n", "\n"), ""),
             Err(why) => return Verdict::Unknown(format!("{file} cannot be read: {why}")),
         },

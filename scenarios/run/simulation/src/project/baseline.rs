@@ -14,7 +14,10 @@ impl ProjectFile {
     pub fn with_exceptions(&self, exceptions: &[Exception]) -> Result<(PathBuf, String), ProjectError> {
         let unreadable = |why: String| self.error(None, Cause::Unreadable(why));
         let (path, bytes) = if self.root.files.has(&self.path()) {
-            (self.path(), self.root.file(Path::new(PROJECT_FILE), MAX_BYTES).map_err(|why| unreadable(why.into()))?)
+            (
+                self.path(),
+                self.root.file(Path::new(PROJECT_FILE), MAX_BYTES).map_err(|why| unreadable(why.to_string()))?,
+            )
         } else {
             (self.new_path(), Vec::new())
         };

@@ -88,7 +88,7 @@ impl ProjectFile {
         for name in from(&self.cluster) {
             self.root.locate(name.as_ref()).map_err(|why| with_line(format!("{name}: {why}")))?;
         }
-        render::one_in(&self.root, &self.saved_paths(), options).map_err(|error| with_line(error.into()))
+        render::one_in(&self.root, &self.saved_paths(), options).map_err(|error| with_line(error.to_string()))
     }
 
     /// Whether one of [`Self::saved_paths`] would gain no rights on the command line, where a chart starts helm.

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::path::PathBuf;
 
+use diagnostics::{Diagnostic, Place};
+
 use super::keys::VERSION;
 
 /// An error in a project file, with its place.
@@ -71,18 +73,22 @@ impl Cause {
     }
 }
 
+impl ProjectError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        let place = self.line.map_or_else(|| Place::file(&self.file), |line| Place::line(&self.file, line));
+        // The readers of `cluster(…)` label their hints.
+        let text = self.cause.printable().replace("\nhelp: ", "\n");
+        match text.split_once('\n') {
+            Some((message, hint)) => Diagnostic::new(message).at(place).with_hint(hint),
+            None => Diagnostic::new(text).at(place),
+        }
+    }
+}
+
 impl fmt::Display for ProjectError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let line = self.line.map(|line| format!(":{line}")).unwrap_or_default();
-        let text = self.cause.printable().replace("\nhelp: ", "\n").replacen('\n', "\nhelp: ", 1);
-        write!(f, "{}{line}: {text}", self.file.display())
+        self.diagnostic().fmt(f)
     }
 }
 
 impl std::error::Error for ProjectError {}
-
-impl From<ProjectError> for String {
-    fn from(error: ProjectError) -> Self {
-        error.to_string()
-    }
-}

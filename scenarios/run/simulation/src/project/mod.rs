@@ -60,7 +60,7 @@ impl ProjectFile {
             return Ok(project);
         }
 
-        let bytes = project.root.file(Path::new(PROJECT_FILE), MAX_BYTES).map_err(String::from);
+        let bytes = project.root.file(Path::new(PROJECT_FILE), MAX_BYTES).map_err(|why| why.to_string());
         let text = bytes.and_then(decode).map_err(|why| project.error(None, Cause::Unreadable(why)))?;
         project.document = Document::parse(&text).map_err(|(line, cause)| project.error(Some(line), cause))?;
         project.cluster = project.document.cluster();

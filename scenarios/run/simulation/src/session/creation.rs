@@ -29,21 +29,21 @@ const AGE: Duration = Duration::from_secs(110);
 /// Limit for all nodes to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
 
+/// Why a cluster does not start.
 #[derive(Debug, thiserror::Error)]
-#[error("the start of the cluster was interrupted")]
-pub(super) struct Interrupted;
-
-impl From<Interrupted> for String {
-    fn from(error: Interrupted) -> String {
-        error.to_string()
-    }
+pub enum StartError {
+    #[error("the start of the cluster was interrupted")]
+    Interrupted,
+    /// The description or the manifests are wrong, or the cluster does not become ready.
+    #[error("{0}")]
+    Failed(String),
 }
 
 /// Lets time pass before the script begins, when nothing observes the cluster.
-pub(super) fn run_until(world: &mut World, until: Instant, watchdog: &mut Watchdog) -> Result<(), Interrupted> {
+pub(super) fn run_until(world: &mut World, until: Instant, watchdog: &mut Watchdog) -> Result<(), StartError> {
     while world.next_at().is_some_and(|next| next <= until) {
         if !watchdog.allows_step(world) {
-            return Err(Interrupted);
+            return Err(StartError::Interrupted);
         }
         world.step();
     }
@@ -65,12 +65,18 @@ pub struct CommonStart {
 }
 
 impl CommonStart {
-    pub fn new(files: &UserFiles, spec: &Value, overrides: &Overrides, interrupt: &Interrupt) -> Result<Self, String> {
+    pub fn new(
+        files: &UserFiles,
+        spec: &Value,
+        overrides: &Overrides,
+        interrupt: &Interrupt,
+    ) -> Result<Self, StartError> {
         let mut context = overrides.context(files);
         let from = spec["from"].as_array().map_or(std::slice::from_ref(&spec["from"]), Vec::as_slice);
         context.folder.hide_secrets_of(from.iter().filter_map(Value::as_str));
-        let (mut setup, mut manifests) = crate::spec::cluster(spec, &context)?;
-        let eviction_order = spec.as_object().map(crate::spec::drain::eviction_order).transpose()?.unwrap_or_default();
+        let (mut setup, mut manifests) = crate::spec::cluster(spec, &context).map_err(StartError::Failed)?;
+        let eviction_order = spec.as_object().map(crate::spec::drain::eviction_order).transpose();
+        let eviction_order = eviction_order.map_err(StartError::Failed)?.unwrap_or_default();
 
         let seed = setup.seed.0;
         let is_derived = spec["derive"] == true;
@@ -88,7 +94,7 @@ impl CommonStart {
     }
 
     /// The rest of the start, in which the seed decides where the pods of manifests are placed.
-    pub fn finish(self, seed: u64) -> Result<Session, String> {
+    pub fn finish(self, seed: u64) -> Result<Session, StartError> {
         let mut session = self.session;
         session.world.reseed(seed);
         if let Some(manifests) = &self.manifests {
@@ -128,9 +134,9 @@ impl Session {
             return Ok(session);
         }
 
-        let start = CommonStart::new(files, spec, overrides, interrupt)?;
+        let start = CommonStart::new(files, spec, overrides, interrupt).map_err(|error| error.to_string())?;
         let seed = start.seed;
-        let mut session = start.finish(seed)?;
+        let mut session = start.finish(seed).map_err(|error| error.to_string())?;
         session.recorder = overrides.record_states.then(|| Box::new(Recorder::new(&session.world)));
         session.states = overrides.for_page.then(|| Box::new(States::new(&session.world, session.zero)));
         Ok(session)
@@ -138,10 +144,10 @@ impl Session {
 
     /// [`Session::create_with`] a finished setup; `folder` is the script's folder.
     pub fn begin_in(folder: Folder, setup: Setup) -> Result<Session, String> {
-        Session::boot(folder, setup, Watchdog::new(Interrupt::default()))
+        Session::boot(folder, setup, Watchdog::new(Interrupt::default())).map_err(|error| error.to_string())
     }
 
-    fn boot(folder: Folder, mut setup: Setup, mut watchdog: Watchdog) -> Result<Session, String> {
+    fn boot(folder: Folder, mut setup: Setup, mut watchdog: Watchdog) -> Result<Session, StartError> {
         let saved = !setup.objects.is_empty();
         // A saved cluster is the same for all seeds until the script begins.
         let seed = setup.seed;
@@ -152,7 +158,7 @@ impl Session {
         let mut names: Vec<&str> = setup.nodes.iter().map(|node| &*node.name).collect();
         names.sort_unstable();
         if let Some(twice) = names.windows(2).find(|pair| pair[0] == pair[1]) {
-            return Err(format!("two nodes have the name `{}`", twice[0]));
+            return Err(StartError::Failed(format!("two nodes have the name `{}`", twice[0])));
         }
         let load = saved_cluster::demands(&setup.objects);
         let metrics = saved_cluster::custom_metrics(&setup.objects);
@@ -168,7 +174,8 @@ impl Session {
         while !saved && !missing.none(&world) {
             now = now + Duration::from_millis(500);
             if now.since(Instant::START) > READY_TIMEOUT {
-                return Err(format!("only {} of {nodes} nodes became ready within 10 minutes", ready::nodes(&world)));
+                let why = format!("only {} of {nodes} nodes became ready within 10 minutes", ready::nodes(&world));
+                return Err(StartError::Failed(why));
             }
             run_until(&mut world, now, &mut watchdog)?;
         }
@@ -178,7 +185,7 @@ impl Session {
             while !ready::installed(&world) {
                 now = now + Duration::from_secs(1);
                 if now.since(Instant::START) > READY_TIMEOUT {
-                    return Err("not all system pods became ready within 10 minutes".to_owned());
+                    return Err(StartError::Failed("not all system pods became ready within 10 minutes".to_owned()));
                 }
                 run_until(&mut world, now, &mut watchdog)?;
             }
@@ -196,7 +203,7 @@ impl Session {
         seed: u64,
         folder: Folder,
         mut watchdog: Watchdog,
-    ) -> Result<Session, Interrupted> {
+    ) -> Result<Session, StartError> {
         let zero = Instant::from_nanos(zero.as_nanos().next_multiple_of(1_000_000_000));
         run_until(&mut world, zero, &mut watchdog)?;
         world.limit_api_servers(true);
@@ -243,7 +250,7 @@ impl Session {
     }
 
     /// The same cluster once these manifests are applied and their pods run.
-    fn with_manifests(mut self, manifests: &[Value], is_derived: bool) -> Result<Session, String> {
+    fn with_manifests(mut self, manifests: &[Value], is_derived: bool) -> Result<Session, StartError> {
         if is_derived {
             self.install_derived(manifests)?;
         } else {

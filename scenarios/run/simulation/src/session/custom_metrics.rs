@@ -43,7 +43,8 @@ impl Session {
 
     /// The object that a target names, with the namespace of the autoscalers that can read its metrics.
     fn described(&self, target: &str, namespace: Option<&str>) -> Result<(Name, Described), String> {
-        let named = Target::parse(target)?.in_namespace(namespace)?.single()?;
+        let named = Target::parse(target).and_then(|named| named.in_namespace(namespace)?.single());
+        let named = named.map_err(|error| error.to_string())?;
         let (resource, name) = spec::demand::target(&named.object)?;
         let kind = kinds::kind_of(resource, &self.custom_kinds())?;
         self.check_exists(resource, kind, &Key::new(if kind.namespaced() { named.namespace() } else { "" }, name))?;

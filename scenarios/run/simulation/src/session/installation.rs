@@ -9,7 +9,7 @@ use wavetank_engine::World;
 use wavetank_engine::kernel::Duration;
 
 use super::CommandReport;
-use super::creation::{Interrupted, run_until};
+use super::creation::{StartError, run_until};
 use super::{Session, ready};
 
 /// Limit for pods to become ready; in a derived cluster, for the next one. Some never do. [s]
@@ -52,12 +52,12 @@ impl Session {
     }
 
     /// Applies manifests as they are; a refusal is an error.
-    pub(super) fn install(&mut self, manifests: &[Value]) -> Result<(), String> {
+    pub(super) fn install(&mut self, manifests: &[Value]) -> Result<(), StartError> {
         let (first, rest): (Vec<&Value>, Vec<&Value>) =
             manifests.iter().partition(|it| stage(it) == Stage::Definitions);
         for items in [first, rest] {
             if let Some((stderr, _)) = self.apply_manifests(&items, "strict")? {
-                return Err(format!("the manifests cannot be applied: {stderr}"));
+                return Err(StartError::Failed(format!("the manifests cannot be applied: {stderr}")));
             }
         }
 
@@ -71,7 +71,7 @@ impl Session {
     }
 
     /// Applies the first manifests of a derived cluster, which start no pod, and takes them from the list.
-    pub(super) fn install_up_to_workloads(&mut self, manifests: &mut Vec<Value>) -> Result<(), String> {
+    pub(super) fn install_up_to_workloads(&mut self, manifests: &mut Vec<Value>) -> Result<(), StartError> {
         let count = manifests.iter().take_while(|it| stage(it) < Stage::Workloads).count();
         self.apply_by_stage(&Vec::from_iter(&manifests[..count]))?;
         manifests.drain(..count);
@@ -79,7 +79,7 @@ impl Session {
     }
 
     /// Applies the others, and waits for their pods.
-    pub(super) fn install_derived(&mut self, manifests: &[Value]) -> Result<(), String> {
+    pub(super) fn install_derived(&mut self, manifests: &[Value]) -> Result<(), StartError> {
         let (callbacks, rest): (Vec<&Value>, Vec<&Value>) =
             manifests.iter().partition(|it| stage(it) == Stage::Callbacks);
         self.apply_by_stage(&rest)?;
@@ -90,7 +90,7 @@ impl Session {
     }
 
     /// Notes the manifests that are refused.
-    fn apply_by_stage(&mut self, manifests: &[&Value]) -> Result<(), String> {
+    fn apply_by_stage(&mut self, manifests: &[&Value]) -> Result<(), StartError> {
         for items in manifests.chunk_by(|a, b| stage(a) == stage(b)) {
             self.apply_or_note(items)?;
             // Admission reads from caches, and a new namespace lacks its ServiceAccount.
@@ -99,7 +99,7 @@ impl Session {
         Ok(())
     }
 
-    fn apply_or_note(&mut self, items: &[&Value]) -> Result<(), String> {
+    fn apply_or_note(&mut self, items: &[&Value]) -> Result<(), StartError> {
         let Some((stderr, report)) = self.apply_manifests(items, "strict")? else { return Ok(()) };
         let [item] = items else {
             // kubectl's errors do not always name their object.
@@ -131,7 +131,7 @@ impl Session {
         &mut self,
         items: &[&Value],
         validation: &str,
-    ) -> Result<Option<(String, CommandReport)>, String> {
+    ) -> Result<Option<(String, CommandReport)>, StartError> {
         // `apply` copies an object to an annotation, which may be smaller than the object.
         let (large, small): (Vec<&Value>, Vec<&Value>) = items.iter().partition(|it| is_large(it));
         let steps = [("apply --server-side -f -", large), ("apply -f -", small)];
@@ -144,8 +144,8 @@ impl Session {
                 match self.poll(process) {
                     Some(exit) => break exit,
                     None if self.step() => {}
-                    None if self.is_interrupted() => return Err(Interrupted.into()),
-                    None => return Err("the manifests could not be applied".to_owned()),
+                    None if self.is_interrupted() => return Err(StartError::Interrupted),
+                    None => return Err(StartError::Failed("the manifests could not be applied".to_owned())),
                 }
             };
             if exit.code != 0 {
@@ -157,7 +157,7 @@ impl Session {
     }
 
     /// Waits until no pod is lacking, or no further one has become ready for `patience` seconds.
-    fn wait_for_pods(&mut self, patience: u64) -> Result<(), Interrupted> {
+    fn wait_for_pods(&mut self, patience: u64) -> Result<(), StartError> {
         let mut most_ready = 0;
         let mut waited = 0;
         let mut pause = LOOK;
@@ -178,7 +178,7 @@ impl Session {
         Ok(())
     }
 
-    fn pass_unobserved(&mut self, seconds: u64) -> Result<(), Interrupted> {
+    fn pass_unobserved(&mut self, seconds: u64) -> Result<(), StartError> {
         let until = self.world.now() + Duration::from_secs(seconds);
         run_until(&mut self.world, until, &mut self.watchdog)
     }

@@ -43,7 +43,7 @@ impl Session {
 
     /// The pod, or the controller of pods, that a target names for a function.
     pub(super) fn pods_or_controller(&self, function: &str, target: &str) -> Result<(Kind, Key), String> {
-        let named = Target::parse(target)?.single()?;
+        let named = Target::parse(target).and_then(Target::single).map_err(|error| error.to_string())?;
         let (namespace, object) = (named.namespace(), named.object.as_str());
         let (resource, name) = spec::demand::target(object)?;
         let kind = crate::kinds::kind_of(resource, &self.custom_kinds())?;

@@ -83,7 +83,7 @@ use self::callers::Callers;
 #[doc(hidden)]
 pub use self::command_report::CommandReport;
 #[doc(hidden)]
-pub use self::creation::CommonStart;
+pub use self::creation::{CommonStart, StartError};
 use self::dial::Job;
 pub use self::endings::Started;
 pub use self::etcd::Signal;

@@ -70,7 +70,7 @@ impl Pods {
     /// # Errors
     /// Describes the first error.
     pub fn parse(text: &str) -> Result<Pods, String> {
-        let target = Target::parse(text)?.in_one_namespace()?;
+        let target = Target::parse(text).and_then(Target::in_one_namespace).map_err(|error| error.to_string())?;
         let labels = |text: &str| -> Result<PodSelector, String> {
             let selector = text.parse().map_err(|error| format!("`{text}` is not a label selector: {error}"))?;
             Ok(PodSelector::Labels(Arc::new(selector)))
@@ -78,7 +78,7 @@ impl Pods {
         let object = target.object.as_str();
         let which = match (&target.selector, object.split_once('/')) {
             (Some(selector), _) if object.is_empty() || kind_of(object, &[]) == Ok(Kind::Pod) => labels(selector)?,
-            (Some(_), _) => return Err(TargetError::Selector.into()),
+            (Some(_), _) => return Err(TargetError::Selector.to_string()),
             (None, _) if object.contains(['=', ' ']) => labels(object)?,
             (None, Some((kind, name))) => match kind_of(kind, &[])? {
                 Kind::Pod => PodSelector::Name(name.to_owned()),

@@ -245,7 +245,7 @@ fn window(traffic: &Traffic, (first, last): (Nanos, Nanos)) -> LossWindow {
 
 /// The Service of a target.
 pub(super) fn service_named(target: &str) -> Result<Key, String> {
-    let named = Target::parse(target)?.single()?;
+    let named = Target::parse(target).and_then(Target::single).map_err(|error| error.to_string())?;
     let (namespace, object) = (named.namespace(), named.object.as_str());
     let wrong =
         || format!("requests go to a Service like \"service/web\", or \"service/web -n shop\", not to \"{target}\"");

@@ -33,7 +33,7 @@ pub fn metric(named: &str, value: &Value, folder: &Folder) -> Result<MetricSpec,
     // The name is kept from the parser of targets, which would take `job:requests:rate5m` for one with a namespace.
     let mut words = named.split_whitespace();
     let name = words.next().unwrap_or_default();
-    let flags = Target::of_words(["metric"].into_iter().chain(words))?;
+    let flags = Target::of_words(["metric"].into_iter().chain(words)).map_err(|error| error.to_string())?;
     if name.is_empty() || name.starts_with('-') || name.contains(['{', '/']) || flags.object != "metric" {
         let form = "write its name as the autoscaler has it, then any labels: \"queue_depth -l queue=orders\"";
         return Err(format!("\"{named}\" names no metric\n{form}"));
