@@ -97,3 +97,21 @@ impl AnswerError {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use script::{Options, Script, Unwatched};
+
+    use super::*;
+
+    #[test]
+    fn a_crash_in_the_script_of_a_question_stays_a_crash() {
+        let script =
+            Script { name: "a.rhai".into(), folder: ".".into(), text: format!("throw {:?};", panics::HEADING) };
+        let mut report = script::run(&script, &Options::default(), Box::new(Unwatched)).reports.remove(0);
+        assert!(!AnswerError::of_report(&report).is_crash());
+
+        report.crash = panics::contain(|| panic!("bad sector")).err();
+        assert!(AnswerError::of_report(&report).is_crash());
+    }
+}
