@@ -29,3 +29,6 @@ docs/pictures.sh "$program"
 "$program" test scripts/{controllers,lab,what-if} --update
 INSTA_UPDATE=always cargo test --quiet --package wavetank-tests --test all -- --include-ignored \
   every_script_does_what_its_snapshot_says charts_of_lab_scripts
+
+# Last, because it fails if a count has risen.
+WAVETANK_UPDATE=1 cargo test --quiet --package wavetank-tests --test all counts_only_fall

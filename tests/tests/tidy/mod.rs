@@ -1,6 +1,7 @@
 //! House rules that a program can check, in all folders of the project.
 
 mod circles;
+mod counts;
 mod dependencies;
 mod files;
 mod left_out;
