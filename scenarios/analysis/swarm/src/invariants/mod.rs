@@ -279,6 +279,7 @@ impl Watcher {
             let ctx = Context { now, fault_free: self.fault_free, world, objects: &self.objects };
             self.sometimes.record(&record.note);
             self.history.record(record)?;
+            self.rollouts.record(record);
             self.pods.record(&record.note, &ctx)?;
             self.nodes.record(&record.note, &ctx)?;
             network::record(&record.note, &ctx)?;

@@ -11,68 +11,110 @@
 //! Always, if there has been no fault for a while: a write that scales a ReplicaSet satisfies the first two rules, and
 //! the creation of a pod the third. Caches may be two seconds old. During faults a deposed leader may still write
 //! (leases do not fence writes), so nothing is checked then.
+//!
+//! A controller reads its caches once, at the start of a sync. For example, a ReplicaSet is scaled to 100, and a second
+//! later to 5: the first sync still creates all 100 pods, at the rate that its client allows, and the next sync deletes
+//! 95 (manageReplicas in pkg/controller/replicaset/replica_set.go). So a write may also follow the values that were
+//! stored when its sync began, however long ago that was.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
-use wavetank_engine::kernel::Instant;
+use wavetank_engine::client::Agent;
+use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::workload::{IntOrPercent, Strategy};
-use wavetank_engine::objects::{Deployment, Kind, Object, ReplicaSet, Uid};
+use wavetank_engine::objects::{Deployment, Key, Kind, Object, ReplicaSet, Uid};
+use wavetank_engine::trace::{Record, What};
 
 use super::{Broken, Context, Held, Stored};
 
-/// Age that caches may have. [s]
-const LAG: u64 = 2;
+/// Age that caches may have.
+const LAG: Duration = Duration::from_secs(2);
 /// Time after a fault before checks resume. [s]
 const RECOVERY: u64 = 60;
 
-/// Recent values, each with the instant at which it was replaced.
-#[derive(Default)]
-struct Recent {
-    past: VecDeque<(Instant, i64)>,
-    present: i64,
+/// The times of a controller's write.
+#[derive(Clone, Copy)]
+struct Write {
+    sync_began: Instant,
+    stored: Instant,
 }
 
-impl Recent {
+/// The values that a number has had, each with the instant at which it was stored.
+struct Values(Vec<(Instant, i64)>);
+
+impl Default for Values {
+    fn default() -> Self {
+        Values(vec![(Instant::START, 0)])
+    }
+}
+
+impl Values {
     fn set(&mut self, value: i64, now: Instant) {
-        if value != self.present {
-            self.past.push_back((now, self.present));
-            self.present = value;
+        if self.0.last().is_none_or(|(_, last)| *last != value) {
+            self.0.push((now, value));
         }
     }
 
-    /// Maximum within [`LAG`].
-    fn most(&mut self, now: Instant) -> i64 {
-        while self.past.front().is_some_and(|(until, _)| now.since(*until).as_nanos() > LAG * 1_000_000_000) {
-            self.past.pop_front();
-        }
-        self.past.iter().map(|(_, value)| *value).fold(self.present, i64::max)
+    /// The values that a cache may have shown at some instant between `from` and `until`.
+    fn cached_between(&self, from: Instant, until: Instant) -> &[(Instant, i64)] {
+        let old = self.0.partition_point(|(stored, _)| stored.after(LAG) < from);
+        let end = self.0.partition_point(|(stored, _)| *stored <= until);
+        &self.0[old.saturating_sub(1)..end]
     }
 
-    /// Minimum within [`LAG`].
-    fn minimum(&self, now: Instant) -> i64 {
-        let late = self.past.iter().filter(|(until, _)| now.since(*until).as_nanos() <= LAG * 1_000_000_000);
-        late.map(|(_, value)| *value).fold(self.present, i64::min)
+    /// The values that can justify a write: those that its sync may have read, and the latest ones.
+    fn known_to(&self, write: Write) -> impl Iterator<Item = i64> {
+        [write.sync_began, write.stored].into_iter().flat_map(|at| self.cached_between(at, at)).map(|(_, value)| *value)
     }
 
-    /// Whether the value has not changed within [`LAG`].
-    fn steady(&self, now: Instant) -> bool {
-        self.past.back().is_none_or(|(until, _)| now.since(*until).as_nanos() > LAG * 1_000_000_000)
+    fn maximum_for(&self, write: Write) -> i64 {
+        self.known_to(write).max().expect("a number always has a value")
+    }
+
+    fn minimum_for(&self, write: Write) -> i64 {
+        self.known_to(write).min().expect("a number always has a value")
+    }
+
+    /// Whether the sync of a write must have read the value that is still stored.
+    fn is_steady_for(&self, write: Write) -> bool {
+        self.cached_between(write.sync_began, write.stored).len() == 1
     }
 }
 
 #[derive(Default)]
 pub(super) struct Rollouts {
     /// Maximum of the sum of `spec.replicas`, by Deployment.
-    bounds: BTreeMap<Uid, Recent>,
+    bounds: BTreeMap<Uid, Values>,
     /// `spec.replicas` by ReplicaSet.
-    wanted: BTreeMap<Uid, Recent>,
+    wanted: BTreeMap<Uid, Values>,
     /// Available pods by ReplicaSet.
-    available: BTreeMap<Uid, Recent>,
+    available: BTreeMap<Uid, Values>,
+    /// When the running sync began, by Deployment and ReplicaSet.
+    syncs: BTreeMap<(Kind, Key), Instant>,
     /// Number of checks.
     pub(super) checked: u64,
 }
 
 impl Rollouts {
+    /// Follows the syncs of the two controllers.
+    pub(super) fn record(&mut self, record: &Record) {
+        let note = &record.note;
+        let (Agent::DeploymentController | Agent::ReplicaSetController, Some(object)) = (note.by, &note.object) else {
+            return;
+        };
+
+        if matches!(note.what, What::Reconcile) {
+            self.syncs.insert(object.clone(), record.at);
+        } else if matches!(note.what, What::Reconciled { .. }) {
+            self.syncs.remove(object);
+        }
+    }
+
+    /// The times of a write that is stored now, for this Deployment or ReplicaSet.
+    fn write_for(&self, kind: Kind, key: Key, now: Instant) -> Write {
+        Write { sync_began: self.syncs.get(&(kind, key)).copied().unwrap_or(now), stored: now }
+    }
+
     /// Checks a change before it is applied to the objects.
     pub(super) fn before(&mut self, change: &Stored<'_>, ctx: &Context<'_>) -> Held {
         let (Some(now), Some(before)) = (set(change.now), set(change.before)) else { return Ok(()) };
@@ -81,7 +123,8 @@ impl Rollouts {
         }
         let Some(deployment) = owner(now, ctx) else { return Ok(()) };
         let Strategy::RollingUpdate { max_unavailable, max_surge } = &deployment.spec.strategy else { return Ok(()) };
-        if !self.bounds.get(&deployment.meta.uid).is_some_and(|bound| bound.steady(ctx.now)) {
+        let write = self.write_for(Kind::Deployment, deployment.meta.key(), ctx.now);
+        if !self.bounds.get(&deployment.meta.uid).is_some_and(|bound| bound.is_steady_for(write)) {
             return Ok(());
         }
         let (replicas, observed) = (deployment.spec.replicas, deployment.status.observed_generation);
@@ -89,14 +132,14 @@ impl Rollouts {
             return Ok(());
         }
         // Unavailable pods are removed first, however few remain (cleanupUnhealthyReplicas).
-        let healthy = self.available.get(&now.meta.uid).map_or(0, |recent| recent.minimum(ctx.now));
+        let healthy = self.available.get(&now.meta.uid).map_or(0, |values| values.minimum_for(write));
         if i64::from(now.spec.replicas) >= healthy {
             return Ok(());
         }
         let minimum = i64::from(replicas - unavailable(max_unavailable, max_surge, replicas));
         let (mut had, mut has) = (0, 0);
         for other in ctx.objects.owned_by(deployment.meta.uid).filter_map(|object| object.as_replica_set()) {
-            let healthy = self.available.get_mut(&other.meta.uid).map_or(0, |recent| recent.most(ctx.now));
+            let healthy = self.available.get(&other.meta.uid).map_or(0, |values| values.maximum_for(write));
             let wanted = i64::from(other.spec.replicas);
             had += healthy.min(wanted);
             let after = if other.meta.uid == now.meta.uid { i64::from(now.spec.replicas) } else { wanted };
@@ -132,10 +175,12 @@ impl Rollouts {
                 let Some(owner) = pod.meta.controller().filter(|owner| &*owner.kind == "ReplicaSet") else {
                     return Ok(());
                 };
-                let Some(wanted) = self.wanted.get_mut(&owner.uid).filter(|_| ctx.fault_free_for(RECOVERY)) else {
+                let Some(wanted) = self.wanted.get(&owner.uid).filter(|_| ctx.fault_free_for(RECOVERY)) else {
                     return Ok(());
                 };
-                let (pods, most) = (active(owner.uid, ctx), wanted.most(ctx.now));
+                let key = Key { namespace: pod.meta.namespace.clone(), name: owner.name.clone() };
+                let most = wanted.maximum_for(self.write_for(Kind::ReplicaSet, key, ctx.now));
+                let pods = active(owner.uid, ctx);
                 self.checked += 1;
                 if pods > most {
                     let text = format!("with {} it has {pods} active pods and wants {most}", pod.meta.name);
@@ -160,8 +205,8 @@ impl Rollouts {
             return Ok(());
         }
         let Some(deployment) = owner(set, ctx) else { return Ok(()) };
-        let Some(bound) = self.bounds.get_mut(&deployment.meta.uid) else { return Ok(()) };
-        let most = bound.most(ctx.now);
+        let Some(bound) = self.bounds.get(&deployment.meta.uid) else { return Ok(()) };
+        let most = bound.maximum_for(self.write_for(Kind::Deployment, deployment.meta.key(), ctx.now));
         let sets = ctx.objects.owned_by(deployment.meta.uid).filter_map(|object| object.as_replica_set());
         let sum: i64 = sets.map(|set| i64::from(set.spec.replicas)).sum();
         self.checked += 1;
@@ -187,7 +232,7 @@ fn set(object: Option<&std::sync::Arc<Object>>) -> Option<&ReplicaSet> {
 
 fn owner<'a>(set: &ReplicaSet, ctx: &Context<'a>) -> Option<&'a Deployment> {
     let owner = set.meta.controller()?;
-    let key = wavetank_engine::objects::Key { namespace: set.meta.namespace.clone(), name: owner.name.clone() };
+    let key = Key { namespace: set.meta.namespace.clone(), name: owner.name.clone() };
     let deployment = ctx.objects.get(Kind::Deployment, &key)?.as_deployment()?;
     (deployment.meta.uid == owner.uid).then_some(deployment)
 }
@@ -219,26 +264,4 @@ fn resolve(value: &IntOrPercent, of: i32, up: bool) -> i32 {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shares_are_rounded_as_upstream_does() {
-        let percent = |text: &str| IntOrPercent::Percent(text.into());
-        assert_eq!((resolve(&percent("25%"), 5, true), resolve(&percent("25%"), 5, false)), (2, 1));
-        assert_eq!(unavailable(&percent("25%"), &IntOrPercent::Int(0), 3), 1);
-        assert_eq!(unavailable(&IntOrPercent::Int(5), &IntOrPercent::Int(1), 3), 3);
-    }
-
-    #[test]
-    fn what_was_true_of_late_counts() {
-        let at = |s: u64| Instant::from_nanos(s * 1_000_000_000);
-        let mut recent = Recent::default();
-        recent.set(8, at(1));
-        recent.set(3, at(10));
-        assert_eq!((recent.most(at(11)), recent.steady(at(11))), (8, false));
-        assert_eq!((recent.most(at(13)), recent.steady(at(13))), (3, true));
-        recent.set(5, at(14));
-        assert_eq!((recent.minimum(at(15)), recent.minimum(at(17))), (3, 5));
-    }
-}
+mod tests;
