@@ -37,6 +37,13 @@ esac
 tar=$(command -v gtar || echo tar)
 [[ $("$tar" --version) = *GNU* ]] || fail "the archive needs GNU tar"
 
+# The licence is in the program, which writes it into each site with a diagram.
+copy_mermaid_licence() {
+  printf '%s\n' '# Diagram' '~~~mermaid' 'graph LR' '~~~' > "$scratch/diagram.md"
+  "$program" book "$scratch/diagram.md" --out "$scratch/site" > /dev/null
+  cp "$scratch/site/LICENSE-mermaid" "$1" || fail "$program was built without Mermaid"
+}
+
 collect_files() {
   local share=$prefix/share
   local doc=$share/doc/wavetank
@@ -50,7 +57,8 @@ collect_files() {
   "$program" completions zsh > "$share/zsh/site-functions/_wavetank"
   "$program" completions fish > "$share/fish/vendor_completions.d/wavetank.fish"
 
-  cp -R README.md docs LICENSE-* "$browser"/LICENSE-* scenarios/web/book/LICENSE-* "$doc"
+  cp -R README.md docs LICENSE-* "$browser"/LICENSE-* "$doc"
+  copy_mermaid_licence "$doc"
   cp reports/assets/Arimo-LICENSE-OFL-1.1.txt "$doc/LICENSE-Arimo-font"
   scenarios/packaging/licences.sh > "$doc/LICENSE-libraries"
   chmod -R u=rwX,go=rX "$prefix"

@@ -22,6 +22,13 @@ case $target in
     ;;
 esac
 
+# The packages must not lack Mermaid, which the build gets with npm.
+export WAVETANK_MERMAID=${WAVETANK_MERMAID:-npm}
+if [ "$WAVETANK_MERMAID" = npm ] && ! command -v npm > /dev/null; then
+  from_conda node nodejs
+  PATH=$tools/node/bin:$PATH
+fi
+
 # Messages of panics name source files, and a package should not tell where they were.
 cargo fetch --locked --quiet
 for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do

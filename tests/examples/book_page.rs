@@ -42,6 +42,7 @@ fn main() {
     browser.wait_for("location.pathname.endsWith('run.html') && document.getElementById('scrubber')?.value > 0");
     println!("ok  a section leads to its moment of the run");
     check_diagrams(&mut browser, folder.path());
+    check_types_of_diagrams(&mut browser, folder.path());
     assert_eq!(browser.console(), Vec::<String>::new(), "the console is empty");
 }
 
@@ -55,9 +56,30 @@ fn check_diagrams(browser: &mut Browser, folder: &Path) {
     browser.wait_for("document.querySelector('.folded .diagram svg')?.viewBox.baseVal.width > 100");
     assert_eq!(browser.eval("document.querySelector('.folded .diagram').checkVisibility()"), false);
     assert_eq!(browser.text("document.querySelector('.diagram .node').textContent"), "1. The user");
-    assert!(browser.text("document.querySelector('.code + .diagram-error').textContent").contains("Parse error"));
+    assert!(browser.text("document.querySelector('.code + .diagram-error').textContent").contains("Error at line 2"));
     assert_eq!(browser.eval("document.documentElement.scrollWidth <= innerWidth"), true);
     println!("ok  diagrams are drawn from a file, also in a folded solution");
+}
+
+fn check_types_of_diagrams(browser: &mut Browser, folder: &Path) {
+    let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/diagrams.md");
+    let count = include_str!("diagrams.md").matches("```mermaid").count();
+    browser.open(&site(&lesson, &folder.join("types")));
+
+    browser.wait_for(&format!("document.querySelectorAll('.diagram, .diagram-error').length === {count}"));
+    let diagrams = "[...document.querySelectorAll('.diagram > svg')]";
+    let labelled = browser.eval(&format!("{diagrams}.map((svg) => svg.textContent.includes('kubelet'))"));
+    assert_eq!(labelled, json!(vec![true; count]));
+    println!("ok  each type of diagram is drawn");
+
+    let active = ".diagram :is(script, img, iframe, [onerror], [*|href^=javascript])";
+    assert_eq!(browser.eval(&format!("document.querySelectorAll('{active}').length")), 0);
+    assert_eq!(browser.eval("'ran' in window"), false);
+    for place in [-2, -1] {
+        let text = browser.text(&format!("{diagrams}.at({place}).textContent"));
+        assert!(text.contains("<script>") && text.contains("<img"), "{text}");
+    }
+    println!("ok  HTML in labels stays text");
 }
 
 /// Writes the site with the program that was built together with this one, and returns its address.

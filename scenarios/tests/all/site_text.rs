@@ -8,12 +8,17 @@ fn only_pages_with_a_diagram_load_mermaid() {
     folder.write("fence.md", "# A\n\n```mermaid\ngraph LR\n  a --> b[\"</code>\"]\n```\n");
     folder.write("hugo.md", "# B\n\n{{< mermaid >}}\ngraph LR\n  a --> b\n{{< /mermaid >}}\n");
     folder.write("none.md", "# C\n\nWrite `<div class=\"mermaid\">`.\n");
-    folder.run("book fence.md hugo.md none.md --out site").ends(0);
+    let run = folder.run("book fence.md hugo.md none.md --out site").ends(0);
 
     let loads = ["fence", "hugo", "none"].map(|name| folder.read(&format!("site/{name}.html")).contains("mermaid.min"));
-    assert_eq!(loads, [true, true, false]);
     assert!(folder.read("site/fence.html").contains("&lt;/code&gt;"));
-    assert!(folder.read("site/mermaid.min.js").contains("globalThis.mermaid"));
+    if !book::diagrams::has_mermaid() {
+        run.prints_error("shows its Mermaid diagrams as text");
+        return assert_eq!(loads, [false; 3]);
+    }
+
+    assert_eq!(loads, [true, true, false]);
+    assert!(folder.read("site/mermaid.min.js").contains("sequenceDiagram"));
     assert!(folder.read("site/LICENSE-mermaid").contains("MIT"));
 }
 

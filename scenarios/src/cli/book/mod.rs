@@ -117,6 +117,12 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     }
     let mut output = Output::open(&place, BOOK)?;
     let mut files = site.files();
+    if ::book::diagrams::stay_text_in(&files) {
+        write_stderr(
+            "warning: the site shows its Mermaid diagrams as text, because this wavetank was built without Mermaid\n\
+             help: install wavetank's wheel or archive, or install npm and build again with WAVETANK_MERMAID=npm",
+        );
+    }
     let drafted = course::draft(&site, &project);
     files.extend(drafted.iter().map(|(text, _)| (draft::FILE.to_owned(), text.clone().into_bytes())));
     if site.chapters.len() < sources.len() {

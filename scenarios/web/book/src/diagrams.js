@@ -5,7 +5,7 @@
 /**
  * @typedef {object} Mermaid
  * @property {(settings: object) => void} initialize
- * @property {(id: string, source: string, place: Element) => Promise<{ svg: string }>} render
+ * @property {(id: string, source: string) => Promise<{ svg: string }>} render
  */
 
 /** A wider diagram scrolls, so that its text stays readable. */
@@ -28,20 +28,17 @@ function diagramError(problem) {
 
 /** @param {Mermaid} mermaid */
 async function drawDiagrams(mermaid) {
-  mermaid.initialize({ startOnLoad: false, securityLevel: "strict", suppressErrorRendering: true });
-  // Mermaid measures its text, which has no size in a folded part of the page.
-  const desk = document.body.appendChild(Object.assign(document.createElement("div"), { className: "diagram-desk" }));
+  mermaid.initialize({ startOnLoad: false, securityLevel: "strict" });
 
   for (const [number, code] of document.querySelectorAll("code.language-mermaid, div.mermaid, pre.mermaid").entries()) {
     const block = code.closest(".code") ?? code;
     try {
-      const { svg } = await mermaid.render(`mermaid-diagram-${number}`, code.textContent ?? "", desk);
+      const { svg } = await mermaid.render(`mermaid-diagram-${number}`, code.textContent ?? "");
       block.replaceWith(diagramFigure(svg));
     } catch (problem) {
       block.after(diagramError(problem));
     }
   }
-  desk.remove();
 }
 
 drawDiagrams(Reflect.get(window, "mermaid"));

@@ -7,11 +7,11 @@
 //! * [`review`] – what the author should look at; [`draft`] – the rules that would mend it.
 //! * `sections` – the sections of a lesson and their times; [`figures`] – a chart for each; [`pictures`] – the author's
 //!   own pictures.
-//! * `diagrams` – Mermaid blocks; `solutions` – the sections that are folded.
+//! * [`diagrams`] – Mermaid blocks; `solutions` – the sections that are folded.
 //! * `highlight` – colours for code; `prose` – Markdown as plain words; `links` – addresses within a site.
 
 pub mod deck;
-mod diagrams;
+pub mod diagrams;
 pub mod draft;
 pub mod figures;
 mod highlight;

@@ -78,7 +78,7 @@ impl Site {
             pages.push(Page { name, opening: opening(&chapter.lesson), html });
             files.extend(chapter.files(name));
         }
-        if pages.iter().any(|page| diagrams::are_in(&page.html.body)) {
+        if pages.iter().any(|page| diagrams::are_drawn_in(&page.html.body)) {
             files.extend(diagrams::files());
         }
         files.extend(shared.into_iter().map(|(name, content)| (name, content.to_vec())));
@@ -133,7 +133,7 @@ impl Site {
             body +=
                 &live::markup(&address(&bundle_file(name)), chapter.source.extension().is_some_and(|it| it == "rhai"));
         }
-        if diagrams::are_in(&html.body) {
+        if diagrams::are_drawn_in(&html.body) {
             body += diagrams::SCRIPTS;
         }
         let title =
