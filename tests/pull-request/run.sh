@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The release workflow and the jobs of docs/guides/pull-requests.md under actionlint and GitLab's schema; the action and
+# The workflows and the jobs of docs/guides/pull-requests.md under actionlint and GitLab's schema; the action and
 # the jobs' commands on a pull request; and their SARIF under its schema.
 # `--install` fetches the tools from conda-forge, PyPI and npm.
 # WAVETANK may name the program, by an absolute path.
