@@ -1,5 +1,5 @@
-//! Reads a fault from its label. This is the only reader of labels, and it serves runs that have nothing better: a trace
-//! without its account, an account that an earlier version has stored, a fault that a Rust program has named itself.
+//! Reads a fault from its label. This is the only reader of labels. It serves runs that have nothing better: a trace
+//! without its account, an account of an earlier version, and a fault that a Rust program has named itself.
 
 use std::collections::BTreeSet;
 

@@ -19,6 +19,7 @@
 
 pub mod assumptions;
 pub mod clouds;
+mod command_report;
 pub mod coroutine;
 pub mod explaining;
 pub mod findings;

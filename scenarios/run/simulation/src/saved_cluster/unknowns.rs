@@ -14,7 +14,7 @@ use wavetank_engine::apiserver::injections::Injections;
 use wavetank_engine::objects::{ContainerState, Object, OwnerReference, Pod};
 
 use super::{Placement, scales, stand_ins, stored};
-use crate::session::CommandReport;
+use crate::command_report::CommandReport;
 
 /// Number of objects that a line names.
 const NAMED: usize = 3;

@@ -13,13 +13,13 @@ use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Kind, json, versions};
 use wavetank_engine::world::Mail;
 
-use super::command_report::CommandReport;
 use super::dial::{self, Dial};
 use super::process::Pending;
 use super::programs::ExecRule;
 use super::saved::LocalFiles;
 use super::suspended::{Output, Suspended};
 use super::{Stream, translate};
+use crate::command_report::CommandReport;
 use crate::ignored::Ignored;
 
 #[derive(Clone)]

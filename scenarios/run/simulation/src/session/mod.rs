@@ -7,7 +7,6 @@ mod api_server;
 mod assuming;
 mod callers;
 mod calls;
-mod command_report;
 mod creation;
 mod custom_metrics;
 mod dial;
@@ -81,8 +80,6 @@ use wavetank_reports::player::history::History;
 pub use self::callers::CallId;
 use self::callers::Callers;
 #[doc(hidden)]
-pub use self::command_report::CommandReport;
-#[doc(hidden)]
 pub use self::creation::{CommonStart, StartError};
 use self::dial::Job;
 pub use self::endings::Started;
@@ -101,6 +98,8 @@ use self::saved::{LocalFiles, SavedFiles};
 pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
+#[doc(hidden)]
+pub use crate::command_report::CommandReport;
 pub use crate::duration::Nanos;
 use crate::history::{ChosenObjects, Recorder};
 use crate::kinds::kind_of;

@@ -11,13 +11,12 @@ use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::world::{EtcdMail, Mail};
 use wavetank_engine::{World, etcd};
 
-use super::command_report::CommandReport;
 use super::dial::Job;
 use super::etcdctl::Etcdctl;
 use super::kubectl::Kubectl;
 use super::programs::ExecRule;
 use super::workstation::TerminalId;
-use super::{Exit, Stream};
+use super::{CommandReport, Exit, ProcessId, Session, Stream};
 
 /// An event for a process.
 pub(super) enum Wake {
@@ -79,6 +78,14 @@ pub(super) struct Pending {
     pub(super) job: Option<Job>,
     pub(super) timer: Option<Instant>,
     pub(super) at_once: bool,
+}
+
+impl Session {
+    /// The refusals, warnings and errors of a kubectl so far; `None` for other processes.
+    #[doc(hidden)]
+    pub fn command_report(&self, process: ProcessId) -> Option<&CommandReport> {
+        self.processes.get(&process)?.report()
+    }
 }
 
 impl Running {

@@ -4,8 +4,6 @@ use kubectl::{Answer, ApiCall, ApiVerb, KubectlError, UndrainedNode};
 use serde::Deserialize;
 use wavetank_reports::account::{Refusal, Status};
 
-use super::{ProcessId, Session};
-
 /// The API server's words before a field that it has dropped: `unknown field "spec.replica"`.
 const UNKNOWN_FIELD: &str = "unknown field \"";
 /// Its words before such fields, if it was asked to refuse them.
@@ -27,14 +25,6 @@ pub struct CommandReport {
     has_removed_object: bool,
 }
 
-impl Session {
-    /// The refusals, warnings and errors of a kubectl so far; `None` for other processes.
-    #[doc(hidden)]
-    pub fn command_report(&self, process: ProcessId) -> Option<&CommandReport> {
-        self.processes.get(&process)?.report()
-    }
-}
-
 impl CommandReport {
     /// The fields that the API server has dropped with a warning: `spec.replica`.
     pub fn dropped_fields(&self) -> impl Iterator<Item = &str> {
@@ -54,7 +44,7 @@ impl CommandReport {
         })
     }
 
-    pub(super) fn note_answer(&mut self, call: &ApiCall, answer: &Answer) {
+    pub(crate) fn note_answer(&mut self, call: &ApiCall, answer: &Answer) {
         match answer {
             Answer::Ok { warnings, .. } => {
                 self.forget_earlier_refusal(call);
@@ -80,7 +70,7 @@ impl CommandReport {
         }
     }
 
-    pub(super) fn note_exit(&mut self, code: i32, errors: Vec<KubectlError>) {
+    pub(crate) fn note_exit(&mut self, code: i32, errors: Vec<KubectlError>) {
         self.errors = errors;
         if code == 0 {
             self.refusals = Vec::new();
