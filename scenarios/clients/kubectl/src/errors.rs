@@ -7,7 +7,7 @@ use api::json::{list, text};
 use api::resources::UnknownResource;
 use serde_json::Value;
 
-use crate::UndrainedNode;
+use crate::undrained::UndrainedNode;
 
 /// The server's address in the kubeconfig.
 pub(crate) const SERVER: &str = "127.0.0.1:6443";

@@ -83,6 +83,7 @@ mod set;
 mod tabwriter;
 mod taint;
 mod top;
+mod undrained;
 mod unsimulated_flags;
 mod wait;
 mod wait_deleted;
@@ -102,7 +103,7 @@ pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_docume
 
 pub use command_table::{flag_names, verbs};
 pub use commands::ignored_flags;
-pub use drain::{Drain, DrainError, UndrainedNode};
+pub use drain::Drain;
 pub use errors::KubectlError;
 pub use files::{Files, MISSING, SavedFile};
 pub use get::watch::GetWatch;
@@ -114,6 +115,7 @@ pub use kustomize::{FROM_HELM, KUSTOMIZATIONS, Kustomized, is_remote_resource, k
 pub use patch::three_way;
 use replay::{Session, Stop};
 pub use rollout::status::StatusWatch;
+pub use undrained::{DrainError, UndrainedNode};
 
 /// What a kubectl process depends on besides its arguments, input and answers.
 #[derive(Clone, Debug, Default)]

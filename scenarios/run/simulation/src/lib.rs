@@ -6,7 +6,8 @@
 //! Modules in reading order:
 //!
 //! * [`session`] – the cluster, and kubectl, etcdctl and the learner's terminal; [`coroutine`] – suspends such a
-//!   program while it waits; [`transcript`] – the commands and their output.
+//!   program while it waits; [`transcript`] – the commands and their output; `command_report` – the refusals
+//!   and errors of a kubectl, as values.
 //! * [`spec`] – reads the description of a cluster; [`scheduler_file`], [`saved_cluster`] – the files that it names.
 //! * [`project`] – `wavetank.toml`, the settings that the runs of a project share.
 //! * [`clouds`] – pools, zones and spot machines, from the labels of nodes.

@@ -89,19 +89,16 @@ pub(super) fn finish(session: &mut Session, state: &mut Drain, options: &Options
                 match try_to_evict(session, &pod, deadline, options)? {
                     Ok(Some((at, next))) => wait.steps.push((at, index, next)),
                     Ok(None) => {}
-                    Err(why) => wait.errors.push(DrainError::of_pod(&pod, why)),
+                    Err(why) => wait.errors.push(pod.error(why)),
                 }
             }
             NextStep::Check => match check_gone(session, &pod, at, deadline, options)? {
                 Some(Ok(())) => wait.steps.push((at.saturating_add(CHECK_INTERVAL), index, NextStep::Check)),
-                Some(Err(why)) if options.disable_eviction => return Ok(vec![DrainError::of_pod(&pod, why)]),
-                Some(Err(why)) => wait.errors.push(DrainError::of_pod(
-                    &pod,
-                    format!(
-                        "error when waiting for pod \"{}\" in namespace \"{}\" to terminate: {why}",
-                        pod.name, pod.namespace
-                    ),
-                )),
+                Some(Err(why)) if options.disable_eviction => return Ok(vec![pod.error(why)]),
+                Some(Err(why)) => wait.errors.push(pod.error(format!(
+                    "error when waiting for pod \"{}\" in namespace \"{}\" to terminate: {why}",
+                    pod.name, pod.namespace
+                ))),
                 None => {}
             },
         }
@@ -243,7 +240,7 @@ fn delete_all(session: &mut Session, pods: &[PodDelete], options: &Options) -> S
             ..Resource::PODS.call(ApiVerb::Delete, Some(&pod.namespace))
         };
         match attempt(session.call(call))? {
-            Err(failure) if !failure.is_not_found() => return Ok(Err(DrainError::of_pod(pod, failure.text()))),
+            Err(failure) if !failure.is_not_found() => return Ok(Err(pod.error(failure.text()))),
             _ => {}
         }
     }

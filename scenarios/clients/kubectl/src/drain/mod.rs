@@ -2,7 +2,6 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/drain/drain.go (`RunDrain`), pkg/drain/drain.go.
 
-mod error;
 mod evict;
 mod filters;
 #[cfg(test)]
@@ -16,10 +15,9 @@ use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
 use super::replay::{Session, Step, attempt};
+use super::undrained::{DrainError, UndrainedNode, aggregate};
 use super::{ApiCall, ApiVerb, Loop};
 use api::resources::Resource;
-use error::aggregate;
-pub use error::{DrainError, UndrainedNode};
 use filters::{PodDeleteStatus, pod_delete_status};
 use objects::Key;
 
@@ -59,6 +57,13 @@ struct PodDelete {
     namespace: String,
     name: String,
     uid: String,
+}
+
+impl PodDelete {
+    /// The pod was not evicted or deleted, or has not terminated.
+    fn error(&self, message: String) -> DrainError {
+        DrainError { message, pods: vec![Key::new(&self.namespace, &self.name)], was_tried: true }
+    }
 }
 
 /// State of `kubectl drain`.

@@ -2,8 +2,6 @@
 
 use objects::Key;
 
-use super::PodDelete;
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UndrainedNode {
@@ -30,18 +28,13 @@ impl UndrainedNode {
 }
 
 impl DrainError {
-    pub(super) fn of_node(message: String) -> Self {
+    pub(crate) fn of_node(message: String) -> Self {
         DrainError { message, pods: Vec::new(), was_tried: false }
-    }
-
-    /// The pod was not evicted or deleted, or has not terminated.
-    pub(super) fn of_pod(pod: &PodDelete, message: String) -> Self {
-        DrainError { message, pods: vec![Key::new(&pod.namespace, &pod.name)], was_tried: true }
     }
 }
 
 /// An aggregate of errors as Go prints it.
-pub(super) fn aggregate(errors: &[DrainError]) -> String {
+pub(crate) fn aggregate(errors: &[DrainError]) -> String {
     match errors {
         [one] => one.message.clone(),
         many => format!("[{}]", Vec::from_iter(many.iter().map(|error| error.message.as_str())).join(", ")),
