@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use crate::collection::complete_items;
-use crate::secrets::SecretValues;
 use crate::stream::Stream;
 use crate::value::kind;
 
@@ -32,15 +31,5 @@ fn add(mut value: Value, line: usize, found: &mut Vec<(usize, Value)>) {
         Value::Array(items) => items.into_iter().for_each(|item| add(item, line, found)),
         Value::Object(_) => found.push((line, value)),
         _ => {}
-    }
-}
-
-/// Removes the values of Secrets, and their copies in annotations.
-#[doc(hidden)]
-pub fn hide_secrets(objects: Vec<&mut Value>) {
-    let mut values = SecretValues::default();
-    objects.iter().for_each(|object| values.collect(object));
-    for object in objects {
-        values.hide(object);
     }
 }

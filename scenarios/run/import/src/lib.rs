@@ -39,7 +39,7 @@ use serde_json::Value;
 
 use collection::{Collected, Collection};
 pub use collection::{built_in, is_custom_group};
-pub use documents::{documents, hide_secrets};
+pub use documents::documents;
 pub use dump::{Dump, DumpError, may_have_objects};
 use facts::Facts;
 pub use infer::manifests::{missing_secrets, unmet_references};

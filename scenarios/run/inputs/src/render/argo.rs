@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::charts::{self, Wanted, is_chart};
 use super::delivery::{Following, Repository, without_schedule};
 use super::error::RenderError;
-use super::helm::{Release, Values};
+use super::helm::{HelmCall, Values};
 use super::kustomize;
 use super::layers::kustomization_in;
 use super::plain::{MANIFESTS, manifests};
@@ -93,11 +93,11 @@ fn unsupported(tree: &mut Tree, folder: &Path, what: &str) -> Result<Rendered, R
 }
 
 /// `folder` is that of a chart in a git repository.
-fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>) -> Result<Release, RenderError> {
+fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>) -> Result<HelmCall, RenderError> {
     let object = following.object;
     let helm = &source["helm"];
     let namespace = or(text(helm, "/namespace"), text(&object.value, "/spec/destination/namespace"));
-    let mut release = Release::of(object, or(text(helm, "/releaseName"), name(&object.value)), namespace);
+    let mut release = HelmCall::of(object, or(text(helm, "/releaseName"), name(&object.value)), namespace);
     if !list(helm, "/fileParameters").is_empty() {
         return Err(RenderError::Unsupported("wavetank does not read fileParameters".to_owned()));
     }

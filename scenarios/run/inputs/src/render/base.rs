@@ -84,9 +84,12 @@ pub fn compare(
         }
     }
 
-    let mut new_candidates = after.render(new_candidates)?;
-    before.tree.outputs.append(&mut after.tree.outputs);
+    // The base comes first, because it tells which charts are upgrades.
     let old_candidates = before.render(old_candidates)?;
+    after.tree.outputs.append(&mut before.tree.outputs);
+    after.tree.installed = options.installed.clone();
+    old_candidates.iter().for_each(|candidate| after.tree.installed.add(candidate.rendered()));
+    let mut new_candidates = after.render(new_candidates)?;
     notes.extend(after.remove_undelivered(&mut new_candidates, &old_candidates));
 
     let mut environments = environments::changed(into_units(old_candidates), into_units(new_candidates));

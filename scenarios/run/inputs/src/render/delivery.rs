@@ -7,6 +7,7 @@ use host_files::revision::FETCHED;
 use serde_json::{Value, json};
 
 use super::error::{RenderError, quote};
+use super::release::Release;
 use super::rendered::{Delivery, Object, Rendered, Unrendered};
 use super::tree::{Tree, digest, join};
 use super::{application_set, argo, flux};
@@ -111,7 +112,9 @@ fn deployed_by(tree: &mut Tree, object: &Object, known: [&[Object]; 2]) -> Resul
     };
     deployed.append(following.found);
 
+    let release = Release::described_by(object);
     for inner in &mut deployed.objects {
+        inner.origin.release = release.clone();
         inner.origin.delivery = Some(if group == "argoproj.io" { Delivery::ArgoCd } else { Delivery::Flux });
         inner.group = object.title();
     }

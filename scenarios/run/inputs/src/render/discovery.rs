@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::charts::{self, CHART, is_chart};
 use super::environments::Unit;
 use super::error::RenderError;
-use super::helm::Release;
+use super::helm::HelmCall;
 use super::layers::{kustomization_in, read_kustomization};
 use super::options::Options;
 use super::plain::{MANIFESTS, MAX_MANIFEST, has_values, is_dump, is_stored, manifests, small_text};
@@ -63,6 +63,7 @@ pub(super) fn units(
     options: &Options,
     reading: Reading,
 ) -> Result<Vec<Unit>, RenderError> {
+    tree.installed = options.installed.clone();
     let mut discovery = Discovery { tree, options, reading, is_base: false };
     let candidates = discovery.candidates(paths)?;
     discovery.render(candidates).map(into_units)
@@ -359,7 +360,7 @@ impl Discovery<'_> {
         let (path, options) = candidate.chart.as_ref()?;
         let mark = self.tree.log.len();
         // Rendering reports the error.
-        let _ = Release::with(self.tree, options).and_then(|_| charts::load(self.tree, path, &mut Vec::new()));
+        let _ = HelmCall::with(self.tree, options).and_then(|_| charts::load(self.tree, path, &mut Vec::new()));
         Some(self.tree.digest_since(mark))
     }
 
@@ -431,7 +432,7 @@ impl Discovery<'_> {
         let rendered = &mut candidate.unit.rendered;
         if let Some((path, options)) = &candidate.chart {
             candidate.used.extend(options.values.iter().cloned());
-            let result = Release::with(self.tree, options).and_then(|release| release.render(self.tree, path));
+            let result = HelmCall::with(self.tree, options).and_then(|release| release.render(self.tree, path));
             let is_strict = candidate.is_named && !self.is_base;
             *rendered = self.or_unrendered(result, "Chart", path, is_strict, self.tree.digest_since(mark))?;
         }
@@ -459,6 +460,10 @@ impl Discovery<'_> {
 impl Candidate {
     fn new(unit: Unit, is_named: bool) -> Candidate {
         Candidate { unit, is_named, ..Candidate::default() }
+    }
+
+    pub fn rendered(&self) -> &Rendered {
+        &self.unit.rendered
     }
 
     pub fn is_chart(&self) -> bool {

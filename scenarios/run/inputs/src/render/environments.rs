@@ -64,14 +64,10 @@ impl Unit {
 
 pub(super) fn all(units: Vec<Unit>) -> Vec<(String, Rendered)> {
     let environments = pack(&paired(Vec::new(), units), &[], MAX_ENVIRONMENTS);
-    environments.into_iter().map(|it| (it.name, without_secrets(it.after))).collect()
+    environments.into_iter().map(|it| (it.name, it.after)).collect()
 }
 
 pub(super) fn first(units: Vec<Unit>) -> Rendered {
-    without_secrets(first_with_secrets(units))
-}
-
-pub(super) fn first_with_secrets(units: Vec<Unit>) -> Rendered {
     pack(&paired(Vec::new(), units), &[], 1).swap_remove(0).after
 }
 
@@ -87,15 +83,8 @@ pub(super) fn changed(before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
         changed.append(&mut same);
     }
 
-    let finish = |mut environment: Compared| {
-        mark_changes(&mut environment);
-        Compared {
-            before: without_secrets(environment.before),
-            after: without_secrets(environment.after),
-            ..environment
-        }
-    };
-    let mut environments: Vec<Compared> = pack(&changed, &same, MAX_ENVIRONMENTS).into_iter().map(finish).collect();
+    let mut environments = pack(&changed, &same, MAX_ENVIRONMENTS);
+    environments.iter_mut().for_each(mark_changes);
     let first = environments.remove(0);
     environments.retain(|it| !it.before.equals(&it.after));
     environments.insert(0, first);
@@ -256,9 +245,4 @@ fn mark_changes(Compared { before, after, .. }: &mut Compared) {
             after.note(format!("before the change, {old}"));
         }
     }
-}
-
-fn without_secrets(mut rendered: Rendered) -> Rendered {
-    import::hide_secrets(rendered.objects.iter_mut().map(|object| &mut object.value).collect());
-    rendered
 }

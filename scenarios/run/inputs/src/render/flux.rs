@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::charts::{self, CHART, Wanted};
 use super::delivery::{Following, Repository, without_schedule};
 use super::error::RenderError;
-use super::helm::{Release, Values};
+use super::helm::{HelmCall, Values};
 use super::kustomize;
 use super::layers::kustomization_in;
 use super::plain::{YAML, manifests};
@@ -85,7 +85,8 @@ pub(super) fn release(following: &mut Following<'_>) -> Result<Rendered, RenderE
     let target = text(spec, "/targetNamespace");
     let usual =
         if target.is_empty() { name(&object.value).to_owned() } else { format!("{target}-{}", name(&object.value)) };
-    let mut release = Release::of(object, or(text(spec, "/releaseName"), &usual), or(target, namespace(&object.value)));
+    let mut release =
+        HelmCall::of(object, or(text(spec, "/releaseName"), &usual), or(target, namespace(&object.value)));
 
     // They are read first, so that a change of them is noticed although the chart is missing.
     let referenced: Vec<_> = list(spec, "/valuesFrom").iter().map(|from| (from, data(following, from))).collect();
@@ -103,6 +104,7 @@ pub(super) fn release(following: &mut Following<'_>) -> Result<Rendered, RenderE
         }
     }
     release.add_inline(&spec["values"]);
+    release.has_revisions = true;
 
     let mut rendered = release.render(following.tree, &chart).map_err(|error| match error {
         RenderError::Program(ProgramError::Failed(..)) if has_secret => {
@@ -121,7 +123,7 @@ fn lacks_values(
     following: &mut Following<'_>,
     from: &Value,
     path: &str,
-    release: &mut Release,
+    release: &mut HelmCall,
 ) -> Result<(), RenderError> {
     let source = format!("{} {}", text(from, "/kind"), text(from, "/name"));
     if from["optional"] != true {
@@ -135,7 +137,7 @@ fn lacks_values(
 }
 
 /// Finds the chart of a release, and adds the files with values that come with it.
-fn chart(following: &mut Following<'_>, release: &mut Release) -> Result<PathBuf, RenderError> {
+fn chart(following: &mut Following<'_>, release: &mut HelmCall) -> Result<PathBuf, RenderError> {
     let own = &following.object.value["spec"];
     let reference = &own["chartRef"];
     if reference["kind"] == "ExternalArtifact" {
@@ -253,6 +255,9 @@ fn data(following: &mut Following<'_>, reference: &Value) -> Option<BTreeMap<Str
     Some(data)
 }
 
+static VARIABLE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\$\$|\$\{(\w+)(:?[-=])?((?:\$\{\w+\}|[^}])*)\}").expect("it is valid"));
+
 #[derive(Default)]
 struct Variables {
     values: BTreeMap<String, String>,
@@ -283,6 +288,8 @@ fn substitute(following: &mut Following<'_>, objects: &mut [Object]) -> Result<(
             ["labels", "annotations"].iter().any(|it| object.value["metadata"][it][SUBSTITUTE] == "disabled");
         let text = api::yaml_text(&object.value);
         if !is_disabled && text.contains("${") {
+            let has_unknown = |found: Captures<'_>| found.get(1).is_some_and(|name| variables.lacks(name.as_str()));
+            object.origin.has_unknown_values |= VARIABLE.captures_iter(&text).any(has_unknown);
             let value = api::yaml_document(&variables.fill(&text)?).ok().filter(|value| !name(value).is_empty());
             let invalid = || RenderError::Unsupported(format!("{} is invalid with its variables", object.title()));
             object.value = value.ok_or_else(invalid)?;
@@ -295,10 +302,12 @@ fn substitute(following: &mut Following<'_>, objects: &mut [Object]) -> Result<(
 }
 
 impl Variables {
-    fn fill(&mut self, text: &str) -> Result<String, RenderError> {
-        static VARIABLE: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\$\$|\$\{(\w+)(:?[-=])?((?:\$\{\w+\}|[^}])*)\}").expect("it is valid"));
+    /// Whether only the cluster may have a value for a variable.
+    fn lacks(&self, name: &str) -> bool {
+        self.is_partial && !self.values.contains_key(name)
+    }
 
+    fn fill(&mut self, text: &str) -> Result<String, RenderError> {
         let mut filled = String::new();
         let mut end = 0;
         for found in VARIABLE.captures_iter(text) {
@@ -319,7 +328,7 @@ impl Variables {
             return Err(RenderError::Unsupported(why));
         }
 
-        let is_unknown = self.is_partial && !self.values.contains_key(name);
+        let is_unknown = self.lacks(name);
         self.unknown.extend(is_unknown.then(|| name.to_owned()));
         match self.values.get(name).filter(|value| !value.is_empty()) {
             Some(value) => Ok(value.replace('\n', "")),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use api::json::text;
-use host_files::program::Program;
+use host_files::program::{Program, ProgramError};
 use import::text::decode_marked;
 use objects::Kind;
 use serde_json::Value;
@@ -11,17 +11,22 @@ use serde_json::Value;
 use super::charts::{self, CHART, Chart};
 use super::error::RenderError;
 use super::options::Options;
-use super::pinning::pinned;
+use super::pinning::Pins;
+use super::release::HelmRun;
 use super::rendered::{Object, Rendered, Tool, or};
-use super::tree::{Bundle, Tree, has_extension, join};
+use super::tree::{Bundle, Tree, digest_call, has_extension, join};
 use crate::files::Role;
 
 /// That of the simulated cluster.
 const KUBERNETES: &str = "1.36.2";
 const SOURCE: &str = "# Source: ";
+/// `helm template` has no flag for the revision, so a template sets it for the others. helm renders the deepest path
+/// first.
+const SETS_REVISION: &str = "chart/templates/z/z/z/z/z/z/z/z/z/z/z/z/z/z/z/z/revision.yaml";
 
+/// A call of `helm template`.
 #[derive(Default)]
-pub(super) struct Release {
+pub(super) struct HelmCall {
     /// Empty for the name of the chart.
     pub name: String,
     pub namespace: String,
@@ -33,6 +38,8 @@ pub(super) struct Release {
     pub remedy_file: Option<PathBuf>,
     /// The file and line that install it, for objects whose template is in an archive.
     pub installed_at: Option<(PathBuf, usize)>,
+    /// Whether Helm installs and upgrades the chart. For Argo CD and kustomize it is always a first installation.
+    pub has_revisions: bool,
 }
 
 pub(super) enum Values {
@@ -44,13 +51,14 @@ pub(super) enum Values {
     },
 }
 
-impl Release {
-    pub fn with(tree: &mut Tree, options: &Options) -> Result<Release, RenderError> {
-        let mut release = Release {
+impl HelmCall {
+    pub fn with(tree: &mut Tree, options: &Options) -> Result<HelmCall, RenderError> {
+        let mut release = HelmCall {
             name: options.release.clone().unwrap_or_default(),
             namespace: options.namespace.clone().unwrap_or_default(),
             flags: options.set.iter().map(|pair| format!("--set={pair}")).collect(),
-            ..Release::default()
+            has_revisions: true,
+            ..HelmCall::default()
         };
         tree.depend_on(&serde_json::json!([release.name, release.namespace, release.flags]));
         options.values.iter().try_for_each(|path| release.add_file(tree, path))?;
@@ -58,13 +66,13 @@ impl Release {
     }
 
     /// One that an object of Flux or Argo CD installs.
-    pub fn of(object: &Object, name: &str, namespace: &str) -> Release {
-        Release {
+    pub fn of(object: &Object, name: &str, namespace: &str) -> HelmCall {
+        HelmCall {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
             remedy_file: Some(object.origin.file.clone()),
             installed_at: Some((object.origin.file.clone(), object.origin.line)),
-            ..Release::default()
+            ..HelmCall::default()
         }
     }
 
@@ -85,11 +93,13 @@ impl Release {
             return Ok(Rendered::default());
         }
 
-        let mut files: Bundle = chart.files.iter().filter_map(|(file, content)| copy(file, content)).collect();
+        let mut pins = Pins::default();
+        let mut files: Bundle =
+            chart.files.iter().filter_map(|(file, content)| copy(file, content, &mut pins)).collect();
         let mut arguments = self.arguments();
         for (values, number) in self.values.iter().zip(1..) {
             let content = match values {
-                Values::Text(text) => pinned(text).into_bytes(),
+                Values::Text(text) => pins.pin(text).into_bytes(),
                 Values::InChart { name, is_optional } => match files.get(&join(Path::new("chart"), name)) {
                     Some(content) => content.clone(),
                     None if *is_optional => continue,
@@ -100,11 +110,27 @@ impl Release {
             arguments.push(format!("--values=values-{number}.yaml"));
         }
         let usual = text(&chart.about, "/name").to_lowercase().replace('_', "-");
-        arguments.extend(["--", or(&self.name, &usual), "./chart"].map(str::to_owned));
+        let name = or(&self.name, &usual);
+        arguments.extend(["--", name, "./chart"].map(str::to_owned));
 
-        let output = tree.run(Program::Helm, &arguments, &files)?;
+        let release = format!("{}/{name}", or(&self.namespace, "default"));
+        let run = self.has_revisions.then(|| HelmRun { release, input: digest_call(&arguments, &files) });
+        let output = match run.as_ref().and_then(|run| Some((run, tree.installed.find_next_revision(run)?))) {
+            Some((run, revision)) => {
+                let template = format!("{{{{ $_ := set .Release `Revision` {revision} }}}}");
+                files.insert(SETS_REVISION.into(), template.into_bytes());
+                render_upgrade(tree, &arguments, &files, run, &mut rendered)?
+            }
+            None => tree.run(Program::Helm, &arguments, &files)?,
+        };
+
         rendered.append(self.objects(tree, &output, &chart, path)?);
         rendered.fill_namespace(&self.namespace);
+        for object in &mut rendered.objects {
+            pins.restore(&mut object.value);
+            object.origin.release.name = run.iter().map(|run| run.release.as_str()).collect();
+            object.origin.helm_run.clone_from(&run);
+        }
         Ok(rendered)
     }
 
@@ -148,8 +174,34 @@ impl Release {
     }
 }
 
+/// What helm prints for the upgrade of a release.
+fn render_upgrade(
+    tree: &mut Tree,
+    arguments: &[String],
+    files: &Bundle,
+    run: &HelmRun,
+    rendered: &mut Rendered,
+) -> Result<String, ProgramError> {
+    let mut as_upgrade = arguments.to_vec();
+    as_upgrade.insert(1, "--is-upgrade".to_owned());
+
+    // Many charts refuse an upgrade unless they find the passwords of the installation in the cluster.
+    let reads_cluster = || files.values().any(|content| content.windows(7).any(|word| word == b"lookup "));
+    match tree.run(Program::Helm, &as_upgrade, files) {
+        Err(ProgramError::Failed(..)) if reads_cluster() => {
+            let output = tree.run(Program::Helm, arguments, files)?;
+            rendered.note(format!(
+                "the release {} is rendered with .Release.IsInstall, because its upgrade fails if `lookup` finds nothing",
+                run.release
+            ));
+            Ok(output)
+        }
+        result => result,
+    }
+}
+
 /// A file as helm gets it, if it does.
-fn copy(file: &Path, content: &[u8]) -> Option<(PathBuf, Vec<u8>)> {
+fn copy(file: &Path, content: &[u8], pins: &mut Pins) -> Option<(PathBuf, Vec<u8>)> {
     // Any text may be passed to `tpl`.
     let is_text = str::from_utf8(content).is_ok() || has_extension(file, &["yaml", "yml", "tpl", "json"]);
     let text = is_text.then(|| decode_marked(content.to_vec()).ok()).flatten();
@@ -162,7 +214,7 @@ fn copy(file: &Path, content: &[u8]) -> Option<(PathBuf, Vec<u8>)> {
         Some(text) if file.ends_with(".helmignore") => {
             String::from_iter(text.split_inclusive('\n').filter(|line| !line.contains("charts"))).into_bytes()
         }
-        Some(text) => pinned(&text).into_bytes(),
+        Some(text) => pins.pin(&text).into_bytes(),
         None => content.to_vec(),
     };
     Some((Path::new("chart").join(file), content))

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::charts::{self, Wanted, is_chart};
 use super::error::{RenderError, quote};
-use super::helm::Release;
+use super::helm::HelmCall;
 use super::rendered::{Rendered, Unrendered, or};
 use super::tree::{Bundle, Digest, Tree, join, with_slashes};
 use crate::files::Role;
@@ -210,11 +210,11 @@ impl<'a> Layers<'a> {
 
     fn chart(&mut self, chart: &Value, folder: &Path, home: &Path) -> Result<Rendered, RenderError> {
         let inherited = self.open.iter().rfind(|namespace| !namespace.is_empty()).map_or("", String::as_str);
-        let mut release = Release {
+        let mut release = HelmCall {
             name: or(text(chart, "/releaseName"), "release-name").to_owned(),
             namespace: or(text(chart, "/namespace"), inherited).to_owned(),
             flags: strings(chart, "/apiVersions").iter().map(|it| format!("--api-versions={it}")).collect(),
-            ..Release::default()
+            ..HelmCall::default()
         };
         if let Some(name) = chart["valuesFile"].as_str() {
             let path = self.local(folder, name)?;

@@ -1,10 +1,13 @@
 //! From what a repository has to the objects that a cluster gets: manifests, kustomizations, charts, Flux and Argo CD.
 //!
+//! Rendered Secrets have their values, so that they can be validated and compared. [`Rendered::saved`] hides them.
+//!
 //! * `tree` – the files that may be read; `discovery`, with `plain` – what is deployed on its own.
 //! * `kustomize`, with `layers`; `helm`, with `charts` and `pinning` – the two tools. They work on copies in memory.
 //! * `delivery`, with `flux`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
-//! * `rendered` – the result; `sources` – passes it, and saved clusters, to `import`.
+//! * `rendered` – the result, with the `release` of each object.
+//! * `sources` – passes it, and saved clusters, to `import`.
 
 mod application_set;
 mod argo;
@@ -21,6 +24,7 @@ mod layers;
 mod options;
 mod pinning;
 mod plain;
+mod release;
 mod rendered;
 pub mod sources;
 mod tree;
@@ -35,7 +39,8 @@ pub use self::environments::Compared;
 pub use self::error::RenderError;
 pub use self::options::Options;
 pub use self::plain::is_saved_cluster;
-pub use self::rendered::{Delivery, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered};
+pub use self::release::{Deployer, InstalledReleases, Release};
+pub use self::rendered::{Delivery, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook};
 use self::tree::Tree;
 use crate::files::{Folder, UserFiles};
 
@@ -55,20 +60,30 @@ pub fn one_in(folder: &Folder, paths: &[PathBuf], options: &Options) -> Result<R
     discovery::units(&mut Tree::of_script(folder), paths, options, Reading::Manifests).map(environments::first)
 }
 
-/// The objects that a script applies, with the values of their Secrets. Whatever is not rendered is an error.
+/// The objects of an installation, for a script that applies them with kubectl.
 pub fn for_script(folder: &Folder, path: &str, options: &Options) -> Result<Vec<serde_json::Value>, RenderError> {
+    all_for_script(folder, path, options).map(Rendered::into_installation)
+}
+
+/// Manifests that a script has as text.
+pub fn of_text(text: &str) -> Result<Rendered, RenderError> {
+    plain::manifests(text, Path::new("the manifests"))
+}
+
+/// All objects at a path that a script names. Whatever is not rendered is an error.
+pub fn all_for_script(folder: &Folder, path: &str, options: &Options) -> Result<Rendered, RenderError> {
     let locate = |name: &Path| folder.path_to_read(name).map_err(|why| RenderError::unreadable(name, why));
     let values = options.values.iter().map(|name| locate(name)).collect::<Result<_, _>>()?;
     let options = Options { values, ..options.clone() };
 
     let mut tree = Tree::of_script(folder).without_saved_secrets();
     let units = discovery::units(&mut tree, &[locate(path.as_ref())?], &options, Reading::Repository)?;
-    let rendered = environments::first_with_secrets(units);
+    let rendered = environments::first(units);
     if let Some(missing) = rendered.unrendered.first() {
         return Err(RenderError::Unsupported(missing.to_string()));
     }
     if rendered.objects.is_empty() {
         return Err(RenderError::unreadable(path.as_ref(), "no Kubernetes objects found"));
     }
-    Ok(rendered.into_installation())
+    Ok(rendered)
 }

@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use toml::de::{DeTable, DeValue};
 
 use super::error::RenderError;
+use super::release::InstalledReleases;
+use super::rendered::Rendered;
 use super::tree::Tree;
 use crate::files::{PROJECT_FILE, Role, without_dots};
 
 /// They hold for each chart that no object of Flux or Argo CD installs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
     /// Files, as for `helm --values`.
@@ -20,11 +22,20 @@ pub struct Options {
     pub release: Option<String>,
     /// Of releases, and of all objects that have none.
     pub namespace: Option<String>,
+    /// For a change: the releases of the cluster to which it is applied.
+    pub installed: InstalledReleases,
 }
 
 impl Options {
     pub fn in_namespace(self, namespace: Option<&str>) -> Options {
         Options { namespace: namespace.map(str::to_owned).or(self.namespace), ..self }
+    }
+
+    /// The same options for a change to `cluster`, so that its releases are upgraded and not installed.
+    pub fn upgrading(&self, cluster: &Rendered) -> Options {
+        let mut options = self.clone();
+        options.installed.add(cluster);
+        options
     }
 
     /// One for each time that the project lists the chart, or else one. What is given here wins.
@@ -64,6 +75,7 @@ fn listed(tree: &Tree, chart: &Path) -> Result<Vec<Options>, RenderError> {
             set: texts("set"),
             release: texts("release").pop(),
             namespace: texts("namespace").pop(),
+            ..Options::default()
         })
     };
     Ok(tables.into_iter().filter_map(of_chart).collect())

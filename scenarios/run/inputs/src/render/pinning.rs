@@ -3,6 +3,10 @@
 //! Masking what differs between two runs would not do. It misses the date, and it hides a real change behind a checksum
 //! that also covers a password.
 
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
 const LETTERS: &str = "printf `%[2]*[1]s` ``";
 const CERTIFICATE: &str = "coalesce (dict `Cert` `certificate` `Key` `key`)";
 
@@ -26,18 +30,43 @@ const PINNED: &[(&str, &str, &str)] = &[
     ("getHostByName", "and ``", ""),
 ];
 
-/// The text with the same lines, and with each of these functions replaced within `{{ }}`.
-pub(super) fn pinned(template: &str) -> String {
-    let mut out = String::with_capacity(template.len());
-    let mut rest = template;
-    while let Some(start) = rest.find("{{") {
-        out.push_str(&rest[..start + 2]);
-        rest = &rest[start + 2..];
-        let Some((action, after)) = action(rest) else { break };
-        out.push_str(&action);
-        rest = after;
+/// The actions that were rewritten in the texts of one chart, each with its original.
+#[derive(Default)]
+pub(super) struct Pins(BTreeMap<String, String>);
+
+impl Pins {
+    /// The text with the same lines, and with each of these functions replaced within `{{ }}`.
+    pub fn pin(&mut self, template: &str) -> String {
+        let mut out = String::with_capacity(template.len());
+        let mut rest = template;
+        while let Some(start) = rest.find("{{") {
+            out.push_str(&rest[..start + 2]);
+            rest = &rest[start + 2..];
+            let Some((action, after)) = action(rest) else { break };
+
+            let original = &rest[..rest.len() - after.len()];
+            if action != original {
+                self.0.insert(["{{", &action].concat(), ["{{", original].concat());
+            }
+            out.push_str(&action);
+            rest = after;
+        }
+        out + rest
     }
-    out + rest
+
+    /// Undoes the rewriting of texts that helm has not evaluated, such as an alert's template in a ConfigMap.
+    pub fn restore(&self, value: &mut Value) {
+        match value {
+            Value::String(text) if text.contains("{{") => {
+                for (action, original) in &self.0 {
+                    *text = text.replace(action, original);
+                }
+            }
+            Value::Array(items) => items.iter_mut().for_each(|item| self.restore(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.restore(field)),
+            _ => {}
+        }
+    }
 }
 
 /// The action at the start of a text, and the text after it.
@@ -92,7 +121,21 @@ fn quoted_length(text: &str, quote: char) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use super::pinned;
+    use serde_json::json;
+
+    use super::Pins;
+
+    fn pinned(template: &str) -> String {
+        Pins::default().pin(template)
+    }
+
+    #[test]
+    fn a_text_that_is_not_evaluated_gets_its_own_words_back() {
+        let mut pins = Pins::default();
+        let mut object = json!({"data": {"alert": pins.pin("since {{ now }}: {{ keys .Labels }}")}});
+        pins.restore(&mut object);
+        assert_eq!(object["data"]["alert"], "since {{ now }}: {{ keys .Labels }}");
+    }
 
     #[test]
     fn only_calls_are_replaced() {

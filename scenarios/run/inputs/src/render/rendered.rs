@@ -9,6 +9,7 @@ use api::resources::Resource;
 use serde_json::{Value, json};
 
 use super::error::RenderError;
+use super::release::{HelmRun, Release};
 use super::sources::Unread;
 use super::tree::{Digest, digest};
 
@@ -57,6 +58,10 @@ pub struct Origin {
     /// What a patch in that kustomization calls the object: it comes before the prefix and the namespace.
     pub patch_name: String,
     pub patch_namespace: Option<String>,
+    pub release: Release,
+    /// Whether a tool in the cluster fills in values that the files lack: they are encrypted, or variables of Flux.
+    pub has_unknown_values: bool,
+    pub(super) helm_run: Option<HelmRun>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,7 +120,8 @@ impl Rendered {
     }
 
     /// Adds an object. A document that is nearly one has a typing error, and must not pass for a deletion.
-    pub(super) fn add(&mut self, value: Value, file: PathBuf, line: usize) {
+    pub(super) fn add(&mut self, mut value: Value, file: PathBuf, line: usize) {
+        name_generated_hook(&mut value);
         let lacking = Vec::from_iter(REQUIRED.iter().filter(|field| text(&value, field).is_empty()));
         let has_content = value["metadata"].is_object() || value["spec"].is_object();
         if let [field] = lacking[..]
@@ -136,7 +142,7 @@ impl Rendered {
         self.objects.is_empty() && self.unrendered.is_empty()
     }
 
-    pub(super) fn append(&mut self, other: Rendered) {
+    pub fn append(&mut self, other: Rendered) {
         self.objects.extend(other.objects);
         self.unread.extend(other.unread);
         self.unused.extend(other.unused);
@@ -203,6 +209,9 @@ impl Object {
             delivery: None,
             patch_name: name(&value).to_owned(),
             patch_namespace: non_empty(namespace(&value)),
+            release: Release::default(),
+            has_unknown_values: value.get("sops").is_some(),
+            helm_run: None,
         };
         Some(Object { group: origin.file.display().to_string(), value, origin, is_unread: false })
     }
@@ -247,6 +256,15 @@ impl fmt::Display for Unrendered {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} is not rendered: {}", self.what, self.why)?;
         self.command.iter().try_for_each(|command| write!(f, "; run `{command}`"))
+    }
+}
+
+/// A hook of Argo CD often has only the beginning of a name. Both sides of a change must call it the same.
+pub fn name_generated_hook(value: &mut Value) {
+    let is_hook = value["metadata"]["annotations"]["argocd.argoproj.io/hook"].is_string();
+    let prefix = text(value, "/metadata/generateName");
+    if is_hook && name(value).is_empty() && !prefix.is_empty() {
+        value["metadata"]["name"] = format!("{prefix}hook").into();
     }
 }
 

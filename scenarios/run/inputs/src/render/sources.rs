@@ -48,12 +48,19 @@ pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String
 
 /// Reads a saved cluster from files and folders that a script names.
 pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
+    render_in(folder, names).map_err(|error| error.to_string())?.whole()
+}
+
+/// The same files before `import` has read them.
+pub fn render_in(folder: &Folder, names: &[&str]) -> Result<Rendered, RenderError> {
     if names.contains(&DASH) {
-        return Err(format!("a script cannot read {INPUT}; save the cluster in a file beside it, and name that"));
+        let why = format!("a script cannot read {INPUT}; save the cluster in a file beside it, and name that");
+        return Err(RenderError::Unsupported(why));
     }
-    let path = |name: &&str| folder.path_to_read(name.as_ref()).map_err(|why| format!("{name}: {why}"));
-    let paths = names.iter().map(path).collect::<Result<Vec<_>, String>>()?;
-    for_import(Tree::of_script(folder), &paths).map_err(|error| error.to_string())?.whole()
+    let path =
+        |name: &&str| folder.path_to_read(name.as_ref()).map_err(|why| RenderError::unreadable(name.as_ref(), why));
+    let paths = names.iter().map(path).collect::<Result<Vec<_>, _>>()?;
+    for_import(Tree::of_script(folder), &paths)
 }
 
 /// The first of these names that is a kustomization which a script in `folder` cannot build. Unlike the command line, a
@@ -65,7 +72,7 @@ pub fn unbuilt_in_script<'a>(files: &UserFiles, folder: &Path, names: &'a [Strin
 }
 
 fn for_import(mut tree: Tree, paths: &[PathBuf]) -> Result<Rendered, RenderError> {
-    discovery::units(&mut tree, paths, &Options::default(), Reading::Import).map(environments::first_with_secrets)
+    discovery::units(&mut tree, paths, &Options::default(), Reading::Import).map(environments::first)
 }
 
 type Reader = fn(&[PathBuf], &dyn import::Files) -> Result<Saved, String>;

@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::charts::{Stored, is_chart};
 use super::error::RenderError;
+use super::release::InstalledReleases;
 use super::rendered::Object;
 use crate::files::{Folder, MAX_FILE, REPOSITORIES, Refusal, Role, UserFiles, outputs, without_dots};
 
@@ -35,6 +36,7 @@ pub(super) struct Tree {
     /// What git does not have, and a search leaves out.
     pub unversioned: BTreeSet<PathBuf>,
     pub names_chart: bool,
+    pub installed: InstalledReleases,
     pub log: Vec<(PathBuf, Digest)>,
     /// What programs have printed, by their input. Most of it is the same before and after a change.
     pub outputs: BTreeMap<Digest, Result<Vec<u8>, ProgramError>>,
@@ -86,6 +88,7 @@ impl Tree {
             opened: BTreeSet::new(),
             unversioned: BTreeSet::new(),
             names_chart: false,
+            installed: InstalledReleases::default(),
             log: Vec::new(),
             outputs: BTreeMap::new(),
             charts: None,
@@ -210,13 +213,16 @@ impl Tree {
     }
 
     pub fn run(&mut self, program: Program, arguments: &[String], files: &Bundle) -> Result<String, ProgramError> {
-        let contents = files.iter().flat_map(|(path, content)| [path.as_os_str().as_encoded_bytes(), content]);
-        let input = digest(arguments.iter().map(String::as_bytes).chain(contents));
-
+        let input = digest_call(arguments, files);
         let call = Call { program, arguments, files, is_named: program == Program::Helm && self.names_chart };
         let output = self.outputs.entry(input).or_insert_with(|| self.files.disk().run(&call));
         output.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned()).map_err(Clone::clone)
     }
+}
+
+pub(super) fn digest_call(arguments: &[String], files: &Bundle) -> Digest {
+    let contents = files.iter().flat_map(|(path, content)| [path.as_os_str().as_encoded_bytes(), content]);
+    digest(arguments.iter().map(String::as_bytes).chain(contents))
 }
 
 pub(super) fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Digest {
