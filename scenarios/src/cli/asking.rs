@@ -134,14 +134,17 @@ impl ClusterOptions {
         let scheduler = self.scheduler.as_deref().map(from_file).transpose()?;
         let settings = Settings {
             policy: project.policy().clone(),
-            unjudged: rendered.unrendered.iter().map(what_if::unrendered).collect(),
+            unjudged: rendered.unrendered.iter().map(change::describe_unrendered).collect(),
             nodes: self.nodes,
             autoscaler,
             scheduler,
             project: keys,
         };
         let mut cluster = Cluster::new(saved, paths, settings, meter.clone())?;
-        cluster.rendering = options.clone();
+        cluster.rendering = options.upgrading(rendered);
+        if cluster.derived().is_some() {
+            cluster.written = rendered.clone();
+        }
         Ok(cluster)
     }
 }

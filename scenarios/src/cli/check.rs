@@ -1,10 +1,13 @@
 //! `wavetank check`: tries all single failures on manifests or a saved cluster, and judges a change.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use artifacts::{Output, Place, Source, Written, writer};
-use check::change::Change;
+use change::Proposal;
+use change::manifest::subject;
+use check::both_sides::BothSides;
 use check::check::{Check, Options};
 use check::places::{self, Places};
 use check::plan::{Kind, Scope};
@@ -20,10 +23,9 @@ use sweep::seeds::SeedList;
 use verdict::{Level, Subject};
 use wavetank_reports::Theme;
 use what_if::cluster::Cluster;
-use what_if::delivery::Delivery;
 use what_if::error::AnswerError;
 use what_if::patch::PatchFile;
-use what_if::question::manifests::Manifests;
+use what_if::question::changes::{describe_absent, expect_objects, find_objects};
 
 use super::asking::{self, ClusterOptions, Environment, Inputs, Meter, Named};
 use super::error::{CommandError, CommandResult};
@@ -158,7 +160,7 @@ impl CheckArgs {
         }
         files.after.iter().for_each(|rendered| places.add(rendered));
         places.add_relations(&cluster.objects().objects);
-        change.iter().for_each(|change| places.add_relations(&change.delivery.manifests));
+        change.iter().for_each(|sides| places.add_relations(&sides.change.manifests));
         self.patch.iter().for_each(|file| places.add_patches(file));
 
         let remedies = !self.no_remedies && self.accept.is_none();
@@ -172,54 +174,54 @@ impl CheckArgs {
         })
     }
 
-    fn change(&self, files: &Environment, cluster: &mut Cluster) -> Result<Change, CommandError> {
+    fn change(&self, files: &Environment, cluster: &mut Cluster) -> Result<BothSides, CommandError> {
+        let mut proposal = self.read_proposal(files, cluster)?;
         let namespace = self.namespace.as_deref();
-        let read = |side: &Option<Rendered>| side.as_ref().map(|it| Manifests::of(it, namespace)).transpose();
-        let base = read(&files.before)?.unwrap_or_default();
-        let mut new = read(&files.after)?.unwrap_or_default();
-        // With a base, no manifests mean that all are deleted.
-        if let Some(path) = self.filename.first().filter(|_| self.base.is_empty()) {
-            new = new.not_empty(path)?;
-        }
-        let prepared = cluster.prepare_change(&base.all(), &new.all());
-        if prepared.base != prepared.change {
+        let patch_file =
+            self.patch.as_deref().map(|path| PatchFile::read(path, &cluster.nodes, namespace)).transpose()?;
+        let node_steps = String::from_iter(patch_file.iter().map(|file| file.node_steps.as_str()));
+        proposal.patches.extend(patch_file.into_iter().flat_map(|file| file.patches));
+
+        let (change, mut assumed) = cluster.prepare_and_fit(proposal);
+        if change.base != change.manifests {
             forget_rendered(files, cluster);
         }
-
-        let deleted = self.deleted(cluster)?;
-        let removal = cluster.prepared(&deleted.all(), &[]);
-        let remarks = [new.not_judged(&prepared), deleted.not_judged(&removal)].concat();
-        let patches = self.patch.as_deref().map(|path| PatchFile::read(path, &cluster.nodes, namespace)).transpose()?;
-
-        let mut assumed = [new.left_out.clone(), prepared.assumed].concat();
-        let pruned = (!self.filename.is_empty()).then(|| base.without(&new));
-        assumed.extend(pruned.iter().chain([&deleted]).filter_map(|gone| gone.not_in(cluster.objects())));
-        if !self.filename.is_empty() && self.base.is_empty() && self.delete.is_empty() {
-            assumed.push("the change deletes nothing; --base names its files as they were before".to_owned());
+        if !self.filename.is_empty() {
+            let kept = BTreeSet::from_iter(change.manifests.iter().map(subject));
+            let pruned = Vec::from_iter(change.base.iter().filter(|old| !kept.contains(&subject(old))));
+            if self.base.is_empty() && self.delete.is_empty() && pruned.is_empty() {
+                assumed.push("the change deletes nothing; --base names its files as they were before".to_owned());
+            }
+            assumed.extend(describe_absent(cluster.objects(), pruned.into_iter().filter(|it| !change::is_hook(it))));
         }
 
-        let delivery = Delivery {
-            base: prepared.base,
-            manifests: prepared.change,
-            deleted: removal.base,
-            patches: patches.unwrap_or_default(),
-            remarks,
-        };
         let usual = if self.filename.is_empty() && self.patch.is_none() { Added::Pass } else { Added::Fail };
         let has_base = files.before.as_ref().is_some_and(|it| !it.objects.is_empty() || !it.unrendered.is_empty());
-        Ok(Change { delivery, assumed, has_base, counts_added: self.added.unwrap_or(usual) == Added::Fail })
+        let counts_added = self.added.unwrap_or(usual) == Added::Fail;
+        Ok(BothSides { change, node_steps, assumed, has_base, counts_added })
     }
 
-    /// The objects of `--delete`.
-    fn deleted(&self, cluster: &Cluster) -> Result<Manifests, CommandError> {
-        let (files, objects) = self.deletions();
-        let mut all = Manifests::render(&files, &cluster.rendering)?;
-        for word in objects {
-            let target = object::parse(word, self.namespace.as_deref())?;
-            let named = Manifests::named(cluster.objects(), &[&target.object], target.namespace.as_deref())?;
-            all.objects.extend(named.objects);
+    /// The manifests of the change, and the objects of `--delete`.
+    fn read_proposal(&self, files: &Environment, cluster: &Cluster) -> Result<Proposal, CommandError> {
+        let reader = cluster.change_reader();
+        let mut proposal = Proposal::default();
+        proposal.base = files.before.as_ref().map(|before| reader.to_side(before)).transpose()?;
+        if let Some(after) = &files.after {
+            proposal.manifests = reader.to_side(after)?;
         }
-        Ok(all)
+        // With a base, no manifests mean that all are deleted.
+        if let Some(path) = self.filename.first().filter(|_| self.base.is_empty()) {
+            proposal.manifests = expect_objects(proposal.manifests, path)?;
+        }
+
+        let (deleted_files, names) = self.deletions();
+        proposal.deleted = reader.read_side(&deleted_files)?;
+        for name in names {
+            let target = object::parse(name, self.namespace.as_deref())?;
+            let named = find_objects(cluster.objects(), &[&target.object], target.namespace.as_deref())?;
+            proposal.deleted.objects.extend(named);
+        }
+        Ok(proposal)
     }
 
     /// The place for findings about what is in no file.
@@ -238,7 +240,7 @@ impl CheckArgs {
 /// A chart that only the base could not render is no gap in what is judged.
 fn forget_rendered(files: &Environment, cluster: &mut Cluster) {
     let lacks = |side: &Option<Rendered>, who: &Subject| {
-        side.iter().flat_map(|it| &it.unrendered).any(|missing| what_if::unrendered(missing).who == *who)
+        side.iter().flat_map(|it| &it.unrendered).any(|missing| change::describe_unrendered(missing).who == *who)
     };
     cluster.unjudged.retain(|one| !lacks(&files.before, &one.who) || lacks(&files.after, &one.who));
 }

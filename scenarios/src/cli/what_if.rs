@@ -20,8 +20,9 @@ use wavetank_reports::series::{self, Chart};
 use what_if::answer::Answer;
 use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
+use what_if::question::VERBS;
 use what_if::remedy::Remedies;
-use what_if::{Asked, EXAMPLES, patch};
+use what_if::{Asked, EXAMPLES, SETTLE, patch};
 
 use super::asking::{self, ClusterOptions, Meter};
 use super::error::{CommandError, CommandResult};
@@ -42,7 +43,7 @@ const OF_QUESTIONS: &str = "Options of questions";
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct WhatIfArgs {
-    /// File or folder with the saved cluster, or - for standard input; may be repeated [default: from wavetank.toml]
+    /// The cluster, if it is not named before the question; may be repeated [default: from wavetank.toml]
     #[arg(long = "cluster", alias = "from", value_name = "FILE")]
     from: Vec<PathBuf>,
     /// Seeds to run: 1..20 or 1,3-5,7; the answer is a range over them. A number alone is a count: 5 is 1..5
@@ -106,15 +107,30 @@ pub(super) struct WhatIfArgs {
     /// The namespace of a chart, a workload, and manifests and patches that have none; or write shop:deployment/web
     #[arg(long, short, value_name = "NAME", help_heading = OF_QUESTIONS)]
     namespace: Option<String>,
-    /// The question, see below
-    #[arg(value_name = "QUESTION", required = true)]
+    /// Manifests, a chart or a saved cluster, as for `check`, and then the question; see below
+    #[arg(value_name = "[CLUSTER] QUESTION", required = true)]
     question: Vec<String>,
 }
 
 impl WhatIfArgs {
+    /// The paths before the question, and the question. A file that exists is no part of a misspelt question either.
+    fn split_arguments(&self) -> (&[String], &[String]) {
+        let is_question = |word: &String| word.split_whitespace().next().is_some_and(|verb| VERBS.contains(&verb));
+        let is_path = |word: &&String| *word == "-" || UserFiles::real().has(Path::new(word));
+        let start = self.question.iter().position(is_question);
+        let paths = self.question.iter().take_while(is_path).count();
+        // After a misspelt question, a later word may happen to be a verb. A missing file has a path's punctuation.
+        let is_plausible = |start: &usize| *start <= paths || self.question[paths].contains(['.', '/', '\\']);
+        self.question.split_at(start.filter(is_plausible).unwrap_or(paths))
+    }
+
+    fn cluster_paths(&self) -> Vec<PathBuf> {
+        self.split_arguments().0.iter().map(PathBuf::from).chain(self.from.iter().cloned()).collect()
+    }
+
     /// The question with its options. One argument may hold the whole of it.
     fn words(&self) -> Result<Vec<String>, TargetError> {
-        let mut words: Vec<String> = match self.question.as_slice() {
+        let mut words: Vec<String> = match self.split_arguments().1 {
             [whole] => whole.split_whitespace().map(str::to_owned).collect(),
             words => words.to_vec(),
         };
@@ -156,8 +172,9 @@ Save a cluster with:
   {SAVE_COMMAND}
 
 Examples:
-  wavetank what-if --cluster cluster.yaml drain worker-2
-  wavetank what-if --cluster cluster.yaml --print lose zone/b for 10m > zone.rhai"
+  wavetank what-if cluster.yaml drain worker-2
+  wavetank what-if deploy/ apply -f new.yaml
+  wavetank what-if cluster.yaml --print lose zone/b for 10m > zone.rhai"
     )
 }
 
@@ -176,10 +193,14 @@ pub(super) fn what_if(args: &WhatIfArgs) -> CommandResult {
 
 /// Prints the answer; returns the exit code.
 fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
+    if let (paths, []) = args.split_arguments() {
+        let problem = CommandError::user(format!("a question is required after {}", paths.join(" ")));
+        return Err(problem.with_hint(format!("write one of these:\n{EXAMPLES}")));
+    }
     let words = args.words()?;
     let is_file = |pair: &&[String]| ["-f", "-k", "fit"].contains(&&*pair[0]);
     let named: Vec<PathBuf> = words.windows(2).filter(is_file).map(|pair| PathBuf::from(&pair[1])).collect();
-    let origin = args.cluster.origin(&args.from)?;
+    let origin = args.cluster.origin(&args.cluster_paths())?;
     let mut cluster = args.cluster.read(&origin, &named, args.namespace.as_deref(), meter)?;
     let asked = cluster.read_and_fit(&words)?;
     // What the user names may be a link to anywhere. If it is missing, kubectl says so.
@@ -223,6 +244,8 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
         let is_harmful = own.level > Level::Degraded;
         let own = if is_harmful { format!(". Its own verdict: {}", summary(&own)) } else { String::new() };
         assumed.insert(0, format!("the patch was made 10 minutes before the question{own}"));
+    } else if asked.is_change {
+        forks = Fork::all_after(&forks, SETTLE)?.1;
     }
     let answer = Answer::of(asked, &forks, meter)?;
     let has_all_seeds = answer.by_seed.len() == forks.len();

@@ -322,7 +322,7 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
     check("--delete node/worker-3").ends(0).says("Tried: 3 drains");
 
     folder.write("gone.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {name: cart}, $patch: delete}");
-    check("--patch gone.yaml").ends(2).prints_error("not found");
+    check("--patch gone.yaml --fail-on blocked").ends(1).says("deployment/cart is refused: ").says("not found");
     check("--patch gone.yaml -n shop").ends(0).says("It deletes deployment/cart (shop)");
     folder
         .run("what-if --cluster shop.yaml --seed 1 drain worker-2 --patch gone.yaml -n shop")

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use check::change::Change;
+use check::both_sides::BothSides;
 use check::check::{Check, Options};
 use check::plan::{Kind, Scope};
 use check::report::{self, Length};
@@ -50,7 +50,7 @@ fn an_answer_has_the_seeds_that_were_done() {
 
 #[test]
 fn a_check_has_the_failures_that_were_done_and_compares_nothing() {
-    let change = Some(Change::default());
+    let change = Some(BothSides::default());
     let options = Options { seeds: vec![1], remedies: true, change, ..Options::default() };
     let check = with_cluster(1, |cluster| Check::of(cluster, &options).unwrap());
 
@@ -61,8 +61,8 @@ fn a_check_has_the_failures_that_were_done_and_compares_nothing() {
 
 #[test]
 fn a_check_that_compares_nothing_does_not_count_the_comparisons_that_it_has_saved() {
-    let mut change = Change::default();
-    change.delivery.manifests.push(serde_json::json!({"apiVersion": "v1", "kind": "ConfigMap",
+    let mut change = BothSides::default();
+    change.change.manifests.push(serde_json::json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "unused", "namespace": "default"}}));
     let scope = Scope { kinds: vec![Kind::Drain], ..Scope::default() };
     let options = Options { seeds: vec![1], scope, change: Some(change), ..Options::default() };

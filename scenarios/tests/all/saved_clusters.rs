@@ -255,7 +255,7 @@ fn a_change_is_answered_without_its_undefined_custom_resources() {
         folder.run("what-if --cluster dump --seed 1 apply -f new.yaml")
     };
     with("example.com/v1").ends(0).says("not judged: rule/a, in the change");
-    with("apps/v1").ends(2).prints_error("no matches for kind");
+    with("apps/v1").ends(0).says("Blocked: rule/a is refused: no matches for kind");
 }
 
 #[track_caller]

@@ -26,6 +26,8 @@ const APART: &[(&str, &[&str])] = &[
     ("engine/scheduler", &["container"]),
     ("reports", &["container", "wavetank-engine"]),
     ("scenarios/run/import", &["kubectl"]),
+    ("scenarios/run/inputs", &["simulation"]),
+    ("scenarios/run/change", &["verdict", "rhai"]),
     ("scenarios/run/script", SOCKETS_AND_THREADS),
     ("scenarios/serve/https", &["kubectl"]),
     ("scenarios/run/simulation", SOCKETS_AND_THREADS),

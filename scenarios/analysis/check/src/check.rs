@@ -14,8 +14,8 @@ use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::patch::Patch;
 
+use crate::both_sides::BothSides;
 use crate::causes::{self, Cause};
-use crate::change::Change;
 use crate::comparison::Comparison;
 use crate::entries::{self, Entry, Status};
 use crate::places::Places;
@@ -31,7 +31,7 @@ pub struct Options {
     pub seeds: Vec<u64>,
     pub scope: Scope,
     pub remedies: bool,
-    pub change: Option<Change>,
+    pub change: Option<BothSides>,
     pub places: Places,
 }
 

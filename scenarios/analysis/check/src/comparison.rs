@@ -10,7 +10,6 @@ use simulation::policy::Exception;
 use verdict::seeds::{Recurring, Verdicts};
 use verdict::{Effect, Finding, FindingName, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
-use what_if::objection::Objection;
 
 use crate::causes::cause;
 use crate::placement::Placement;
@@ -54,6 +53,36 @@ pub struct Comparison {
     /// Those that were in force without it.
     #[serde(skip)]
     pub exceptions_before: Vec<Exception>,
+}
+
+/// A finding about an object that the API server has refused, or has stored without a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Objection {
+    pub who: Subject,
+    pub name: FindingName,
+    /// The first field that the message names: `spec.template.spec.containers[0].image`.
+    pub field: Option<String>,
+    pub message: String,
+    /// The team's reason, if it accepts this.
+    pub accepted: Option<String>,
+}
+
+impl Objection {
+    pub(crate) fn of(finding: &Finding) -> Option<Self> {
+        let (field, message) = match &finding.effect {
+            Effect::Refused { field, message, .. } => (field.clone(), message.clone()),
+            Effect::UnknownField { field } => (Some(field.clone()), format!("unknown field {field}")),
+            _ => return None,
+        };
+        Some(Objection {
+            who: finding.who.clone(),
+            name: finding.name,
+            field,
+            message,
+            accepted: finding.accepted.clone(),
+        })
+    }
 }
 
 /// A workload that fares differently in some kinds of failures.
@@ -150,17 +179,21 @@ impl Comparison {
     /// What goes wrong while the change is made. A rollout that takes pods away as any would is no harm of this one.
     pub fn own_harm(&self) -> impl Iterator<Item = &Recurring> {
         let serious = self.verdict.findings.iter().filter(|one| one.worst.is_serious());
-        serious.filter(|one| !self.always_interrupted.contains(&one.worst.who))
+        serious.filter(|one| !self.is_usual_interruption(&one.worst))
     }
 
-    /// Whether there are any that the team does not accept.
+    pub(crate) fn is_usual_interruption(&self, finding: &Finding) -> bool {
+        !finding.effect.is_objection() && self.always_interrupted.contains(&finding.who)
+    }
+
+    /// Whether an object or a hook was not applied as it is written, and the team does not accept that.
     pub fn has_objections(&self) -> bool {
-        self.objections.iter().any(|one| one.accepted.is_none())
+        self.verdict.findings.iter().any(|one| one.worst.effect.is_objection())
     }
 
     /// The worst verdict that is due to the change.
     pub fn level(&self) -> Level {
-        let own = self.own_harm().map(|one| one.worst.level).chain(self.has_objections().then_some(Level::Blocked));
+        let own = self.own_harm().map(|one| one.worst.level);
         own.chain(self.worse.iter().filter_map(|one| one.after)).max().unwrap_or_default()
     }
 }

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::manifest::split_field;
 use serde::Serialize;
 use simulation::policy::{Exception, pattern};
 use verdict::coverage::{Coverage, Unjudged};
 use verdict::seeds::Recurring;
 use verdict::text::{brief, what};
-use verdict::{Finding, FindingName, Level, Subject};
+use verdict::{Effect, Finding, FindingName, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
-use what_if::objection::Objection;
 use what_if::patch::Change;
 
 use crate::causes::{Cause, budgets, concerns};
@@ -72,7 +72,10 @@ pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Covera
     for (rank, tried) in survey.all().enumerate() {
         for one in tried.findings().filter(|one| one.worst.is_serious()) {
             let status = status(&one.worst, tried.failure.kind, change, &differences);
-            found.entry((&one.worst.who, one.worst.name)).or_default().push((status, rank, one));
+            found
+                .entry((&one.worst.who, one.worst.name, unknown_field(&one.worst)))
+                .or_default()
+                .push((status, rank, one));
         }
     }
     let mut groups = Vec::from_iter(found.into_values());
@@ -81,17 +84,25 @@ pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Covera
     }
     groups.shared_sort_by(|a, b| a[0].2.worst.by_harm(&b[0].2.worst));
 
-    let objections = change.into_iter().flat_map(|change| &change.objections);
-    let mut entries = Vec::from_iter(objections.map(|objection| Entry::of_objection(objection, places)));
+    // What was not applied explains the other findings, so it comes first.
+    groups.shared_sort_by_key(|group| !group[0].2.worst.effect.is_objection());
+
+    let mut entries = Vec::new();
     for group in groups {
         let (status, rank, worst) = group[0];
         let kinds = group.iter().filter(|one| one.0 == status).map(|one| survey.at(one.1).failure.kind).collect();
-        entries.push(Entry { status, kinds, run: Some((rank, worst.seed)), ..Entry::of_finding(worst, places) });
+        let run = (!worst.worst.effect.is_objection()).then_some((rank, worst.seed));
+        entries.push(Entry { status, kinds, run, ..Entry::of_finding(worst, places) });
     }
     let needs_all = coverage.judged == 0 && !change.is_some_and(|change| change.is_empty && change.has_base);
     entries.extend(coverage.not_judged.iter().map(|one| Entry::of_unjudged(one, needs_all, places)));
     entries.shared_sort_by_key(|entry| entry.status);
     entries
+}
+
+/// An object has one finding for each of its unknown fields.
+fn unknown_field(finding: &Finding) -> Option<&str> {
+    if let Effect::UnknownField { field } = &finding.effect { Some(field) } else { None }
 }
 
 pub(crate) fn what_and_why(one: &Recurring) -> String {
@@ -117,7 +128,7 @@ fn status(finding: &Finding, kind: Kind, change: Option<&Comparison>, difference
     match change {
         _ if finding.accepted.is_some() => Status::Accepted,
         None => Status::Open,
-        Some(change) if kind == Kind::Change && !change.always_interrupted.contains(&finding.who) => Status::Open,
+        Some(change) if kind == Kind::Change && !change.is_usual_interruption(finding) => Status::Open,
         Some(_) => *differences.get(&(&finding.who, finding.name, finding.level, kind)).unwrap_or(&Status::Existing),
     }
 }
@@ -141,6 +152,9 @@ impl Entry {
 
     fn of_finding(one: &Recurring, places: &Places) -> Self {
         let finding = &one.worst;
+        if finding.effect.is_objection() {
+            return Entry::of_objection(one, places);
+        }
         let field = |keys: &[&str]| places.of(&finding.who, keys);
         let place = match finding.name {
             FindingName::SingleReplica | FindingName::QuorumLost => places.of_replicas(&finding.who),
@@ -161,27 +175,22 @@ impl Entry {
         }
     }
 
-    fn of_objection(objection: &Objection, places: &Places) -> Self {
-        let Objection { who, name, message, accepted, .. } = objection;
+    fn of_objection(one: &Recurring, places: &Places) -> Self {
+        let Finding { who, name, effect, .. } = &one.worst;
         let mut entry = Entry::new(*name, who);
-        if *name == FindingName::ChangeRefused {
-            entry.text = format!("{who} is refused: {message}");
-        } else {
-            entry.text = format!("{who} has the {message}");
-            entry.id.extend(objection.field.iter().map(|field| format!("/{field}")));
-        }
-        if message.contains("immutable") || message.contains("are forbidden") {
+        entry.id.extend(unknown_field(&one.worst).map(|field| format!("/{field}")));
+        if let Effect::Refused { is_immutable: true, .. } = effect {
             entry.advice.push("keep the field as it was, or give the object a new name".to_owned());
         }
 
-        let keys = objection.keys();
-        let place = places.in_patches(who, &keys).or_else(|| places.of(who, &keys));
+        let field =
+            if let Effect::Refused { field, .. } = effect { field.as_deref() } else { unknown_field(&one.worst) };
+        let keys = field.map_or_else(Vec::new, split_field);
         Entry {
-            level: Some(Level::Blocked),
-            status: if accepted.is_some() { Status::Accepted } else { Status::Open },
-            kinds: [Kind::Change].into(),
-            place,
-            accepted: accepted.clone(),
+            level: Some(one.worst.level),
+            text: what_and_why(one),
+            place: places.in_patches(who, &keys).or_else(|| places.of(who, &keys)),
+            accepted: one.worst.accepted.clone(),
             ..entry
         }
     }

@@ -5,18 +5,17 @@
 //! * [`plan`] – the failures to try; `alike` – the nodes that stand for the others in a large cluster.
 //! * [`survey`] – asks them all, and ranks them by harm.
 //! * [`causes`] – groups the findings, and tries remedies.
-//! * [`change`] – makes a change; `deletion` – the workloads that it deletes; `reach` – the failures that it can alter.
+//! * [`both_sides`] – tries the failures before and after a change; `reach` – the failures that it can alter.
 //! * [`comparison`] – what it makes worse or better; `placement` – what is only chance.
 //! * [`entries`] – each finding once, for a reviewer; [`places`] – its file and line, and those of its remedy.
 //! * [`check`] – all of this in turn; [`review`] – the checks of all environments, the gate and the exceptions.
 //! * [`report`] – the result as text, Markdown, SARIF and a page.
 
 mod alike;
+pub mod both_sides;
 pub mod causes;
-pub mod change;
 pub mod check;
 pub mod comparison;
-mod deletion;
 pub mod entries;
 mod placement;
 pub mod places;

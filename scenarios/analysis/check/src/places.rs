@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 use std::path::{Path, PathBuf};
 
+use change::manifest::subject;
 use inputs::files::UserFiles;
 use inputs::render::{Origin, Rendered, Tool};
 use serde::Serialize;
@@ -11,8 +12,6 @@ use serde_json::Value;
 use simulation::operators::MADE_BY;
 use verdict::Subject;
 use what_if::patch::{Action, Change};
-use what_if::question::manifests::subject;
-use what_if::unrendered;
 
 /// A larger file is a saved cluster, in which the line of the object is enough. [bytes]
 const MAX_SEARCHED: u64 = 1 << 20;
@@ -75,7 +74,9 @@ impl Places {
                 self.others.insert(subject(&object.value), Place::new(&object.origin.file, object.origin.line));
             }
         }
-        self.others.extend(files.unrendered.iter().map(|it| (unrendered(it).who, Place::new(&it.file, it.line))));
+        self.others.extend(
+            files.unrendered.iter().map(|it| (change::describe_unrendered(it).who, Place::new(&it.file, it.line))),
+        );
     }
 
     /// Notes which of these objects an operator makes, and which have an autoscaler.

@@ -49,9 +49,7 @@ impl Review {
         // An exception is in use also if its pods only happen to be apart after the change.
         let sides = checks.iter().flat_map(|it| it.change.iter().map(|change| &change.before).chain([&it.survey]));
         let mut unused_exceptions = seeds::unused(sides.flat_map(Survey::all).map(|tried| &tried.verdict));
-        let objections = || checks.iter().flat_map(|check| &check.change).flat_map(|change| &change.objections);
-        unused_exceptions
-            .retain(|one| checks[0].interrupted.is_none() && !objections().any(|it| it.is_accepted_by(one)));
+        unused_exceptions.retain(|_| checks[0].interrupted.is_none());
         keep_common_warnings(&mut checks, &unused_exceptions);
 
         Review { worst: checks.remove(0), other_environments: checks, base, added_exceptions, unused_exceptions }

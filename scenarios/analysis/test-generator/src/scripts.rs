@@ -85,7 +85,8 @@ impl Suite<'_> {
             calm = timing::calm(application),
             cluster = self.cluster(),
             prepare = only_if(!self.stand_ins.is_empty(), kubectl("apply -f lib/cluster.yaml")),
-            apply = lines(self.sources.statements.iter().cloned().chain([suspend])),
+            manifests = lines(self.sources.entries.iter().map(|entry| format!("{entry},"))),
+            suspend = suspend,
         )
     }
 

@@ -1,10 +1,10 @@
-//! Reads the manifests as the tests will, and finds the commands that apply them.
+//! Reads the manifests as the tests will, and finds the paths by which the tests name them.
 
 use std::path::{Path, PathBuf};
 
 use api::json::{list, text};
 use artifacts::writer::relative;
-use inputs::files::{Folder, MISSING};
+use inputs::files::MISSING;
 use inputs::render::{self, Options};
 use kubectl::KUSTOMIZATIONS;
 use serde_json::Value;
@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::text::{joined, literal};
 
-/// What kubectl reads of a folder.
+/// The files of a folder that may be manifests.
 const ENDINGS: [&str; 3] = [".json", ".yaml", ".yml"];
 /// Folders that programs fill.
 const SKIPPED: [&str; 3] = ["node_modules", "out", "target"];
@@ -25,8 +25,8 @@ pub(crate) struct Sources {
     pub objects: Vec<Value>,
     /// For each object, the file, kustomization or chart that has it.
     pub origins: Vec<String>,
-    /// They apply the objects, in the folder of the tests.
-    pub statements: Vec<String>,
+    /// The list `manifests` of `apply_change`, for a script in the folder of the tests.
+    pub entries: Vec<String>,
     pub notes: Vec<String>,
 }
 
@@ -40,9 +40,9 @@ impl Sources {
             let files = &project.root.files;
 
             if KUSTOMIZATIONS.contains(&file_name(&path)) {
-                sources.kustomization(project, parent(&path))?;
+                sources.rendered(project, parent(&path), &Options::default())?;
             } else if KUSTOMIZATIONS.iter().any(|name| files.has_file(&whole.join(name))) {
-                sources.kustomization(project, &path)?;
+                sources.rendered(project, &path, &Options::default())?;
             } else if render::is_chart(files, &whole) {
                 sources.rendered(project, &path, options)?;
             } else if files.has_folder(&whole) && has_delivery(project, &path) {
@@ -56,10 +56,7 @@ impl Sources {
             }
         }
 
-        if !plain.is_empty() {
-            let flags = plain.iter().map(|path| format!("-f {}", argument(project, path)));
-            sources.statements.insert(0, apply(&format!("-R {}", joined(flags, " "))));
-        }
+        sources.entries.splice(..0, plain.iter().map(|path| literal(&from_tests(project, path))));
         Ok(sources)
     }
 
@@ -68,16 +65,7 @@ impl Sources {
         self.origins.resize(self.objects.len(), origin.to_owned());
     }
 
-    fn kustomization(&mut self, project: &Project, folder: &str) -> Result<(), Error> {
-        match kubectl::kustomized(&Layers(&project.root), folder) {
-            Ok(objects) if !objects.iter().any(render::deploys_others) => self.add(folder, objects),
-            _ => return self.rendered(project, folder, &Options::default()),
-        }
-        self.statements.push(apply(&format!("-k {}", argument(project, folder))));
-        Ok(())
-    }
-
-    /// For what kubectl cannot apply.
+    /// For a chart, a kustomization, or a folder of Flux or Argo CD.
     fn rendered(&mut self, project: &Project, path: &str, options: &Options) -> Result<(), Error> {
         let values = options.values.iter().map(|path| within(project, path)).collect::<Result<Vec<_>, _>>()?;
         let mut from_root = options.clone();
@@ -94,12 +82,12 @@ impl Sources {
             ("namespace", options.namespace.as_deref().map(literal)),
         ];
         let keys = joined(keys.into_iter().filter_map(|(key, value)| Some(format!("{key}: {}", value?))), ", ");
-        let map = if keys.is_empty() { keys } else { format!(", #{{ {keys} }}") };
-        self.statements.push(format!("apply(render({}{map}));", literal(&from_tests(project, path))));
+        let path = literal(&from_tests(project, path));
+        self.entries.push(if keys.is_empty() { path } else { format!("#{{ path: {path}, {keys} }}") });
         Ok(())
     }
 
-    /// Returns what kubectl is to apply: the folder, or its manifests one by one if the tests are in it too.
+    /// Returns what the tests apply: the folder, or its manifests one by one if the tests are in it too.
     fn folder(&mut self, project: &Project, folder: &str) -> Result<Vec<String>, Error> {
         let has_tests = project.tests.starts_with(project.root.path.join(folder));
         let is_skipped = |name: &str| has_tests && (name.starts_with('.') || SKIPPED.contains(&name));
@@ -134,18 +122,8 @@ impl Sources {
             ));
             return Ok(manifests);
         }
-        if manifests.len() == paths.len() {
-            return Ok(vec![folder.to_owned()]);
-        }
-
-        // kubectl would fail at the other files, and a list of today's manifests would miss later ones.
-        self.statements.push(format!("apply(render({}));", literal(&from_tests(project, folder))));
-        Ok(Vec::new())
+        Ok(vec![folder.to_owned()])
     }
-}
-
-fn apply(flags: &str) -> String {
-    format!("kubectl({});", literal(&format!("apply {flags}")))
 }
 
 /// Whether a folder has objects of Flux or Argo CD that deploy others.
@@ -193,18 +171,15 @@ fn objects_in(project: &Project, path: &str) -> Result<Option<Vec<Value>>, Error
     let items = |document: Value| {
         if text(&document, "/kind").ends_with("List") { list(&document, "/items").to_vec() } else { vec![document] }
     };
-    Ok(Some(documents.into_iter().flat_map(items).collect()))
+    let mut objects = Vec::from_iter(documents.into_iter().flat_map(items));
+    objects.iter_mut().for_each(render::name_generated_hook);
+    Ok(Some(objects))
 }
 
 /// The settings of tools such as Skaffold and kind have a `kind` too.
 fn is_manifest(document: &Value) -> bool {
     let has_content = document["metadata"].is_object() || document["items"].is_array();
     document["kind"].is_string() && has_content && !text(document, "/apiVersion").starts_with("skaffold/")
-}
-
-/// A path of the project as a word of a command in the tests.
-fn argument(project: &Project, path: &str) -> String {
-    command_line::quoted(&from_tests(project, path))
 }
 
 fn from_tests(project: &Project, path: &str) -> String {
@@ -218,22 +193,4 @@ fn file_name(path: &str) -> &str {
 
 fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or(".", |(folder, _)| folder)
-}
-
-/// The files of the project, for kustomize.
-struct Layers<'a>(&'a Folder);
-
-impl kubectl::Files for Layers<'_> {
-    fn read(&self, path: &str) -> Result<String, String> {
-        self.0.read_manifest(path)
-    }
-
-    fn bytes(&self, path: &str) -> Result<Vec<u8>, String> {
-        self.0.bytes(path)
-    }
-
-    fn list(&self, path: &str) -> Option<Vec<String>> {
-        let entries = self.0.list(Path::new(path)).ok()?;
-        Some(entries.iter().map(|entry| entry.name.to_string_lossy().into_owned()).collect())
-    }
 }

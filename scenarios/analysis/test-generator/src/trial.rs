@@ -12,6 +12,10 @@ use crate::text::joined;
 pub(crate) fn problems(test: &Path) -> Result<Vec<String>, Error> {
     let script = Script::read(test).map_err(|why| Error::unreadable(test.display(), why))?;
     let run = script::run(&script, &Options::default(), Box::new(Unwatched));
+    // The test ends at once if the manifests cannot be installed.
+    if !run.checks.failed.is_empty() {
+        return Ok(run.checks.failed.into_iter().map(|check| check.message).collect());
+    }
     let account = run.session.as_ref().map(|session| session.account()).unwrap_or_default();
 
     let failed = account.failed_commands.iter();

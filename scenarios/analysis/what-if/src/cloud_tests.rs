@@ -137,7 +137,7 @@ fn a_custom_resource_is_scaled_by_its_replica_set_and_objects_are_deleted() {
     let pods = |question: &str| ask(&folder, question).1.world().objects(Kind::Pod).len();
     assert_eq!(["+25%", "3x", "50%"].map(|size| pods(&format!("scale rollout/canary {size}"))), [3, 6, 1]);
     let (deleted, _) = ask(&folder, "delete svc/door rs/canary-5d");
-    assert_eq!(deleted.findings[0].reasons, [Reason::ScaledToZero]);
+    assert_eq!((deleted.level, deleted.deleted.len()), (Level::Safe, 1), "no Service is left: {deleted:#?}");
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use change::{Change, Proposal, Side};
 use import::Saved;
 use import::derive::{self, Prepared};
 use inputs::files::UserFiles;
@@ -19,7 +20,7 @@ use simulation::saved_cluster;
 use simulation::session::{CommonStart, Overrides, Session, Start, StartError};
 use simulation::transcript::Line;
 use verdict::coverage::Unjudged;
-use verdict::text::names;
+use verdict::text::{describe_objection, names};
 use verdict::{Level, Subject, Verdict};
 use wavetank_engine::objects::Kind;
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
@@ -27,17 +28,19 @@ use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
 use crate::nodes::Nodes;
-use crate::objection::short_output;
 use crate::paths::{common_folder, names_from};
 use crate::provisioning::autoscaler;
 pub use crate::provisioning::{Autoscaler, Group};
-use crate::question::Asked;
+use crate::question::changes::{ChangeReader, describe_absent};
+use crate::question::{Asked, Reading};
 use crate::{judging, text};
 
 /// Limit on the virtual time of a question's script: more than an upgrade of 20,000 nodes whose drains all fail.
 const HORIZON: Nanos = 365 * 24 * 3_600_000_000_000;
 /// Time for which a copy of a saved cluster is left alone, as long as most questions last.
 const UNTOUCHED: Nanos = 600_000_000_000;
+/// Maximum number of lines of a failed command that an error quotes.
+const MAX_LINES: usize = 20;
 
 /// What the files of a cluster do not say.
 #[derive(Clone, Debug, Default)]
@@ -107,6 +110,9 @@ pub struct Cluster {
     /// For the charts that a question names.
     #[doc(hidden)]
     pub rendering: render::Options,
+    /// The manifests of a derived cluster as they are written, which are the base of a change that names none.
+    #[doc(hidden)]
+    pub written: render::Rendered,
     pub unjudged: Vec<Unjudged>,
     pub progress: Arc<dyn Progress>,
 }
@@ -138,6 +144,7 @@ impl Cluster {
             unjudged: settings.unjudged.into_iter().chain(inert).collect(),
             policy: settings.policy,
             rendering: render::Options::default(),
+            written: render::Rendered::default(),
             saved: Arc::new(saved),
             derivation,
             options,
@@ -165,26 +172,43 @@ impl Cluster {
         }
     }
 
-    /// Both sides of a change, given as in their files, as this cluster gets them.
+    /// Reads the manifests of a change to this cluster.
     #[doc(hidden)]
-    pub fn prepared(&self, base: &[Value], change: &[Value]) -> Prepared {
-        Prepared::of(&self.saved, self.derivation.as_ref().map(|it| &it.derived), &self.options, base, change)
+    pub fn change_reader(&self) -> ChangeReader {
+        ChangeReader {
+            rendering: self.rendering.clone(),
+            usual_namespace: self.options.namespace.clone(),
+            allows_missing_file: false,
+        }
     }
 
-    /// The same before the cluster is started, which is made to fit the change.
+    /// The change as this cluster gets it, and what is assumed for it. The cluster must not be started yet, because it
+    /// is made to fit the change.
     #[doc(hidden)]
-    pub fn prepare_change(&mut self, base: &[Value], change: &[Value]) -> Prepared {
-        if let Some(saved) = derive::with_stand_ins(&self.saved, base.iter().chain(change), &self.options) {
+    pub fn prepare_and_fit(&mut self, proposal: Proposal) -> (Change, Vec<String>) {
+        let sides = proposal.base.iter().chain([&proposal.manifests, &proposal.deleted]);
+        if let Some(saved) = derive::with_stand_ins(&self.saved, sides.flat_map(|side| &side.objects), &self.options) {
             self.saved = Arc::new(saved);
         }
-        let prepared = self.prepared(base, change);
+
+        let (change, assumed) = self.prepare(proposal);
         if let Some(derivation) = &mut self.derivation {
             derivation
-                .fit(&prepared.change, &mut self.spec)
+                .fit(&[change.provided.as_slice(), &change.manifests].concat(), &mut self.spec)
                 .expect("the project's keys are checked, and derived nodes are valid");
             self.read_nodes();
         }
-        prepared
+        (change, assumed)
+    }
+
+    fn prepare(&self, proposal: Proposal) -> (Change, Vec<String>) {
+        let derived = self.derivation.as_ref().map(|it| &it.derived);
+        let installed = Side::installed(&self.written, &self.saved, self.options.namespace.as_deref());
+        let mut prepare = |base: &[Value], new: &[Value]| Prepared::of(&self.saved, derived, &self.options, base, new);
+
+        let (change, mut assumed) = proposal.prepare(&installed, &mut prepare);
+        assumed.extend(describe_absent(self.objects(), change.deleted.iter()));
+        (change, assumed)
     }
 
     /// For manifests: the line about the cluster that they were applied to.
@@ -199,22 +223,16 @@ impl Cluster {
     }
 
     pub fn read(&self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
-        Asked::read_with(words, self.objects(), &self.nodes, &self.rendering, &mut |base, change| {
-            self.prepared(base, change)
-        })
+        let reader = ChangeReader { allows_missing_file: true, ..self.change_reader() };
+        let reading = Reading::of(words, self.objects(), &self.nodes, &reader)?;
+        Ok(reading.finish(words, |proposal| self.prepare(proposal)))
     }
 
     /// The same, and makes the cluster fit the manifests that the question applies.
     #[doc(hidden)]
     pub fn read_and_fit(&mut self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
-        // Of the questions with manifests, only a deletion looks at the objects.
-        if !words.first().is_some_and(|verb| ["apply", "fit"].contains(&verb.as_ref())) {
-            return self.read(words);
-        }
-        let nodes = self.nodes.clone();
-        Asked::read_with(words, &Saved::default(), &nodes, &self.rendering.clone(), &mut |base, change| {
-            self.prepare_change(base, change)
-        })
+        let reading = Reading::of(words, self.objects(), &self.nodes, &self.change_reader())?;
+        Ok(reading.finish(words, |proposal| self.prepare_and_fit(proposal)))
     }
 
     /// What every answer about the cluster takes for granted, the most decisive first.
@@ -286,6 +304,7 @@ impl Cluster {
                 self.nodes.prefix("spare")
             )
         });
+        let before = if asked.is_change && before.is_empty() { text::SETTLE } else { before };
         let before = format!("{}{before}{}", judging::not_judged(&self.unjudged), more.unwrap_or_default());
         let steps = files + asked.steps().as_str();
         Ok((text::script(&asked.question.text, &spec, &before, &steps, limit), folder))
@@ -456,6 +475,22 @@ impl Fork {
     /// The cluster after these statements, and the verdict on them.
     pub fn after(&self, steps: &str) -> Result<(Ran, Fork), AnswerError> {
         let (ran, session) = self.run(steps)?;
+        // These statements prepare a question, whose answer would be wrong without them.
+        if let Some(refused) = ran.verdict.findings.iter().find(|finding| finding.effect.is_objection()) {
+            let output = describe_objection(&refused.who, &refused.effect);
+            return Err(AnswerError::Command { line: "the change before the question".to_owned(), output });
+        }
+        Ok((ran, self.at(session)))
+    }
+
+    /// The verdict of [`Fork::ask`] on a change, and the cluster once that change has settled.
+    #[doc(hidden)]
+    pub fn make_change(&self, asked: &Asked) -> Result<(Ran, Fork), AnswerError> {
+        let (ran, mut session) = self.ask(asked)?;
+        // The cluster without the change is not given the time in which an autoscaler removes nodes either.
+        if !text::scale_down(&self.start.spec).is_empty() {
+            session = self.run(&asked.question.steps)?.1;
+        }
         Ok((ran, self.at(session)))
     }
 
@@ -524,11 +559,16 @@ impl Fork {
 }
 
 /// The error for a command that has not made its change. kubectl only warns of a misspelt field in a patch.
-pub(crate) fn refused_change(command: &Typed) -> Option<AnswerError> {
+fn refused_change(command: &Typed) -> Option<AnswerError> {
     (is_refused_change(command) || command.report.dropped_fields().next().is_some()).then(|| {
         let line = command.line.split(" <<").next().unwrap_or_default().to_owned();
         AnswerError::Command { line, output: short_output(&command.output) }
     })
+}
+
+/// The output of a failed command, with its long lines cut.
+fn short_output(output: &str) -> String {
+    Vec::from_iter(output.trim().lines().take(MAX_LINES).map(change::shorten_message)).join("\n")
 }
 
 /// A drain that fails or is cut short is an answer; other commands make the change itself.

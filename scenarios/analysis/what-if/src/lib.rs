@@ -7,7 +7,6 @@
 //! * [`cluster`] – runs statements in copies of the cluster; [`answer`] – the answer over all seeds, and its words.
 //! * `provisioning` – what adds nodes there; `derivation` – the cluster for manifests.
 //! * [`patch`] – changes that are made before a question; [`remedy`] – searches for those that help.
-//! * [`delivery`] – makes a change of manifests; [`objection`] – what the API server has against it.
 //! * [`error`] – the errors of this crate.
 
 pub mod answer;
@@ -18,12 +17,10 @@ mod chart_tests;
 #[cfg(test)]
 mod cloud_tests;
 pub mod cluster;
-pub mod delivery;
 mod derivation;
 pub mod error;
 mod judging;
 pub mod nodes;
-pub mod objection;
 pub mod patch;
 mod paths;
 mod provisioning;
@@ -39,7 +36,7 @@ mod upgrade_tests;
 #[cfg(test)]
 mod verdict_tests;
 
-pub use judging::{also_at_minimum, not_judged, unrendered};
+pub use judging::{also_at_minimum, not_judged};
 pub use paths::{common_folder, names_from};
 pub use question::{Asked, EXAMPLES, Question, read};
 pub use text::{SETTLE, list};

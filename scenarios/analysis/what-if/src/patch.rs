@@ -14,22 +14,12 @@ use verdict::text::host;
 
 use crate::error::QuestionError;
 use crate::nodes::Nodes;
-use crate::question::manifests::{identity, subject};
-use crate::text::{JOIN, SETTLE, command_line, kubectl, literal};
+use crate::text::{JOIN, SETTLE, apply_change, command_line, kubectl, literal};
 
 /// The beginning of the comment for more nodes: `# wavetank: add 2 like worker-1`.
 const ADD: &str = "# wavetank: add ";
 /// More nodes in a file are taken for a typing error.
 const MAX_NODES: usize = 1_000;
-/// Fields of `spec` without which a document is no manifest, so that its object must exist.
-const REQUIRED: [(&str, &str); 6] = [
-    ("Deployment", "selector"),
-    ("StatefulSet", "selector"),
-    ("DaemonSet", "selector"),
-    ("PodDisruptionBudget", "selector"),
-    ("HorizontalPodAutoscaler", "scaleTargetRef"),
-    ("CronJob", "jobTemplate"),
-];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
@@ -269,15 +259,20 @@ fn node_steps<'a>(nodes: impl Iterator<Item = (&'a str, usize)>, prefix: &str) -
 /// The statements that make the changes of a file, and let the cluster settle. A document for an object that does not
 /// exist is a manifest. `namespace` is that of documents without one.
 pub fn read(path: &Path, nodes: &Nodes, namespace: Option<&str>) -> Result<String, QuestionError> {
-    Ok(PatchFile::read(path, nodes, namespace)?.steps + SETTLE)
+    let file = PatchFile::read(path, nodes, namespace)?;
+    let mut change = change::Change::default();
+    change.patches = file.patches;
+    let patches = if change.patches.is_empty() { String::new() } else { apply_change(&change) };
+    Ok([&file.node_steps, &patches, SETTLE].concat())
 }
 
 /// A file of patches that was read.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct PatchFile {
-    pub(crate) steps: String,
-    /// The objects by the command line that patches them.
-    patched: BTreeMap<String, Subject>,
+    /// The statements that add the nodes of its comments.
+    pub node_steps: String,
+    pub patches: Vec<Value>,
 }
 
 impl PatchFile {
@@ -293,58 +288,12 @@ impl PatchFile {
             let count = count.parse().ok().filter(|count| *count <= MAX_NODES).ok_or_else(wrong)?;
             more.push((nodes.select(&[like.trim()])?[0].name.as_str(), count));
         }
-        let steps = node_steps(more.into_iter(), &nodes.prefix("patched"));
-        let mut file = PatchFile { steps, ..PatchFile::default() };
+        let node_steps = node_steps(more.into_iter(), &nodes.prefix("patched"));
 
-        let documents = kubectl::yaml_documents(&text).map_err(|why| unreadable(&why.to_string()))?;
-        for mut document in documents.into_iter().filter(|document| !document.is_null()) {
-            let (kind, own_namespace, name) = identity(&document);
-            if kind.is_empty() || name.is_empty() {
-                return Err(unreadable("a patch lacks kind or metadata.name"));
-            }
-            // Its values would be part of a printed script, and of messages.
-            if kind.eq_ignore_ascii_case("Secret") && document["$patch"] != "delete" {
-                return Err(unreadable(&format!("the Secret {name} cannot be patched; apply its manifest instead")));
-            }
-            if let Some(namespace) = namespace.filter(|_| own_namespace.is_empty()) {
-                document["metadata"]["namespace"] = namespace.into();
-            }
-            file.add(&document);
-        }
-
-        if file.steps.is_empty() {
+        let patches = change::read_patches(&text, namespace).map_err(|why| unreadable(&why.to_string()))?;
+        if node_steps.is_empty() && patches.is_empty() {
             return Err(unreadable("it has no patch"));
         }
-        Ok(file)
-    }
-
-    fn add(&mut self, document: &Value) {
-        let (kind, namespace, name) = identity(document);
-        let object = Target::new("", kind, namespace, name);
-        if document["$patch"] == "delete" {
-            return self.steps.push_str(&kubectl(&object.words("delete", &["--wait=false"])));
-        }
-
-        let words = object.words("patch", &["-p", &document.to_string()]);
-        let patch = kubectl(&words);
-        self.patched.insert(format!("kubectl {}", command_line(&words)), subject(document));
-        if REQUIRED.iter().any(|(of, field)| *of == kind && document["spec"][field].is_null()) {
-            return self.steps.push_str(&patch);
-        }
-
-        let get = literal(&command_line(&object.words("get", &["--ignore-not-found", "-o", "name"])));
-        let create = format!("apply({});", literal(&document.to_string()));
-        self.steps +=
-            format!("if kubectl({get}).stdout == \"\" {{\n    {create}\n}} else {{\n    {patch}}}\n").as_str();
-    }
-
-    /// The objects that it patches or creates.
-    pub fn objects(&self) -> impl Iterator<Item = &Subject> {
-        self.patched.values()
-    }
-
-    /// The object that a command of its statements patches.
-    pub(crate) fn object_of(&self, line: &str) -> Option<&Subject> {
-        self.patched.get(line)
+        Ok(PatchFile { node_steps, patches })
     }
 }

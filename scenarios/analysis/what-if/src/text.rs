@@ -1,5 +1,6 @@
 //! The text of scripts: literals, and the frame around the statements of a question.
 
+use change::Change;
 use serde_json::Value;
 use verdict::Level;
 
@@ -49,6 +50,15 @@ pub(crate) fn scale_down(cluster: &Value) -> &'static str {
     } else {
         "run_for(\"20m\");\n"
     }
+}
+
+/// The statement that applies a change.
+pub(crate) fn apply_change(change: &Change) -> String {
+    let mut fields = serde_json::to_value(change).expect("a change is plain data");
+    if let Some(fields) = fields.as_object_mut() {
+        fields.retain(|_, list| list.as_array().is_none_or(|items| !items.is_empty()));
+    }
+    format!("apply_change(#{{ prepared: {} }});\n", literal(&fields.to_string()))
 }
 
 /// Gives the statements of a question the name of its file.

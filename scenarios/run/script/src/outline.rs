@@ -42,6 +42,11 @@ pub enum Item {
 }
 
 impl Outline {
+    /// Notes when the action at this index of `parts` has ended.
+    pub(crate) fn action_ended(&mut self, index: usize, at: Nanos) {
+        self.parts[index].ended = at;
+    }
+
     pub(crate) fn command_ended(&mut self, index: usize, at: Nanos) {
         if let Some(part) = self.parts.iter_mut().rfind(|part| part.item == Item::Command(index)) {
             part.ended = at;

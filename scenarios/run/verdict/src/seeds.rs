@@ -10,7 +10,7 @@ use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::coverage::Coverage;
 use crate::outcome::range::Range;
-use crate::{Finding, Level, Reason, Subject, Verdict};
+use crate::{Effect, Finding, Level, Reason, Subject, Verdict};
 
 /// All that any seed has shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -34,6 +34,9 @@ pub struct Verdicts {
     pub short_reasons: Vec<(Subject, Reason)>,
     /// Number of workloads before the change.
     pub workloads: usize,
+    /// The workloads that the change deletes on purpose.
+    #[doc(hidden)]
+    pub deleted: Vec<Subject>,
 }
 
 /// The findings of all seeds that have the same workload and the same kind of effect.
@@ -62,6 +65,7 @@ impl Verdicts {
             short_before: first.short_before.clone(),
             short_reasons: first.short_reasons.clone(),
             workloads: first.workloads,
+            deleted: first.deleted.clone(),
             ..Verdicts::default()
         };
 
@@ -125,7 +129,11 @@ fn recurring(runs: &[(u64, Verdict)], list: fn(&Verdict) -> &[Finding]) -> Vec<R
             let known = found.entry(&finding.who).or_default();
             let seconds = finding.seconds;
             let is_alike = |one: &&mut Recurring| {
-                discriminant(&one.worst.effect) == discriminant(&finding.effect) && one.worst.level == finding.level
+                let is_same_effect = match &finding.effect {
+                    Effect::UnknownField { .. } => one.worst.effect == finding.effect,
+                    effect => discriminant(&one.worst.effect) == discriminant(effect),
+                };
+                is_same_effect && one.worst.level == finding.level
             };
             let Some(alike) = known.iter_mut().find(is_alike) else {
                 known.push(Recurring { worst: finding.clone(), seed: *seed, runs: 1, range: Range(seconds, seconds) });

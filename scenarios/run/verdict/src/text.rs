@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
+use simulation::duration;
 use simulation::number::counted;
 
 use crate::coverage::{Coverage, Unjudged};
@@ -64,6 +65,10 @@ fn without_findings(all: &Verdicts) -> String {
         1 => " One workload lacked pods already.".to_owned(),
         count => format!(" {count} workloads lacked pods already."),
     };
+    if !all.deleted.is_empty() {
+        let deleted = names(&all.deleted);
+        return format!("Safe: the change deletes {deleted}, and leaves no Service without its pods.{short}");
+    }
     format!("Safe: the change completes, and no workload lacks pods that it had.{short}")
 }
 
@@ -269,6 +274,23 @@ fn harm(one: &Recurring) -> String {
         Effect::ScaleUndone { asked, desired } => format!("{who} is scaled to {asked} and ends with {desired}"),
         Effect::Failed => format!("{who} fails"),
         Effect::Interrupted => format!("{who} loses a pod that is at work"),
+        Effect::Refused { .. } | Effect::UnknownField { .. } | Effect::HookFailed { .. } => {
+            describe_objection(who, effect)
+        }
+    }
+}
+
+/// The sentence for an effect of which [`Effect::is_objection`] holds.
+pub fn describe_objection(who: &Subject, effect: &Effect) -> String {
+    match effect {
+        Effect::Refused { message, .. } => format!("{who} is refused: {message}"),
+        Effect::UnknownField { field } => format!("{who} has the unknown field {field}"),
+        Effect::HookFailed { phase, timeout: None } => format!("the {phase} hook {who} fails, which stops its release"),
+        Effect::HookFailed { phase, timeout: Some(seconds) } => {
+            let time = duration::text(seconds.saturating_mul(1_000_000_000));
+            format!("the {phase} hook {who} does not finish within {time}, which stops its release")
+        }
+        other => unreachable!("{other:?} is about pods"),
     }
 }
 

@@ -75,11 +75,12 @@ impl ClusterOptions {
             render::all(&files, &origin.paths, &options)?.into_iter().map(alone).collect()
         } else {
             let cluster = origin.render(&options, named.change)?;
+            let upgrading = options.upgrading(&cluster);
             let with_cluster = |(name, after)| {
                 let after = Some(after).filter(|_| !named.change.is_empty());
                 Environment { name, cluster: cluster.clone(), before: None, after }
             };
-            render::all(&files, named.change, &options)?.into_iter().map(with_cluster).collect()
+            render::all(&files, named.change, &upgrading)?.into_iter().map(with_cluster).collect()
         };
         Ok(Inputs { environments, ..origin.inputs(&options) })
     }
@@ -108,6 +109,9 @@ impl ClusterOptions {
 
         let options = self.charts.options(&[&origin.paths, &manifests, named.base].concat(), named.namespace)?;
         let mut inputs = origin.inputs(&options);
+        let cluster = (!origin.paths.is_empty()).then(|| origin.render(&options, &[])).transpose()?;
+        let saved = cluster.as_ref().filter(|cluster| cluster.has_saved_cluster());
+        let options = saved.map_or_else(|| options.clone(), |saved| options.upgrading(saved));
         let compared = match revision(&files, named, &manifests[0])? {
             None => render::compare(&files, &manifests, &Base::Paths(named.base), &options)?,
             Some(revision) => {
@@ -124,7 +128,6 @@ impl ClusterOptions {
             }
         };
 
-        let cluster = (!origin.paths.is_empty()).then(|| origin.render(&options, &[])).transpose()?;
         let environment = |Compared { name, before, after, .. }| {
             let cluster = cluster.clone().unwrap_or_else(|| before.clone());
             Environment { name, cluster, before: Some(before), after: Some(after) }

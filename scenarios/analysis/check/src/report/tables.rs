@@ -53,10 +53,8 @@ pub(super) fn workloads(check: &Check) -> Block {
     }
 
     let unjudged = BTreeSet::from_iter(check.coverage.not_judged.iter().map(|one| &one.who));
-    let refused = BTreeSet::from_iter(check.change.iter().flat_map(|it| &it.objections).map(|one| &one.who));
     let cell = |who: &Subject, kind: Kind| match worst.get(&(who, kind)) {
         Some(finding) => verdict(finding),
-        None if kind == Kind::Change && refused.contains(who) => "blocked".to_owned(),
         None if unjudged.contains(who) => "not judged".to_owned(),
         // Only some workloads have a next rollout, and only workloads are hit by failures.
         None if kind == Kind::Rollout || !check.workloads.contains(who) => "–".to_owned(),

@@ -145,9 +145,7 @@ fn of_change(check: &Check, change: &Comparison) -> String {
         return format!("Worse: {}.", effect(change));
     }
 
-    let is_accepted = !change.objections.is_empty()
-        || !change.accepted.is_empty()
-        || change.verdict.accepted.iter().any(|one| one.worst.until_end);
+    let is_accepted = !change.accepted.is_empty() || change.verdict.accepted.iter().any(|one| one.worst.until_end);
     let mut line = if is_accepted {
         "Accepted: the change does only harm that an exception allows.".to_owned()
     } else if check.coverage.not_judged.iter().any(|one| one.is_changed) {

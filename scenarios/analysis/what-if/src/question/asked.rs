@@ -26,6 +26,9 @@ pub struct Asked {
     pub nodes: Vec<String>,
     /// The zones that it takes away as a whole.
     pub zones: Vec<String>,
+    /// Whether it applies or deletes objects. The cluster settles first: what was under way is no effect of the change.
+    #[doc(hidden)]
+    pub is_change: bool,
 }
 
 impl Asked {
@@ -35,7 +38,7 @@ impl Asked {
     }
 
     pub(crate) fn takes_pods(&self) -> bool {
-        !self.nodes.is_empty() || self.question.text.starts_with("apply ")
+        !self.nodes.is_empty() || self.is_change
     }
 }
 

@@ -44,6 +44,7 @@ pub(super) fn asked(places: &[&str], nodes: &[&Node], steps: &str, mut assumed: 
         question: Question { steps, assumed, ..Question::default() },
         nodes,
         zones: zones.map(Into::into).collect(),
+        is_change: false,
     }
 }
 

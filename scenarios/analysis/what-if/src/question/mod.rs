@@ -3,17 +3,19 @@
 //! Numbers and times become settings of the script, so that a sweep can vary them.
 
 mod asked;
+pub mod changes;
 mod machines;
 pub mod manifests;
 mod upgrade;
 mod words;
 mod workloads;
 
+use change::{Change, Proposal, Side};
 use import::Saved;
-use inputs::render;
 use simulation::saved_cluster::Prepared;
 
 pub use self::asked::{Asked, Question};
+use self::changes::{ChangeQuestion, ChangeReader};
 use self::words::Options;
 use crate::error::QuestionError;
 use crate::nodes::Nodes;
@@ -33,58 +35,93 @@ apply -f new.yaml                   create or change objects; also -k FOLDER
 delete pdb/web                      delete objects; also -f FILE
 fit pod.yaml                        is there room for these pods?";
 
-impl Asked {
-    /// Reads a question about a cluster that has these nodes.
-    pub fn read(words: &[impl AsRef<str>], saved: &Saved, nodes: &Nodes) -> Result<Asked, QuestionError> {
-        Asked::read_with(words, saved, nodes, &render::Options::default(), &mut |base, change| {
-            Prepared::of(saved, None, &import::derive::Options::default(), base, change)
-        })
-    }
+/// The first words of the questions.
+pub const VERBS: [&str; 11] =
+    ["drain", "lose", "upgrade", "interrupt", "add", "remove", "replace", "scale", "apply", "delete", "fit"];
 
-    pub(crate) fn read_with(
+/// A question whose words were read.
+pub(crate) enum Reading {
+    Asked(Asked),
+    /// A change, which the cluster has yet to prepare.
+    Change(Box<ChangeQuestion>),
+}
+
+impl Reading {
+    pub fn of(
         words: &[impl AsRef<str>],
         saved: &Saved,
         nodes: &Nodes,
-        rendering: &render::Options,
-        prepare: manifests::Prepare<'_>,
-    ) -> Result<Asked, QuestionError> {
+        reader: &ChangeReader,
+    ) -> Result<Reading, QuestionError> {
         let all: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
         let unknown = || QuestionError::Unknown { text: all.join(" "), examples: EXAMPLES };
         let (plain, mut options) = Options::split(&all).ok_or_else(unknown)?;
         let options = &mut options;
-        let rendering = |namespace: Option<&str>| rendering.clone().in_namespace(namespace);
-        let mut asked = match plain.as_slice() {
-            ["drain", places @ ..] if !places.is_empty() => machines::drain(nodes, places)?,
-            ["remove", places @ ..] if !places.is_empty() => machines::remove(nodes, places)?,
-            ["lose", places @ .., "for", time] if !places.is_empty() => machines::lose(nodes, places, Some(time))?,
-            ["lose", places @ ..] if !places.is_empty() => machines::lose(nodes, places, None)?,
-            ["upgrade"] => upgrade::upgrade(saved, nodes, &["workers"], options)?,
-            ["upgrade", places @ ..] => upgrade::upgrade(saved, nodes, places, options)?,
-            ["interrupt"] => machines::interrupt(nodes, &["spot"], options)?,
-            ["interrupt", places @ ..] => machines::interrupt(nodes, places, options)?,
-            ["add", count, "like", place] => machines::add(nodes, count, place, options)?,
-            ["replace", places @ .., "with", count] if !places.is_empty() => {
-                machines::replace(nodes, places, Some(count), options)?
-            }
-            ["replace", places @ ..] if !places.is_empty() => machines::replace(nodes, places, None, options)?,
-            ["scale", workload, size] => workloads::scale(saved, workload, size, options.take("-n"))?.into(),
-            ["fit", file] => manifests::apply(file, &rendering(options.take("-n")), prepare)?.into(),
-            ["apply"] => {
-                manifests::apply(options.file().ok_or_else(unknown)?, &rendering(options.take("-n")), prepare)?.into()
-            }
+        let change = match plain.as_slice() {
+            ["fit", file] => Some(reader.in_namespace(options.take("-n")).apply(file)?),
+            ["apply"] => Some(reader.in_namespace(options.take("-n")).apply(options.file().ok_or_else(unknown)?)?),
             ["delete"] => {
-                manifests::delete(saved, options.file().ok_or_else(unknown)?, &rendering(options.take("-n")), prepare)?
-                    .into()
+                Some(reader.in_namespace(options.take("-n")).delete_file(options.file().ok_or_else(unknown)?)?)
             }
-            ["delete", objects @ ..] => workloads::delete(saved, objects, options.take("-n"))?.into(),
-            _ => return Err(unknown()),
+            ["delete", objects @ ..] => Some(ChangeQuestion::deleting_named(saved, objects, options.take("-n"))?),
+            _ => None,
+        };
+        let reading = match change {
+            Some(question) => Reading::Change(Box::new(question)),
+            None => Reading::Asked(read_other(&plain, saved, nodes, options)?.ok_or_else(unknown)?),
         };
         if let Some(option) = options.left() {
             return Err(QuestionError::OtherOption { option: option.to_owned(), verb: plain[0].to_owned() });
         }
-        asked.question.text = all.join(" ");
-        Ok(asked)
+        Ok(reading)
     }
+
+    /// `prepare` makes a change for the cluster, and says what it assumes.
+    pub fn finish(self, words: &[impl AsRef<str>], prepare: impl FnOnce(Proposal) -> (Change, Vec<String>)) -> Asked {
+        let mut asked = match self {
+            Reading::Asked(asked) => asked,
+            Reading::Change(question) => question.finish(prepare),
+        };
+        asked.question.text = Vec::from_iter(words.iter().map(AsRef::as_ref)).join(" ");
+        asked
+    }
+}
+
+impl Asked {
+    /// Reads a question about a cluster that has these nodes.
+    pub fn read(words: &[impl AsRef<str>], saved: &Saved, nodes: &Nodes) -> Result<Asked, QuestionError> {
+        let options = import::derive::Options::default();
+        let mut prepare = |base: &[_], change: &[_]| Prepared::of(saved, None, &options, base, change);
+        let reader = ChangeReader { allows_missing_file: true, ..ChangeReader::default() };
+        let reading = Reading::of(words, saved, nodes, &reader)?;
+        Ok(reading.finish(words, |proposal| proposal.prepare(&Side::default(), &mut prepare)))
+    }
+}
+
+/// Reads a question about nodes or the size of a workload; `None` if the words are no such question.
+fn read_other(
+    plain: &[&str],
+    saved: &Saved,
+    nodes: &Nodes,
+    options: &mut Options<'_>,
+) -> Result<Option<Asked>, QuestionError> {
+    Ok(Some(match plain {
+        ["drain", places @ ..] if !places.is_empty() => machines::drain(nodes, places)?,
+        ["remove", places @ ..] if !places.is_empty() => machines::remove(nodes, places)?,
+        ["lose", places @ .., "for", time] if !places.is_empty() => machines::lose(nodes, places, Some(time))?,
+        ["lose", places @ ..] if !places.is_empty() => machines::lose(nodes, places, None)?,
+        ["upgrade"] => upgrade::upgrade(saved, nodes, &["workers"], options)?,
+        ["upgrade", places @ ..] => upgrade::upgrade(saved, nodes, places, options)?,
+        ["interrupt"] => machines::interrupt(nodes, &["spot"], options)?,
+        ["interrupt", places @ ..] => machines::interrupt(nodes, places, options)?,
+        ["add", count, "like", place] => machines::add(nodes, count, place, options)?,
+        ["replace", places @ .., "with", count] if !places.is_empty() => {
+            machines::replace(nodes, places, Some(count), options)?
+        }
+        ["replace", places @ ..] if !places.is_empty() => machines::replace(nodes, places, None, options)?,
+        ["scale", workload, size] => workloads::scale(saved, workload, size, options.take("-n"))?.into(),
+        _ => return Ok(None),
+    }))
 }
 
 /// Reads a question. The error is a sentence for the user.

@@ -1,4 +1,4 @@
-//! Questions that name objects of the cluster: they are scaled or deleted.
+//! Questions that name objects of the cluster: they are scaled, or found for a deletion.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use simulation::kinds;
 
 use super::asked::Question;
 use crate::error::QuestionError;
-use crate::text::{SETTLE, SETTLE_AND_TRY, command_line, kubectl, literal};
+use crate::text::{SETTLE, command_line, literal};
 
 /// More pods are taken for a typing error.
 const MAX_REPLICAS: f64 = 1_000_000.0;
@@ -162,17 +162,4 @@ pub(super) fn objects<'a>(
         only(named(saved, kind, name, namespace), kind, name)
     };
     words.iter().map(object).collect()
-}
-
-/// The statement that deletes an object, if the cluster has it.
-pub(crate) fn deletion(object: &Value) -> String {
-    let group = text(&object["apiVersion"]).split_once('/').map(|(group, _)| format!(".{group}")).unwrap_or_default();
-    let kind = format!("{}{group}", text(&object["kind"]).to_lowercase());
-    let name = text(&object["metadata"]["name"]);
-    kubectl(&["delete", &kind, name, "-n", namespace_of(object), "--ignore-not-found", "--wait=false"])
-}
-
-pub(super) fn delete(saved: &Saved, words: &[&str], namespace: Option<&str>) -> Result<Question, QuestionError> {
-    let steps: String = objects(saved, words, namespace)?.into_iter().map(deletion).collect();
-    Ok(Question { steps: steps + SETTLE_AND_TRY, ..Question::default() })
 }

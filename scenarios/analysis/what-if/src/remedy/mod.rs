@@ -19,7 +19,6 @@ use simulation::assumptions::Assumptions;
 use verdict::seeds::Verdicts;
 use verdict::text::names;
 use verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
-use wavetank_engine::kernel::sort::SharedSort;
 
 use self::facts::Facts;
 pub use self::found::{Advice, Remedies, Remedy};
@@ -379,9 +378,7 @@ impl Search<'_> {
             // The question's verdict leaves out what was missing before it, so that a patch would seem to help by
             // taking pods away.
             let lasting = change.verdict.findings.into_iter().filter(|it| it.until_end && it.level >= Level::Blocked);
-            ran.verdict.findings.extend(lasting);
-            ran.verdict.findings.shared_sort_by(Finding::by_harm);
-            ran.verdict.level = ran.verdict.findings.first().map_or(Level::Safe, |worst| worst.level);
+            ran.verdict.add_findings(lasting);
             ran.assumptions.extend(change.assumptions.all().iter().cloned());
             self.progress.end();
             Ok((ran, stopped))

@@ -92,7 +92,7 @@ fn against_block(reason: &Reason, workload: Option<&Workload<'_>>, facts: &Facts
 
 /// The question has set `wanted` pods, and the autoscaler `desired` ones.
 fn against_undoing(autoscaler: &Value, wanted: i64, desired: i64, asked: &Asked) -> Option<Proposal> {
-    if !asked.question.text.starts_with("scale ") {
+    if asked.is_change {
         return Some(Proposal::advise("leave `replicas` out of its manifest: its autoscaler sets the number"));
     }
     if wanted < desired {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::expansion::{Custom, Expansion};
+use super::expansion::{Custom, Expansion, is_deployed_hook};
 use super::manifest::{Id, id, is_custom, listed, qualified, template};
 use super::{Derived, Inert, Options, detach, missing, pull_local_images, saved_pods, stage};
 use crate::Saved;
@@ -13,12 +13,14 @@ use crate::value::{kind, list, map, put};
 /// Annotation of a pod template whose operator restarts the pods.
 const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
 
-/// Both sides of a change, in the order in which they are applied.
+/// Both sides of a change with their hooks, in the order in which they are applied.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Prepared {
     pub base: Vec<Value>,
     pub change: Vec<Value>,
+    /// What the change needs and lacks, and other tools are assumed to create.
+    pub provided: Vec<Value>,
     pub assumed: Vec<String>,
     /// Objects that are added, changed or removed without an effect here.
     pub inert: Vec<Inert>,
@@ -44,8 +46,11 @@ impl Prepared {
         prepared.assumed.extend(new.stand_ins().filter(|line| derived.is_none_or(|it| !it.assumed.contains(line))));
 
         let custom: Vec<Value> = new.custom.iter().map(|it| it.object.clone()).collect();
-        prepared.base = old.into_manifests(&cluster);
-        prepared.change = new.into_manifests(&cluster);
+        let take_hooks = |side: &mut Expansion| Vec::from_iter(side.hooks.drain(..).filter(is_deployed_hook));
+        let old_hooks = take_hooks(&mut old);
+        let new_hooks = take_hooks(&mut new);
+        prepared.base = [old.into_manifests(&cluster), old_hooks].concat();
+        prepared.change = [new.into_manifests(&cluster), new_hooks].concat();
         missing::fill_empty_secrets(&mut prepared.base);
         missing::fill_empty_secrets(&mut prepared.change);
         if derived.is_some_and(|it| it.has_local_images) {
@@ -66,8 +71,9 @@ impl Prepared {
         prepared
             .assumed
             .extend(names.map(|names| format!("other tools provide what the change needs and lacks: {names}")));
-        prepared.change.extend(provided);
+        prepared.provided = provided;
 
+        prepared.provided.sort_by_cached_key(stage);
         prepared.base.sort_by_cached_key(stage);
         prepared.change.sort_by_cached_key(stage);
         prepared
@@ -107,11 +113,16 @@ impl Prepared {
         let inferred = saved.supposed.iter().filter(|it| it.kind == "RuntimeClass").count();
         let has_runtime_classes = saved.objects.iter().filter(|it| kind(it) == "RuntimeClass").count() > inferred;
 
-        let mut missing = missing::missing(&self.change, &Vec::from_iter(&saved.objects));
+        let around = Vec::from_iter(&saved.objects);
+        // Dumps have no Secrets, and no saved pod shows that those of a hook exist.
+        let hooks = Vec::from_iter(self.change.iter().filter(|it| is_deployed_hook(it)).cloned());
+        let for_hooks = if hooks.is_empty() { Vec::new() } else { missing::missing(&hooks, &around) };
+
+        let mut missing = missing::missing(&self.change, &around);
         missing.retain(|it| match kind(it) {
             "Namespace" => true,
             "RuntimeClass" => !has_runtime_classes,
-            "Secret" => missing::has_maker(it, &makers),
+            "Secret" => missing::has_maker(it, &makers) || for_hooks.iter().any(|wanted| id(wanted) == id(it)),
             _ => false,
         });
         missing
@@ -125,7 +136,11 @@ impl Prepared {
         let around: Vec<&Value> = around.chain(&installed).collect();
 
         let existing: BTreeSet<Id<'_>> = around.iter().map(|it| id(it)).collect();
-        let added: Vec<Value> = self.change.iter().filter(|it| !existing.contains(&id(it))).cloned().collect();
+        // The cluster lacks the Jobs of hooks. What such a hook needed before is assumed, and a new name may be misspelt.
+        let old_hooks = self.base.iter().filter(|it| is_deployed_hook(it) && !existing.contains(&id(it)));
+        let old_hooks: BTreeMap<Id<'_>, &Value> = old_hooks.map(|it| (id(it), it)).collect();
+        let added = self.change.iter().filter(|it| !existing.contains(&id(it)));
+        let added: Vec<Value> = added.map(|it| *old_hooks.get(&id(it)).unwrap_or(&it)).cloned().collect();
         let for_added: BTreeSet<String> = missing::missing(&added, &around).iter().map(qualified).collect();
         let makers: Vec<&Value> = self.change.iter().chain(custom).collect();
 

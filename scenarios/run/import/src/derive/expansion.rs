@@ -1,4 +1,4 @@
-//! Replaces custom resources by what their operators make, and leaves out hooks.
+//! Replaces custom resources by what their operators make, and sets hooks aside.
 //!
 //! Models: the annotations `helm.sh/hook` of Helm and `argocd.argoproj.io/hook` of Argo CD.
 
@@ -20,7 +20,8 @@ const LASTING_HOOKS: [&str; 8] =
 pub(super) struct Expansion {
     pub(super) built_in: Vec<Value>,
     pub(super) custom: Vec<Custom>,
-    pub(super) hooks: Vec<String>,
+    /// Pods and Jobs that are hooks, and all objects of hooks for tests, rollbacks and deletions.
+    pub(super) hooks: Vec<Value>,
 }
 
 pub(super) struct Custom {
@@ -63,7 +64,7 @@ impl Expansion {
         }
 
         let built_in = lasting.into_iter().filter(|it| !is_custom(it) && !replaced.contains(&qualified(it))).collect();
-        let mut expansion = Expansion { built_in, custom, hooks: hooks.iter().map(qualified).collect() };
+        let mut expansion = Expansion { built_in, custom, hooks };
         expansion.separate_names();
         expansion
     }
@@ -125,9 +126,17 @@ fn placed(manifest: &Value, options: &Options) -> Value {
 }
 
 fn is_hook(object: &Value) -> bool {
+    occasions(object).next().is_some() && (matches!(kind(object), "Pod" | "Job") || !is_deployed_hook(object))
+}
+
+/// Whether an installation or an upgrade may run a hook.
+pub(super) fn is_deployed_hook(object: &Value) -> bool {
+    occasions(object).any(|occasion| LASTING_HOOKS.contains(&occasion))
+}
+
+fn occasions(object: &Value) -> impl Iterator<Item = &str> {
     let lists = ["helm.sh/hook", "argocd.argoproj.io/hook"].map(|key| annotation(object, key));
-    let mut hooks = lists.iter().flat_map(|list| list.split(',')).map(str::trim).filter(|it| !it.is_empty()).peekable();
-    hooks.peek().is_some() && (matches!(kind(object), "Pod" | "Job") || !hooks.any(|it| LASTING_HOOKS.contains(&it)))
+    lists.into_iter().flat_map(|list| list.split(',')).map(str::trim).filter(|it| !it.is_empty())
 }
 
 fn undescribed(object: &Value) -> Inert {

@@ -119,8 +119,8 @@ impl Derived {
             expansion.custom.iter().filter_map(|it| it.made.as_ref().err().map(|inert| Inert::clone(inert))).collect();
         let custom: Vec<Value> = expansion.custom.iter().map(|it| it.object.clone()).collect();
         let mut assumed = Vec::from_iter(expansion.stand_ins());
-        assumed
-            .extend(listed(expansion.hooks.clone()).map(|names| format!("hooks succeed, and are left out: {names}")));
+        let hooks = listed(expansion.hooks.iter().map(qualified));
+        assumed.extend(hooks.map(|names| format!("the cluster starts as if these hooks had succeeded: {names}")));
 
         let mut manifests = expansion.into_manifests(&[]);
         assumed.extend(without_namespace(&manifests));

@@ -71,6 +71,7 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
 
     host.session = Some(session);
     host.made_at = Some(call.place());
+    host.cluster_keys = spec;
     Ok(Dynamic::from(Cluster))
 }
 

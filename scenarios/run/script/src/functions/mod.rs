@@ -5,6 +5,7 @@
 
 mod account;
 mod api_server;
+mod change;
 mod chart;
 mod checks;
 mod cluster;
@@ -64,6 +65,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         cluster::FUNCTIONS,
         futures::FUNCTIONS,
         commands::FUNCTIONS,
+        change::FUNCTIONS,
         render::FUNCTIONS,
         terminal::FUNCTIONS,
         requests::FUNCTIONS,

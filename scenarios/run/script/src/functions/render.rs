@@ -27,7 +27,7 @@ fn render(call: &Call<'_>) -> Fallible<Dynamic> {
     let options = match call.args.get(1) {
         None => Options::default(),
         Some(given) => match to_json(given) {
-            Ok(Value::Object(map)) => options(&map)?,
+            Ok(Value::Object(map)) => read_options(&map, "render")?,
             _ => return Err(call.wrong("options", "a map", given).into()),
         },
     };
@@ -38,19 +38,20 @@ fn render(call: &Call<'_>) -> Fallible<Dynamic> {
     Ok(Vec::from_iter(objects.iter().map(api::yaml_text)).join("---\n").into())
 }
 
-fn options(map: &serde_json::Map<String, Value>) -> Result<Options, Problem> {
+/// The options for helm among the arguments of `function`.
+pub(super) fn read_options(map: &serde_json::Map<String, Value>, function: &str) -> Result<Options, Problem> {
     let mut options = Options::default();
     for (key, value) in map {
         let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         let texts: Option<Vec<String>> = items.iter().map(|item| item.as_str().map(str::to_owned)).collect();
-        let mut texts = texts.ok_or_else(|| Problem::new(format!("`{key}` of `render` takes texts")))?;
+        let mut texts = texts.ok_or_else(|| Problem::new(format!("`{key}` of `{function}` takes texts")))?;
         match key.as_str() {
             "values" => options.values = texts.into_iter().map(Into::into).collect(),
             "set" => options.set = texts,
             "release" => options.release = texts.pop(),
             "namespace" => options.namespace = texts.pop(),
             _ => {
-                return Err(Problem::new(format!("`render` has no option `{key}`"))
+                return Err(Problem::new(format!("`{function}` has no option `{key}`"))
                     .hint("write values, set, release or namespace"));
             }
         }

@@ -49,6 +49,8 @@ pub(super) struct Host {
     /// The cluster, once the script has created it.
     pub session: Option<Session>,
     pub made_at: Option<Place>,
+    /// The map from which the cluster was made, with the keys of `wavetank.toml`.
+    pub cluster_keys: serde_json::Value,
     pub transcript: Transcript,
     pub watcher: Box<dyn Watcher>,
     pub options: Options,
@@ -221,6 +223,7 @@ impl Host {
         Host {
             session: None,
             made_at: None,
+            cluster_keys: serde_json::Value::Null,
             transcript: Transcript::new(),
             watcher,
             options,

@@ -2,6 +2,7 @@
 //!
 //! These are only values. The rules that lead to them are in the package `verdict`.
 
+pub mod change;
 pub mod coverage;
 mod name;
 
@@ -9,9 +10,8 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use serde::Serialize;
-use wavetank_reports::account::NodeRefusal;
-use wavetank_reports::account::{Reason, Subject};
+use serde::{Deserialize, Serialize};
+use wavetank_reports::account::{NodeRefusal, Reason, Subject};
 
 pub use self::name::FindingName;
 
@@ -144,7 +144,7 @@ impl Importance {
 }
 
 /// What happened to a workload. For the control plane, the numbers are of nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Effect {
     /// It had no available pod, or fewer than it needs; the control plane had too few nodes to work.
@@ -165,9 +165,21 @@ pub enum Effect {
     Failed,
     /// A Job lost a pod that was at work.
     Interrupted,
+    /// The API server has refused an object of a change. `field` is the first field that its error names.
+    Refused { field: Option<String>, message: String, is_immutable: bool },
+    /// The API server has stored an object of a change without this field.
+    UnknownField { field: String },
+    /// A hook has failed, or has not finished within `timeout`. Its release stops there. [s]
+    HookFailed { phase: String, timeout: Option<u64> },
 }
 
 impl Effect {
+    /// Whether it is about applying a change, and not about the pods of a workload.
+    #[doc(hidden)]
+    pub fn is_objection(&self) -> bool {
+        matches!(self, Effect::Refused { .. } | Effect::UnknownField { .. } | Effect::HookFailed { .. })
+    }
+
     pub fn level(&self) -> Level {
         match self {
             Effect::Down => Level::Outage,

@@ -64,6 +64,7 @@ names! {
     FewerPods "fewer-pods" "fewer pods are available for a while",
     ChangeRefused "change-refused" "the API server refuses an object of a change",
     UnknownField "unknown-field" "a field is misspelt or in the wrong place",
+    HookFails "hook-fails" "a hook fails, and stops its release",
     NotJudged "not-judged" "a workload never ran, or nothing here acts on an object",
 }
 
@@ -83,6 +84,7 @@ impl FindingName {
         // An outage that ends would have happened without the obstacle too.
         let is_kept_away = finding.until_end || finding.level < Level::Outage;
         Some(match reason {
+            _ if finding.effect.is_objection() => return None,
             _ if finding.effect == Effect::Failed => Self::JobFails,
             Reason::ControlPlaneKeptRunning => Self::ControlPlaneDown,
             Reason::Selector { .. } if finding.who.kind == "Service" => Self::ServiceSelectsNothing,
@@ -123,6 +125,9 @@ impl FindingName {
             (Effect::ScaleUndone { .. }, _) => Self::ScaleUndone,
             (Effect::Failed, _) => Self::JobFails,
             (Effect::Interrupted, _) => Self::JobInterrupted,
+            (Effect::Refused { .. }, _) => Self::ChangeRefused,
+            (Effect::UnknownField { .. }, _) => Self::UnknownField,
+            (Effect::HookFailed { .. }, _) => Self::HookFails,
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::findings::{Effect, Finding, FindingName, Level};
 pub struct Exception {
     /// `shop:deployment/*`
     pub object: String,
-    /// `None`: any finding, but not that the object is not judged.
+    /// `None`: any finding about pods; not that the object is refused or not judged, or that a hook fails.
     pub finding: Option<FindingName>,
     /// The worst that is accepted.
     pub level: Option<Level>,
@@ -74,7 +74,7 @@ impl Exception {
     /// Whether it accepts such a finding about one of its objects.
     #[doc(hidden)]
     pub fn covers(&self, finding: &Finding) -> bool {
-        self.finding.is_none_or(|name| name == finding.name)
+        self.finding.map_or(!finding.effect.is_objection(), |name| name == finding.name)
             && self.level.is_none_or(|worst| finding.level <= worst)
             && self.during.is_none_or(|during| during == During::of(finding))
     }

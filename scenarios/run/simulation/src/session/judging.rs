@@ -12,6 +12,7 @@ use wavetank_reports::account::{Reason, Subject, Workload};
 use super::observer::Observer;
 use super::{Exit, Nanos, Session};
 use crate::findings::Finding;
+use crate::findings::change::AppliedChange;
 use crate::findings::coverage::Unjudged;
 use crate::policy::Policy;
 
@@ -23,6 +24,7 @@ const SCALE_DOWN: Nanos = 240 * SYNC;
 pub struct Judging {
     pub policy: Arc<Policy>,
     pub unjudged: Vec<Unjudged>,
+    pub change: AppliedChange,
     /// In a copy at the minimum: the workloads that were scaled down, with their pods.
     pub lowered: BTreeMap<Subject, i64>,
     /// What such a copy has shown.
@@ -44,6 +46,7 @@ impl Judging {
         self.unjudged.iter_mut().for_each(|one| one.is_changed = false);
         self.at_minimum.clear();
         self.tried.clear();
+        self.change = AppliedChange::default();
         self
     }
 }

@@ -1,7 +1,7 @@
 //! What a change has done to a cluster: where its pods went, what is missing, and for how long.
 //!
-//! Compares two copies of a session that have the same past. [`simulation::session::follower`] counts available pods from
-//! the fork on.
+//! Compares two copies of a session that have the same past. [`simulation::session::follower`] counts available pods
+//! from the fork on.
 
 pub mod chart;
 pub mod range;

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use wavetank_reports::account::Reason;
+
 use super::Outcome;
 use super::range::{Range, Ranges};
 use crate::resilience::table;
@@ -53,7 +55,7 @@ pub fn tables(all: &Ranges) -> String {
         let _ = writeln!(out, "\nWithout a node:");
         for (why, (pods, seeds)) in &all.pending {
             let some = if *seeds < all.runs { format!(" (in {seeds} of {} seeds)", all.runs) } else { String::new() };
-            let _ = writeln!(out, "  {}{some}: {why}", crate::text::names(pods));
+            let _ = writeln!(out, "  {}{some}: {why}", Reason::names(pods));
         }
     }
     if !all.blocked.is_empty() {

@@ -9,7 +9,6 @@ use super::coverage::Unjudged;
 use super::inventory::Inventory;
 use super::periods::spans_since;
 use super::{Finding, Reason, Subject, roles, rollout, templates};
-use crate::text;
 
 /// The namespaces in which `like` installs pods. They are not the user's, and so no evidence.
 const OF_INSTALLER: [&str; 3] = ["kube-system", "local-path-storage", "kube-flannel"];
@@ -21,11 +20,13 @@ pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unj
     let is_installed = inventory.session.world().setup().like.is_some();
 
     let mut judged = 0;
-    let mut unjudged = inventory.session.judging().unjudged.clone();
+    let judging = inventory.session.judging();
+    let mut unjudged = [judging.unjudged.as_slice(), &judging.change.unjudged].concat();
     let new_pods = inventory.pods.keys().copied().filter(|who| who.kind == "Pod");
     for who in BTreeSet::from_iter(inventory.followed.keys().chain(new_pods)) {
         let is_changed = is_changed(inventory, who);
-        if is_installed && !is_changed && OF_INSTALLER.contains(&&*who.namespace) {
+        let is_of_installer = is_installed && !is_changed && OF_INSTALLER.contains(&&*who.namespace);
+        if is_of_installer || judging.change.hooks.contains(who) {
             continue;
         }
 
@@ -61,7 +62,7 @@ pub(super) fn warnings(inventory: &Inventory) -> Vec<String> {
         routes.extend(inventory.changed(kind, "/spec").into_iter().chain(inventory.deleted(kind)));
     }
 
-    let warning = || format!("the verdict is about pods, not about requests through {}", text::names(&routes));
+    let warning = || format!("the verdict is about pods, not about requests through {}", Reason::names(&routes));
     Vec::from_iter((!routes.is_empty()).then(warning))
 }
 

@@ -3,10 +3,11 @@
 //! * `inventory` – the workloads, with their Services and budgets; `roles` – what is known of common programs.
 //! * `judge` – the findings of each workload, with `periods`, `rollout` and `selectors`.
 //! * `service` – counts the pods of a service together, against what it needs; `needs` – tells that before a run.
-//! * `templates` – tries those that the cluster would use only later.
+//! * `change` – the findings about a change itself; `templates` – tries those that the cluster would use only later.
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
 
 mod acceptance;
+mod change;
 mod evidence;
 mod inventory;
 mod judge;
@@ -58,6 +59,9 @@ pub struct Verdict {
     pub short_reasons: Vec<(Subject, Reason)>,
     /// Number of workloads before the change.
     pub workloads: usize,
+    /// The workloads that the change deletes on purpose.
+    #[doc(hidden)]
+    pub deleted: Vec<Subject>,
 }
 
 impl Verdict {
@@ -93,13 +97,23 @@ impl Verdict {
                 possible_quorums,
                 selectors::warnings(inventory),
                 evidence::warnings(inventory),
+                session.judging().change.warnings.clone(),
             ]
             .concat(),
             exceptions: acceptance.exceptions,
             short_reasons: short.clone().filter_map(|(who, _)| why(who)).collect(),
             short_before: short.map(|(who, _)| who.clone()).collect(),
             workloads: causes.before.initial.len(),
+            deleted: change::list_deleted_workloads(inventory),
         })
+    }
+
+    /// Adds the findings of another run, such as the change that came before this one.
+    #[doc(hidden)]
+    pub fn add_findings(&mut self, others: impl IntoIterator<Item = Finding>) {
+        self.findings.extend(others);
+        self.findings.shared_sort_by(Finding::by_harm);
+        self.level = self.findings.first().map_or(Level::Safe, |worst| worst.level);
     }
 
     /// The name of its level, or `not-judged` for a `safe` without evidence.
@@ -137,7 +151,8 @@ pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
     for mut finding in named_findings(&Inventory::of(copy, &causes)) {
         finding.at_minimum = copy.judging().lowered.get(&finding.who).copied();
         // There the autoscaler undoes any scaling, since it is held.
-        if finding.at_minimum.is_some() && finding.is_serious() && finding.name != FindingName::ScaleUndone {
+        let is_of_size = finding.name != FindingName::ScaleUndone && !finding.effect.is_objection();
+        if finding.at_minimum.is_some() && finding.is_serious() && is_of_size {
             session.judging_mut().at_minimum.push(finding);
         }
     }
@@ -145,6 +160,7 @@ pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
 
 fn named_findings(inventory: &Inventory) -> Vec<Finding> {
     let mut findings = judge::findings(inventory);
+    change::adjust_findings(inventory, &mut findings);
     for finding in &mut findings {
         finding.name = FindingName::of(finding);
         finding.importance = roles::importance(inventory, &finding.who);

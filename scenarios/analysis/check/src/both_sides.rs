@@ -2,19 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::{Change, Plan};
 use serde_json::{Value, json};
 use verdict::text::names;
 use verdict::{Finding, Reason, Subject};
 use wavetank_engine::objects::{self, json as api_json};
 use what_if::cluster::{Cluster, Fork};
-use what_if::delivery::Delivery;
 use what_if::error::AnswerError;
 use what_if::nodes::Nodes;
-use what_if::question::manifests::restart;
-use what_if::{Asked, Question, SETTLE};
+use what_if::question::changes::{ask_about, restart};
+use what_if::{Asked, SETTLE};
 
-use crate::comparison::{Comparison, Side};
-use crate::deletion;
+use crate::comparison::{Comparison, Objection, Side};
 use crate::placement::Placement;
 use crate::plan::{Failure, Kind, Scope};
 use crate::reach::Reach;
@@ -25,8 +24,10 @@ const WITH_ROLLOUTS: [objects::Kind; 3] =
 
 /// A change whose effect on the failures is wanted.
 #[derive(Clone, Debug, Default)]
-pub struct Change {
-    pub delivery: Delivery,
+pub struct BothSides {
+    pub change: Change,
+    /// Statements that add nodes before the change.
+    pub node_steps: String,
     pub assumed: Vec<String>,
     /// Whether its base has any object or chart.
     pub has_base: bool,
@@ -34,7 +35,7 @@ pub struct Change {
     pub counts_added: bool,
 }
 
-impl Change {
+impl BothSides {
     /// The failures after the change, and their comparison with those before it.
     pub(crate) fn tried(
         &self,
@@ -44,36 +45,26 @@ impl Change {
     ) -> Result<(Survey, Comparison), CheckError> {
         // What was under way when the cluster was saved is no effect of the change.
         let (settled, old) = Fork::all_after(forks, SETTLE)?;
-        let commands = self.delivery.commands(&old[0]);
-        let mut objections = Vec::new();
-        let (mut runs, new) = Fork::all_changed(&old, |fork| {
-            let (ran, changed, own) = commands.run(fork)?;
-            objections = own;
-            Ok((ran, changed))
-        })?;
-        for objection in &mut objections {
-            let exception = cluster.policy.exceptions.iter().find(|one| objection.is_accepted_by(one));
-            objection.accepted = exception.map(|one| one.reason.clone());
-        }
+        let plan = Plan::of(&self.change, &old[0].session());
+        let is_empty = plan.is_empty() && self.node_steps.is_empty();
+        let mut asked = ask_about(&self.change);
+        asked.question.steps.insert_str(0, &self.node_steps);
+        let (runs, new) = Fork::all_changed(&old, |fork| fork.make_change(&asked))?;
 
         let existing = old[0].workloads();
         let remaining = new[0].workloads();
-        let deleted = &existing - &remaining;
-        let abandoned = deletion::abandoned_services(&self.delivery, &deleted, &old[0], &new[0]);
-        runs.iter_mut().for_each(|ran| deletion::judge(&mut ran.verdict, &deleted, &abandoned));
-        let asked = Asked::from(Question { steps: commands.steps(), ..Question::default() });
         let making = Tried::of(Failure { kind: Kind::Change, question: "the change".to_owned() }, asked, &old, runs);
 
         let mut comparison = Comparison {
-            objects: commands.objects(),
-            created: commands.created(),
-            is_empty: commands.is_empty(),
+            objects: plan.list_objects(),
+            created: plan.list_created(),
+            is_empty,
             has_base: self.has_base,
             verdict: making.verdict.clone(),
             always_interrupted: always_interrupted(&making, &old)?,
-            objections,
+            objections: making.findings().filter_map(|one| Objection::of(&one.worst)).collect(),
             exceptions_before: settled[0].verdict.exceptions.clone(),
-            deleted: deleted.into_iter().collect(),
+            deleted: existing.difference(&remaining).cloned().collect(),
             ..Comparison::default()
         };
         let next_rollouts = if scope.kinds.is_empty() { next_rollouts(&comparison, &old, &new)? } else { None };
@@ -85,7 +76,7 @@ impl Change {
         let shortcuts = Shortcuts { may_omit: &|who| !reach.has_workload(who), known: BTreeMap::new() };
         let mut after = Survey::with(cluster, &new, scope, &shortcuts)?;
         let mut before =
-            if commands.is_empty() { after.clone() } else { without_change(cluster, &old, scope, &reach, &mut after)? };
+            if is_empty { after.clone() } else { without_change(cluster, &old, scope, &reach, &mut after)? };
         after.plan.assumed.extend(of_new_nodes(&cluster.nodes, &new[0]));
         if let Some((without, with)) = next_rollouts {
             before.rollouts.push(without);
@@ -130,7 +121,8 @@ fn without_change(
 
 /// The workloads that the change interrupts for a while, and that a mere restart interrupts no less.
 fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>, AnswerError> {
-    let serious = || making.verdict.findings.iter().map(|one| &one.worst).filter(|finding| finding.is_serious());
+    let is_about_pods = |finding: &&Finding| finding.is_serious() && !finding.effect.is_objection();
+    let serious = || making.verdict.findings.iter().map(|one| &one.worst).filter(is_about_pods);
     let is_of_rollout = |finding: &Finding| !finding.until_end && finding.reasons.contains(&Reason::Deleted);
     let mut interrupted = BTreeSet::from_iter(serious().filter(|it| is_of_rollout(it)).map(|it| it.who.clone()));
     interrupted.retain(|who| strategy(&old[0], who).is_some());
@@ -140,8 +132,9 @@ fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>,
 
     let control = rollout(&interrupted, old)?;
     for finding in serious() {
+        let is_as_often = |other: &Finding| other.at_minimum.is_none() || finding.at_minimum.is_some();
         let is_as_bad =
-            |other: &Finding| other.who == finding.who && other.level >= finding.level && other.at_minimum.is_none();
+            |other: &Finding| other.who == finding.who && other.level >= finding.level && is_as_often(other);
         if !is_of_rollout(finding) || !control.findings().any(|one| is_as_bad(&one.worst)) {
             interrupted.remove(&finding.who);
         }

@@ -1,0 +1,91 @@
+//! A change as the user has written it, and the [`Change`] that it becomes for one cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use import::derive::Prepared;
+use inputs::render::Release;
+use serde_json::{Value, json};
+use simulation::findings::coverage::Unjudged;
+use wavetank_reports::account::Subject;
+
+use crate::manifest::subject;
+use crate::secrets::review_secrets;
+use crate::side::Side;
+use crate::value::{Change, ReleaseObjects};
+
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Proposal {
+    /// The manifests before the change, if the user has named them.
+    pub base: Option<Side>,
+    pub manifests: Side,
+    pub deleted: Side,
+    pub patches: Vec<Value>,
+}
+
+impl Proposal {
+    /// The change for a cluster that was saved, or derived from the manifests `installed`; also what is assumed for it.
+    ///
+    /// `prepare` gets a base and new manifests, and adds what operators and other tools make of them. Its last call is
+    /// about the manifests that are applied.
+    pub fn prepare(
+        self,
+        installed: &Side,
+        prepare: &mut dyn FnMut(&[Value], &[Value]) -> Prepared,
+    ) -> (Change, Vec<String>) {
+        // The manifests of a derived cluster are the base that the user need not name again.
+        let base = self.base.unwrap_or_else(|| installed.select_base_of(&self.manifests));
+        let has_deletions = !self.deleted.objects.is_empty();
+        let removal = if has_deletions { prepare(&self.deleted.objects, &[]) } else { Prepared::default() };
+        let prepared = prepare(&base.objects, &self.manifests.objects);
+
+        let inert = prepared.inert.iter().chain(&removal.inert).map(Unjudged::from);
+        let unrendered = self.manifests.unrendered.iter().chain(&self.deleted.unrendered).cloned();
+        let mut change = Change {
+            releases: group_by_release(&base, &self.manifests),
+            not_judged: inert.chain(unrendered).collect(),
+            base: prepared.base,
+            manifests: prepared.change,
+            provided: prepared.provided,
+            deleted: removal.base,
+            patches: self.patches,
+            objections: Vec::new(),
+        };
+        review_secrets(&base.secrets, &self.manifests.secrets, &mut change);
+        (change, [self.manifests.left_out, prepared.assumed, self.deleted.left_out].concat())
+    }
+
+    /// The change for a cluster that a script has made. Only namespaces are provided, as by `--create-namespace`.
+    pub fn as_written(self) -> Change {
+        let objects = &self.manifests.objects;
+        let own = objects.iter().filter(|object| object["kind"] == "Namespace").map(|object| subject(object).name);
+        let present = BTreeSet::from_iter(own.chain([String::new()]));
+        let missing = &BTreeSet::from_iter(objects.iter().map(|object| subject(object).namespace)) - &present;
+        let to_namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+
+        let base = self.base.unwrap_or_default();
+        Change {
+            releases: group_by_release(&base, &self.manifests),
+            provided: missing.into_iter().map(to_namespace).collect(),
+            base: base.objects,
+            manifests: self.manifests.objects,
+            deleted: self.deleted.objects,
+            patches: self.patches,
+            ..Change::default()
+        }
+    }
+}
+
+/// A release has the settings that it has after the change, also for the objects that only its base has.
+fn group_by_release(base: &Side, new: &Side) -> Vec<ReleaseObjects> {
+    let mut settings = BTreeMap::<&str, &Release>::new();
+    let mut names = BTreeMap::<&Subject, &str>::new();
+    for (who, release) in base.releases.iter().chain(&new.releases) {
+        settings.insert(&release.name, release);
+        names.insert(who, &release.name);
+    }
+
+    let mut objects = BTreeMap::<&str, Vec<Subject>>::new();
+    names.into_iter().for_each(|(who, name)| objects.entry(name).or_default().push(who.clone()));
+    objects.into_iter().map(|(name, objects)| ReleaseObjects { release: settings[name].clone(), objects }).collect()
+}

@@ -1,0 +1,58 @@
+//! A change as a value, which a script can carry as JSON.
+
+use inputs::render::Release;
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::{Value, json};
+use simulation::findings::change::Objection;
+use simulation::findings::coverage::Unjudged;
+use wavetank_reports::account::Subject;
+
+use crate::hooks::{is_hook, runs_pods};
+
+/// Everything that is needed to apply a change. [`Proposal`](crate::Proposal) makes one from the user's files.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Change {
+    /// The manifests before the change, as far as they are known. Objects and fields that only they have are removed.
+    pub base: Vec<Value>,
+    /// The manifests after the change, with their hooks.
+    pub manifests: Vec<Value>,
+    /// What other tools are assumed to have created for these manifests.
+    pub provided: Vec<Value>,
+    /// Further objects to delete.
+    pub deleted: Vec<Value>,
+    /// Strategic merge patches, as kustomize takes them. They are made last.
+    pub patches: Vec<Value>,
+    /// The objects that no release lists are deployed together, as one more release.
+    pub releases: Vec<ReleaseObjects>,
+    /// What the API server has against Secrets as they are written. The manifests do not have their values.
+    pub objections: Vec<Objection>,
+    /// The parts of the change that cannot be tried.
+    #[serde(serialize_with = "serialize_unjudged")]
+    pub not_judged: Vec<Unjudged>,
+}
+
+impl Change {
+    /// Leaves out the hooks that are Jobs or Pods. The other hooks stay, since workloads may need them.
+    pub fn skip_hook_pods(&mut self) {
+        for side in [&mut self.base, &mut self.manifests] {
+            side.retain(|manifest| !is_hook(manifest) || !runs_pods(manifest));
+        }
+    }
+}
+
+/// Without the fields that only a verdict may set, and that cannot be read back.
+fn serialize_unjudged<S: Serializer>(all: &[Unjudged], serializer: S) -> Result<S::Ok, S::Error> {
+    let to_map =
+        |one: &Unjudged| json!({"who": one.who, "why": one.why, "add": one.add, "is_workload": one.is_workload});
+    serializer.collect_seq(all.iter().map(to_map))
+}
+
+/// A release with the objects that it has before or after the change.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReleaseObjects {
+    pub release: Release,
+    pub objects: Vec<Subject>,
+}

@@ -1,0 +1,45 @@
+//! What has happened while a change was applied. These are facts; the package `verdict` decides how bad they are.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use wavetank_reports::account::{Reason, Subject};
+
+use super::Effect;
+use super::coverage::Unjudged;
+
+/// All changes that were applied since the cluster was copied.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct AppliedChange {
+    pub objections: Vec<Objection>,
+    /// The objects that a change has deleted on purpose.
+    pub deleted: BTreeSet<Subject>,
+    /// The updated objects whose manifests set no `replicas`, before or after the change.
+    pub without_replicas: BTreeSet<Subject>,
+    /// The hooks that were started. Their pods are no workloads.
+    pub hooks: BTreeSet<Subject>,
+    /// What fails without the change too, and so could not be tried.
+    pub unjudged: Vec<Unjudged>,
+    pub warnings: Vec<String>,
+}
+
+/// Why an object of a change is not in the cluster as its author has written it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Objection {
+    pub who: Subject,
+    /// One for which [`Effect::is_objection`] holds.
+    pub effect: Effect,
+    /// For a hook: what has kept its pods from succeeding.
+    pub reasons: Vec<Reason>,
+}
+
+impl AppliedChange {
+    pub fn append(&mut self, later: AppliedChange) {
+        self.objections.extend(later.objections);
+        self.deleted.extend(later.deleted);
+        self.without_replicas.extend(later.without_replicas);
+        self.hooks.extend(later.hooks);
+        self.unjudged.extend(later.unjudged);
+        self.warnings.extend(later.warnings);
+    }
+}

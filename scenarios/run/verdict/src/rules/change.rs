@@ -1,0 +1,51 @@
+//! The findings about a change itself: what was refused, hooks that fail, and Services whose workload it deletes.
+//!
+//! A change that deletes a workload is taken to mean that. It is an outage only if a Service is left without pods.
+
+use wavetank_engine::objects::{Kind, Pod};
+
+use super::inventory::{Group, Inventory};
+use super::{Effect, Finding, Reason, Subject};
+
+/// Replaces the findings about hooks and deleted workloads by those about the change.
+pub(super) fn adjust_findings(inventory: &Inventory, findings: &mut Vec<Finding>) {
+    let change = &inventory.session.judging().change;
+    let abandoned = Vec::from_iter(inventory.groups.iter().filter(|group| is_abandoned(inventory, group)));
+
+    // A workload whose pods were preempted is gone too, but not as intended.
+    let is_intended = |why: &Reason| matches!(why, Reason::Deleted | Reason::ScaledToZero);
+    findings.retain(|finding| {
+        let is_deleted = change.deleted.contains(&finding.who) && finding.reasons.iter().any(is_intended);
+        let is_replaced = abandoned.iter().any(|service| service.who == finding.who);
+        // Replacing such a workload resets its size. Its autoscaler then undoes nothing that anyone has asked for.
+        let is_reset =
+            matches!(finding.effect, Effect::ScaleUndone { .. }) && change.without_replicas.contains(&finding.who);
+        !is_deleted && !is_replaced && !is_reset && !change.hooks.contains(&finding.who)
+    });
+
+    for service in abandoned {
+        let reasons = vec![Reason::Selector { selector: service.selector.to_string() }];
+        findings.push(Finding::lasting(&service.who, Effect::Down, reasons));
+    }
+    for objection in &change.objections {
+        findings.push(Finding::lasting(&objection.who, objection.effect.clone(), objection.reasons.clone()));
+    }
+}
+
+/// The workloads that the change has deleted.
+pub(super) fn list_deleted_workloads(inventory: &Inventory) -> Vec<Subject> {
+    let deleted = inventory.session.judging().change.deleted.iter();
+    deleted.filter(|who| who.kind != "Job" && inventory.causes.before.initial.contains_key(who)).cloned().collect()
+}
+
+/// Whether a Service has lost its last pods with a workload that the change has deleted.
+fn is_abandoned(inventory: &Inventory, group: &Group) -> bool {
+    let selects = |pod: &Pod| *pod.meta.namespace == *group.who.namespace && group.selector.matches(&pod.meta.labels);
+    let deleted = inventory.session.judging().change.deleted.iter().filter(|who| who.kind != "Job");
+    let mut deleted_pods = deleted.filter_map(|who| inventory.causes.before.pods.get(who)).flatten();
+    let mut staying = inventory.causes.pods.iter().map(|notes| notes.pod).filter(|pod| pod.active());
+
+    group.object.kind() == Kind::Service
+        && deleted_pods.any(|pod| pod.as_pod().is_some_and(selects))
+        && !staying.any(selects)
+}
