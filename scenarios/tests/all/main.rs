@@ -7,6 +7,7 @@ mod architecture;
 mod assumptions;
 mod built_in_types;
 mod causes;
+mod changes;
 mod check;
 mod client_options;
 mod clusters;

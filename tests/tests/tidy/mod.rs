@@ -5,6 +5,7 @@ mod counts;
 mod dependencies;
 mod files;
 mod left_out;
+mod levels;
 mod machine;
 mod modules;
 mod sources;
