@@ -155,7 +155,7 @@ fn the_label_of_a_fault_gives_its_kind_and_targets() {
 #[test]
 fn a_run_of_an_earlier_version_gets_the_values_that_its_account_lacks() {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/snapshots/account-1");
-    let copy = |name: &str| fs::read_to_string(stored.join(name)).unwrap();
+    let copy = |name: &str| String::from_utf8(fs::read(stored.join(name)).unwrap()).unwrap();
     let old = Folder::outside_of_repositories();
     old.write("out/a/trace.jsonl", &copy("trace.jsonl"));
     old.write(FILE, &copy("account.json"));

@@ -73,17 +73,9 @@ impl<'a> Plan<'a> {
             }
         }
 
-        for manifest in &change.provided {
-            // A Secret that is assumed already may need a further key.
-            let is_new = find_stored(session, manifest).is_none();
-            if is_new || manifest["kind"] != "Namespace" {
-                plan.writes.push(Write { manifest, base: None, release: 0, precedes_hooks: true, is_new });
-            }
-        }
         for manifest in &change.manifests {
             plan.add_manifest(session, manifest, base.remove(&id(manifest)), find_release(manifest));
         }
-        plan.writes.sort_by_key(|write| stage(write.manifest));
 
         let is_stored = |object: &&Value| find_stored(session, object).is_some();
         let removed = change.base.iter().rev().filter(|old| base.contains_key(&id(old)) && !has_option(old, &KEPT));
@@ -92,7 +84,22 @@ impl<'a> Plan<'a> {
 
         plan.pruned.iter().for_each(|(release, _)| plan.releases[*release].is_changed = true);
         plan.releases.iter_mut().for_each(|release| release.is_changed |= release.hooks != release.base_hooks);
+
+        if !plan.writes.is_empty() || plan.releases.iter().any(|release| release.is_changed) {
+            plan.add_provided(session);
+        }
+        plan.writes.sort_by_key(|write| stage(write.manifest));
         plan
+    }
+
+    fn add_provided(&mut self, session: &Session) {
+        for manifest in &self.change.provided {
+            // A Secret that is assumed already may need a further key.
+            let is_new = find_stored(session, manifest).is_none();
+            if is_new || manifest["kind"] != "Namespace" {
+                self.writes.push(Write { manifest, base: None, release: 0, precedes_hooks: true, is_new });
+            }
+        }
     }
 
     fn add_manifest(&mut self, session: &Session, manifest: &'a Value, base: Option<&'a Value>, index: usize) {

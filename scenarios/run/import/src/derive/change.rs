@@ -145,7 +145,9 @@ impl Prepared {
         let makers: Vec<&Value> = self.change.iter().chain(custom).collect();
 
         let mut needed = Vec::new();
-        for mut object in missing::missing(&self.change, &around) {
+        // The old hooks run too if a new one fails, to see whether that is the change's fault.
+        let users = Vec::from_iter(self.change.iter().chain(old_hooks.values().copied()).cloned());
+        for mut object in missing::missing(&users, &around) {
             let known = provided.get(&id(&object)).copied();
             let is_assumed = match (known, kind(&object)) {
                 (Some(known), _) => map(&object["data"]).any(|(key, _)| known["data"][key].is_null()),

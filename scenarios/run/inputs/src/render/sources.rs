@@ -48,19 +48,29 @@ pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String
 
 /// Reads a saved cluster from files and folders that a script names.
 pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
-    render_in(folder, names).map_err(|error| error.to_string())?.whole()
+    let rendered = locate(folder, names).and_then(|paths| for_import(Tree::of_script(folder), &paths));
+    rendered.map_err(|error| error.to_string())?.whole()
 }
 
-/// The same files before `import` has read them.
+/// The same files as they are written, with the values of their Secrets and the releases of their objects.
 pub fn render_in(folder: &Folder, names: &[&str]) -> Result<Rendered, RenderError> {
+    let units = discovery::units(
+        &mut Tree::of_script(folder),
+        &locate(folder, names)?,
+        &Options::default(),
+        Reading::Manifests,
+    );
+    units.map(environments::first)
+}
+
+fn locate(folder: &Folder, names: &[&str]) -> Result<Vec<PathBuf>, RenderError> {
     if names.contains(&DASH) {
         let why = format!("a script cannot read {INPUT}; save the cluster in a file beside it, and name that");
         return Err(RenderError::Unsupported(why));
     }
     let path =
         |name: &&str| folder.path_to_read(name.as_ref()).map_err(|why| RenderError::unreadable(name.as_ref(), why));
-    let paths = names.iter().map(path).collect::<Result<Vec<_>, _>>()?;
-    for_import(Tree::of_script(folder), &paths)
+    names.iter().map(path).collect()
 }
 
 /// The first of these names that is a kustomization which a script in `folder` cannot build. Unlike the command line, a

@@ -5,6 +5,7 @@
 use wavetank_engine::objects::{Kind, Pod};
 
 use super::inventory::{Group, Inventory};
+use super::periods::{Periods, spans_since};
 use super::{Effect, Finding, Reason, Subject};
 
 /// Replaces the findings about hooks and deleted workloads by those about the change.
@@ -17,11 +18,16 @@ pub(super) fn adjust_findings(inventory: &Inventory, findings: &mut Vec<Finding>
     findings.retain(|finding| {
         let is_deleted = change.deleted.contains(&finding.who) && finding.reasons.iter().any(is_intended);
         let is_replaced = abandoned.iter().any(|service| service.who == finding.who);
-        // Replacing such a workload resets its size. Its autoscaler then undoes nothing that anyone has asked for.
-        let is_reset =
-            matches!(finding.effect, Effect::ScaleUndone { .. }) && change.without_replicas.contains(&finding.who);
-        !is_deleted && !is_replaced && !is_reset && !change.hooks.contains(&finding.who)
+        !is_deleted && !is_replaced && !change.hooks.contains(&finding.who)
     });
+
+    // Replacing a workload whose manifest has no `replicas` resets its size. Its autoscaler then undoes nothing that
+    // anyone has asked for, but pods are missing for a while.
+    for finding in findings.iter_mut().filter(|finding| change.without_replicas.contains(&finding.who)) {
+        if let Effect::ScaleUndone { asked, desired } = finding.effect {
+            *finding = describe_reset(inventory, finding, asked, desired);
+        }
+    }
 
     for service in abandoned {
         let reasons = vec![Reason::Selector { selector: service.selector.to_string() }];
@@ -30,6 +36,15 @@ pub(super) fn adjust_findings(inventory: &Inventory, findings: &mut Vec<Finding>
     for objection in &change.objections {
         findings.push(Finding::lasting(&objection.who, objection.effect.clone(), objection.reasons.clone()));
     }
+}
+
+fn describe_reset(inventory: &Inventory, undone: &Finding, lowest: i64, desired: i64) -> Finding {
+    let followed = inventory.followed[&undone.who];
+    let mut fewer = Periods::default();
+    for (length, _, available) in spans_since(followed, inventory.causes.before.since, inventory.session.now()) {
+        fewer.add(available < desired, length);
+    }
+    fewer.finding(&undone.who, Effect::Fewer { available: lowest, desired }, undone.reasons.clone())
 }
 
 /// The workloads that the change has deleted.

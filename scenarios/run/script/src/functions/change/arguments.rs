@@ -78,7 +78,7 @@ impl ClusterFiles {
             None => {
                 let names = Vec::from_iter(list_items(&keys["from"]).iter().filter_map(Value::as_str));
                 let rendered = render::sources::render_in(folder, &names).map_err(|why| wrong(why.to_string()))?;
-                let saved = rendered.whole().map_err(wrong)?;
+                let saved = render::sources::read_in(folder, &names).map_err(wrong)?;
                 (rendered, Arc::new(saved))
             }
         };
