@@ -29,7 +29,7 @@ pub(crate) fn by_version(flow: &Flow, zero: Instant, end: u64) -> Option<Request
     })
 }
 
-/// At most [`MAX_BUCKETS`] periods of one width. The last includes the rest, which alone may be too short for a rate.
+/// At most `MAX_BUCKETS` periods of one width. The last includes the rest, which alone may be too short for a rate.
 pub fn windows(flow: &Flow, zero: Instant, end: u64) -> (Duration, Vec<(u64, u64)>) {
     let history = &flow.history;
     let buckets = history.buckets().len();

@@ -45,7 +45,7 @@ pub struct Baseline {
     pub placed: BTreeMap<Subject, i64>,
     /// The active pods of each workload.
     pub pods: BTreeMap<Subject, Vec<Arc<Object>>>,
-    /// The objects of the [`COMPARED`] kinds.
+    /// The objects of the `COMPARED` kinds.
     pub originals: BTreeMap<(Kind, Key), Arc<Object>>,
     /// Workloads with a pod that crashes again and again, or is on a node that has failed. Such a pod is not available
     /// in `initial`.
