@@ -188,7 +188,7 @@ impl Entry {
         let keys = field.map_or_else(Vec::new, split_field);
         Entry {
             level: Some(one.worst.level),
-            text: what_and_why(one),
+            text: one.worst.reasons.iter().fold(what(one), |text, reason| format!("{text}: {reason}")),
             place: places.in_patches(who, &keys).or_else(|| places.of(who, &keys)),
             accepted: one.worst.accepted.clone(),
             ..entry

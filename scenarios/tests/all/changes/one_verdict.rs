@@ -59,7 +59,7 @@ fn ask_script(folder: &Folder, name: &str, text: &str) -> String {
 }
 
 /// The verdict of each way that can express the change from `old` to `new`.
-fn ask_in_every_way(folder: &Folder, old: &Objects, new: &Objects) -> Vec<(String, String)> {
+fn ask_in_every_way(folder: &Folder, old: &Objects, new: &Objects, is_installable: bool) -> Vec<(String, String)> {
     let removed = Vec::from_iter(old.iter().filter(|(key, _)| !new.contains_key(*key)).map(|(_, object)| object));
     let to_name =
         |it: &&Value| format!("{}/{}", it["kind"].as_str().unwrap(), it["metadata"]["name"].as_str().unwrap());
@@ -98,6 +98,14 @@ fn ask_in_every_way(folder: &Folder, old: &Objects, new: &Objects) -> Vec<(Strin
         let script = format!("{start} let before = fork(); apply_change(#{{ {keys} }}); settle(); try_templates();");
         verdicts.push((keys, ask_script(folder, "own.rhai", &script)));
     }
+
+    let script = r#"import "lib/app" as app; app::create_cluster(); app::deploy(); let before = fork();
+        apply_change(#{ manifests: "../new", base: "../old" }); run_for("11m"); try_templates();"#;
+    // Generated tests stop at once if the old manifests cannot be installed.
+    if is_installable {
+        folder.run("new --tests-for old").ends(0);
+        verdicts.push(("generated tests".to_owned(), ask_script(folder, "tests/upgrade.rhai", script)));
+    }
     verdicts
 }
 
@@ -112,7 +120,7 @@ fn check_table(name: &str, is_asked: impl Fn(usize) -> bool) -> usize {
     for (place, row) in rows {
         let old = edit(&application, &row["before"]);
         let folder = Folder::new(&format!("changes-{name}-{place}"));
-        for (way, verdict) in ask_in_every_way(&folder, &old, &edit(&old, &row["after"])) {
+        for (way, verdict) in ask_in_every_way(&folder, &old, &edit(&old, &row["after"]), row["installable"] != false) {
             if verdict != row["verdict"] {
                 wrong.push(format!("{}: expected {}, but got \"{verdict}\" from {way}", row["name"], row["verdict"]));
             }

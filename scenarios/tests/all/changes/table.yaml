@@ -2,6 +2,7 @@
 #
 # `before` and `after` edit the objects of `application`; `after` edits the result of `before`. A key is the name of an
 # object and a path in it, and `null` removes what it names. `verdict` is the level and the names of serious findings.
+# `installable: false` says that the API server refuses a part of `before`.
 application:
   web:
     apiVersion: apps/v1
@@ -67,8 +68,9 @@ changes:
 
   - {name: negative replicas, after: {web/spec/replicas: -1}, verdict: blocked change-refused}
   - {name: a misspelt field, after: {web/spec/replica: 2}, verdict: blocked unknown-field}
-  - {name: a field that was misspelt before, before: {web/spec/replica: 2}, after: *image, verdict: safe}
+  - {name: a field that was misspelt before, before: {web/spec/replica: 2}, after: *image, verdict: safe, installable: false}
   - name: an object that was refused before
+    installable: false
     before: {worker: *worker, worker/spec/replicas: -1}
     after: {worker/spec/replicas: -2}
     verdict: not-judged
