@@ -18,7 +18,7 @@ fn only_the_verdict_sets_a_level() {
     let users =
         sources().iter().filter(|source| source.name.starts_with("scenarios/") && source.module_file().is_some());
     let (allowed, others): (Vec<_>, Vec<_>) = users
-        .filter(|source| source.text.contains("verdict") && sets_level.is_match(&source.code()))
+        .filter(|source| source.text.contains("verdict::") && sets_level.is_match(&source.code()))
         .partition(|source| ALLOWED.iter().any(|start| source.name.starts_with(start)));
 
     assert!(!allowed.is_empty(), "the search finds nothing");

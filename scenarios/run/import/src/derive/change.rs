@@ -136,7 +136,7 @@ impl Prepared {
         let around: Vec<&Value> = around.chain(&installed).collect();
 
         let existing: BTreeSet<Id<'_>> = around.iter().map(|it| id(it)).collect();
-        // The cluster lacks the Jobs of hooks. What such a hook needed before is assumed, and a new name may be misspelt.
+        // The cluster lacks the Jobs of hooks. What such a hook needed before is assumed; a new name may be a typo.
         let old_hooks = self.base.iter().filter(|it| is_deployed_hook(it) && !existing.contains(&id(it)));
         let old_hooks: BTreeMap<Id<'_>, &Value> = old_hooks.map(|it| (id(it), it)).collect();
         let added = self.change.iter().filter(|it| !existing.contains(&id(it)));
