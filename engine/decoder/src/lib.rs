@@ -6,7 +6,7 @@
 //! upstream, and fields that Go always writes are added.
 //!
 //! k8s-openapi's readers are generic, and take minutes to optimise for speed. They are compiled here, once, with light
-//! optimisation: see [`Decode`] and [`valid`].
+//! optimisation: see [`Decode`] and [`valid`]. Only the profile `packaged` spends those minutes.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/runtime/serializer/json/json.go, sigs.k8s.io/json.
 //! Left out, in the limits as "which of two decoding errors is reported": a quantity error after a type error (Go
