@@ -9,6 +9,7 @@ mod determinism;
 mod etcd_store;
 mod explore;
 mod kubectl_answers;
+mod kubelet_timelines;
 mod lab_scripts;
 mod lessons;
 mod library;
