@@ -77,9 +77,17 @@ with_variable() {
 
 stop_slurm() {
   for node in 1 2 3; do lose_node "node-$node"; done
-  kill $(with_variable "SLURM_CONF=$SLURM_CONF") 2>/dev/null || true
-  # They write their state before they end.
-  wait_until 20 "Slurm has ended" eval '[ -z "$(with_variable "SLURM_CONF=$SLURM_CONF")" ]'
+  wait_until 20 "Slurm has ended" kill_rest_of_slurm
+}
+
+# Succeeds once no process is left. The supervisor of a task ignores SIGTERM while it waits for its lost node, and a
+# process may have started another since the last look. Nobody needs the state that they would write before their end.
+kill_rest_of_slurm() {
+  local rest
+  rest=$(with_variable "SLURM_CONF=$SLURM_CONF")
+  [ -n "$rest" ] || return 0
+  kill -9 $rest 2>/dev/null
+  return 1
 }
 
 # wait_until SECONDS WHAT COMMAND…
