@@ -12,8 +12,8 @@
 use super::node::own_labels;
 use super::preemption::Short;
 use super::state::workers::Totals;
-use super::state::{PodWorker, Rejection, Stage};
-use super::{Context, Kubelet, Outcome, Purpose, memory, phase, pod_of, static_pods, sysctls};
+use super::state::{PodWorker, Progress, Rejection, Stage};
+use super::{Context, Kubelet, Outcome, Purpose, memory, pod_of, static_pods, sysctls};
 use kernel::Duration;
 use kernel::sort::SharedSort;
 use objects::event::EventType;
@@ -158,7 +158,7 @@ impl Kubelet {
     pub(super) fn readmit(&mut self, setup: &Setup, out: &mut Effects) {
         let Some(labels) = self.node.labels.clone().filter(|_| self.informer.synced()) else { return };
         let found = std::mem::take(&mut self.to_readmit);
-        let runs = |worker: &&PodWorker| worker.stage == Stage::Containers && !phase::of(worker).terminal();
+        let runs = |worker: &&PodWorker| worker.stage == Stage::Active;
         let mut pods: Vec<&Pod> =
             found.iter().filter_map(|uid| self.pods.get(uid)).filter(runs).map(PodWorker::pod).collect();
         // Critical pods would preempt older ones.
@@ -291,11 +291,12 @@ impl PodWorker {
         let message = rejection.message.as_str().into();
         ctx.recorder.record(agent, regarding, EventType::Warning, reason, message, ctx.out);
         self.rejection = Some(Box::new(rejection));
-        if self.stage == Stage::Containers {
-            return self.stop_all(ORPHAN_GRACE, ctx);
+        if self.stage == Stage::Active {
+            self.request_termination(ORPHAN_GRACE, ctx);
+        } else {
+            (self.admitted, self.stage, self.status.progress) =
+                (Some(ctx.now()), Stage::Terminated, Progress::Finished);
         }
-        self.admitted = Some(ctx.now());
-        self.stage = Stage::Terminated;
         self.report_now(ctx);
     }
 }

@@ -74,7 +74,7 @@ impl Kubelet {
         }
         let status = &pod.status;
         let mut worker = PodWorker::new(object.clone());
-        (worker.stage, worker.reported_stage) = (Stage::Containers, Stage::Containers);
+        (worker.stage, worker.has_volumes, worker.status.has_sandbox) = (Stage::Active, true, true);
         (worker.admitted, worker.sandbox, worker.ip) = (status.start_time, true, status.pod_ip);
         let mut number = self.containers;
         for (containers, statuses) in
@@ -88,7 +88,7 @@ impl Kubelet {
             }
         }
         self.containers = number;
-        worker.initialized = true;
+        worker.initialized = worker.containers.iter().any(|it| it.runs() || it.exit_code().is_some());
         self.pods.insert(worker.uid, worker);
     }
 }
@@ -102,7 +102,8 @@ impl Container {
             ContainerState::Running { started } => {
                 self.run = Run::Running { started: *started, id, ready: status.ready };
                 let begun = started.moved(-setup.calendar);
-                self.program = ContainerRun { begun, number, up: true, listens: begun, ..ContainerRun::default() };
+                self.program =
+                    ContainerRun { begun, number, is_seen: true, up: true, listens: begun, ..ContainerRun::default() };
                 self.program.described = setup.kubelet.images.described_server(&self.image).cloned();
             }
             ContainerState::Terminated { exit_code, reason, started, finished, container_id, .. } => {
@@ -111,8 +112,11 @@ impl Container {
                 self.program = ContainerRun { number, over: true, ..ContainerRun::default() };
             }
             ContainerState::Waiting { reason, message } => {
-                self.run = Run::Waiting { reason: reason.clone(), message: message.clone() };
-                self.crashes.waits = true;
+                // One that only waits for its turn starts when the init containers have completed.
+                if &**reason != "PodInitializing" {
+                    self.set_failure(reason.clone(), message.clone());
+                    self.stays_as_saved = true;
+                }
             }
         }
     }

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1 as api;
 use protocol::kubelet::PodEvent;
 
 use super::program::{self, Program};
-use super::state::{Ending, KILLED, PodWorker, Run};
+use super::state::{Ending, KILLED, PodWorker};
 use super::{Context, inside, memory};
 use kernel::{Duration, Instant};
 use objects::text::common;
@@ -130,7 +130,7 @@ impl PodWorker {
     /// Schedules the end of the n-th container, unless it ends earlier.
     pub(super) fn ends_by(&mut self, n: usize, ending: Ending, ctx: &mut Context<'_, '_>) {
         let program = &mut self.container_mut(n).program;
-        if program.ending.is_some_and(|known| known.at <= ending.at) {
+        if program.finished.is_some() || program.ending.is_some_and(|known| known.at <= ending.at) {
             return;
         }
         program.ending = Some(ending);
@@ -180,15 +180,13 @@ impl PodWorker {
 
     /// The time from SIGTERM to the end of the n-th container, if its program obeys at once.
     fn time_to_stop(&self, n: usize, ctx: &Context<'_, '_>) -> Duration {
-        // The containers of a terminating pod end together.
-        let address = if self.ends_as_a_whole(n) { 0 } else { 1 + self.turn(n) };
-        ctx.draw(&ctx.setup.profile.kubelet.termination, "termination", self.pod(), address)
+        ctx.draw(&ctx.setup.profile.kubelet.termination, "termination", self.pod(), self.turn(n))
     }
 
     /// The end of the n-th container's run with this number, if it has ended.
     pub(super) fn has_ended(&self, n: usize, number: u32, now: Instant) -> Option<Ending> {
         let container = self.containers().nth(n)?;
-        let alive = matches!(container.run, Run::Running { .. }) && container.program.number == number;
+        let alive = container.runs() && container.program.number == number;
         container.program.ending.filter(|ending| alive && ending.at <= now)
     }
 }

@@ -7,30 +7,18 @@
 //! (computePodActions, getTargetID); the error of a target that does not run is containerd's
 //! (internal/cri/server/helpers.go, validateTargetContainer).
 
-use super::Context;
-use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage};
+use super::state::{EphemeralContainer, PodWorker, Run};
 use objects::json::container_id;
 
 impl PodWorker {
-    /// The next ephemeral container to start: `due` says whether one can.
-    pub(super) fn next_ephemeral(&self, due: impl Fn(&Container, usize) -> bool) -> Option<usize> {
-        let mut numbered = self.ephemeral.iter().zip(self.first_ephemeral()..);
-        numbered.find(|(it, n)| due(&it.container, *n)).map(|(_, n)| n)
-    }
-
-    /// The pod may have got more ephemeral containers: starts them.
-    pub(super) fn look_at_ephemeral(&mut self, ctx: &mut Context<'_, '_>) {
-        let all = EphemeralContainer::all(self.pod());
-        let is_new = |it: &EphemeralContainer| self.ephemeral.iter().all(|old| old.spec.name != it.spec.name);
-        let more: Vec<_> = all.into_iter().filter(is_new).collect();
-        if more.is_empty() {
+    /// Takes over the ephemeral containers that were added to the pod's spec.
+    pub(super) fn add_ephemeral_containers(&mut self) {
+        if self.pod().spec.api.ephemeral_containers.as_ref().is_none_or(|all| all.len() == self.ephemeral.len()) {
             return;
         }
+        let is_new = |it: &EphemeralContainer| self.ephemeral.iter().all(|old| old.spec.name != it.spec.name);
+        let more: Vec<_> = EphemeralContainer::all(self.pod()).into_iter().filter(is_new).collect();
         self.ephemeral.extend(more);
-        self.report_soon(ctx);
-        if self.stage == Stage::Containers && self.current.is_none() {
-            self.start_next(ctx);
-        }
     }
 
     /// Why the n-th container cannot join the processes of its target: reason and message.
@@ -53,7 +41,7 @@ impl PodWorker {
             return Some(("CreateContainerConfigError", format!("unable to find target container {name}")));
         };
         // The runtime chooses a new id for each attempt.
-        let own = id(kernel::hash_words(&[self.uid.0 as u64, n as u64, self.tries]));
+        let own = id(kernel::hash_words(&[self.uid.0 as u64, n as u64, self.tries.into()]));
         let why = format!("container \"{}\" is not running - in state CONTAINER_EXITED", id(ended));
         let message = format!("failed to generate container \"{own}\" spec: invalid target container: {why}");
         Some(("CreateContainerError", message))

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 use super::ranking::{self, Candidate};
 use super::state::{PodTermination, PodWorker, Rejection, Stage};
-use super::{Context, Kubelet, KubeletEvent, phase, pod_of, static_pods};
+use super::{Context, Kubelet, KubeletEvent, pod_of, static_pods};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::pod_terms::{Effect, QosClass, Taint, tolerations};
@@ -233,9 +233,7 @@ impl Kubelet {
     /// The pods that can be evicted, in this order.
     fn candidates(&self, signal: Signal, now: Instant) -> Vec<Candidate> {
         // Pods that have ended use no resources any more (filterOutInactivePods).
-        let alive = |worker: &&PodWorker| {
-            (Stage::Admitted..Stage::Terminating).contains(&worker.stage) && !phase::of(worker).terminal()
-        };
+        let alive = |worker: &&PodWorker| worker.stage == Stage::Active;
         let candidate = |worker: &PodWorker| {
             let terms = &pod_of(&worker.object).spec.terms;
             let request = match signal {

@@ -96,7 +96,8 @@ impl Health {
         if at < program.listens {
             return (Some(if asks { Outcome::Refused } else { Outcome::Fail("".into()) }), program.listens);
         }
-        if asks && program.signalled.is_some_and(|signalled| signalled <= at) && !program.drains {
+        let has_exited = program.over && program.ending.is_some_and(|ending| ending.at <= at);
+        if asks && (has_exited || program.signalled.is_some_and(|signalled| signalled <= at) && !program.drains) {
             return (Some(Outcome::Refused), Instant::NEVER);
         }
         self.set(which, program, at)

@@ -25,7 +25,7 @@ use super::listening::{DRAINS, LISTENS_AFTER};
 use super::probes;
 use super::program::{self, STOP, annotation_of};
 use super::records::{POST_START, hook_result};
-use super::state::{PodWorker, Run, Stage};
+use super::state::{PodWorker, Step, SyncError};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 
@@ -81,12 +81,12 @@ impl PodWorker {
         Hook::of(handler, self.locate(n).1.listens(now))
     }
 
-    /// Starts the n-th container's postStart hook. No other container of the pod is started until it ends.
+    /// Starts the n-th container's postStart hook. The sync waits for it.
     pub(super) fn begin_post_start(&mut self, n: usize, hook: Hook, ctx: &mut Context<'_, '_>) {
         let program = &mut self.container_mut(n).program;
         program.hooked = true;
         let number = program.number;
-        self.current = Some(n);
+        self.syncs.wait_for(Step::PostStartHook(n));
         if self.requests(n, Own::PostStart, ctx) {
             return self.send_request(n, Own::PostStart, ctx);
         }
@@ -111,8 +111,7 @@ impl PodWorker {
     /// The n-th container's postStart hook has ended.
     pub(super) fn post_started(&mut self, n: usize, number: u32, ctx: &mut Context<'_, '_>) {
         let container = self.locate(n).1;
-        let alive = matches!(container.run, Run::Running { .. }) && container.program.number == number;
-        if !alive || !container.program.hooked {
+        if container.program.number != number || self.syncs.step() != Some(Step::PostStartHook(n)) {
             return;
         }
         let begun = container.program.begun;
@@ -123,19 +122,17 @@ impl PodWorker {
         self.end_post_start(n, hook_result(ok), ctx);
     }
 
-    pub(super) fn end_post_start(&mut self, n: usize, result: ContainerStep, ctx: &mut Context<'_, '_>) {
+    fn end_post_start(&mut self, n: usize, result: ContainerStep, ctx: &mut Context<'_, '_>) {
         self.note_step(n, result, POST_START, ctx);
         self.container_mut(n).program.hooked = false;
-        self.current = None;
-        if result == ContainerStep::HookFailed {
-            self.container_mut(n).program.hook_failed = true;
-            self.event(EventType::Warning, "FailedPostStartHook", "PostStartHook failed".to_owned(), n, ctx);
-            self.kill(n, Some("FailedPostStartHook".to_owned()), self.grace_of_spec().max(0) as u64, false, ctx);
-        } else {
-            self.container_started(n, ctx);
-            self.report_soon(ctx);
+        if result != ContainerStep::HookFailed {
+            return self.continue_sync(ctx);
         }
-        self.start_next(ctx);
+        self.event(EventType::Warning, "FailedPostStartHook", "PostStartHook failed".to_owned(), n, ctx);
+        self.container_mut(n).set_failure("PostStartHookError", "PostStartHook failed");
+        self.syncs.fail(SyncError::Other);
+        self.syncs.wait_for(Step::Kill(n));
+        self.kill(n, Some("FailedPostStartHook".to_owned()), self.grace_of_spec(), false, ctx);
     }
 }
 
@@ -195,11 +192,9 @@ impl PodWorker {
 
         let result = hook_result(matches!(reply, Reply::Http(_)));
         match own {
-            Own::PostStart if self.locate(n).1.program.hooked && self.stage < Stage::Terminating => {
-                self.end_post_start(n, result, ctx)
-            }
-            Own::PreStop => self.end_pre_stop(n, result, ctx),
-            Own::PostStart | Own::Probe(_) => {}
+            Own::PostStart if self.syncs.step() == Some(Step::PostStartHook(n)) => self.end_post_start(n, result, ctx),
+            Own::PreStop if self.syncs.step().is_some() => self.end_pre_stop(n, result, ctx),
+            Own::PostStart | Own::PreStop | Own::Probe(_) => {}
         }
     }
 }

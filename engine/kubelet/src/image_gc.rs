@@ -55,7 +55,7 @@ impl Kubelet {
 
     /// Deletes every image that no container on the node uses.
     pub(super) fn delete_unused_images(&mut self, setup: &Setup, now: Instant) {
-        self.mark_used(now, |worker| worker.stage < Stage::Terminated);
+        self.mark_used(now, |worker| worker.stage < Stage::Terminated || worker.has_completed);
         self.free(u64::MAX, setup, now);
     }
 

@@ -1,9 +1,9 @@
 //! The kubelet: registers its node, renews its lease, reports its status, and runs the pods bound to it.
 //!
 //! Reading order: `node` (registration, lease, status), `state` (what it knows about a pod), `admission`, `pod_worker`
-//! (the lifecycle of a pod), `volumes` and `needs` (prerequisites of its containers), `pulls` and `images`,
-//! `containers` (starting them), `ephemeral`, `hooks`, `probes`, `restart`, `resize`, `termination`, `status` and
-//! `phase` (the reported status), `report` (batching and sending it), `outage` (what remains after the end of the
+//! (the syncs of a pod) with `relist` and `pod_actions`. The actions of a sync are in `volumes` and `needs`, `pulls` and
+//! `images`, `containers`, `ephemeral`, `hooks`, `restart`, `resize` and `termination`. Then `probes`, `status` and
+//! `phase` (the reported status), `report` (sending it), `usage`, `outage` (what remains after the end of the
 //! process, or of the machine), `adoption` (saved nodes and pods), `other_watches` (only counted). Programs in
 //! containers: `container_run` (when a program ends), `program` (predicts what its command does), `inside` (simulates
 //! it), `listening`, `ports`, `health`, `memory`, `cpu`, `load`, `logs`, with annotations (`schedule`); `components`
@@ -16,7 +16,6 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
 //! config/config.go, images/image_manager.go.
-//! Left out, in the limits as "notices an exit at once": PLEG's polling, once a second.
 
 mod admission;
 mod adoption;
@@ -49,6 +48,7 @@ mod node_disk;
 mod other_watches;
 mod outage;
 mod phase;
+mod pod_actions;
 mod pod_network;
 mod pod_termination;
 mod pod_worker;
@@ -61,6 +61,7 @@ pub mod program_override;
 mod pulls;
 mod ranking;
 mod records;
+mod relist;
 mod report;
 mod resize;
 mod resources;
@@ -75,6 +76,7 @@ mod status;
 mod sysctls;
 mod system_oom;
 mod termination;
+mod usage;
 mod view;
 mod volumes;
 
@@ -92,6 +94,7 @@ pub use self::other_watches::visit as visit_configuration;
 use self::outage::LostContainers;
 pub use self::precedents::Precedents;
 use self::program_override::StandingOverride;
+use self::relist::Relist;
 use self::shutdown::ShuttingDown;
 use self::state::workers::Workers;
 use self::state::{PodWorker, Stage};
@@ -124,6 +127,7 @@ pub struct Kubelet {
     other_watches: OtherWatches,
     node: NodeState,
     pods: Workers,
+    relist: Relist,
     /// Events of containers while no kubelet ran.
     missed_events: Vec<(Uid, PodEvent)>,
     /// Containers that ended with the machine's power, as recorded on its disk.
@@ -195,6 +199,8 @@ pub(crate) struct Context<'a, 'b> {
     out: &'b mut Effects,
     index: u32,
     boots: u32,
+    relist: Relist,
+    runtime_runs: bool,
     connection: &'a mut Connection,
     recorder: &'a mut Recorder,
     images: &'a mut Images,
@@ -222,6 +228,7 @@ impl Kubelet {
             other_watches: OtherWatches::default(),
             node: NodeState::new(index),
             pods: Workers::default(),
+            relist: Relist::of_node(&name, setup),
             missed_events: Vec::new(),
             lost_containers: BTreeMap::new(),
             to_readmit: Vec::new(),
@@ -457,11 +464,11 @@ impl Kubelet {
                 worker.remember(lost, second(out.wall()));
             }
             self.pods.insert(uid, worker);
-            self.with_worker(uid, setup, out, PodWorker::seen);
+            self.with_worker(uid, setup, out, PodWorker::await_admission);
         }
         let mut resizes = false;
         self.with_worker(uid, setup, out, |worker, ctx| {
-            worker.updated(object, ctx);
+            worker.update_pod(object, ctx);
             resizes = worker.resize.is_some();
         });
         self.resizes |= resizes;
@@ -514,6 +521,8 @@ impl Kubelet {
             out,
             index: self.index,
             boots: self.boots,
+            relist: self.relist,
+            runtime_runs: self.runtime_down.is_none(),
             connection: &mut self.connection,
             recorder: &mut self.recorder,
             images: &mut self.images,
@@ -526,6 +535,9 @@ impl Kubelet {
         let found = self.pods.change(uid, |worker| {
             let before = setup.metrics_server.is_some().then(|| worker.at_work());
             work(worker, &mut ctx);
+            if self.running {
+                worker.assert_nothing_is_forgotten();
+            }
             if let Some(before) = before {
                 let after = worker.at_work();
                 if after != before {

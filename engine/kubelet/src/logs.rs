@@ -48,13 +48,15 @@ impl PodWorker {
         let (meta, program) = (self.meta_of(n), &container.program);
         let ended = program.ending.map_or(now, |ending| ending.at.min(now));
         if previous {
-            let earlier = match (&container.run, &container.last) {
-                (Run::Waiting { .. }, Some(_)) if program.number > 0 => {
-                    Some((program.begun, ended, &program.printed, program.prints))
-                }
-                (_, Some(_)) => {
-                    container.earlier.as_deref().map(|log| (log.begun, log.ended, &log.printed, log.simulated))
-                }
+            // While the container waits for its next run, the run that has ended is the previous one.
+            let is_last_state = match container.run {
+                Run::Waiting => program.number > 0,
+                Run::Ended { .. } => container.failure.is_some(),
+                Run::Running { .. } => false,
+            };
+            let earlier = match &container.last {
+                _ if is_last_state => Some((program.begun, ended, &program.printed, program.prints)),
+                Some(_) => container.earlier.as_deref().map(|log| (log.begun, log.ended, &log.printed, log.simulated)),
                 _ => None,
             };
             let missing = || format!("previous terminated container {name:?} in pod {pod:?} not found");
@@ -63,10 +65,10 @@ impl PodWorker {
         }
         match &container.run {
             Run::Running { .. } if program.hooked => Err(waits(container, pod, "ContainerCreating")),
-            Run::Waiting { reason, .. } if container.last.is_none() || program.number == 0 => {
+            Run::Waiting if container.last.is_none() || program.number == 0 => {
                 let init = !self.init_containers.is_empty();
                 let usual = if init { "PodInitializing" } else { "ContainerCreating" };
-                Err(waits(container, pod, if reason.is_empty() { usual } else { reason }))
+                Err(waits(container, pod, container.failure.as_ref().map_or(usual, |failure| &failure.reason)))
             }
             _ => Ok(lines((spec, meta), (program.begun, ended), &program.printed, program.prints, wanted)),
         }

@@ -2,7 +2,7 @@
 //!
 //! Models: nothing of Kubernetes; it stands for CoreDNS with the Corefile of kubeadm, and for NodeLocal DNSCache.
 
-use super::state::{Ending, KILLED, PodWorker, Run, Stage};
+use super::state::{Ending, KILLED, PodWorker, Stage};
 use super::{Kubelet, memory};
 use kernel::{Duration, Instant};
 use objects::Uid;
@@ -87,7 +87,7 @@ impl Kubelet {
             self.pods.values().filter(|it| it.stage < Stage::Terminating).flat_map(|it| &it.containers);
         let container = containers.find(|container| is_node_cache(&container.image))?;
         match container.run {
-            Run::Running { .. } => Some(NodeCache::Runs { since: container.program.begun }),
+            _ if container.runs() => Some(NodeCache::Runs { since: container.program.begun }),
             _ => (container.program.number > 0).then_some(NodeCache::Down),
         }
     }
@@ -96,7 +96,7 @@ impl Kubelet {
     pub fn name_server_exceeds_memory(&mut self, pod: Uid, port: u16, setup: &Setup, out: &mut Effects) {
         self.with_worker(pod, setup, out, |worker, ctx| {
             let n = worker.container_at(port);
-            if matches!(worker.locate(n).1.run, Run::Running { .. }) {
+            if worker.locate(n).1.runs() {
                 worker.ends_by(n, Ending { at: ctx.out.now(), code: KILLED, oom: true }, ctx);
             }
         });

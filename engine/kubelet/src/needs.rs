@@ -8,10 +8,9 @@
 
 use container::images::Images;
 use k8s_openapi::api::core::v1 as api;
-use protocol::kubelet::PodEvent;
 
 use super::program;
-use super::state::{PodWorker, Run, Stage};
+use super::state::{PodWorker, Step};
 use super::{Context, Outcome, Purpose};
 use kernel::Duration;
 use objects::event::EventType;
@@ -166,7 +165,7 @@ impl PodWorker {
 
     /// Handles the response for a volume: if the object is missing, the volume is retried with back-off.
     pub(super) fn volume_read(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
-        if self.stage != Stage::Volumes {
+        if self.syncs.step() != Some(Step::Volumes) {
             return;
         }
         let needs = of_volumes(&self.pod().meta.name, &self.pod().spec.api);
@@ -192,19 +191,18 @@ impl PodWorker {
     }
 
     /// The image is present: reads the objects of the container's environment, then creates the container.
-    pub(super) fn configure(&mut self, ctx: &mut Context<'_, '_>) {
-        self.configured = 0;
-        self.configure_on(ctx);
+    pub(super) fn configure(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        self.syncs.active_mut().objects_read = 0;
+        self.configure_on(n, ctx);
     }
 
-    fn configure_on(&mut self, ctx: &mut Context<'_, '_>) {
-        let need = self.current.and_then(|n| self.environment_need(n, self.configured));
-        match need {
-            Some(need) => self.ask_for(&need, Purpose::Environment(self.uid), ctx),
-            None => match self.current.and_then(|n| Some((n, self.wrong_configuration(n, ctx)?))) {
-                Some((n, (reason, why))) => self.unconfigurable(n, reason, why, ctx),
-                None => self.create(ctx),
-            },
+    fn configure_on(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        if let Some(need) = self.next_environment_need(n) {
+            return self.ask_for(&need, Purpose::Environment(self.uid), ctx);
+        }
+        match self.wrong_configuration(n, ctx) {
+            Some((reason, why)) => self.unconfigurable(n, reason, why, ctx),
+            None => self.create(n, ctx),
         }
     }
 
@@ -217,42 +215,29 @@ impl PodWorker {
         self.lacks_target(n).or_else(|| env_file().or_else(sub_path).or_else(root).filter(|_| !self.repeats(n, ctx)))
     }
 
-    fn environment_need(&self, n: usize, which: usize) -> Option<Need> {
+    fn next_environment_need(&self, n: usize) -> Option<Need> {
         let container = self.spec_of(n)?;
         if container.env.is_none() && container.env_from.is_none() {
             return None;
         }
-        of_environment(container).into_iter().nth(which)
+        of_environment(container).into_iter().nth(self.syncs.active()?.objects_read)
     }
 
     pub(super) fn environment_read(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
-        if self.stage != Stage::Containers {
-            return;
-        }
-        let Some(n) = self.current else { return };
-        let Some(need) = self.environment_need(n, self.configured) else { return };
+        let Some(n) = self.syncs.starting() else { return };
+        let Some(need) = self.next_environment_need(n) else { return };
         let Some(why) = need.lacks(&result, &self.pod().meta.namespace) else {
             self.keep(&result);
-            self.configured += 1;
-            return self.configure_on(ctx);
+            self.syncs.active_mut().objects_read += 1;
+            return self.configure_on(n, ctx);
         };
         self.unconfigurable(n, CONFIG_ERROR, why, ctx);
     }
 
     /// A container cannot be created as it is; the others go on, and it is tried again later.
-    fn unconfigurable(&mut self, n: usize, reason: &str, why: String, ctx: &mut Context<'_, '_>) {
+    fn unconfigurable(&mut self, n: usize, reason: &'static str, why: String, ctx: &mut Context<'_, '_>) {
         self.event(EventType::Warning, "Failed", format!("Error: {why}"), n, ctx);
-        self.container_mut(n).run = Run::Waiting { reason: reason.to_owned().into(), message: why.into() };
-        self.report_now(ctx);
-        self.configured = 0;
-        self.current = None;
-        if self.unconfigured.is_empty() {
-            self.tries += 1;
-            let wait = ctx.draw(&ctx.setup.profile.kubelet.resync, "resync", self.pod(), self.tries);
-            ctx.after(wait, self.uid, PodEvent::Retry);
-        }
-        self.unconfigured.push(n);
-        self.start_next(ctx);
+        self.fail_start(n, reason, why.into(), ctx);
     }
 }
 

@@ -12,15 +12,17 @@
 use std::sync::Arc;
 
 use super::node::node_reference;
-use super::state::{Container, EphemeralContainer, PodWorker, Run, Stage, UNKNOWN_EXIT};
-use super::{Kubelet, static_pods};
+use super::records::POST_START;
+use super::state::{Container, EphemeralContainer, PodWorker, Reporting, Run, Stage, Syncs, UNKNOWN_EXIT};
+use super::{Context, Kubelet, static_pods};
 use kernel::Instant;
 use objects::event::EventType;
-use objects::{Kind, Text, Uid};
+use objects::{Kind, Uid};
 use protocol::client::{Informer, Recorder, Store};
 use protocol::event::Effects;
 use protocol::kubelet::PodEvent;
 use protocol::setup::Setup;
+use protocol::trace::note::ContainerStep;
 use protocol::trace::{Note, What};
 
 /// The containers of a pod before a power failure.
@@ -87,7 +89,7 @@ impl Kubelet {
         let found = if self.resumes { Vec::new() } else { self.pods.keys().copied().collect::<Vec<Uid>>() };
         self.to_readmit.clone_from(&found);
         for uid in found {
-            self.with_worker(uid, setup, out, |worker, _| worker.found_again());
+            self.with_worker(uid, setup, out, PodWorker::find_again);
         }
         for (uid, event) in std::mem::take(&mut self.missed_events) {
             self.pod_event(uid, event, setup, out);
@@ -130,10 +132,37 @@ impl Kubelet {
 }
 
 impl PodWorker {
-    /// Whether the pod's state does not depend on a kubelet: a container has been started, or none will be.
+    /// Whether the runtime has something of the pod, or the pod will not start anything.
     fn independent_of_kubelet(&self) -> bool {
-        let has_begun = self.containers().any(|container| container.program.number > 0);
-        self.stage >= Stage::Terminating || self.stage == Stage::Containers && (has_begun || self.next().is_none())
+        let has_begun = self.sandbox || self.containers().any(|container| container.program.number > 0);
+        self.stage >= Stage::Terminating || self.stage == Stage::Active && has_begun
+    }
+
+    /// A new kubelet finds the pod's containers on the node. What the earlier kubelet had in memory is lost, also its
+    /// sync and a postStart hook for which that waited.
+    fn find_again(&mut self, ctx: &mut Context<'_, '_>) {
+        (self.syncs, self.reporting, self.found) = (Syncs::default(), Reporting::default(), true);
+        self.failed_pulls.clear();
+        self.forget_own_commands();
+        let cause = ctx.out.cause();
+        for n in 0..self.containers().count() {
+            let container = self.container_mut(n);
+            container.forget_back_off();
+            container.failure = None;
+            if std::mem::take(&mut container.program.hooked) {
+                self.note_step(n, ContainerStep::HookAbandoned, POST_START, ctx);
+                ctx.out.because(cause);
+            }
+        }
+    }
+
+    /// The pod's object was deleted: its containers end with the worker.
+    pub(super) fn gone(&mut self, ctx: &mut Context<'_, '_>) {
+        self.give_up_pull(ctx);
+        if ctx.setup.metrics_server.is_some() {
+            self.report_usage_change(None, false, ctx);
+        }
+        self.reported.gone();
     }
 
     /// Handles an event of a container while no kubelet runs.
@@ -154,19 +183,28 @@ impl PodWorker {
         for (new, old) in self.ephemeral.iter_mut().zip(lost.ephemeral) {
             new.container = old.container.after_power_loss(now);
         }
+    }
 
-        let starts = |n: &usize| match self.locate(*n).1.run {
-            Run::Ended { exit_code, .. } => self.restarts_after(*n, exit_code),
-            _ => true,
-        };
-        let init = self.init_containers.len();
-        let starting: Vec<usize> = (init..self.first_ephemeral()).filter(starts).collect();
-        if starting.is_empty() || self.pod().meta.deleting() {
+    /// If the pod had a sandbox before the machine booted, its init containers run again in the new one.
+    pub(super) fn replace_lost_sandbox(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.lasting_containers().all(|container| container.exit_code().is_none()) {
             return;
         }
-        for n in (0..init).chain(starting) {
-            self.container_mut(n).restart_after_boot();
-            self.take_image(n);
+        let (agent, regarding) = (ctx.agent(), self.object.reference());
+        let message = "Pod sandbox changed, it will be killed and re-created.";
+        ctx.recorder.record(agent, regarding, EventType::Normal, "SandboxChanged", message.into(), ctx.out);
+        let cause = ctx.out.cause();
+        for n in 0..self.first_ephemeral() {
+            let is_init = n < self.init_containers.len();
+            let restarts = self.locate(n).1.exit_code().is_some_and(|code| is_init || self.restarts_after(n, code));
+            let container = self.container_mut(n);
+            if is_init {
+                container.retire_run();
+            }
+            if restarts && !std::mem::replace(&mut container.is_restarting, true) {
+                self.note_step(n, ContainerStep::Restarting, "SandboxChanged", ctx);
+                ctx.out.because(cause);
+            }
         }
     }
 }
@@ -174,22 +212,14 @@ impl PodWorker {
 impl Container {
     /// The state after a power failure.
     fn after_power_loss(mut self, now: Instant) -> Self {
+        self.see_exit();
         if let Run::Running { started, id, .. } = self.run {
             self.run = Run::Ended { exit_code: UNKNOWN_EXIT, oom: false, started, finished: now, id };
             self.program.ending = None;
             self.program.hooked = false;
         }
-        self.program.stop = None;
+        (self.program.stop, self.failure, self.is_restarting) = (None, None, false);
+        self.forget_back_off();
         self
-    }
-
-    /// Counts a restart, if it has ever run. A back-off is unknown to the new kubelet.
-    fn restart_after_boot(&mut self) {
-        if self.await_restart() || self.crashes.waits {
-            self.restarts += 1;
-            self.is_restarting = true;
-            self.crashes = Default::default();
-            self.run = Run::Waiting { reason: Text::default(), message: Text::default() };
-        }
     }
 }

@@ -9,7 +9,7 @@
 
 use std::net::Ipv4Addr;
 
-use super::state::{Container, PodWorker, Run, Stage};
+use super::state::{Container, PodWorker, Step, SyncError};
 use super::{Context, Kubelet};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
@@ -27,8 +27,6 @@ pub(super) const NOT_READY: &str = "container runtime network not ready: Network
     reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized";
 /// The first pod address in a node's range; the one before is the bridge's.
 const FIRST: u32 = 2;
-/// Wait after a failed sync of a pod, to which up to half is added. – kubelet: backOffPeriod.
-const RETRY: Duration = Duration::from_secs(10);
 /// Time after which an agent that may end has done its work. – estimate
 const SETTLED: Duration = Duration::from_secs(5);
 /// [`PodNetwork::routes`] while the agent runs, or if the cluster needs none.
@@ -114,8 +112,7 @@ impl Kubelet {
 
     /// The machine is about to lose its containers.
     pub(super) fn agent_loses_power(&mut self) {
-        let runs = |container: &Container| matches!(container.run, Run::Running { .. });
-        let has_run = self.pods.values().any(|worker| worker.agents().any(|(container, _)| runs(container)));
+        let has_run = self.pods.values().any(|worker| worker.agents().any(|(container, _)| container.runs()));
         if let Some((_, since)) = self.network.plugin.as_mut().filter(|(_, since)| *since == SinceBoot::HasRun) {
             *since = if has_run { SinceBoot::Expected } else { SinceBoot::Missing };
         }
@@ -182,20 +179,25 @@ impl Kubelet {
             self.network_ready(setup, out);
         }
         for uid in before.waiting {
-            self.with_worker(uid, setup, out, |_, ctx| ctx.after(Duration::ZERO, uid, PodEvent::SandboxReady));
+            self.with_worker(uid, setup, out, PodWorker::request_sync);
         }
     }
 
     /// Whether a pod's sandbox gets its network. If so, `next_ip` is an address that no other pod has.
     pub(super) fn connects_sandbox(&mut self, uid: Uid, setup: &Setup, out: &mut Effects) -> bool {
-        let Some(worker) = self.pods.get(&uid).filter(|worker| worker.stage == Stage::Sandbox) else { return false };
+        let Some(worker) = self.pods.get(&uid).filter(|worker| worker.syncs.step() == Some(Step::Sandbox)) else {
+            return false;
+        };
         if worker.pod().spec.api.host_network == Some(true) {
             return true;
         }
         if !self.network.is_configured {
             self.network.waiting.push(uid);
             let message = format!("network is not ready: {NOT_READY}");
-            self.with_worker(uid, setup, out, |worker, ctx| worker.warn("NetworkNotReady", message, ctx));
+            self.with_worker(uid, setup, out, |worker, ctx| {
+                worker.warn("NetworkNotReady", message, ctx);
+                worker.abort_sync(SyncError::NetworkNotReady, ctx);
+            });
             return false;
         }
         if let Some(why) = self.error_of_plugin(out.now()) {
@@ -225,20 +227,15 @@ impl Kubelet {
 
     /// The pods that have a network of their own, with their addresses.
     pub fn pod_addresses(&self) -> impl Iterator<Item = (Uid, Ipv4Addr)> {
-        // The sandbox of a completed pod is stopped, which releases its address.
-        let over = |worker: &PodWorker| {
-            worker.stage >= Stage::Terminated || worker.finishing && worker.finished(worker.lasting_containers())
-        };
         let own = |worker: &PodWorker| worker.pod().spec.api.host_network != Some(true);
-        let alive = self.pods.values().filter(move |worker| worker.sandbox && own(worker) && !over(worker));
+        let alive = self.pods.values().filter(move |worker| worker.sandbox && own(worker));
         alive.filter_map(|worker| Some((worker.uid, worker.ip?)))
     }
 }
 
 impl Container {
     fn has_settled(&self, now: Instant) -> bool {
-        matches!(self.run, Run::Running { .. })
-            && (!self.program.is_assumed_agent || self.program.begun + SETTLED <= now)
+        self.runs() && (!self.program.is_assumed_agent || self.program.begun + SETTLED <= now)
     }
 }
 
@@ -265,7 +262,7 @@ impl PodWorker {
         }
     }
 
-    fn lacks_address(&self, ctx: &mut Context<'_, '_>) {
+    fn lacks_address(&mut self, ctx: &mut Context<'_, '_>) {
         let network = u32::from(ctx.setup.pod_network(ctx.index));
         let last = network + FIRST + ctx.setup.network.pod_addresses - 1;
         let [first, last] = [network + 1, last].map(Ipv4Addr::from);
@@ -276,13 +273,12 @@ impl PodWorker {
         self.sandbox_fails(&why, ctx);
     }
 
-    fn sandbox_fails(&self, why: &str, ctx: &mut Context<'_, '_>) {
-        let mut rng = ctx.setup.rng("kubelet", "sandbox-retry", &self.pod().meta.name, ctx.out.now().as_nanos());
+    fn sandbox_fails(&mut self, why: &str, ctx: &mut Context<'_, '_>) {
         let message = format!(
             "Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox: {why}"
         );
         self.warn("FailedCreatePodSandBox", message, ctx);
-        ctx.after(RETRY + RETRY.fraction(rng.below(500), 1_000), self.uid, PodEvent::SandboxReady);
+        self.abort_sync(SyncError::Other, ctx);
     }
 
     fn warn(&self, reason: &'static str, message: String, ctx: &mut Context<'_, '_>) {

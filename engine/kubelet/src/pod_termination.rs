@@ -10,21 +10,17 @@ use objects::{Condition, Phase, PodStatus, condition};
 impl PodWorker {
     /// Terminates the pod; its object stays.
     pub(super) fn kill_pod(&mut self, termination: PodTermination, ctx: &mut Context<'_, '_>) {
-        if self.stage >= Stage::Terminating {
-            return;
-        }
         let grace = termination.grace;
-        self.termination = Some(Box::new(termination));
-        self.stop_all(grace, ctx);
+        if self.stage < Stage::Terminating {
+            self.termination = Some(Box::new(termination));
+        }
+        self.request_termination(grace, ctx);
     }
 }
 
 impl PodTermination {
-    /// Applies the termination to the pod's status.
+    /// Applies the termination to the status of the pod, which has terminated.
     pub(super) fn mark(&self, status: &mut PodStatus, worker: &PodWorker, stored: &[Condition], ctx: &Context<'_, '_>) {
-        if worker.stage != Stage::Terminated {
-            return;
-        }
         status.phase = Phase::Failed;
         status.reason = self.reason.into();
         status.message = self.message.clone();

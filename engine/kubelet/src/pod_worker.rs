@@ -1,263 +1,350 @@
-//! The lifecycle of a pod on its node.
+//! The worker of a pod: it runs one sync at a time, and only a sync acts on the pod's containers.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/pod_workers.go, kuberuntime/kuberuntime_manager.go (SyncPod order):
-//! admission, first status, `volumes` and sandbox, `containers` one after the other (`pulls`, create, start); then
-//! `termination`.
+//! ```text
+//!  Seen ──admitted──▶ Active ──deleted, evicted, or its phase is terminal──▶ Terminating ──▶ Terminated
+//!                     sync_pod                                       sync_terminating_pod    sync_terminated_pod
+//! ```
+//!
+//! A sync is requested by a change of the pod, by a relist that finds a container started or exited, by a new result of
+//! a probe, and by the work queue. It waits for a relist that is newer than the previous sync. Then it writes the
+//! status, triggers the readiness probes of unready containers, and carries out its actions one after the other.
+//!
+//! Requests that arrive meanwhile wait for the end of the sync. For example, a pod that is deleted during a pull gets
+//! its image, starts, and is stopped by the next sync. Only the wait for volumes can be interrupted. Since the status
+//! is written first, it shows what a sync has done only with the next sync.
+//!
+//! Models: kubernetes v1.36.2 pkg/kubelet/pod_workers.go (UpdatePod, podWorkerLoop, completeWork), kubelet.go (SyncPod,
+//! SyncTerminatingPod, SyncTerminatedPod), kuberuntime/kuberuntime_manager.go (SyncPod), active_deadline.go.
+//! Left out, not visible in a run: syncs of a pod at rest, which would do nothing.
 
-use objects::text::common;
-use protocol::kubelet::PodEvent;
 use std::sync::Arc;
 
-use super::state::{Container, PodWorker, Reporting, Run, Stage};
-use super::{Context, phase, pod_of};
+use super::state::{Action, ActiveSync, Container, PodWorker, Progress, Run, Stage, Step, SyncError, Work};
+use super::{Context, pod_actions, pod_of, status};
 use kernel::{Duration, Instant};
+use objects::Object;
 use objects::event::EventType;
 use objects::pod::same;
-use objects::{Kind, Object};
-use protocol::event::Event;
-use protocol::metrics::{MetricsEvent, PodChange};
-use protocol::trace::note::{ContainerStep, PodStep};
-use protocol::trace::{Note, What};
+use protocol::kubelet::PodEvent;
+use protocol::trace::note::PodStep;
 
+/// The time between two syncs of a pod if nothing else requests one. Kubernetes: syncFrequency.
+const SYNC_FREQUENCY: Duration = Duration::from_secs(60);
+
+/// What requests a sync.
 impl PodWorker {
-    pub(super) fn note(&self, step: PodStep, detail: &str, ctx: &mut Context<'_, '_>) {
-        let what = What::Pod { step, detail: common(detail) };
-        ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), what));
-    }
-
-    pub(super) fn event(
-        &self,
-        kind: EventType,
-        reason: &'static str,
-        message: String,
-        container: usize,
-        ctx: &mut Context<'_, '_>,
-    ) {
-        let mut regarding = self.object.reference();
-        let (list, container) = self.locate(container);
-        regarding.field_path = Some(common(&["spec.", list, "{", &container.name, "}"].concat()));
-        ctx.recorder.record(ctx.agent(), regarding, kind, reason, common(&message), ctx.out);
-    }
-
-    /// The next container to start. Init containers start one after the other; afterwards the regular ones start
-    /// independently.
-    pub(super) fn next(&self) -> Option<usize> {
-        let due = |container: &Container, n: usize| {
-            matches!(container.run, Run::Waiting { .. })
-                && !container.crashes.waits
-                && !self.pulling.lacks(n)
-                && !self.unconfigured.contains(&n)
-        };
-        if self.finishing || !self.initialized && self.restarts_all() {
-            return None;
+    /// Kubernetes: UpdatePod.
+    pub(super) fn request_sync(&mut self, ctx: &mut Context<'_, '_>) {
+        // A new kubelet syncs a pod that it has found once it has the pod's object.
+        if self.stage == Stage::Seen || self.found || self.status.progress == Progress::Finished {
+            return;
         }
-        if let Some(n) = self.next_ephemeral(due) {
-            return Some(n);
+        // The request to terminate stays the cause of the termination, whatever happens until that begins.
+        if self.stage == Stage::Active || self.syncs.request.is_none() {
+            self.syncs.request = Some(ctx.out.cause());
         }
-        if self.initialized {
-            let mut all = self.lasting_containers().zip(0..);
-            return all.find(|(it, n)| (it.sidecar || *n >= self.init_containers.len()) && due(it, *n)).map(|(_, n)| n);
-        }
-        if let Some(n) = self.init_containers.iter().position(|container| !container.passed()) {
-            return Some(n).filter(|n| due(&self.init_containers[*n], *n));
-        }
-        let mut numbered = self.containers.iter().zip(self.init_containers.len()..);
-        numbered.find(|(container, n)| due(container, *n)).map(|(_, n)| n)
-    }
-
-    /// A new kubelet found the containers on the node; their state may not have been reported yet.
-    pub(super) fn found_again(&mut self) {
-        self.reporting = Reporting::default();
-        self.found = true;
-        self.forget_own_commands();
-        let containers = self.init_containers.iter_mut().chain(&mut self.containers);
-        containers.for_each(|container| container.crashes = container.crashes.forgotten());
-
-        // A start that was under way has ended with the earlier kubelet.
-        self.current = self.current.filter(|n| self.locate(*n).1.program.hooked);
-        self.configured = 0;
-        self.unconfigured.clear();
-        self.pulling.began = None;
-    }
-
-    /// A new kubelet starts the missing containers. It does not know of a postStart hook that still runs.
-    fn resume_starts(&mut self, ctx: &mut Context<'_, '_>) {
-        match self.current {
-            _ if self.stage != Stage::Containers => {}
-            Some(n) if self.locate(n).1.program.hooked => self.end_post_start(n, ContainerStep::HookAbandoned, ctx),
-            Some(_) => {}
-            None => self.start_next(ctx),
+        if matches!(self.syncs.work, Work::Idle) {
+            self.begin_sync_after_relist(ctx);
         }
     }
 
-    /// The start of the youngest running container, and whether the pod is ready.
-    pub(super) fn at_work(&self) -> (Option<Instant>, bool) {
-        let started = |container: &Container| match container.run {
-            Run::Running { started, .. } => Some(started),
-            _ => None,
-        };
-        let all = self.init_containers.iter().filter(|container| container.sidecar).chain(&self.containers);
-        let ready = self.stage == Stage::Containers && self.containers.iter().all(Container::ready);
-        (all.filter_map(started).max(), ready)
+    /// Requests a sync with the next relist, which finds that a container has exited.
+    pub(super) fn request_sync_with_relist(&mut self, ctx: &mut Context<'_, '_>) {
+        self.syncs.relist = ctx.relist.next(ctx.out.now());
+        self.request_sync(ctx);
     }
 
-    /// Reports to the metrics server that the pod's usage changes.
-    pub(super) fn report_usage_change(&self, started: Option<Instant>, ready: bool, ctx: &mut Context<'_, '_>) {
-        let change = PodChange { node: ctx.index, object: self.object.clone(), started, ready };
-        ctx.out.after(Duration::ZERO, Event::MetricsServer(MetricsEvent::Changed(Box::new(change))));
+    /// A second request can shorten the grace period only until the termination has begun.
+    pub(super) fn request_termination(&mut self, grace: u64, ctx: &mut Context<'_, '_>) {
+        if self.stage >= Stage::Terminating {
+            self.grace = self.grace.min(grace);
+            return;
+        }
+        (self.stage, self.grace, self.syncs.request) = (Stage::Terminating, grace, None);
+        self.request_sync(ctx);
+        self.cancel_wait_for_volumes(ctx);
     }
 
-    pub(super) fn seen(&mut self, ctx: &mut Context<'_, '_>) {
+    /// The kubelet has a new pod, and decides about its admission in a moment.
+    pub(super) fn await_admission(&mut self, ctx: &mut Context<'_, '_>) {
         self.note(PodStep::Seen, "", ctx);
         let wait = ctx.draw(&ctx.setup.profile.kubelet.admit, "admit", self.pod(), 0);
         ctx.after(wait, self.uid, PodEvent::Admitted);
     }
 
-    /// Handles a new version of the pod from the watch.
-    pub(super) fn updated(&mut self, object: Arc<Object>, ctx: &mut Context<'_, '_>) {
-        let before = std::mem::replace(&mut self.object, object);
-        // Another client has changed the status, like the node controller for an unreachable node: the status manager's
-        // next sync corrects it (needsReconcile).
-        if self.is_contradicted() || self.is_overwritten(pod_of(&before)) {
-            self.report_later(ctx);
-        }
-        if std::mem::take(&mut self.found) {
-            self.report_soon(ctx);
-            self.look_at_restarts(ctx);
-            self.begin_pulls_anew(ctx);
-            self.restart_probers(ctx);
-            self.resume_termination(ctx);
-            self.resume_starts(ctx);
-            self.await_deadline(ctx);
-        } else if !Arc::ptr_eq(&pod_of(&before).meta.annotations, &self.pod().meta.annotations) {
-            self.look_at_health(ctx);
-        }
-        let alive = (Stage::Admitted..Stage::Terminating).contains(&self.stage);
-        if alive && !Arc::ptr_eq(&pod_of(&before).spec, &self.pod().spec) {
-            self.look_at_images(ctx);
-            self.look_at_ephemeral(ctx);
-            self.look_at_size(&pod_of(&before).spec);
-            if pod_of(&before).spec.api.active_deadline_seconds != self.pod().spec.api.active_deadline_seconds {
-                self.await_deadline(ctx);
-            }
-        }
-        if alive && !self.pod().meta.deleting() {
-            self.follow_change(&before, ctx);
-        }
-        if self.pod().spec.api.readiness_gates.is_some()
-            && pod_of(&before).status.conditions != self.pod().status.conditions
-        {
-            self.report_soon(ctx);
-        }
-        if self.pod().meta.deleting() && self.stage < Stage::Terminating {
-            self.terminate(ctx);
-        } else if self.stage == Stage::Seen && self.pod().status.phase.terminal() {
-            *self = PodWorker::over(self.object.clone());
-        } else if alive && self.pod().status.phase.terminal() && !phase::of(self).terminal() {
-            // The stored phase is terminal, possibly set by this kubelet before its restart.
-            self.stop_all(self.grace_of_spec().max(0) as u64, ctx);
-        } else if self.pod().meta.deleting() && self.stage == Stage::Terminating {
-            self.shorten_grace(ctx);
-        } else if self.pod().meta.deleting() && self.stage == Stage::Terminated && self.reporting.final_stored {
-            self.delete(ctx);
-        }
-    }
-
-    /// A change of the spec, the labels or the annotations leads to a sync.
-    fn follow_change(&mut self, earlier: &Arc<Object>, ctx: &mut Context<'_, '_>) {
-        let (before, now) = (earlier.meta(), &self.pod().meta);
-        let is_new_spec = now.generation != before.generation;
-        if is_new_spec || !same(&now.labels, &before.labels) || !same(&now.annotations, &before.annotations) {
-            self.keep_for_variables(earlier);
-            self.sync_volumes(ctx);
-        }
-        if is_new_spec {
-            // The status names the generation that the kubelet has seen.
-            self.report_soon(ctx);
-        }
-    }
-
-    /// The object was deleted: running containers are killed.
-    pub(super) fn gone(&mut self, ctx: &mut Context<'_, '_>) {
-        self.give_up_pull(ctx);
-        if ctx.setup.metrics_server.is_some() {
-            self.report_usage_change(None, false, ctx);
-        }
-        self.reported.gone();
-    }
-
-    pub(super) fn handle(&mut self, event: PodEvent, ctx: &mut Context<'_, '_>) {
-        match event {
-            PodEvent::Report => self.report_now(ctx),
-            PodEvent::Stopped => self.stopped(ctx),
-            PodEvent::Ended(n, number) => self.ended(n.into(), number, ctx),
-            PodEvent::Probe(n, which) => self.probed(n.into(), which, ctx),
-            PodEvent::PreStopped(n, number) => self.pre_stopped(n.into(), number, ctx),
-            PodEvent::Turn(n, number) => self.wait_ended(n.into(), number, ctx),
-            // The traffic generator gets the change after this event.
-            PodEvent::Listening(..) | PodEvent::Wake(..) => {}
-            _ if self.stage >= Stage::Terminating => {}
-            PodEvent::Admitted => {}
-            PodEvent::SandboxReady => self.sandbox_ready(ctx),
-            PodEvent::Mount if self.stage == Stage::Volumes => self.mount(ctx),
-            PodEvent::Mount => {}
-            PodEvent::Pull => self.pull(ctx),
-            PodEvent::PullAgain => self.pull_again(ctx),
-            PodEvent::Retry => {
-                self.unconfigured.clear();
-                self.start_next(ctx);
-            }
-            PodEvent::Created => self.created(ctx),
-            PodEvent::Started => self.started(ctx),
-            PodEvent::PostStarted(n, number) => self.post_started(n.into(), number, ctx),
-            PodEvent::Ready(n, number) => self.became_ready(n.into(), number, ctx),
-            PodEvent::Restart(n) => self.sync_restart(n.into(), ctx),
-            PodEvent::Resize => self.resize_again(ctx),
-            PodEvent::Deadline => self.deadline_passed(ctx),
-        }
-    }
-
     /// Admits the pod. The time of the first admission counts, also for later kubelets.
     pub(super) fn admit(&mut self, ctx: &mut Context<'_, '_>) {
-        self.stage = Stage::Admitted;
+        self.stage = Stage::Active;
         self.admitted = Some(self.pod().status.start_time.unwrap_or(ctx.now()));
         self.note(PodStep::Admitted, "", ctx);
         self.await_deadline(ctx);
-        self.report_now(ctx);
-        if super::static_pods::is_static(self.pod()) {
-            // A static pod needs no response of the API server.
-            self.first_report_done(ctx);
+        self.request_sync(ctx);
+    }
+
+    /// Handles a new version of the pod from the watch. Kubernetes: HandlePodUpdates, HandlePodReconcile.
+    pub(super) fn update_pod(&mut self, object: Arc<Object>, ctx: &mut Context<'_, '_>) {
+        let earlier = std::mem::replace(&mut self.object, object.clone());
+        let (before, pod) = (pod_of(&earlier), pod_of(&object));
+        self.reconcile_status(before, ctx);
+        if self.stage == Stage::Seen && pod.status.phase.terminal() && !pod.meta.deleting() {
+            *self = PodWorker::over(object.clone());
+        }
+
+        let was_found = std::mem::take(&mut self.found);
+        if was_found {
+            self.restart_probers(ctx);
+        }
+        let has_new_annotations = !same(&before.meta.annotations, &pod.meta.annotations);
+        if has_new_annotations {
+            self.look_at_health(ctx);
+        }
+        let has_changed = has_new_annotations
+            || before.meta.generation != pod.meta.generation
+            || !same(&before.meta.labels, &pod.meta.labels);
+        if self.stage == Stage::Active && has_changed && !pod.meta.deleting() {
+            self.forget_back_off_of_old_images(before);
+            self.look_at_size(&before.spec);
+            self.keep_for_variables(&earlier);
+            self.sync_volumes(ctx);
+        }
+        if was_found || before.spec.api.active_deadline_seconds != pod.spec.api.active_deadline_seconds {
+            self.await_deadline(ctx);
+        }
+
+        let was_active = self.stage == Stage::Active;
+        if let Some(deletion) = pod.meta.deletion {
+            self.request_termination(deletion.grace.max(0) as u64, ctx);
+            if self.reporting.final_stored {
+                self.delete(ctx);
+            }
+        }
+        if was_found && self.status.progress == Progress::Finished {
+            // The earlier kubelet may not have sent the last status.
+            self.report_now(ctx);
+        } else if was_found && !was_active
+            || self.stage == Stage::Active && (was_found || has_changed || pod.status.phase.terminal())
+        {
+            self.request_sync(ctx);
         }
     }
 
     /// Schedules the end of `activeDeadlineSeconds`, if they are set.
     fn await_deadline(&self, ctx: &mut Context<'_, '_>) {
         let (Some(seconds), Some(since)) = (self.pod().spec.api.active_deadline_seconds, self.admitted) else { return };
-        let at = since + Duration::from_secs(seconds.max(0) as u64);
-        ctx.after(at.since(ctx.out.wall()), self.uid, PodEvent::Deadline);
+        let left = (since + Duration::from_secs(seconds.max(0) as u64)).since(ctx.out.wall());
+        let now = ctx.out.now();
+        ctx.after(ctx.relist.next_tick_of_sync_loop(now + left).since(now), self.uid, PodEvent::Deadline);
     }
 
-    /// The first status is stored: mounts the volumes.
-    pub(super) fn first_report_done(&mut self, ctx: &mut Context<'_, '_>) {
-        if self.stage != Stage::Admitted {
+    fn exceed_deadline(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.stage != Stage::Active || std::mem::replace(&mut self.is_overdue, true) {
             return;
         }
-        if self.next().is_none() {
-            // All its containers had ended before the machine booted.
-            self.stage = Stage::Containers;
-            return;
+        let ((reason, message), regarding) = (status::DEADLINE_EXCEEDED, self.object.reference());
+        ctx.recorder.record(ctx.agent(), regarding, EventType::Normal, reason, message.into(), ctx.out);
+        self.request_sync(ctx);
+        self.cancel_wait_for_volumes(ctx);
+    }
+
+    fn cancel_wait_for_volumes(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.syncs.step() == Some(Step::Volumes) {
+            self.complete_work(ctx);
         }
-        if self.lasting_containers().any(|container| container.last.is_some()) {
-            let (agent, regarding) = (ctx.agent(), self.object.reference());
-            let message = "Pod sandbox changed, it will be killed and re-created.";
-            ctx.recorder.record(agent, regarding, EventType::Normal, "SandboxChanged", message.into(), ctx.out);
-            let cause = ctx.out.cause();
-            for n in (0..self.first_ephemeral()).filter(|n| self.locate(*n).1.is_restarting) {
-                self.note_step(n, ContainerStep::Restarting, "SandboxChanged", ctx);
-                ctx.out.because(cause);
+    }
+
+    /// Handles a timer of the pod. Timers of a step that the sync no longer waits for have no effect.
+    pub(super) fn handle(&mut self, event: PodEvent, ctx: &mut Context<'_, '_>) {
+        match (event, self.syncs.step()) {
+            (PodEvent::Sync, _) if matches!(self.syncs.work, Work::AwaitsRelist) => self.begin_sync(ctx),
+            (PodEvent::Retry, _) if self.syncs.due <= ctx.out.now() => self.request_sync(ctx),
+            (PodEvent::Deadline, _) => self.exceed_deadline(ctx),
+            (PodEvent::Report, _) => self.report_now(ctx),
+
+            (PodEvent::Ended(n, run), _) => self.handle_exit(n.into(), run, ctx),
+            (PodEvent::Probe(n, which), _) => self.probed(n.into(), which, ctx),
+            (PodEvent::Ready(n, run), _) => self.became_ready(n.into(), run, ctx),
+
+            (PodEvent::Mount, Some(Step::Volumes)) => self.mount(ctx),
+            (PodEvent::SandboxReady, Some(Step::Sandbox)) => self.sandbox_ready(ctx),
+            (PodEvent::Pull, Some(Step::Start(n))) => self.pull(n, ctx),
+            (PodEvent::Created, Some(Step::Start(n))) => self.created(n, ctx),
+            (PodEvent::Started, Some(Step::Start(n))) => self.started(n, ctx),
+            (PodEvent::PostStarted(n, run), _) => self.post_started(n.into(), run, ctx),
+            (PodEvent::PreStopped(n, run), Some(_)) => self.pre_stopped(n.into(), run, ctx),
+            (PodEvent::Turn(n, run), Some(_)) => self.wait_ended(n.into(), run, ctx),
+            (PodEvent::Stopped, Some(Step::StopSandbox)) => self.sandbox_stopped(ctx),
+            _ => {}
+        }
+    }
+}
+
+/// The sync.
+impl PodWorker {
+    /// Kubernetes: GetNewerThan in podWorkerLoop.
+    fn begin_sync_after_relist(&mut self, ctx: &mut Context<'_, '_>) {
+        let now = ctx.out.now();
+        if now > self.syncs.relist && ctx.runtime_runs {
+            return self.begin_sync(ctx);
+        }
+        // While the runtime is stopped, the kubelet keeps this timer for its return.
+        self.syncs.work = Work::AwaitsRelist;
+        let wait = self.syncs.relist.since(now) + self.draw_status_lag(ctx);
+        ctx.after(wait, self.uid, PodEvent::Sync);
+    }
+
+    /// Kubernetes: podWorkerLoop.
+    fn begin_sync(&mut self, ctx: &mut Context<'_, '_>) {
+        assert!(self.syncs.active().is_none(), "a pod has one sync at a time");
+        ctx.out.because(self.syncs.request.take().expect("a sync begins only on request"));
+        (self.syncs.work, self.syncs.due) = (Work::Busy(Box::default()), Instant::NEVER);
+        let actions = match self.stage {
+            Stage::Seen => unreachable!("a pod has no sync before its admission"),
+            Stage::Active => self.sync_pod(ctx),
+            Stage::Terminating => self.sync_terminating_pod(ctx),
+            Stage::Terminated => self.sync_terminated_pod(ctx),
+        };
+        self.syncs.active_mut().actions = actions.into();
+        self.continue_sync(ctx);
+    }
+
+    /// Kubernetes: SyncPod.
+    fn sync_pod(&mut self, ctx: &mut Context<'_, '_>) -> Vec<Action> {
+        self.add_ephemeral_containers();
+        self.write_status(ctx);
+        if self.status.phase.terminal() {
+            self.has_completed = !self.is_overdue && !self.containers().any(Container::runs);
+            self.request_termination(self.grace_of_spec(), ctx);
+            return Vec::new();
+        }
+        if !self.sandbox {
+            self.replace_lost_sandbox(ctx);
+        }
+        pod_actions::compute(self)
+    }
+
+    /// Kubernetes: SyncTerminatingPod.
+    fn sync_terminating_pod(&mut self, ctx: &mut Context<'_, '_>) -> Vec<Action> {
+        if !self.has_completed {
+            self.note(PodStep::Killing, "", ctx);
+        }
+        self.write_status(ctx);
+        vec![Action::KillPod(self.grace), Action::CompleteTermination]
+    }
+
+    /// The end of SyncTerminatingPod. Kubernetes: completeTerminating.
+    fn complete_termination(&mut self, ctx: &mut Context<'_, '_>) {
+        assert!(!self.sandbox && !self.containers().any(Container::runs), "nothing of a terminated pod runs");
+        (self.stage, self.syncs.request) = (Stage::Terminated, None);
+        if !self.has_completed {
+            self.note(PodStep::Terminated, "", ctx);
+        }
+        self.write_status(ctx);
+        self.request_sync(ctx);
+        self.continue_sync(ctx);
+    }
+
+    /// Sends the last status. Once that is stored, the object of a deleted pod is removed. Kubernetes: SyncTerminatedPod.
+    fn sync_terminated_pod(&mut self, ctx: &mut Context<'_, '_>) -> Vec<Action> {
+        self.status = status::finish(self, ctx.now());
+        self.report_now(ctx);
+        Vec::new()
+    }
+
+    /// Looks at the containers, and passes what it finds to the status manager. Kubernetes: generateAPIPodStatus.
+    fn write_status(&mut self, ctx: &mut Context<'_, '_>) {
+        let count = self.containers().count();
+        (0..count).for_each(|n| self.container_mut(n).see_exit());
+        let has_new_prober = (0..count).fold(false, |any, n| self.see_start(n, ctx) | any);
+        let cause = ctx.out.cause();
+
+        self.set_status(status::generate(self, ctx.node_ip), ctx);
+        for n in 0..count {
+            self.trigger_readiness_probe(n, ctx);
+            ctx.out.because(cause);
+        }
+        // A readiness probe announces its initial result, a failure, like a new result.
+        if has_new_prober {
+            self.request_sync_for_probe(ctx);
+        }
+    }
+
+    /// Begins the next action of the sync. Each action calls this function again when it has ended.
+    pub(super) fn continue_sync(&mut self, ctx: &mut Context<'_, '_>) {
+        let sync = self.syncs.active_mut();
+        sync.step = None;
+        match sync.actions.pop_front() {
+            Some(Action::WaitForVolumes) => self.wait_for_volumes(ctx),
+            Some(Action::KillPod(grace)) => self.kill_containers_and_sandbox(grace, ctx),
+            Some(Action::Kill(n, reason)) => self.kill_unwanted_container(n, reason, ctx),
+            Some(Action::RemoveContainers) => self.remove_containers(ctx),
+            Some(Action::CreateSandbox) => self.create_sandbox(ctx),
+            Some(Action::Resize) => self.resize_containers(ctx),
+            Some(Action::Start(n, last_exit)) => self.start_container(n, last_exit, ctx),
+            Some(Action::CompleteTermination) => self.complete_termination(ctx),
+            None => self.complete_work(ctx),
+        }
+    }
+
+    /// Ends the sync without its remaining actions.
+    pub(super) fn abort_sync(&mut self, error: SyncError, ctx: &mut Context<'_, '_>) {
+        self.syncs.fail(error);
+        self.complete_work(ctx);
+    }
+
+    /// Ends the sync, and arranges the next. Kubernetes: completeWork.
+    fn complete_work(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.syncs.active_mut().has_changed_runtime {
+            self.request_sync(ctx);
+        }
+        let Work::Busy(sync) = std::mem::replace(&mut self.syncs.work, Work::Idle) else { unreachable!() };
+        assert!(sync.pull.is_none() && !self.containers().any(|it| it.program.hooked), "a sync awaits what it begins");
+
+        // After a SyncPod that has done something and has not failed, the pod is listed at once. Kubernetes: postSync.
+        let is_listed_now = sync.has_changed_runtime && sync.error.is_none() && self.stage < Stage::Terminated;
+        let now = ctx.out.now();
+        self.syncs.relist = if is_listed_now { now } else { ctx.relist.next(now) };
+        if self.syncs.request.is_some() {
+            self.begin_sync_after_relist(ctx);
+        } else if let Some(wait) = self.draw_wait_in_queue(&sync, ctx) {
+            let due = ctx.relist.next_tick_of_sync_loop(now + wait);
+            self.syncs.due = sync.probed_at.map_or(due, |at| at.min(due));
+            ctx.after(self.syncs.due.since(now), self.uid, PodEvent::Retry);
+        }
+    }
+
+    /// The time until the work queue requests the next sync; `None` if that sync would do nothing.
+    fn draw_wait_in_queue(&mut self, sync: &ActiveSync, ctx: &Context<'_, '_>) -> Option<Duration> {
+        let wait = match sync.error {
+            Some(SyncError::BackOff(left)) => left.min(SYNC_FREQUENCY),
+            Some(SyncError::Other) => {
+                self.tries += 1;
+                return Some(ctx.draw(&ctx.setup.profile.kubelet.resync, "resync", self.pod(), self.tries.into()));
+            }
+            // Upstream tries every second. Here the network requests the sync when it is ready.
+            Some(SyncError::NetworkNotReady) => return None,
+            None if self.containers().any(Container::awaits_readiness_probe) => SYNC_FREQUENCY,
+            None => return None,
+        };
+        // Upstream adds up to a half. Kubernetes: workerResyncIntervalJitterFactor, workerBackOffPeriodJitterFactor.
+        self.tries += 1;
+        let jitter = ctx.setup.rng("kubelet", "work-queue", &self.pod().meta.name, self.tries.into()).below(1_000_000);
+        Some(wait + wait.fraction(jitter, 2_000_000))
+    }
+
+    /// Checks, after any event of a running kubelet, that the worker has not lost track of the pod.
+    pub(super) fn assert_nothing_is_forgotten(&self) {
+        match &self.syncs.work {
+            _ if self.found || self.stage == Stage::Seen => {}
+            Work::Busy(sync) => assert!(sync.step.is_some(), "a running sync waits for something"),
+            Work::AwaitsRelist => assert!(self.syncs.request.is_some(), "only a requested sync waits for a relist"),
+            Work::Idle => {
+                assert!(self.syncs.request.is_none(), "a requested sync begins");
+                let is_settled = self.stage == Stage::Active || self.status.progress == Progress::Finished;
+                assert!(is_settled, "a termination goes on to the pod's last status");
+                let is_seen =
+                    |it: &Container| !matches!(it.run, Run::Running { .. }) || it.runs() && it.program.is_seen;
+                assert!(self.containers().all(is_seen), "a sync sees each start and each exit");
             }
         }
-        self.stage = Stage::Volumes;
-        self.mount(ctx);
     }
 }

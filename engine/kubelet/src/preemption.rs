@@ -6,7 +6,7 @@
 //! Models: kubernetes v1.36.2 pkg/kubelet/preemption/preemption.go (HandleAdmissionFailure, getPodsToPreempt).
 
 use super::state::{PodTermination, PodWorker, Stage};
-use super::{Kubelet, phase, pod_of, static_pods};
+use super::{Kubelet, pod_of, static_pods};
 use kernel::Duration;
 use objects::event::EventType;
 use objects::pod_terms::{QosClass, Resources};
@@ -59,9 +59,7 @@ impl Kubelet {
                     && pod.spec.terms.priority > other.spec.terms.priority
                     && !static_pods::is_mirror(other)
         };
-        let running = |worker: &PodWorker| {
-            (Stage::Admitted..Stage::Terminating).contains(&worker.stage) && !phase::of(worker).terminal()
-        };
+        let running = |worker: &PodWorker| worker.stage == Stage::Active;
         let candidates: Vec<Candidate> = self
             .pods
             .iter()

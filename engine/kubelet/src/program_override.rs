@@ -57,7 +57,7 @@ impl PodWorker {
                         self.ends_by(n, Ending { at: now, code, oom }, ctx);
                     }
                 }
-                Override::Restarts if kubelet_runs => self.end_backoff(n, ctx),
+                Override::Restarts if kubelet_runs => self.end_back_off(n, ctx),
                 Override::Restarts | Override::Queues(_) | Override::Holds(_) => {}
             }
         }

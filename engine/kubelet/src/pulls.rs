@@ -9,7 +9,7 @@ use protocol::kubelet::full_image_name;
 
 use super::Context;
 use super::images;
-use super::state::{PodWorker, Run, Stage};
+use super::state::{PodWorker, Pull};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Name, pod_terms};
@@ -32,21 +32,21 @@ impl PodWorker {
             let message =
                 format!("Container image \"{image}\" already present on machine and can be accessed by the pod");
             self.event(EventType::Normal, "Pulled", message, n, ctx);
-            return self.configure(ctx);
+            return self.configure(n, ctx);
         }
         if never {
             let why = format!("Container image \"{image}\" is not present with pull policy of Never");
             self.event(EventType::Warning, "ErrImageNeverPull", why.clone(), n, ctx);
             return self.refuse_image(n, "ErrImageNeverPull", why, ctx);
         }
-        if self.pulling.failed.get(&image).is_some_and(|failed| failed.backoff.waits_since_step(&(), ctx.out.now())) {
+        if self.failed_pulls.get(&image).is_some_and(|failed| failed.backoff.waits_since_step(&(), ctx.out.now())) {
             return self.wait_for_image(n, ctx);
         }
         self.event(EventType::Normal, "Pulling", format!("Pulling image \"{image}\""), n, ctx);
         self.note(PodStep::PullStarted, &image, ctx);
-        self.pulling.began = Some((ctx.out.now(), ctx.out.now()));
+        self.syncs.active_mut().pull = Some(Pull { queued: ctx.out.now(), began: ctx.out.now(), size: 0 });
         if ctx.images.take_turn(self.uid, images::at_once(ctx.setup)) {
-            self.pull(ctx);
+            self.pull(n, ctx);
         }
     }
 
@@ -57,58 +57,21 @@ impl PodWorker {
     /// Fails without a pull; the next sync of the pod checks again.
     fn refuse_image(&mut self, n: usize, reason: &'static str, message: String, ctx: &mut Context<'_, '_>) {
         self.event(EventType::Warning, "Failed", format!("Error: {reason}"), n, ctx);
-        self.container_mut(n).run = Run::Waiting { reason: reason.into(), message: message.into() };
-        self.report_now(ctx);
-        self.pulling.pulls += 1;
-        let wait = self.next_sync(ctx);
-        self.go_without(n, wait, ctx);
-    }
-
-    /// Time until the next sync of the pod.
-    fn next_sync(&self, ctx: &mut Context<'_, '_>) -> Duration {
-        ctx.draw(&ctx.setup.profile.kubelet.resync, "resync", self.pod(), self.pulling.pulls)
-    }
-
-    /// Retries the n-th container's image after `wait`; other containers can start meanwhile.
-    fn go_without(&mut self, n: usize, wait: Duration, ctx: &mut Context<'_, '_>) {
-        self.pulling.lacking.push(n);
-        self.current = None;
-        if !std::mem::replace(&mut self.pulling.again, true) {
-            ctx.after(wait, self.uid, PodEvent::PullAgain);
-        }
-        self.start_next(ctx);
-    }
-
-    /// The next attempt to get missing images is due.
-    pub(super) fn pull_again(&mut self, ctx: &mut Context<'_, '_>) {
-        self.pulling.again = false;
-        self.pulling.lacking.clear();
-        if self.current.is_none() {
-            self.start_next(ctx);
-        }
-    }
-
-    /// A new kubelet does not know of earlier failures.
-    pub(super) fn begin_pulls_anew(&mut self, ctx: &mut Context<'_, '_>) {
-        if !self.pulling.lacking.is_empty() && self.stage == Stage::Containers {
-            self.pulling.failed.clear();
-            self.pull_again(ctx);
-        }
+        self.fail_start(n, reason, message.into(), ctx);
     }
 
     /// Starts the pull whose turn has come.
-    pub(super) fn pull(&mut self, ctx: &mut Context<'_, '_>) {
-        let Some(n) = self.current else { return };
+    pub(super) fn pull(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         let image = self.locate(n).1.image.clone();
-        let waited_since = self.pulling.began.map_or(ctx.out.now(), |(since, _)| since);
-        self.pulling.began = Some((waited_since, ctx.out.now()));
-        self.pulling.pulls += 1;
+        let Some(pull) = &mut self.syncs.active_mut().pull else { return };
+        pull.began = ctx.out.now();
+        self.pulls += 1;
         if !ctx.images.may_pull(ctx.out.now()) {
-            return self.pulled(Some("pull QPS exceeded"), ctx);
+            return self.pulled(n, Some("pull QPS exceeded"), ctx);
         }
         let outcome = self.pull_outcome(n, ctx);
-        let plan = images::plan(ctx.setup, ctx.images, &image, outcome, &self.pod().meta.name, self.pulling.pulls);
-        self.pulling.size = plan.size;
+        let plan = images::plan(ctx.setup, ctx.images, &image, outcome, &self.pod().meta.name, self.pulls.into());
+        self.syncs.active_mut().pull.iter_mut().for_each(|pull| pull.size = plan.size);
         let request = PullRequest {
             node: ctx.index,
             boot: ctx.boots,
@@ -125,59 +88,50 @@ impl PodWorker {
     /// The pull has ended, with the image or with a failure.
     pub(super) fn pull_ended(&mut self, failure: Option<Failure>, ctx: &mut Context<'_, '_>) {
         // An earlier kubelet may have asked for it.
-        if self.stage < Stage::Terminating && self.pulling.began.is_some() {
-            let image = self.current.map(|n| self.locate(n).1.image.clone());
-            let error = failure.zip(image).map(|(failure, image)| failure.text(&full_image_name(&image)));
-            self.pulled(error.as_deref(), ctx);
+        if let Some(n) = self.syncs.starting() {
+            let error = failure.map(|failure| failure.text(&full_image_name(&self.locate(n).1.image)));
+            self.pulled(n, error.as_deref(), ctx);
         }
     }
 
-    fn pulled(&mut self, error: Option<&str>, ctx: &mut Context<'_, '_>) {
-        let Some(n) = self.current else { return };
+    fn pulled(&mut self, n: usize, error: Option<&str>, ctx: &mut Context<'_, '_>) {
+        let Some(Pull { queued, began, size }) = self.syncs.active_mut().pull.take() else { return };
         let image = self.locate(n).1.image.clone();
-        let (waited_since, began) = self.pulling.began.take().unwrap_or((ctx.out.now(), ctx.out.now()));
         self.give_up_pull(ctx);
         if let Some(error) = error {
             return self.pull_failed(n, &image, error, ctx);
         }
         let now = ctx.out.now();
-        ctx.images.add(&pod_terms::with_tag(&image), self.pulling.size, now);
+        ctx.images.add(&pod_terms::with_tag(&image), size, now);
         let took = |since: Instant| go::time::format_duration(now.since(since).as_nanos() / MILLISECOND * MILLISECOND);
         let message = format!(
-            "Successfully pulled image \"{image}\" in {} ({} including waiting). Image size: {} bytes.",
+            "Successfully pulled image \"{image}\" in {} ({} including waiting). Image size: {size} bytes.",
             took(began),
-            took(waited_since),
-            self.pulling.size
+            took(queued),
         );
         self.note(PodStep::Pulled, &image, ctx);
         self.event(EventType::Normal, "Pulled", message, n, ctx);
-        self.configure(ctx);
+        self.configure(n, ctx);
     }
 
     fn pull_failed(&mut self, n: usize, image: &Name, error: &str, ctx: &mut Context<'_, '_>) {
         self.note(PodStep::PullFailed, image, ctx);
         self.event(EventType::Warning, "Failed", format!("Failed to pull image \"{image}\": {error}"), n, ctx);
         self.event(EventType::Warning, "Failed", "Error: ErrImagePull".to_owned(), n, ctx);
-        let failed = self.pulling.failed.entry(image.clone()).or_default();
+        let failed = self.failed_pulls.entry(image.clone()).or_default();
         failed.backoff.step((), ctx.out.now(), ctx.out.now());
         failed.error = error.to_owned().into();
-        self.container_mut(n).run = Run::Waiting { reason: "ErrImagePull".into(), message: error.to_owned().into() };
-        self.report_now(ctx);
-        // The next sync of the pod finds the image in back-off.
-        self.go_without(n, BACK_OFF_SEEN, ctx);
+        self.fail_start(n, "ErrImagePull", error.to_owned().into(), ctx);
     }
 
-    /// The image is in back-off: reports that, and retries at a later sync.
+    /// The image is in back-off; a later sync tries again.
     fn wait_for_image(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         let image = self.locate(n).1.image.clone();
-        let error = self.pulling.failed.get(&image).map(|failed| failed.error.clone()).unwrap_or_default();
+        let error = self.failed_pulls.get(&image).map(|failed| failed.error.clone()).unwrap_or_default();
         let message = format!("Back-off pulling image \"{image}\": ErrImagePull: {error}");
         self.event(EventType::Normal, "BackOff", format!("Back-off pulling image \"{image}\""), n, ctx);
         self.event(EventType::Warning, "Failed", "Error: ImagePullBackOff".to_owned(), n, ctx);
-        self.container_mut(n).run = Run::Waiting { reason: "ImagePullBackOff".into(), message: message.into() };
-        self.report_now(ctx);
-        let wait = self.next_sync(ctx);
-        self.go_without(n, wait, ctx);
+        self.fail_start(n, "ImagePullBackOff", message.into(), ctx);
     }
 
     pub(super) fn give_up_pull(&mut self, ctx: &mut Context<'_, '_>) {
@@ -186,10 +140,6 @@ impl PodWorker {
         }
     }
 }
-
-/// Time from a failed pull to the sync that finds the image in back-off: from the recordings' simulated kubelets, not
-/// from upstream.
-const BACK_OFF_SEEN: Duration = Duration::from_millis(500);
 
 /// Upstream truncates the durations of pulls to milliseconds. [ns]
 const MILLISECOND: u64 = 1_000_000;

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use k8s_openapi::api::core::v1 as api;
 
 use super::Kubelet;
-use super::state::{PodWorker, Run};
+use super::state::PodWorker;
 use kernel::Instant;
 use objects::Uid;
 use objects::quantity::Quantity;
@@ -95,7 +95,7 @@ impl PodWorker {
         let spec = &self.pod().spec.api;
         let specs = spec.init_containers.iter().flatten().chain(&spec.containers);
         let containers = self.init_containers.iter().chain(&self.containers);
-        let runs = containers.map(|container| matches!(container.run, Run::Running { .. }));
+        let runs = containers.map(|container| container.runs());
         specs.enumerate().zip(runs).filter(|(_, runs)| *runs).map(|(spec, _)| spec)
     }
 

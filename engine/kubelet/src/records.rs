@@ -1,10 +1,13 @@
-//! The trace records of a container's hooks, probes, signals, exits and restarts. Each is the cause of what follows it.
+//! The Events of containers, and the trace records of a pod's steps and of its containers' hooks, probes, signals, exits
+//! and restarts. Each record is the cause of what follows it.
 //!
 //! Models: nothing of Kubernetes.
 
 use kernel::Duration;
+use objects::event::EventType;
+use objects::text::common;
 use objects::{Kind, Text};
-use protocol::trace::note::{ContainerNote, ContainerStep};
+use protocol::trace::note::{ContainerNote, ContainerStep, PodStep};
 use protocol::trace::{Note, What};
 
 use super::Context;
@@ -14,6 +17,25 @@ pub(super) const POST_START: &str = "postStart";
 pub(super) const PRE_STOP: &str = "preStop";
 
 impl PodWorker {
+    pub(super) fn note(&self, step: PodStep, detail: &str, ctx: &mut Context<'_, '_>) {
+        let what = What::Pod { step, detail: common(detail) };
+        ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), what));
+    }
+
+    pub(super) fn event(
+        &self,
+        kind: EventType,
+        reason: &'static str,
+        message: String,
+        container: usize,
+        ctx: &mut Context<'_, '_>,
+    ) {
+        let mut regarding = self.object.reference();
+        let (list, container) = self.locate(container);
+        regarding.field_path = Some(common(&["spec.", list, "{", &container.name, "}"].concat()));
+        ctx.recorder.record(ctx.agent(), regarding, kind, reason, common(&message), ctx.out);
+    }
+
     pub(super) fn note_step(&self, n: usize, step: ContainerStep, detail: &'static str, ctx: &mut Context<'_, '_>) {
         self.write(ContainerNote::new(self.locate(n).1.name.clone(), step, detail.into()), ctx);
     }

@@ -1,12 +1,12 @@
-//! Reports a pod's status to the API server: changes are batched for a moment, one report is sent at a time, and a
-//! report without changes is skipped.
+//! Reports a pod's cached status to the API server: one report is sent at a time, and a report without changes is
+//! skipped.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/status/status_manager.go (syncBatch, syncPod): GET, then PATCH if needed,
+//! Models: kubernetes v1.36.2 pkg/kubelet/status/status_manager.go (SetPodStatus, syncPod): GET, then PATCH if needed,
 //! then, once a terminated pod's last status is stored, DELETE without grace.
 //! Left out, in the limits as "repeats a failed deletion": the GET before a DELETE that is sent again.
 
-use super::state::{PodWorker, Stage};
-use super::{Context, Outcome, Purpose, pod_of, status};
+use super::state::{CachedStatus, PodWorker, Progress, Stage};
+use super::{Context, Outcome, Purpose, status};
 use kernel::Duration;
 use objects::{Condition, Kind, Object, Pod, PodStatus, condition};
 use protocol::client::connection::Call;
@@ -17,34 +17,61 @@ use protocol::request::{DeleteOptions, Patch, Subresource};
 const SYNC: Duration = Duration::from_secs(10);
 
 impl PodWorker {
-    /// Schedules a report after a change of a container or the sandbox. Each change schedules its own; a report without
-    /// changes ends after the GET.
+    /// Caches the status that a sync has generated, and reports it if it is new. Kubernetes: SetPodStatus.
+    pub(super) fn set_status(&mut self, status: CachedStatus, ctx: &mut Context<'_, '_>) {
+        assert!(!self.status.phase.terminal() || status.phase == self.status.phase, "a terminal phase is final");
+        // The progress alone is no reason for a report, as it is not a field of the status.
+        self.status.progress = status.progress;
+        if status != self.status || !self.reporting.has_begun {
+            self.status = status;
+            self.report_now(ctx);
+        }
+    }
+
+    /// Schedules a report after a change of the status outside a sync, such as a container's readiness.
     pub(super) fn report_soon(&mut self, ctx: &mut Context<'_, '_>) {
-        self.reports += 1;
-        let lag = &ctx.setup.profile.kubelet.status_lag;
-        let lag = ctx.draw(lag, "status-lag", pod_of(&self.object), self.reports);
+        let lag = self.draw_status_lag(ctx);
         ctx.after(lag, self.uid, PodEvent::Report);
     }
 
+    pub(super) fn draw_status_lag(&mut self, ctx: &Context<'_, '_>) -> Duration {
+        self.lags = self.lags.wrapping_add(1);
+        ctx.draw(&ctx.setup.profile.kubelet.status_lag, "status-lag", self.pod(), self.lags.into())
+    }
+
+    /// Follows what other clients have written in the status since the version `before`.
+    pub(super) fn reconcile_status(&mut self, before: &Pod, ctx: &mut Context<'_, '_>) {
+        // For example, the node controller has set the pod to not ready while its node was unreachable.
+        if self.is_contradicted() || self.is_overwritten(before) {
+            self.report_later(ctx);
+        }
+        let pod = self.pod();
+        if pod.spec.api.readiness_gates.is_some() && before.status.conditions != pod.status.conditions {
+            self.report_soon(ctx);
+        }
+    }
+
     /// Schedules a report for the status manager's next sync, after a failure. Kubernetes: syncPeriod, 10 s.
-    pub(super) fn report_later(&mut self, ctx: &mut Context<'_, '_>) {
+    fn report_later(&mut self, ctx: &mut Context<'_, '_>) {
         ctx.after(SYNC, self.uid, PodEvent::Report);
     }
 
     /// Whether another client has set the ready pod to not ready. Kubernetes: needsReconcile.
-    pub(super) fn is_contradicted(&self) -> bool {
+    fn is_contradicted(&self) -> bool {
         let pod = self.pod();
-        self.stage == Stage::Containers
+        self.stage == Stage::Active
             && self.reporting.ready
-            && !self.reporting.under_way
+            && self.reporting.under_way.is_none()
             && !pod.ready()
             && pod.meta.resource_version > self.reporting.stored
     }
 
     /// Whether another client has changed, since the version `before`, what only the kubelet knows.
-    pub(super) fn is_overwritten(&self, before: &Pod) -> bool {
+    fn is_overwritten(&self, before: &Pod) -> bool {
         let pod = self.pod();
-        if self.reporting.under_way || pod.meta.resource_version <= self.reporting.stored || self.reporting.stored == 0
+        if self.reporting.under_way.is_some()
+            || pod.meta.resource_version <= self.reporting.stored
+            || self.reporting.stored == 0
         {
             return false;
         }
@@ -62,11 +89,15 @@ impl PodWorker {
         if std::mem::take(&mut self.reporting.delete_again) {
             return self.delete(ctx);
         }
-        if self.reporting.under_way {
+        if self.reporting.under_way.is_some() {
             self.reporting.again = true;
             return;
         }
-        self.reporting.under_way = true;
+        // The first sync will report the pod.
+        if self.stage == Stage::Seen {
+            return;
+        }
+        (self.reporting.has_begun, self.reporting.under_way) = (true, Some(Box::new(self.status.clone())));
         let key = self.object.key();
         let number = ctx.connection.send(ctx.agent(), Call::get(Kind::Pod, key), Duration::ZERO, ctx.out);
         ctx.requests.insert(number, Purpose::PodGet(self.uid));
@@ -75,23 +106,21 @@ impl PodWorker {
     /// Handles the stored pod: writes the status if it differs.
     pub(super) fn got(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
         if result.as_ref().is_err_and(|status| !status.is_not_found()) {
-            self.reporting.under_way = false;
+            self.reporting.under_way = None;
             return self.report_later(ctx);
         }
         let current = result.ok().and_then(|answer| answer.object().cloned());
         let Some((read, Object::Pod(pod))) = current.as_ref().map(|object| (object, &**object)) else {
-            self.reporting.under_way = false;
             return self.after_report(ctx);
         };
         if !self.is_shown_by(pod) {
-            self.reporting.under_way = false;
+            self.reporting.under_way = None;
             return;
         }
-        let wanted = status::of(self, pod, ctx);
-        self.reported_stage = self.stage;
+        let Some(cached) = self.reporting.under_way.as_deref() else { return };
+        let wanted = status::publish(self, cached, pod, ctx);
         self.reporting.ready = condition::find(&wanted.conditions, "Ready").is_some_and(Condition::holds);
         if wanted == pod.status {
-            self.reporting.under_way = false;
             self.reporting.stored = pod.meta.resource_version;
             return self.after_report(ctx);
         }
@@ -103,7 +132,6 @@ impl PodWorker {
 
     /// Handles the response to a written status.
     pub(super) fn patched(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
-        self.reporting.under_way = false;
         match result {
             Ok(answer) => {
                 if let Some(Object::Pod(pod)) = answer.object().map(|object| &**object) {
@@ -115,22 +143,23 @@ impl PodWorker {
                 }
                 self.after_report(ctx);
             }
-            Err(status) if status.is_not_found() => {}
-            Err(_) => self.report_later(ctx),
+            Err(status) => {
+                self.reporting.under_way = None;
+                if !status.is_not_found() {
+                    self.report_later(ctx);
+                }
+            }
         }
     }
 
     fn after_report(&mut self, ctx: &mut Context<'_, '_>) {
-        if self.reporting.again {
-            self.reporting.again = false;
+        let was_last = self.reporting.under_way.take().is_some_and(|sent| sent.progress == Progress::Finished);
+        if std::mem::take(&mut self.reporting.again) {
             return self.report_now(ctx);
         }
-        if self.reported_stage == Stage::Admitted {
-            return self.first_report_done(ctx);
-        }
-        if self.reported_stage == Stage::Terminated && !self.reporting.final_stored {
+        if was_last && !self.reporting.final_stored {
             self.reporting.final_stored = true;
-            if pod_of(&self.object).meta.deleting() {
+            if self.pod().meta.deleting() {
                 self.delete(ctx);
             }
         }

@@ -18,12 +18,11 @@ use objects::pod::sizes::{RESIZE_IN_PROGRESS, RESIZE_PENDING, Sizes, resizable, 
 use objects::pod_terms::requests::QosClass;
 use objects::{Condition, Pod, PodSpec, PodStatus};
 use protocol::event::Effects;
-use protocol::kubelet::PodEvent;
 use protocol::setup::Setup;
 
 use super::inside::cgroup;
 use super::resources::Amounts;
-use super::state::{PodWorker, Rejection, Resize, Run, Stage};
+use super::state::{PodWorker, Rejection, Resize, Stage, SyncError};
 use super::{Context, Kubelet, memory};
 
 impl Kubelet {
@@ -100,36 +99,43 @@ impl PodWorker {
             self.resize_event(("ResizeStarted", "started"), (&spec, generation), None, ctx);
             for (n, (new, old)) in resizable(&spec.api).zip(resizable(&before.api)).enumerate() {
                 if new.resources != old.resources {
-                    self.reset_backoff(n, ctx);
+                    self.container_mut(n).forget_back_off();
                 }
             }
         }
-        self.actuate(ctx);
         self.report_soon(ctx);
+        self.request_sync(ctx);
     }
 
-    /// Another attempt after an error.
-    pub(super) fn resize_again(&mut self, ctx: &mut Context<'_, '_>) {
-        self.resize.iter_mut().for_each(|resize| resize.retries = false);
+    /// Whether the n-th container has to restart in order to get what is allocated.
+    pub(super) fn must_restart_for_size(&self, n: usize) -> bool {
+        let Some(Sizes { allocated, actuated }) = self.resize.as_ref().map(|resize| &resize.sizes) else {
+            return false;
+        };
+        let specs = resizable(&allocated.api).zip(resizable(&actuated.api)).nth(n);
+        specs.is_some_and(|(new, old)| {
+            needs_restart(new, Amounts::of(&allocated.api, new), Amounts::of(&actuated.api, old))
+        })
+    }
+
+    /// The action of a sync that gives the containers what is allocated.
+    pub(super) fn resize_containers(&mut self, ctx: &mut Context<'_, '_>) {
         self.actuate(ctx);
+        self.continue_sync(ctx);
     }
 
-    /// Gives the containers what is allocated. One that does not run gets it with its start.
-    pub(super) fn actuate(&mut self, ctx: &mut Context<'_, '_>) {
+    /// A container that does not run gets the new resources with its start.
+    fn actuate(&mut self, ctx: &mut Context<'_, '_>) {
         let Some(Sizes { allocated, actuated }) = self.resize.as_ref().map(|resize| resize.sizes.clone()) else {
             return;
         };
         let (mut done, mut in_place) = (Vec::new(), Vec::new());
         for (n, (new, old)) in resizable(&allocated.api).zip(resizable(&actuated.api)).enumerate() {
             let (wants, has) = (Amounts::of(&allocated.api, new), Amounts::of(&actuated.api, old));
-            let container = self.locate(n).1;
-            if wants == has || !matches!(container.run, Run::Running { .. }) {
+            if wants == has || !self.locate(n).1.runs() {
                 done.push(n);
             } else if !needs_restart(new, wants, has) {
                 in_place.push((n, wants, has));
-            } else if container.program.stop.is_none() {
-                let message = format!("Container {} resize requires restart", container.name);
-                self.kill(n, Some(message), self.grace_of_spec().max(0) as u64, true, ctx);
             }
         }
         let error = self.below_usage(&in_place, ctx.out.now());
@@ -191,13 +197,10 @@ impl PodWorker {
         if is_new {
             (condition.reason, condition.message) = ("Error".into(), error.clone().into());
         }
-        if !std::mem::replace(&mut resize.retries, true) {
-            self.tries += 1;
-            let wait = ctx.draw(&ctx.setup.profile.kubelet.resync, "resync", self.pod(), self.tries);
-            ctx.after(wait, self.uid, PodEvent::Resize);
-        }
+        self.syncs.fail(SyncError::Other);
         if is_new {
             self.resize_event(("ResizeError", "error"), (&allocated, generation), Some(&error), ctx);
+            self.report_soon(ctx);
         }
     }
 

@@ -41,12 +41,16 @@ impl Kubelet {
     pub fn pods_in_runtime(&self) -> Vec<Object> {
         let there = self.pods.values().filter(|worker| worker.sandbox || worker.stage >= Stage::Terminating);
         let pods = there.map(|worker| {
+            // The runtime also knows the exits that no sync has seen.
+            let mut worker = worker.clone();
+            (0..worker.first_ephemeral()).for_each(|n| worker.container_mut(n).see_exit());
+            let (worker, first_regular) = (&worker, worker.init_containers.len());
             let mut pod = pod_of(&worker.object).clone();
             pod.status = PodStatus {
                 phase: super::phase::of(worker),
                 start_time: worker.admitted,
-                init_containers: status::statuses(worker.init_containers.iter(), worker, true),
-                containers: status::statuses(worker.containers.iter(), worker, false),
+                init_containers: status::statuses(worker, 0..first_regular),
+                containers: status::statuses(worker, first_regular..worker.first_ephemeral()),
                 ..PodStatus::default()
             };
             Object::Pod(pod)

@@ -11,8 +11,8 @@
 //! A hanging kubelet delays the machine for the grace period at most, for which it holds logind's inhibitor lock; one
 //! that ends does not delay it (`world/machines.rs`).
 
-use super::state::{PodTermination, PodWorker, Stage};
-use super::{Kubelet, KubeletEvent, phase, pod_of};
+use super::state::{PodTermination, Stage};
+use super::{Kubelet, KubeletEvent, pod_of};
 use kernel::{Duration, Instant};
 use objects::Uid;
 use objects::event::EventType;
@@ -80,8 +80,7 @@ impl Kubelet {
             let seconds = grace.as_nanos() / 1_000_000_000;
             for uid in &pods {
                 self.with_worker(*uid, setup, out, |worker, ctx| {
-                    let own = worker.grace_of_spec().max(0) as u64;
-                    let grace = own.min(seconds);
+                    let grace = worker.grace_of_spec().min(seconds);
                     worker.kill_pod(
                         PodTermination { reason: "Terminated", message: WHY.into(), disruption: WHY.into(), grace },
                         ctx,
@@ -97,11 +96,7 @@ impl Kubelet {
     /// The pods to terminate in a phase.
     fn of_step(&self, step: u8) -> Vec<Uid> {
         let priority = |uid: &Uid| self.pods.get(uid).map_or(0, |worker| pod_of(&worker.object).spec.terms.priority);
-        // Pods that have ended keep their status.
-        let alive = |worker: &PodWorker| {
-            worker.stage < Stage::Terminated && (worker.stage >= Stage::Terminating || !phase::of(worker).terminal())
-        };
-        let alive = self.pods.iter().filter(|(_, worker)| alive(worker)).map(|(uid, _)| *uid);
+        let alive = self.pods.iter().filter(|(_, worker)| worker.stage < Stage::Terminated).map(|(uid, _)| *uid);
         alive.filter(|uid| (priority(uid) >= CRITICAL) == (step == 1)).collect()
     }
 }

@@ -209,7 +209,7 @@ impl Kubelet {
                 worker.remember(lost, super::second(out.wall()));
             }
             self.pods.insert(uid, worker);
-            self.with_worker(uid, setup, out, PodWorker::seen);
+            self.with_worker(uid, setup, out, PodWorker::await_admission);
         }
         self.sync_mirrors(setup, out);
     }
@@ -220,7 +220,7 @@ impl Kubelet {
         for uid in uids {
             self.with_worker(uid, setup, out, |worker, ctx| {
                 let object = worker.object.clone();
-                worker.updated(object, ctx);
+                worker.update_pod(object, ctx);
             });
         }
     }
@@ -297,7 +297,7 @@ impl Kubelet {
         for uid in self.static_uids() {
             let Some(worker) = self.pods.get(&uid) else { continue };
             let pod = pod_of(&worker.object);
-            let leaves = worker.stage >= Stage::Terminating && worker.termination.is_none();
+            let leaves = worker.manifest_removed || worker.rejection.is_some();
             if leaves
                 || self.static_pods.mirrors.contains_key(&pod.meta.key())
                 || self.static_pods.under_way.contains(&uid)
@@ -368,9 +368,7 @@ impl PodWorker {
     /// The manifest of a static pod was deleted.
     fn end_static(&mut self, ctx: &mut super::Context<'_, '_>) {
         self.manifest_removed = true;
-        if self.stage < Stage::Terminating {
-            self.stop_all(self.grace_of_spec().max(0) as u64, ctx);
-        }
+        self.request_termination(self.grace_of_spec(), ctx);
     }
 
     /// Whether an object in the API represents this pod: itself, or its mirror.

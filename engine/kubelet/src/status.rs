@@ -1,22 +1,94 @@
-//! The status that the kubelet reports for a pod.
+//! A pod's status: as a sync generates it, and as a report publishes it.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kubelet_pods.go (generateAPIPodStatus), status/generate.go,
-//! prober/prober_manager.go (UpdatePodStatus). The phase is computed in `phase`.
+//! status/status_manager.go (mergePodStatus, TerminatePod). The phase is decided in `phase`.
 
-use objects::text::common;
-use protocol::kubelet::full_image_name;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use super::state::{Container, PodWorker, Run, Stage};
+use super::state::{CachedStatus, KILLED, PodWorker, Progress, Run, Stage};
 use super::{Context, phase, pod_of, static_pods};
-use objects::{Condition, ContainerState, ContainerStatus, Name, Phase, Pod, PodStatus, Text, condition};
+use kernel::Instant;
+use objects::text::common;
+use objects::{Condition, ContainerState, ContainerStatus, Phase, Pod, PodStatus, Text, condition};
+use protocol::kubelet::full_image_name;
+
+/// Reason and message of a pod whose `activeDeadlineSeconds` have passed.
+pub(super) const DEADLINE_EXCEEDED: (&str, &str) =
+    ("DeadlineExceeded", "Pod was active on the node longer than the specified deadline");
 
 thread_local! {
     static NOT_STARTED_YET: kernel::sharing::OfThread<[ContainerStatus], 256> = Default::default();
 }
 
-/// The status of a pod; `stored`: the pod in the API server.
-pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> PodStatus {
+/// The status of the pod as the kubelet now knows it. Kubernetes: generateAPIPodStatus.
+pub(super) fn generate(worker: &PodWorker, node_ip: Ipv4Addr) -> CachedStatus {
+    let pod = worker.pod();
+    // Versions share the statuses that have not changed.
+    let share = |numbers: std::ops::Range<usize>, before: &Arc<[ContainerStatus]>| {
+        if numbers.is_empty() && before.is_empty() {
+            return before.clone();
+        }
+        let now = statuses(worker, numbers);
+        match &*now {
+            _ if now == *before => before.clone(),
+            // The same in all pods of a template.
+            [first, ..] if now.iter().all(|status| status.container_id.is_none()) => {
+                NOT_STARTED_YET.with(|recent| recent.get_or((&first.name, &first.image), &now, || now.clone()))
+            }
+            _ => now,
+        }
+    };
+    let (first_regular, first_ephemeral) = (worker.init_containers.len(), worker.first_ephemeral());
+    let ephemeral = first_ephemeral..first_ephemeral + worker.ephemeral.len();
+    CachedStatus {
+        phase: phase::of(worker),
+        init_containers: share(0..first_regular, &worker.status.init_containers),
+        containers: share(first_regular..first_ephemeral, &worker.status.containers),
+        ephemeral_containers: (!ephemeral.is_empty()).then(|| statuses(worker, ephemeral)),
+        // The node's address is known before there is a sandbox.
+        ip: worker.ip.or((pod.spec.api.host_network == Some(true)).then_some(node_ip)),
+        has_sandbox: worker.sandbox,
+        restarts_all: worker.restarts_all(),
+        generation: pod.meta.generation,
+        progress: if worker.stage == Stage::Terminated { Progress::Terminated } else { Progress::MayRun },
+    }
+}
+
+/// The last status of a terminated pod, in which containers that were due and never ran count as failed. Kubernetes:
+/// TerminatePod.
+pub(super) fn finish(worker: &PodWorker, now: Instant) -> CachedStatus {
+    let mut status = CachedStatus { progress: Progress::Finished, ..worker.status.clone() };
+    let fail_first = |count: usize, statuses: &mut Arc<[ContainerStatus]>| {
+        let has_ended = |status: &ContainerStatus| matches!(status.state, ContainerState::Terminated { .. });
+        if statuses.iter().take(count).all(has_ended) {
+            return;
+        }
+        for status in Arc::make_mut(statuses).iter_mut().take(count).filter(|status| !has_ended(status)) {
+            status.state = ContainerState::Terminated {
+                exit_code: KILLED,
+                reason: "ContainerStatusUnknown".into(),
+                message: "The container could not be located when the pod was terminated".into(),
+                started: now,
+                finished: now,
+                container_id: 0,
+            };
+        }
+    };
+    if is_initialized(worker, &status) {
+        fail_first(usize::MAX, &mut status.containers);
+    }
+    // Of the init containers, the first one is always due.
+    let last_due = status.init_containers.iter().rposition(has_begun).unwrap_or(0);
+    fail_first(last_due + 1, &mut status.init_containers);
+    if !status.phase.terminal() {
+        status.phase = Phase::Failed;
+    }
+    status
+}
+
+/// The status to write for a cached one; `stored` is the pod in the API server. Kubernetes: mergePodStatus.
+pub(super) fn publish(worker: &PodWorker, cached: &CachedStatus, stored: &Pod, ctx: &Context<'_, '_>) -> PodStatus {
     let pod = pod_of(&worker.object);
     if let Some(rejection) = &worker.rejection {
         return PodStatus {
@@ -31,43 +103,26 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
     }
     // A terminal phase is final. Mirror pods are excepted: they follow the static pod.
     let over = stored.status.phase.terminal() && !static_pods::is_static(pod);
-    let phase = if over { stored.status.phase } else { phase::of(worker) };
-    // Reason and message are set only after the last container has ended.
-    let failure = worker.failure.as_deref().filter(|_| worker.stage == Stage::Terminated);
-    let told = |text: Option<&str>| text.map_or(Text::default(), |text| text.to_owned().into());
-    // Versions share the statuses that have not changed.
-    let statuses_of = |containers: &[Container], before: &Arc<[ContainerStatus]>, init| {
-        if containers.is_empty() && before.is_empty() {
-            return before.clone();
-        }
-        let now = statuses(containers.iter(), worker, init);
-        match &*now {
-            _ if now == *before => before.clone(),
-            // The same in all pods of a template.
-            [first, ..] if now.iter().all(|status| status.container_id.is_none()) => {
-                NOT_STARTED_YET.with(|recent| recent.get_or((&first.name, &first.image), &now, || now.clone()))
-            }
-            _ => now,
-        }
-    };
+    let decided = if over { stored.status.phase } else { cached.phase };
+    // A terminal phase frees the pod's resources, so it is published only after the termination, as is its reason.
+    let has_terminated = cached.progress >= Progress::Terminated;
+    let (reason, message) = if worker.is_overdue && has_terminated { DEADLINE_EXCEEDED } else { ("", "") };
     let mut status = PodStatus {
-        phase,
+        phase: if decided.terminal() && !has_terminated { stored.status.phase } else { decided },
         conditions: Vec::new(),
-        reason: told(failure.map(|failure| &*failure.reason)),
-        message: told(failure.map(|failure| &*failure.message)),
+        reason: reason.into(),
+        message: message.into(),
         host_ip: Some(ctx.node_ip),
-        // Known before there is a sandbox.
-        pod_ip: worker.ip.or((pod.spec.api.host_network == Some(true)).then_some(ctx.node_ip)),
+        pod_ip: cached.ip,
         start_time: worker.admitted,
-        init_containers: statuses_of(&worker.init_containers, &stored.status.init_containers, true),
-        containers: statuses_of(&worker.containers, &stored.status.containers, false),
-        ephemeral_containers: (!worker.ephemeral.is_empty())
-            .then(|| statuses(worker.ephemeral.iter().map(|it| &it.container), worker, false)),
-        observed_generation: pod.meta.generation,
+        init_containers: cached.init_containers.clone(),
+        containers: cached.containers.clone(),
+        ephemeral_containers: cached.ephemeral_containers.clone(),
+        observed_generation: cached.generation,
         nominated: None,
         sizes: None,
     };
-    let own = conditions(worker, stored, &status, ctx);
+    let own = conditions(worker, cached, decided, stored, ctx.now());
     // Conditions set by other clients stay, before those of the kubelet (mergePodStatus).
     let foreign = stored.status.conditions.iter().filter(|known| condition::find(&own, &known.kind).is_none()).cloned();
     let foreign: Vec<Condition> = foreign.collect();
@@ -76,7 +131,7 @@ pub(super) fn of(worker: &PodWorker, stored: &Pod, ctx: &Context<'_, '_>) -> Pod
     if over && status.reason.is_empty() {
         (status.reason, status.message) = (stored.status.reason.clone(), stored.status.message.clone());
     }
-    if let Some(termination) = &worker.termination {
+    if let Some(termination) = worker.termination.as_ref().filter(|_| has_terminated) {
         termination.mark(&mut status, worker, &stored.status.conditions, ctx);
     }
     status
@@ -87,20 +142,29 @@ fn outlives_rejection(condition: &&Condition) -> bool {
     !matches!(&*condition.kind, "PodReadyToStartContainers" | "Initialized" | "Ready" | "ContainersReady")
 }
 
-fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Context<'_, '_>) -> Vec<Condition> {
-    let unready = |containers: &[Container]| -> Vec<Name> {
-        containers.iter().filter(|container| !container.ready()).map(|container| container.name.clone()).collect()
-    };
-    let sidecars = worker.init_containers.iter().filter(|container| container.sidecar && !container.ready());
-    let mut not_ready: Vec<Name> = sidecars.map(|container| container.name.clone()).collect();
-    not_ready.extend(unready(&worker.containers));
-    let began = |container: &Container| !matches!(container.run, Run::Waiting { .. }) || container.last.is_some();
-    let initialized = worker.init_containers.iter().all(Container::passed) || worker.containers.iter().any(began);
-    let list = |kind: &str, names: &[Name]| -> Text {
-        let names: Vec<&str> = names.iter().map(|name| &**name).collect();
+fn has_begun(status: &ContainerStatus) -> bool {
+    !matches!(status.state, ContainerState::Waiting { .. }) || status.last.is_some()
+}
+
+/// The init containers for which the regular ones still have to wait.
+fn list_incomplete<'a>(worker: &'a PodWorker, status: &'a CachedStatus) -> impl Iterator<Item = &'a str> {
+    let all = worker.init_containers.iter().zip(status.init_containers.iter());
+    all.filter(|(container, it)| if container.sidecar { !it.started } else { !it.ready }).map(|(_, it)| &*it.name)
+}
+
+fn is_initialized(worker: &PodWorker, status: &CachedStatus) -> bool {
+    list_incomplete(worker, status).next().is_none() || status.containers.iter().any(has_begun)
+}
+
+/// The kubelet's own conditions. They follow the phase that it has decided, also while that is not published yet.
+fn conditions(worker: &PodWorker, status: &CachedStatus, phase: Phase, stored: &Pod, now: Instant) -> Vec<Condition> {
+    let sidecars = worker.init_containers.iter().zip(status.init_containers.iter()).filter(|(it, _)| it.sidecar);
+    let lasting = sidecars.map(|(_, status)| status).chain(status.containers.iter());
+    let not_ready: Vec<&str> = lasting.filter(|status| !status.ready).map(|status| &*status.name).collect();
+    let list = |kind: &str, names: &[&str]| -> Text {
         common(&["containers with ", kind, " status: [", &names.join(" "), "]"].concat()).into()
     };
-    let terminal = match status.phase {
+    let terminal = match phase {
         Phase::Succeeded => Some("PodCompleted"),
         Phase::Failed => Some("PodFailed"),
         _ => None,
@@ -116,17 +180,14 @@ fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Contex
     };
     let init = match terminal {
         Some("PodCompleted") => ("Initialized", true, Text::from("PodCompleted"), Text::default()),
-        _ if initialized => ("Initialized", true, Text::default(), Text::default()),
+        _ if is_initialized(worker, status) => ("Initialized", true, Text::default(), Text::default()),
         _ => {
-            let open = worker.init_containers.iter().filter(|container| !container.passed());
-            let names: Vec<Name> = open.map(|container| container.name.clone()).collect();
+            let names: Vec<&str> = list_incomplete(worker, status).collect();
             ("Initialized", false, "ContainersNotInitialized".into(), list("incomplete", &names))
         }
     };
-    let sandbox = worker.sandbox && worker.stage != Stage::Terminated;
-    let generation = pod_of(&worker.object).meta.generation;
     let wanted = [
-        ("PodReadyToStartContainers", sandbox, Text::default(), Text::default()),
+        ("PodReadyToStartContainers", status.has_sandbox, Text::default(), Text::default()),
         init,
         ready("Ready"),
         ready("ContainersReady"),
@@ -134,14 +195,13 @@ fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Contex
     ];
     let restarting = worker.may_restart_all().then(|| {
         let (holds, reason, message) = match terminal {
-            None if worker.restarts_all() => {
+            None if status.restarts_all => {
                 (true, "RestartAllContainersStarted", "container exited with restart policy rule")
             }
             reason => (false, reason.unwrap_or_default(), ""),
         };
         ("AllContainersRestarting", holds, reason.into(), message.into())
     });
-    let now = ctx.now();
     wanted
         .into_iter()
         .chain(restarting)
@@ -151,7 +211,7 @@ fn conditions(worker: &PodWorker, stored: &Pod, status: &PodStatus, ctx: &Contex
                 before.filter(|before| before.status == holds.into()).map_or(now, |before| before.transition);
             let mut condition = Condition::new(kind, holds, transition).because(reason, message);
             condition.update = before.map_or(transition, |before| before.update);
-            condition.observed_generation = generation;
+            condition.observed_generation = status.generation;
             condition
         })
         .collect()
@@ -174,73 +234,57 @@ fn gates(worker: &PodWorker, stored: &Pod) -> String {
     wrong.collect::<Vec<_>>().join(", ")
 }
 
-pub(super) fn statuses<'a>(
-    containers: impl Iterator<Item = &'a Container>,
-    worker: &PodWorker,
-    init: bool,
-) -> Arc<[ContainerStatus]> {
-    let waiting = if worker.init_containers.is_empty() { "ContainerCreating" } else { "PodInitializing" };
-    containers
-        .map(|container| {
-            let is_final = worker.stage >= Stage::Terminating || worker.finishing;
-            let earlier = earlier_run(container, is_final);
-            let is_uncounted = container.is_restarting || earlier.is_some() && container.program.hooked;
-            let last = if earlier.is_some() { container.before_last.as_deref() } else { container.last.as_ref() };
-            let (state, id) = earlier.unwrap_or_else(|| present_run(container, waiting));
-            let image_of_run = id.map(|_| container.last_image.as_ref().unwrap_or(&container.image));
-            ContainerStatus {
-                name: container.name.clone(),
-                image: image_of_run.map_or_else(|| container.image.clone(), |image| common(&full_image_name(image))),
-                image_id: image_of_run.map_or_else(Text::default, |image| common(&image_id(image)).into()),
-                container_id: id,
-                user: container.user.clone().filter(|_| id.is_some()),
-                state,
-                last: last.cloned(),
-                // Init containers are ready once they have completed.
-                ready: container.ready()
-                    || init && !container.sidecar && matches!(container.run, Run::Ended { exit_code: 0, .. }),
-                started: matches!(container.run, Run::Running { .. }) && container.program.up,
-                restarts: container.restarts - i32::from(is_uncounted),
-            }
-        })
-        .collect()
-}
-
-/// State and id of a container's last run, which the status shows until the next has started or failed to start.
-/// `is_final`: no other run will follow.
-fn earlier_run(container: &Container, is_final: bool) -> Option<(ContainerState, Option<u64>)> {
-    let last = container.last.as_ref().filter(|_| !container.was_removed())?;
-    let ContainerState::Terminated { started, container_id, .. } = *last else { return None };
-    let state = match &container.run {
-        Run::Waiting { .. } if is_final => last.clone(),
-        Run::Waiting { reason, .. } if !reason.is_empty() => return None,
-        // One sync kills and restarts it, and does not look at its state in between.
-        Run::Waiting { .. } if container.program.is_replaced() => ContainerState::Running { started },
-        Run::Waiting { .. } => last.clone(),
-        Run::Running { .. } if container.program.hooked => last.clone(),
-        Run::Running { .. } | Run::Ended { .. } => return None,
+/// The statuses of the containers with these numbers. Kubernetes: convertToAPIContainerStatuses.
+pub(super) fn statuses(worker: &PodWorker, numbers: std::ops::Range<usize>) -> Arc<[ContainerStatus]> {
+    let status_of = |n: usize| {
+        let container = worker.locate(n).1;
+        let (state, last) = find_states(worker, n);
+        let id = match (&container.run, &container.last) {
+            (Run::Running { id, .. } | Run::Ended { id, .. }, _) => Some(*id),
+            (Run::Waiting, Some(ContainerState::Terminated { container_id, .. })) => Some(*container_id),
+            (Run::Waiting, _) => None,
+        };
+        let image_of_run = id.map(|_| container.last_image.as_ref().unwrap_or(&container.image));
+        let wanted_image = || worker.find_new_image(n).map_or_else(|| container.image.clone(), common);
+        let is_init = n < worker.init_containers.len() && !container.sidecar;
+        ContainerStatus {
+            name: container.name.clone(),
+            image: image_of_run.map_or_else(wanted_image, |image| common(&full_image_name(image))),
+            image_id: image_of_run.map_or_else(Text::default, |image| common(&image_id(image)).into()),
+            container_id: id,
+            user: container.user.clone().filter(|_| id.is_some()),
+            // Init containers are ready once they have completed.
+            ready: container.ready() || is_init && matches!(state, ContainerState::Terminated { exit_code: 0, .. }),
+            state,
+            last,
+            started: matches!(container.run, Run::Running { .. }) && container.program.up,
+            restarts: container.restarts,
+        }
     };
-    Some((state, Some(container_id)))
+    numbers.map(status_of).collect()
 }
 
-/// State and id of a container; `waiting` is the reason of one whose start has not failed.
-fn present_run(container: &Container, waiting: &'static str) -> (ContainerState, Option<u64>) {
-    match &container.run {
-        Run::Waiting { reason, message } => {
-            let reason = if reason.is_empty() { waiting.into() } else { reason.clone() };
-            // Until there is another container, the last one that ended counts.
-            let last = match container.last {
-                Some(ContainerState::Terminated { container_id, .. }) => Some(container_id),
-                _ => None,
-            };
-            (ContainerState::Waiting { reason, message: message.clone() }, last)
-        }
-        // The kubelet notices the container once its postStart hook has ended.
-        Run::Running { .. } if container.program.hooked => {
-            (ContainerState::Waiting { reason: waiting.into(), message: Text::default() }, None)
-        }
-        Run::Running { started, id, .. } => (ContainerState::Running { started: *started }, Some(*id)),
-        Run::Ended { id, .. } => (container.terminated().expect("it has ended"), Some(*id)),
+/// The fields `state` and `lastState` of the n-th container. An exit shows until a sync has failed to start the next run.
+fn find_states(worker: &PodWorker, n: usize) -> (ContainerState, Option<ContainerState>) {
+    let container = worker.locate(n).1;
+    let last = container.last.clone();
+    let will_start = match container.run {
+        Run::Ended { exit_code, .. } => worker.stage == Stage::Active && worker.restarts_after(n, exit_code),
+        _ => !worker.pod().meta.deleting(),
+    };
+    let failure = container.failure.as_deref().filter(|_| will_start);
+    let waiting = failure.map(|it| ContainerState::Waiting { reason: it.reason.clone(), message: it.message.clone() });
+    match (&container.run, container.terminated(), waiting) {
+        (Run::Running { started, .. }, ..) => (ContainerState::Running { started: *started }, last),
+        (_, Some(end), Some(waiting)) => (waiting, Some(end)),
+        (_, Some(end), None) => (end, last),
+        (_, None, waiting) => match last {
+            Some(end) if worker.stage >= Stage::Terminating && !container.was_removed() => (end, None),
+            last => {
+                let reason = if worker.init_containers.is_empty() { "ContainerCreating" } else { "PodInitializing" };
+                (waiting.unwrap_or(ContainerState::Waiting { reason: reason.into(), message: Text::default() }), last)
+            }
+        },
     }
 }
 

@@ -1,90 +1,82 @@
-//! Stops containers: a single one, or all of a pod that is deleted, has exceeded its deadline, or has completed.
+//! Stops containers: a single one, or all of a pod together with its sandbox.
 //!
 //! A container's preStop hook counts against its grace period; then comes SIGTERM, and after the rest of the grace
 //! period, at least two seconds, SIGKILL. Sidecars are stopped after the regular containers, in reverse order.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/pod_workers.go, kubelet.go (SyncTerminatingPod),
-//! kuberuntime/{kuberuntime_container, kuberuntime_termination_order}.go, active_deadline.go.
+//! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/{kuberuntime_container,kuberuntime_termination_order}.go
+//! (killContainer), kuberuntime_manager.go (killPodWithSyncResult).
 //! Left out, not visible in a run: a runtime that fails to stop a container (ExceededGracePeriod; no fault makes it
 //! fail).
 
 use super::Context;
 use super::inside::own_commands::Own;
 use super::records::{PRE_STOP, hook_result};
-use super::state::{Container, Ending, KILLED, MIN_GRACE, PodWorker, Rejection, Run, Stage, Stop, StopStep};
+use super::state::{Container, Ending, KILLED, KillReason, MIN_GRACE, PodWorker, Step, Stop, StopStep};
 use kernel::Duration;
 use objects::Text;
 use objects::event::EventType;
-use protocol::kubelet::PodEvent;
-use protocol::trace::note::{ContainerStep, PodStep};
-
-/// Time to terminate a pod without running containers: from the recordings' simulated kubelets, not from upstream.
-const NOTHING_TO_STOP: Duration = Duration::from_millis(30);
+use protocol::kubelet::{PodEvent, ProbeKind};
+use protocol::trace::note::ContainerStep;
 
 impl PodWorker {
     /// `terminationGracePeriodSeconds`. [s]
-    pub(super) fn grace_of_spec(&self) -> i64 {
-        self.pod().spec.api.termination_grace_period_seconds.unwrap_or(30)
+    pub(super) fn grace_of_spec(&self) -> u64 {
+        self.pod().spec.api.termination_grace_period_seconds.unwrap_or(30).max(0) as u64
     }
 
-    /// The pod is being deleted: stops its containers.
-    pub(super) fn terminate(&mut self, ctx: &mut Context<'_, '_>) {
-        let grace = self.pod().meta.deletion.map_or(30, |deletion| deletion.grace.max(0)) as u64;
-        self.stop_all(grace, ctx);
-    }
-
-    /// Stops all containers within `grace` seconds.
-    pub(super) fn stop_all(&mut self, grace: u64, ctx: &mut Context<'_, '_>) {
-        self.stage = Stage::Terminating;
-        self.give_up_pull(ctx);
-        self.note(PodStep::Killing, "", ctx);
-        let running = self.running();
-        for n in &running {
-            self.kill(*n, None, grace, false, ctx);
-        }
-        if self.admitted.is_some() {
-            self.report_now(ctx);
-        }
-        if running.is_empty() {
-            ctx.after(NOTHING_TO_STOP, self.uid, PodEvent::Stopped);
-        }
-    }
-
-    /// The grace period was shortened: applies it to the running containers.
-    pub(super) fn shorten_grace(&mut self, ctx: &mut Context<'_, '_>) {
-        let Some(grace) = self.pod().meta.deletion.map(|deletion| deletion.grace.max(0) as u64) else { return };
-        for n in self.running() {
-            let Some(stop) = self.container_mut(n).program.stop.as_mut().filter(|stop| stop.grace > grace) else {
-                continue;
-            };
-            (stop.grace, stop.since) = (grace, ctx.out.now());
-            if stop.step == StopStep::Signalled {
-                let (at, code) = (ctx.out.now() + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
-                self.ends_by(n, Ending { at, code, oom: false }, ctx);
-            } else {
-                self.note_abandoned_pre_stop(n, ctx);
-                self.after_hook(n, ctx);
+    /// Stops all containers side by side within `grace` seconds, and then the sandbox.
+    pub(super) fn kill_containers_and_sandbox(&mut self, grace: u64, ctx: &mut Context<'_, '_>) {
+        self.syncs.wait_for(Step::KillPod);
+        for n in 0..self.containers().count() {
+            if self.locate(n).1.runs() {
+                self.kill(n, None, grace, false, ctx);
             }
         }
+        self.continue_killing_pod(ctx);
     }
 
-    /// A new kubelet continues the termination: hooks run again, and sidecars wait again.
-    pub(super) fn resume_termination(&mut self, ctx: &mut Context<'_, '_>) {
-        for n in self.running() {
-            let stop = self.locate(n).1.program.stop;
-            if let Some(stop) = stop.filter(|stop| stop.step != StopStep::Signalled) {
-                self.begin_stop(n, stop.left(ctx.out.now()), stop.again, ctx);
+    /// Signals the sidecars whose turn has come, or stops the sandbox if no container runs.
+    pub(super) fn continue_killing_pod(&mut self, ctx: &mut Context<'_, '_>) {
+        for n in 0..self.init_containers.len() {
+            if !self.serves_others(n) {
+                self.wait_ended(n, self.locate(n).1.program.number, ctx);
             }
         }
-        if self.stage == Stage::Terminating && self.running().is_empty() {
-            ctx.after(NOTHING_TO_STOP, self.uid, PodEvent::Stopped);
+        if !self.containers().any(Container::runs) {
+            self.syncs.wait_for(Step::StopSandbox);
+            let latency = Some(&ctx.setup.profile.kubelet.sandbox_stop).filter(|_| self.sandbox);
+            let wait = latency.map_or(Duration::ZERO, |latency| ctx.draw(latency, "sandbox-stop", self.pod(), 0));
+            ctx.after(wait, self.uid, PodEvent::Stopped);
         }
     }
 
-    fn running(&self) -> Vec<usize> {
-        let running =
-            self.containers().enumerate().filter(|(_, container)| matches!(container.run, Run::Running { .. }));
-        running.map(|(n, _)| n).collect()
+    pub(super) fn sandbox_stopped(&mut self, ctx: &mut Context<'_, '_>) {
+        self.syncs.active_mut().has_changed_runtime |= std::mem::take(&mut self.sandbox);
+        self.continue_sync(ctx);
+    }
+
+    /// Stops one container of a pod that goes on. The sync waits for its exit.
+    pub(super) fn kill_unwanted_container(&mut self, n: usize, reason: KillReason, ctx: &mut Context<'_, '_>) {
+        let container = self.container_mut(n);
+        if !container.runs() {
+            // It has exited during an earlier action of this sync.
+            container.see_exit();
+            return self.continue_sync(ctx);
+        }
+        if let Some(cause) = container.cause.take() {
+            ctx.out.because(cause);
+        }
+        let grace = match reason {
+            KillReason::FailedProbe(which) => {
+                let own = self.spec_of(n).and_then(|spec| which.of(spec)?.termination_grace_period_seconds);
+                own.map_or_else(|| self.grace_of_spec(), |own| own.max(0) as u64)
+            }
+            KillReason::NewImage | KillReason::NewSize => self.grace_of_spec(),
+            KillReason::RestartOfAll => 0,
+        };
+        let again = self.restarts_after_kill(n, reason);
+        self.syncs.wait_for(Step::Kill(n));
+        self.kill(n, Some(describe_kill(self.locate(n).1, reason, again)), grace, again, ctx);
     }
 
     /// Stops the n-th container, with a reason unless the whole pod ends; `again`: the kubelet will restart it.
@@ -96,6 +88,7 @@ impl PodWorker {
         again: bool,
         ctx: &mut Context<'_, '_>,
     ) {
+        self.syncs.active_mut().has_changed_runtime = true;
         let cause = ctx.out.cause();
         let reason = message.clone().map_or_else(Text::default, Text::from);
         self.note_period(n, ContainerStep::Stopping, reason, Duration::from_secs(grace), ctx);
@@ -113,7 +106,7 @@ impl PodWorker {
         let hook = self.pre_stop(n, now).filter(|_| grace > 0);
         let before = self.locate(n).1.program.stop;
         if before.is_some_and(|stop| stop.step == StopStep::Signalled) {
-            // It is being stopped already; the shorter grace period counts.
+            // An earlier kubelet has signalled it; the earlier SIGKILL counts.
             let (at, code) = (now + Duration::from_secs(grace.max(MIN_GRACE)), KILLED);
             return self.ends_by(n, Ending { at, code, oom: false }, ctx);
         }
@@ -190,59 +183,23 @@ impl PodWorker {
         }
     }
 
-    /// A container has ended: stops sidecars that waited for it.
-    pub(super) fn next_turns(&mut self, ctx: &mut Context<'_, '_>) {
-        for n in 0..self.init_containers.len() {
-            let waits = self.locate(n).1.program.stop.is_some_and(|stop| stop.step == StopStep::Turn);
-            if waits && !self.locate(n).1.program.over && !self.serves_others(n) {
-                self.wait_ended(n, self.locate(n).1.program.number, ctx);
-            }
-        }
-    }
-
-    /// Whether the n-th container is only stopped after others: a sidecar of a terminating pod.
+    /// Whether the n-th container is only stopped after others: a sidecar of a pod that is being killed.
     fn serves_others(&self, n: usize) -> bool {
-        let runs = |container: &Container| matches!(container.run, Run::Running { .. });
-        let ends = self.stage >= Stage::Terminating || self.finishing;
-        ends && self.locate(n).1.sidecar && self.lasting_containers().skip(n + 1).any(runs)
+        self.syncs.step() == Some(Step::KillPod)
+            && self.locate(n).1.sidecar
+            && self.lasting_containers().skip(n + 1).any(Container::runs)
     }
+}
 
-    /// Whether the n-th container ends together with the others of its pod.
-    pub(super) fn ends_as_a_whole(&self, n: usize) -> bool {
-        self.stage >= Stage::Terminating && n >= self.init_containers.len()
-    }
-
-    /// The regular containers have completed, or an init container has failed for good: stops the sidecars.
-    pub(super) fn finish(&mut self, ctx: &mut Context<'_, '_>) {
-        if std::mem::replace(&mut self.finishing, true) {
-            return;
-        }
-        let grace = self.grace_of_spec().max(0) as u64;
-        for n in self.running() {
-            self.kill(n, None, grace, false, ctx);
-        }
-    }
-
-    pub(super) fn deadline_passed(&mut self, ctx: &mut Context<'_, '_>) {
-        let over = self.stage == Stage::Containers && self.finished(self.containers.iter()) && !self.restarts_all();
-        if self.stage >= Stage::Terminating || over {
-            return;
-        }
-        let message = "Pod was active on the node longer than the specified deadline".to_owned();
-        let (agent, regarding) = (ctx.agent(), self.object.reference());
-        let text = message.as_str().into();
-        ctx.recorder.record(agent, regarding, EventType::Normal, "DeadlineExceeded", text, ctx.out);
-        self.failure = Some(Box::new(Rejection { reason: "DeadlineExceeded".to_owned(), message }));
-        self.stop_all(self.grace_of_spec().max(0) as u64, ctx);
-    }
-
-    /// All containers of the pod have ended.
-    pub(super) fn stopped(&mut self, ctx: &mut Context<'_, '_>) {
-        if self.stage >= Stage::Terminated || !self.running().is_empty() {
-            return;
-        }
-        self.stage = Stage::Terminated;
-        self.note(PodStep::Terminated, "", ctx);
-        self.report_now(ctx);
+/// The message of the Event `Killing`.
+fn describe_kill(container: &Container, reason: KillReason, again: bool) -> String {
+    let (kind, name) = (if container.sidecar { "Init container" } else { "Container" }, &container.name);
+    let then = if again && !container.sidecar { ", will be restarted" } else { "" };
+    match reason {
+        KillReason::NewImage => format!("{kind} {name} definition changed{then}"),
+        KillReason::FailedProbe(ProbeKind::Startup) => format!("{kind} {name} failed startup probe{then}"),
+        KillReason::FailedProbe(_) => format!("{kind} {name} failed liveness probe{then}"),
+        KillReason::NewSize => format!("Container {name} resize requires restart"),
+        KillReason::RestartOfAll => "killing".to_owned(),
     }
 }

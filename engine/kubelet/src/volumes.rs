@@ -7,7 +7,7 @@
 use protocol::kubelet::PodEvent;
 use std::net::Ipv4Addr;
 
-use super::state::{PodWorker, Stage};
+use super::state::{PodWorker, Step};
 use super::{Context, Outcome, Purpose, needs};
 use kernel::Duration;
 use objects::{Key, Kind};
@@ -20,13 +20,19 @@ use protocol::trace::note::PodStep;
 const MOUNT_RETRY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(122));
 
 impl PodWorker {
+    /// Kubernetes: WaitForAttachAndMount.
+    pub(super) fn wait_for_volumes(&mut self, ctx: &mut Context<'_, '_>) {
+        self.syncs.wait_for(Step::Volumes);
+        self.mount(ctx);
+    }
+
     /// Mounts the volumes one after the other.
     pub(super) fn mount(&mut self, ctx: &mut Context<'_, '_>) {
         if let Some(need) = needs::of_volumes(&self.pod().meta.name, &self.pod().spec.api).get(self.mounted) {
             return self.ask_for(need, Purpose::Volume(self.uid), ctx);
         }
         if self.pod().token.is_none() {
-            return self.start_sandbox(ctx);
+            return self.end_wait_for_volumes(ctx);
         }
         let account = self.pod().spec.api.service_account_name.as_deref().unwrap_or("default");
         let key = Key { namespace: self.pod().meta.namespace.clone(), name: account.into() };
@@ -43,7 +49,7 @@ impl PodWorker {
 
     /// Handles the response for the token: if it failed, the volume is retried with back-off.
     pub(super) fn token_replied(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
-        if self.stage != Stage::Volumes {
+        if self.syncs.step() != Some(Step::Volumes) {
             return;
         }
         if result.is_err() {
@@ -55,8 +61,8 @@ impl PodWorker {
     }
 
     pub(super) fn root_ca_read(&mut self, result: Outcome, ctx: &mut Context<'_, '_>) {
-        if self.stage == Stage::Volumes {
-            if result.is_err() { self.mount_later(ctx) } else { self.start_sandbox(ctx) }
+        if self.syncs.step() == Some(Step::Volumes) {
+            if result.is_err() { self.mount_later(ctx) } else { self.end_wait_for_volumes(ctx) }
         }
     }
 
@@ -70,15 +76,20 @@ impl PodWorker {
         ctx.after(wait, self.uid, PodEvent::Mount);
     }
 
-    pub(super) fn start_sandbox(&mut self, ctx: &mut Context<'_, '_>) {
-        self.stage = Stage::Sandbox;
+    fn end_wait_for_volumes(&mut self, ctx: &mut Context<'_, '_>) {
+        self.has_volumes = true;
         self.start_probers(ctx.out.now());
+        self.continue_sync(ctx);
+    }
+
+    pub(super) fn create_sandbox(&mut self, ctx: &mut Context<'_, '_>) {
+        self.syncs.wait_for(Step::Sandbox);
         let wait = ctx.draw(&ctx.setup.profile.kubelet.sandbox, "sandbox", self.pod(), 0);
         ctx.after(wait, self.uid, PodEvent::SandboxReady);
     }
 
     pub(super) fn sandbox_ready(&mut self, ctx: &mut Context<'_, '_>) {
-        self.stage = Stage::Containers;
+        self.syncs.active_mut().has_changed_runtime = true;
         self.sandbox = true;
         self.ip = if self.pod().spec.api.host_network == Some(true) {
             Some(ctx.node_ip)
@@ -89,7 +100,9 @@ impl PodWorker {
             Some(Ipv4Addr::from(network + address))
         };
         self.note(PodStep::SandboxReady, "", ctx);
-        self.report_soon(ctx);
-        self.start_next(ctx);
+        // Only this condition changes now. The address shows with the next sync. Kubernetes: OnPodSandboxReady.
+        self.status.has_sandbox = true;
+        self.report_now(ctx);
+        self.continue_sync(ctx);
     }
 }

@@ -397,7 +397,10 @@ fn container_state(state: &ContainerState) -> Value {
             put(&mut map, "message", &**message);
             map.insert("startedAt".into(), time(*started).into());
             map.insert("finishedAt".into(), time(*finished).into());
-            map.insert("containerID".into(), container_id(*id).into());
+            // A container that was never created has no id.
+            if *id != 0 {
+                map.insert("containerID".into(), container_id(*id).into());
+            }
             json!({ "terminated": map })
         }
     }

@@ -258,6 +258,10 @@ pub struct KubeletTiming {
     pub admit: Latency,
     /// Creating the sandbox with its network.
     pub sandbox: Latency,
+    /// Stopping the sandbox, after the pod's last container has ended.
+    pub sandbox_stop: Latency,
+    /// Interval at which the kubelet lists its containers, and so notices exits; zero: it notices them at once.
+    pub relist: Duration,
     /// Duration of an image pull.
     pub pull: Pull,
     /// Whether images are pulled one at a time.
@@ -277,7 +281,7 @@ pub struct KubeletTiming {
     pub job: Latency,
     /// Run time of an init container.
     pub init: Latency,
-    /// Interval between attempts to start a container.
+    /// From a failed sync of a pod to the next.
     pub resync: Latency,
 }
 

@@ -316,7 +316,8 @@ fn cluster(scenario: &Scenario, seed: u64) -> (Value, Vec<String>) {
     let config = &scenario.config;
     let nodes: Vec<Value> =
         entries(&config["nodes"]).map(|(name, node)| self::node(name, node, &config["kubelet"])).collect();
-    let mut kubelet = Map::new();
+    // The recordings have stand-ins for kubelets, which have no relist and no sandbox to stop.
+    let mut kubelet = Map::from_iter(["relist", "sandbox_stop"].map(|key| (key.to_owned(), "0s".into())));
     for (key, value) in entries(&config["kubelet"]["timing"]) {
         let Some(ms) = value.as_f64() else { continue };
         match TIMING.iter().find(|(recorded, _)| recorded == key) {

@@ -116,7 +116,7 @@ impl PodWorker {
 
     /// Whether some container runs.
     fn is_alive(&self) -> bool {
-        self.containers().any(|it| matches!(it.run, Run::Running { .. }))
+        self.containers().any(|it| it.runs())
     }
 
     fn is_at(&self, place: &Place) -> bool {

@@ -1,12 +1,16 @@
 //! Startup, liveness and readiness probes: their schedule, and the consequences of their results.
 //!
+//! A probe's result changes nothing but the cached status. It requests a sync, which kills the container if necessary.
+//!
 //! Models: kubernetes v1.36.2 pkg/kubelet/prober/{prober,worker,prober_manager}.go: tickers that start with the pod and
-//! not with the container, a readiness probe immediately after the container's start, liveness and readiness only after
-//! startup.
+//! not with the container, a readiness probe with each sync of an unready container, liveness and readiness only after
+//! startup; pkg/kubelet/status/status_manager.go (SetContainerReadiness, SetContainerStartup).
 //! Left out, with an error: metrics of probes.
 
 mod answers;
 mod network;
+
+use std::sync::Arc;
 
 pub use protocol::kubelet::ProbeKind;
 use protocol::kubelet::{Outcome, PodEvent};
@@ -14,9 +18,10 @@ use protocol::kubelet::{Outcome, PodEvent};
 pub(crate) use self::answers::{limit, port};
 pub(crate) use self::network::{port_of, redirect_of, request_of};
 use super::inside::own_commands::{self, Own};
-use super::state::{PodWorker, Prober, Probes, Run, Stage};
+use super::state::{Container, PodWorker, Prober, Probes, Run, Stage};
 use super::{Context, second};
 use kernel::{Duration, Instant};
+use objects::ContainerStatus;
 use objects::event::EventType;
 use protocol::trace::note::{ContainerStep, PodStep};
 
@@ -56,7 +61,7 @@ impl PodWorker {
         }
     }
 
-    pub(super) fn begin_probes(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+    fn begin_probes(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         if self.locate(n).1.probes.is_none() {
             return;
         }
@@ -74,17 +79,80 @@ impl PodWorker {
         self.plan(n, ProbeKind::Startup, ctx.out.now(), false, ctx);
     }
 
-    /// The n-th container has started: begins liveness and readiness probes, the latter immediately.
-    pub(super) fn probe_work(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+    /// A sync sees the n-th container: its probes begin, and without a readiness probe it is ready once it has started.
+    /// Returns whether a readiness probe has a new container. Kubernetes: UpdatePodStatus.
+    pub(super) fn see_start(&mut self, n: usize, ctx: &mut Context<'_, '_>) -> bool {
+        let (is_init, is_ephemeral) = (n < self.init_containers.len(), n >= self.first_ephemeral());
+        let container = self.container_mut(n);
+        if !container.runs() || container.program.up {
+            return false;
+        }
+        let is_new = !std::mem::replace(&mut container.program.is_seen, true);
+        if is_ephemeral {
+            return false;
+        }
+        if is_new {
+            self.begin_probes(n, ctx);
+        }
+        let container = self.container_mut(n);
+        if container.probes.as_deref().is_some_and(Probes::holds_back) {
+            return false;
+        }
+
+        container.program.up = true;
+        let has_probe = container.probes.as_deref().is_some_and(|probes| probes.has(ProbeKind::Readiness));
+        let (is_sidecar, run) = (container.sidecar, container.program.number);
+        match &ctx.setup.profile.kubelet.readiness {
+            _ if has_probe || is_init && !is_sidecar => {}
+            Some(latency) if !is_init => {
+                let wait = ctx.draw(latency, "readiness", self.pod(), n as u64);
+                ctx.after(wait, self.uid, PodEvent::Ready(n as u16, run));
+            }
+            _ => _ = self.set_readiness(n, true, ctx),
+        }
+        self.plan(n, ProbeKind::Liveness, ctx.out.now(), false, ctx);
+        has_probe && is_new
+    }
+
+    /// Runs the readiness probe of the n-th container now if the container is unready, and restarts the probe's period.
+    pub(super) fn trigger_readiness_probe(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
+        if !self.locate(n).1.awaits_readiness_probe() {
+            return;
+        }
         let now = ctx.out.now();
-        self.plan(n, ProbeKind::Liveness, now, false, ctx);
-        let Some(readiness) = self.probes(n).and_then(|probes| probes.get(ProbeKind::Readiness)) else { return };
-        readiness.tick_from(now);
+        let Some(prober) = self.probes(n).and_then(|probes| probes.get(ProbeKind::Readiness)) else { return };
+        prober.tick_from(now);
+        if prober.pending.is_some_and(|(tick, _)| tick <= now) {
+            // A check is running already.
+            return;
+        }
         match self.look(n, ProbeKind::Readiness, now, false, ctx) {
             Some(due) if due == now => self.probed(n, ProbeKind::Readiness, ctx),
             Some(due) => ctx.after(due.since(now), self.uid, PodEvent::Probe(n as u16, ProbeKind::Readiness)),
             None => {}
         }
+    }
+
+    /// Requests the sync that follows a new result of a readiness probe, unless the pod has come to rest with it.
+    pub(super) fn request_sync_for_probe(&mut self, ctx: &mut Context<'_, '_>) {
+        if self.resize.is_some() || self.containers().any(|it| it.awaits_readiness_probe() || it.failure.is_some()) {
+            self.request_sync(ctx);
+        } else {
+            self.syncs.due = Instant::NEVER;
+        }
+    }
+
+    /// Whether the worker of a probe checks the n-th container. Kubernetes: doProbe, StopLivenessAndStartup.
+    fn is_probed(&self, n: usize, which: ProbeKind) -> bool {
+        let container = self.locate(n).1;
+        // An eviction sets the cached phase to Failed, too.
+        let has_stopped = self.status.phase.terminal()
+            || self.termination.is_some()
+            || self.stage >= Stage::Terminating && which != ProbeKind::Readiness;
+        // A command cannot be run in a container that has exited. That is an error, which is no result.
+        let lacks_container = container.program.over
+            && self.spec_of(n).and_then(|spec| which.of(spec)).is_some_and(|probe| probe.exec.is_some());
+        matches!(container.run, Run::Running { .. }) && container.program.is_seen && !has_stopped && !lacks_container
     }
 
     /// The results of the n-th container's probes have changed: schedules its probes again.
@@ -129,10 +197,8 @@ impl PodWorker {
         let container = self.locate(n).1;
         let (probe, probes) = (which.of(self.spec_of(n)?)?, container.probes.as_deref()?);
         let prober = probes.of.get(which as usize)?.as_ref()?;
-        let stopping = self.stage >= Stage::Terminating && which != ProbeKind::Readiness;
         let program = &container.program;
-        let running = matches!(container.run, Run::Running { .. }) && !program.over && !program.hooked;
-        let idle = !running || stopping || prober.held || program.up == (which == ProbeKind::Startup);
+        let idle = !self.is_probed(n, which) || prober.held || program.up == (which == ProbeKind::Startup);
         let verdict = |at: Instant| {
             let (outcome, until) = probes.health.at(which, probe.exec.is_none(), program, at);
             (answers::judge(probe, &outcome), until)
@@ -153,7 +219,7 @@ impl PodWorker {
     /// Whether simulated programs decide the result of a probe, and neither a prediction nor the pod's author.
     fn is_run(&self, n: usize, which: ProbeKind, at: Instant) -> bool {
         let container = self.locate(n).1;
-        let Some(probes) = container.probes.as_deref() else { return false };
+        let Some(probes) = container.probes.as_deref().filter(|_| !container.program.over) else { return false };
         if self.asks(n, which) {
             return probes.health.set(which, &container.program, at).0.is_none();
         }
@@ -182,7 +248,7 @@ impl PodWorker {
         let (Some(probe), Some(probes)) = (which.of(spec), container.probes.as_deref()) else { return };
         let Some(prober) = probes.of.get(which as usize).and_then(Option::as_ref) else { return };
         let Some((tick, due)) = prober.pending else { return };
-        if !matches!(container.run, Run::Running { .. }) || container.program.over {
+        if !self.is_probed(n, which) {
             return;
         }
         if let Some(error) = answers::port_error(probe, spec).filter(|_| due <= now) {
@@ -228,10 +294,23 @@ impl PodWorker {
         let step = if ok { ContainerStep::ProbeSucceeded } else { ContainerStep::ProbeFailed };
         self.note_step(n, step, which.name(), ctx);
         match which {
-            ProbeKind::Readiness => self.readiness_changed(n, ok, ctx),
-            ProbeKind::Startup if ok => self.startup_succeeded(n, ctx),
+            ProbeKind::Readiness => {
+                if self.set_readiness(n, ok, ctx) {
+                    self.change_cached_status(n, |status| status.ready = ok);
+                    self.report_soon(ctx);
+                    self.request_sync_for_probe(ctx);
+                }
+            }
+            ProbeKind::Startup if ok => {
+                self.change_cached_status(n, |status| status.started = true);
+                self.report_now(ctx);
+                self.request_sync(ctx);
+            }
             ProbeKind::Liveness if ok => {}
-            ProbeKind::Startup | ProbeKind::Liveness => self.unhealthy(n, which, ctx),
+            ProbeKind::Startup | ProbeKind::Liveness => {
+                self.container_mut(n).cause = Some(ctx.out.cause());
+                self.request_sync(ctx);
+            }
         }
     }
 
@@ -292,33 +371,62 @@ impl PodWorker {
         self.event(EventType::Warning, "Unhealthy", format!("{} probe {how}: {why}", which.name()), n, ctx);
     }
 
-    /// The result of the readiness probe has changed.
-    fn readiness_changed(&mut self, n: usize, ok: bool, ctx: &mut Context<'_, '_>) {
-        let container = self.container_mut(n);
-        let Run::Running { ready, .. } = &mut container.run else { return };
-        let before = std::mem::replace(ready, ok);
-        if before == ok {
-            return;
+    /// The time that the setting `readiness` gives a container without a readiness probe has passed.
+    pub(super) fn became_ready(&mut self, n: usize, run: u32, ctx: &mut Context<'_, '_>) {
+        let container = self.locate(n).1;
+        if container.runs() && container.program.number == run && self.set_readiness(n, true, ctx) {
+            self.change_cached_status(n, |status| status.ready = true);
+            self.report_soon(ctx);
         }
-        let name = container.name.clone();
-        if ok {
-            self.note(PodStep::ContainerReady, &name, ctx);
-        }
-        self.report_soon(ctx);
     }
 
-    /// A startup or liveness probe has failed: kills the container, which is restarted if the restart policy allows it.
-    fn unhealthy(&mut self, n: usize, which: ProbeKind, ctx: &mut Context<'_, '_>) {
-        let init = n < self.init_containers.len();
-        let own = self.spec_of(n).and_then(|spec| spec.restart_policy.as_deref());
-        // Rules by exit code do not apply yet, as the container still runs.
-        let again = init || own.unwrap_or(self.policy()) != "Never";
-        let (kind, name) = (if init { "Init container" } else { "Container" }, &self.locate(n).1.name);
-        let probe = if which == ProbeKind::Startup { "startup" } else { "liveness" };
-        let then = if again && !init { ", will be restarted" } else { "" };
-        let message = format!("{kind} {name} failed {probe} probe{then}");
-        let own = self.spec_of(n).and_then(|spec| which.of(spec)?.termination_grace_period_seconds);
-        let grace = own.unwrap_or_else(|| self.grace_of_spec()).max(0) as u64;
-        self.kill(n, Some(message), grace, again, ctx);
+    /// Returns whether the readiness of the n-th container has changed.
+    fn set_readiness(&mut self, n: usize, is_ready: bool, ctx: &mut Context<'_, '_>) -> bool {
+        let container = self.container_mut(n);
+        let Run::Running { ready, .. } = &mut container.run else { return false };
+        let has_changed = std::mem::replace(ready, is_ready) != is_ready;
+        if has_changed && is_ready {
+            let name = container.name.clone();
+            self.note(PodStep::ContainerReady, &name, ctx);
+        }
+        has_changed
+    }
+
+    /// Changes the status of the n-th container without a sync, so also while a sync is busy.
+    fn change_cached_status(&mut self, n: usize, change: impl FnOnce(&mut ContainerStatus)) {
+        let name = self.locate(n).1.name.clone();
+        let is_init = n < self.init_containers.len();
+        let statuses = if is_init { &mut self.status.init_containers } else { &mut self.status.containers };
+        if let Some(status) = Arc::make_mut(statuses).iter_mut().find(|status| status.name == name) {
+            change(status);
+        }
+    }
+}
+
+impl Container {
+    /// Whether it has started and only lacks the success of its readiness probe.
+    pub(super) fn awaits_readiness_probe(&self) -> bool {
+        // A container that was unready in a saved cluster stays so.
+        let is_probed = |it: &Probes| {
+            it.has(ProbeKind::Readiness) && (it.health.begun || it.result(ProbeKind::Readiness).is_some())
+        };
+        matches!(self.run, Run::Running { ready: false, .. })
+            && self.program.up
+            && self.probes.as_deref().is_some_and(is_probed)
+    }
+
+    /// When a probe first gets a new result from finding that the container has ended.
+    pub(super) fn find_probe_of_exit(&self, now: Instant) -> Option<Instant> {
+        let probers = ProbeKind::ALL.into_iter().zip(&self.probes.as_deref()?.of);
+        let ticks = probers.filter_map(|(which, prober)| {
+            let prober = prober.as_ref()?;
+            let is_news = match which {
+                ProbeKind::Startup => prober.result.is_none(),
+                ProbeKind::Liveness => prober.result != Some(false),
+                ProbeKind::Readiness => prober.result == Some(true),
+            };
+            (is_news || !self.program.is_seen).then(|| prober.tick(now))
+        });
+        ticks.min()
     }
 }

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1 as api;
 use objects::text::common;
 
 use super::{ContainerRun, Log, Probes, UNKNOWN_EXIT, exit_reason};
+use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::ephemeral::as_container;
 use objects::{ContainerState, Name, ObjectMeta, Pod, Text, pod_terms};
@@ -23,12 +24,16 @@ pub(crate) struct Container {
     pub(crate) run: Run,
     /// Number of restarts.
     pub(crate) restarts: i32,
-    /// Whether the last of them has not led to a new container yet. The status counts only those that have.
+    /// Whether the trace already says that it restarts, although its next run has not begun.
     pub(crate) is_restarting: bool,
-    /// The last state before the present one.
+    /// How the run before `run` has ended.
     pub(crate) last: Option<ContainerState>,
-    /// The one before that, which is `lastState` while the status still shows `last` as the state.
-    pub(crate) before_last: Option<Box<ContainerState>>,
+    /// Why the last sync could not start it. The next sync shows that in the status. Kubernetes: ReasonCache.
+    pub(crate) failure: Option<Box<StartFailure>>,
+    /// The record of its exit, back-off or failed probe, which is the cause of what a later sync does about that.
+    pub(crate) cause: Option<RecordId>,
+    /// Whether it did not run in the saved cluster. Syncs leave it so, since nothing tells what a start would do.
+    pub(crate) stays_as_saved: bool,
     /// Whether it is a restartable init container.
     pub(crate) sidecar: bool,
     pub(crate) crashes: Crashes,
@@ -40,28 +45,47 @@ pub(crate) struct Container {
     pub(crate) earlier: Option<Box<Log>>,
 }
 
-/// The state of a container.
+/// The state of a container as the kubelet knows it. A container that has exited is `Running` until a sync sees that.
 #[derive(Clone, Debug)]
 pub(crate) enum Run {
-    Waiting { reason: Text, message: Text },
-    Running { started: Instant, id: u64, ready: bool },
-    Ended { exit_code: i32, oom: bool, started: Instant, finished: Instant, id: u64 },
+    /// The runtime has no such container.
+    Waiting,
+    Running {
+        started: Instant,
+        id: u64,
+        ready: bool,
+    },
+    Ended {
+        exit_code: i32,
+        oom: bool,
+        started: Instant,
+        finished: Instant,
+        id: u64,
+    },
+}
+
+/// The reason and message with which a container waits, such as `ErrImagePull`.
+#[derive(Clone, Debug)]
+pub(crate) struct StartFailure {
+    pub(crate) reason: Text,
+    pub(crate) message: Text,
 }
 
 impl Container {
     pub(crate) fn of(spec: &api::Container) -> Self {
-        let run = Run::Waiting { reason: Text::default(), message: Text::default() };
         let (name, image) = (common(&spec.name), common(spec.image.as_deref().unwrap_or("")));
         let sidecar = pod_terms::requests::is_sidecar(spec);
         Container {
             name,
             image,
             last_image: None,
-            run,
+            run: Run::Waiting,
             restarts: 0,
             is_restarting: false,
             last: None,
-            before_last: None,
+            failure: None,
+            cause: None,
+            stays_as_saved: false,
             sidecar,
             crashes: Crashes::default(),
             program: ContainerRun::default(),
@@ -76,7 +100,7 @@ impl Container {
         match self.run {
             Run::Ended { exit_code, .. } => exit_code == 0 && !self.sidecar,
             Run::Running { .. } => self.sidecar && self.program.up,
-            Run::Waiting { .. } => false,
+            Run::Waiting => false,
         }
     }
 
@@ -87,29 +111,52 @@ impl Container {
         // A program may also choose this code itself.
         let is_unobserved = exit_code == UNKNOWN_EXIT && self.program.ending.is_none();
         let reason = if is_unobserved { "Unknown" } else { exit_reason(exit_code, oom, &message) }.into();
+        let finished = finished.whole_second();
         Some(ContainerState::Terminated { exit_code, reason, message, started, finished, container_id: id })
     }
 
-    /// Lets it wait for its restart, if it has ended; returns whether it had.
-    pub(crate) fn await_restart(&mut self) -> bool {
+    /// Whether it was started, and its exit has not been handled.
+    pub(crate) fn runs(&self) -> bool {
+        matches!(self.run, Run::Running { .. }) && self.program.finished.is_none()
+    }
+
+    /// Makes its exit known to the kubelet, if it has exited.
+    pub(crate) fn see_exit(&mut self) {
+        if let (Run::Running { started, id, .. }, Some(finished), Some(ending)) =
+            (&self.run, self.program.finished, self.program.ending)
+        {
+            self.run = Run::Ended { exit_code: ending.code, oom: ending.oom, started: *started, finished, id: *id };
+        }
+    }
+
+    /// Removes the run that has ended, and keeps it as the last one. Returns whether there was such a run.
+    pub(crate) fn retire_run(&mut self) -> bool {
         let Some(end) = self.terminated() else { return false };
-        let (reason, message) = match &end {
-            _ if self.program.hook_failed => ("PostStartHookError", "PostStartHook failed".into()),
-            ContainerState::Terminated { reason, message, .. } if &**reason == "StartError" => {
-                ("RunContainerError", message.clone())
-            }
-            _ => ("", Text::default()),
-        };
-        self.before_last = self.last.replace(end).map(Box::new);
-        self.run = Run::Waiting { reason: reason.into(), message };
+        (self.last, self.run) = (Some(end), Run::Waiting);
         true
+    }
+
+    /// The time of its last exit that the runtime still knows.
+    pub(crate) fn last_exit(&self) -> Option<Instant> {
+        match (&self.run, &self.last) {
+            (Run::Ended { finished, .. }, _) => Some(*finished),
+            (Run::Running { .. }, Some(ContainerState::Terminated { finished, .. })) if !self.was_removed() => {
+                Some(*finished)
+            }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn set_failure(&mut self, reason: impl Into<Text>, message: impl Into<Text>) {
+        self.failure = Some(Box::new(StartFailure { reason: reason.into(), message: message.into() }));
     }
 
     /// The code of its last exit, unless it runs.
     pub(crate) fn exit_code(&self) -> Option<i32> {
         match (&self.run, &self.last) {
-            (Run::Ended { exit_code, .. }, _)
-            | (Run::Waiting { .. }, Some(ContainerState::Terminated { exit_code, .. })) => Some(*exit_code),
+            (Run::Ended { exit_code, .. }, _) | (Run::Waiting, Some(ContainerState::Terminated { exit_code, .. })) => {
+                Some(*exit_code)
+            }
             _ => None,
         }
     }
@@ -159,15 +206,6 @@ pub(crate) struct Crashes {
     pub(crate) wait: Duration,
     /// Time of the last increase.
     pub(crate) grew: Instant,
-    /// Whether the container is in back-off.
+    /// Whether a sync has found the container in back-off since its exit.
     pub(crate) waits: bool,
-    /// When the kubelet looks again whether the back-off is over. Earlier timers do not count.
-    pub(crate) next_look: Instant,
-}
-
-impl Crashes {
-    /// The back-off for another image or other resources, or with a new kubelet, which only has it in memory.
-    pub(crate) fn forgotten(self) -> Self {
-        Crashes { waits: self.waits, ..Crashes::default() }
-    }
 }

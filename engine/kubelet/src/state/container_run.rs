@@ -40,10 +40,12 @@ pub(crate) struct ContainerRun {
     pub(crate) drains: bool,
     /// Whether it has ended; the kubelet may not have noticed.
     pub(crate) over: bool,
+    /// The time of its exit by the machine's clock, once the exit is in the trace.
+    pub(crate) finished: Option<Instant>,
     /// Whether its postStart hook is still running.
     pub(crate) hooked: bool,
-    /// Whether that hook has failed.
-    pub(crate) hook_failed: bool,
+    /// Whether a sync has seen it run. Its probes begin then.
+    pub(crate) is_seen: bool,
     /// Whether it has started in the sense of the API: its startup probe, if there is one, has succeeded.
     pub(crate) up: bool,
     /// Its end, as far as it is known.

@@ -11,6 +11,8 @@ mod pod;
 mod prober;
 mod probes;
 mod resize;
+mod status;
+mod sync;
 pub(crate) mod workers;
 
 pub(crate) use self::container::{Container, Crashes, EphemeralContainer, REMOVED, Run};
@@ -19,7 +21,9 @@ pub(crate) use self::container_run::{
 };
 pub(crate) use self::inside::{Inside, ObjectsRead, OpenCommand, ProbeRequest, Shared};
 pub(crate) use self::log_file::LogFile;
-pub(crate) use self::pod::{Component, PodTermination, PodWorker, Rejection, Reported, Reporting, Service, Stage};
+pub(crate) use self::pod::{Component, PodTermination, PodWorker, Rejection, Reported, Service, Stage};
 pub(crate) use self::prober::Prober;
 pub(crate) use self::probes::{Health, HealthOverride, Probes};
 pub(crate) use self::resize::Resize;
+pub(crate) use self::status::{CachedStatus, Progress, Reporting};
+pub(crate) use self::sync::{Action, ActiveSync, KillReason, Pull, Step, SyncError, Syncs, Work};

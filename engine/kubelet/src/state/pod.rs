@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1 as api;
 
-use super::{Container, EphemeralContainer, ObjectsRead, Resize, Run, Shared};
+use super::{
+    CachedStatus, Container, EphemeralContainer, ObjectsRead, Progress, Reporting, Resize, Run, Shared, Syncs,
+};
 use crate::pod_of;
 use kernel::Instant;
 use objects::{Name, Object, ObjectMeta, Pod, Text, Uid};
@@ -19,17 +21,29 @@ pub(crate) struct PodWorker {
     /// As of the last watch event.
     pub(crate) object: Arc<Object>,
     pub(crate) stage: Stage,
-    pub(crate) reported_stage: Stage,
+    pub(crate) syncs: Syncs,
+    pub(crate) status: CachedStatus,
+    pub(crate) reporting: Reporting,
     pub(crate) admitted: Option<Instant>,
+    /// Whether its volumes are mounted.
+    pub(crate) has_volumes: bool,
     pub(crate) sandbox: bool,
     pub(crate) ip: Option<Ipv4Addr>,
     pub(crate) init_containers: Vec<Container>,
     pub(crate) containers: Vec<Container>,
     pub(crate) ephemeral: Vec<EphemeralContainer>,
-    pub(crate) reporting: Reporting,
-    pub(crate) reports: u64,
+    /// Whether a regular container has been started in this sandbox.
+    pub(crate) initialized: bool,
+    /// Whether its containers have all ended by themselves, as those of a Job do.
+    pub(crate) has_completed: bool,
+    /// The grace period of its termination, once that is requested. [s]
+    pub(crate) grace: u64,
     /// Why the kubelet rejected it.
     pub(crate) rejection: Option<Box<Rejection>>,
+    /// Whether its `activeDeadlineSeconds` have passed.
+    pub(crate) is_overdue: bool,
+    /// Set if the kubelet terminates it by itself.
+    pub(crate) termination: Option<Box<PodTermination>>,
     /// Whether a new kubelet found it on the node, and waits for its object from the API server.
     pub(crate) found: bool,
     /// Whether it is a static pod whose manifest has left the directory, even if that is back.
@@ -39,24 +53,12 @@ pub(crate) struct PodWorker {
     pub(crate) mounts_failed: u32,
     /// Number of objects for volumes that have been read.
     pub(crate) mounted: usize,
-    /// Number of objects that have been read for the environment of the container being started.
-    pub(crate) configured: usize,
-    /// Number of failures to set up an environment.
-    pub(crate) tries: u64,
-    /// Why the kubelet terminated it.
-    pub(crate) failure: Option<Box<Rejection>>,
-    /// Whether a regular container has been started in this sandbox.
-    pub(crate) initialized: bool,
-    /// Whether all regular containers have ended, so that the sidecars are being stopped.
-    pub(crate) finishing: bool,
-    /// The container that is being started.
-    pub(crate) current: Option<usize>,
-    /// Containers whose environment could not be set up at the last attempt; others can start meanwhile.
-    pub(crate) unconfigured: Vec<usize>,
-    /// Its image pulls.
-    pub(crate) pulling: Pulling,
-    /// Set if the kubelet terminates it by itself.
-    pub(crate) termination: Option<Box<PodTermination>>,
+    /// Counters that give each random draw of their kind another result.
+    pub(crate) lags: u32,
+    pub(crate) tries: u32,
+    pub(crate) pulls: u32,
+    /// Images whose last pull failed.
+    pub(crate) failed_pulls: BTreeMap<Name, FailedPull>,
     /// The ConfigMaps and Secrets that were read for it.
     pub(crate) reads: Option<Box<ObjectsRead>>,
     /// Volumes of its simulated containers.
@@ -66,14 +68,14 @@ pub(crate) struct PodWorker {
     pub(crate) component: Component,
 }
 
-/// The stage of a pod's lifecycle.
+/// The stage of a pod's lifecycle, which decides what its next sync does. Kubernetes: PodWorkerState.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Stage {
+    /// The pod is not admitted yet, and has no syncs.
     Seen,
-    Admitted,
-    Volumes,
-    Sandbox,
-    Containers,
+    /// Kubernetes: SyncPod.
+    Active,
+    /// The termination is requested. A sync that began before still runs to its end.
     Terminating,
     Terminated,
 }
@@ -85,30 +87,31 @@ impl PodWorker {
         PodWorker {
             uid: pod.meta.uid,
             stage: Stage::Seen,
-            reported_stage: Stage::Seen,
+            syncs: Syncs::default(),
+            status: CachedStatus::stored_in(pod),
+            reporting: Reporting::default(),
             admitted: None,
+            has_volumes: false,
             sandbox: false,
             ip: None,
             init_containers: spec.init_containers.iter().flatten().map(Container::of).collect(),
             containers: spec.containers.iter().map(Container::of).collect(),
             ephemeral: EphemeralContainer::all(pod),
-            reporting: Reporting::default(),
-            reports: 0,
+            initialized: false,
+            has_completed: false,
+            grace: 0,
             rejection: None,
+            is_overdue: false,
+            termination: None,
             found: false,
             manifest_removed: false,
             reported: Default::default(),
             mounts_failed: 0,
             mounted: 0,
-            configured: 0,
+            lags: 0,
             tries: 0,
-            failure: None,
-            initialized: false,
-            finishing: false,
-            current: None,
-            unconfigured: Vec::new(),
-            pulling: Pulling::default(),
-            termination: None,
+            pulls: 0,
+            failed_pulls: BTreeMap::new(),
             reads: None,
             shared: None,
             resize: Resize::unfinished(pod),
@@ -121,6 +124,7 @@ impl PodWorker {
     pub(crate) fn over(object: Arc<Object>) -> Self {
         let mut worker = PodWorker::new(object);
         worker.stage = Stage::Terminated;
+        worker.status.progress = Progress::Finished;
         worker.reporting.final_stored = true;
         worker
     }
@@ -131,7 +135,7 @@ impl PodWorker {
 
     /// Whether it is admitted, and has not ended. Kubernetes: filterOutInactivePods.
     pub(crate) fn takes_room(&self) -> bool {
-        let here = (Stage::Admitted..Stage::Terminated).contains(&self.stage);
+        let here = (Stage::Active..Stage::Terminated).contains(&self.stage);
         here && !(self.pod().status.phase.terminal() && self.stage < Stage::Terminating)
     }
 
@@ -216,59 +220,17 @@ pub(crate) struct PodTermination {
     pub(crate) grace: u64,
 }
 
-/// The state of a pod's pulls.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Pulling {
-    /// Number of pulls so far.
-    pub(crate) pulls: u64,
-    /// Start of the wait for the present pull, and of the pull itself.
-    pub(crate) began: Option<(Instant, Instant)>,
-    pub(crate) size: u64,
-    /// Images whose last pull failed, with the error.
-    pub(crate) failed: BTreeMap<Name, Failed>,
-    /// Containers whose images could not be pulled; they wait for the next attempt while others start.
-    pub(crate) lacking: Vec<usize>,
-    /// Whether the next attempt is due.
-    pub(crate) again: bool,
-}
-
 #[derive(Clone, Debug)]
-pub(crate) struct Failed {
+pub(crate) struct FailedPull {
     /// One for each image, without a key, so that pods whose pulls succeed carry none.
     pub(crate) backoff: Backoff<()>,
     pub(crate) error: Text,
 }
 
-impl Default for Failed {
+impl Default for FailedPull {
     fn default() -> Self {
-        Failed { backoff: Backoff::image_pull(), error: Text::default() }
+        FailedPull { backoff: Backoff::image_pull(), error: Text::default() }
     }
-}
-
-impl Pulling {
-    /// Whether the n-th container waits for another attempt to get its image.
-    pub(crate) fn lacks(&self, n: usize) -> bool {
-        self.lacking.contains(&n)
-    }
-}
-
-/// The state of a pod's reports.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Reporting {
-    /// Whether a report is in progress.
-    pub(crate) under_way: bool,
-    /// Whether the status changed meanwhile.
-    pub(crate) again: bool,
-    /// Whether the last status is stored.
-    pub(crate) final_stored: bool,
-    /// Whether the DELETE without grace was sent.
-    pub(crate) deleted: bool,
-    /// Whether it failed, so that the next sync sends it again.
-    pub(crate) delete_again: bool,
-    /// Whether the pod is ready in the last status sent.
-    pub(crate) ready: bool,
-    /// The last version of the pod in which the API server had this kubelet's status.
-    pub(crate) stored: u64,
 }
 
 /// The last reported state.

@@ -80,7 +80,7 @@ impl Prober {
     }
 
     /// The first tick at `from` or later.
-    fn tick(&self, from: Instant) -> Instant {
+    pub(crate) fn tick(&self, from: Instant) -> Instant {
         let behind = from.since(self.phase).as_nanos();
         self.phase + Duration::from_nanos(behind.next_multiple_of(self.period.as_nanos().max(1)))
     }

@@ -28,6 +28,11 @@ impl Probes {
         self.of.get_mut(which as usize)?.as_mut()
     }
 
+    /// The result of a probe for the container's present run, once its threshold is reached.
+    pub(crate) fn result(&self, which: ProbeKind) -> Option<bool> {
+        self.of.get(which as usize)?.as_ref()?.result
+    }
+
     pub(crate) fn each(&mut self) -> impl Iterator<Item = &mut Prober> {
         self.of.iter_mut().flatten()
     }

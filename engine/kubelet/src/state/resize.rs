@@ -10,13 +10,11 @@ pub(crate) struct Resize {
     pub(crate) pending: Option<Condition>,
     /// The condition `PodResizeInProgress`, until the containers have what is allocated.
     pub(crate) in_progress: Option<Condition>,
-    /// Whether another attempt to give it to them is scheduled.
-    pub(crate) retries: bool,
 }
 
 impl Resize {
     pub(crate) fn of(sizes: Sizes) -> Box<Resize> {
-        Box::new(Resize { sizes, pending: None, in_progress: None, retries: false })
+        Box::new(Resize { sizes, pending: None, in_progress: None })
     }
 
     /// That of a pod whose status shows one. It stands for the checkpoint on the node's disk.

@@ -66,9 +66,8 @@ pub enum KubeletEvent {
 impl KubeletEvent {
     /// Whether it belongs to the container runtime, which keeps running without the kubelet.
     pub fn of_the_runtime(&self) -> bool {
-        let of_a_pod = |event: &PodEvent| {
-            matches!(event, PodEvent::Ended(..) | PodEvent::Listening(..) | PodEvent::Stopped | PodEvent::Wake(..))
-        };
+        let of_a_pod =
+            |event: &PodEvent| matches!(event, PodEvent::Ended(..) | PodEvent::Listening(..) | PodEvent::Wake(..));
         matches!(self, KubeletEvent::Override(_)) || matches!(self, KubeletEvent::Pod(_, _, event) if of_a_pod(event))
     }
 }
@@ -82,9 +81,9 @@ pub enum PodEvent {
     Mount,
     /// The next pull of the pod may start.
     Pull,
-    /// Time to retry failed image pulls.
+    #[deprecated(note = "never sent: a sync retries failed pulls")]
     PullAgain,
-    /// Time to retry a failed step.
+    /// The work queue requests a sync of the pod.
     Retry,
     Created,
     Started,
@@ -100,7 +99,7 @@ pub enum PodEvent {
     Turn(u16, u32),
     /// The pod's `activeDeadlineSeconds` have passed.
     Deadline,
-    /// A resize that has failed is tried again.
+    #[deprecated(note = "never sent: a sync retries a failed resize")]
     Resize,
     /// The container's program starts to listen; its index and the run for which this holds.
     Listening(u16, u32),
@@ -108,9 +107,12 @@ pub enum PodEvent {
     Wake(u16, u32),
     /// The container has ended.
     Ended(u16, u32),
+    #[deprecated(note = "never sent: a sync restarts containers")]
     Restart(u16),
-    /// The pod had no containers to stop.
+    /// The pod's sandbox has stopped.
     Stopped,
     /// Time to report the pod's status.
     Report,
+    /// The relist for which a requested sync has waited is done.
+    Sync,
 }

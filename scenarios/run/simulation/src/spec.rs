@@ -510,6 +510,7 @@ fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
             Some(Field::Optional(latency)) => *latency = Some(constant(time(key, value)?)),
             Some(Field::Pull(pull)) => *pull = Pull::Fixed(constant(time(key, value)?)),
             Some(Field::Interval(interval)) => *interval = period(key, value, periods::KUBELET)?,
+            Some(Field::IntervalOrZero(interval)) => *interval = Duration::from_nanos(time(key, value)?),
             Some(Field::Flag(flag)) => {
                 *flag = value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}"))?;
             }

@@ -435,6 +435,8 @@ pub const IMAGE_PROGRAM: &[Key] = &[
         "#{ \"admin init\": [#{ apiVersion: \"v1\", kind: \"Secret\", metadata: #{ name: \"auth\" } }] }",
         "objects by words of a command line: such a container creates those that do not exist, and ends",
     ),
+    key("sandbox_stop", "\"1s\"", "stopping the sandbox, after the pod's last container has ended"),
+    key("relist", "\"2s\"", "interval at which exits of containers are noticed; `\"0s\"`: at once"),
     key("pull", "\"works\"", "how its pull ends, whatever its name suggests: `\"works\"`, `\"fails\"` or `\"hangs\"`"),
     key("probes", "\"apart\"", "whether probes wait behind requests: `\"queued\"` (default) or `\"apart\"`"),
     key("starts", "\"5s\"", "how long it starts until it listens (default 0s)"),
@@ -464,7 +466,7 @@ pub const KUBELET: &[Key] = &[
     key("termination", "\"2s\"", "from SIGTERM to the end of a container"),
     key("job", "\"10s\"", "how long a container runs if the pod's `restartPolicy` is not `Always`"),
     key("init", "\"2s\"", "how long an init container runs"),
-    key("resync", "\"30s\"", "interval between attempts to start a container"),
+    key("resync", "\"30s\"", "from a failed attempt to start a container to the next"),
 ];
 
 /// Keys of `kubelet` that correspond to fields of a KubeletConfiguration.
@@ -563,6 +565,8 @@ pub(super) enum Field<'a> {
     Optional(&'a mut Option<Latency>),
     /// A period, longer than zero.
     Interval(&'a mut Duration),
+    /// A period, or zero for "at once".
+    IntervalOrZero(&'a mut Duration),
     Flag(&'a mut bool),
     /// A fixed time for every pull.
     Pull(&'a mut Pull),
@@ -579,6 +583,8 @@ pub(super) fn field<'a>(timing: &'a mut KubeletTiming, key: &str) -> Option<Fiel
         "status_report" => Field::Interval(&mut timing.status_report),
         "admit" => Field::Latency(&mut timing.admit),
         "sandbox" => Field::Latency(&mut timing.sandbox),
+        "sandbox_stop" => Field::Latency(&mut timing.sandbox_stop),
+        "relist" => Field::IntervalOrZero(&mut timing.relist),
         "pull" => Field::Pull(&mut timing.pull),
         "bandwidth" => Field::Bandwidth(&mut timing.pull),
         "serialize_pulls" => Field::Flag(&mut timing.serialize_pulls),
@@ -654,7 +660,7 @@ fn usual(field: Field<'_>) -> String {
     match field {
         Field::Latency(latency) => middle(latency),
         Field::Optional(latency) => latency.as_ref().map_or("at once".to_owned(), middle),
-        Field::Interval(interval) => duration::text(interval.as_nanos()),
+        Field::Interval(interval) | Field::IntervalOrZero(interval) => duration::text(interval.as_nanos()),
         Field::Flag(flag) => flag.to_string(),
         Field::Pull(Pull::Fixed(latency)) => middle(latency),
         Field::Pull(Pull::Bandwidth { overhead, .. }) => format!("{} and by size", middle(overhead)),

@@ -1,0 +1,69 @@
+//! The status that a sync has generated, and the state of its way to the API server.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use objects::{ContainerStatus, Phase, Pod};
+
+/// A pod as its last sync saw it. Kubernetes: the status manager's versionedPodStatus.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct CachedStatus {
+    /// The phase that the kubelet has decided. A terminal one is published only after the pod's termination.
+    pub(crate) phase: Phase,
+    pub(crate) init_containers: Arc<[ContainerStatus]>,
+    pub(crate) containers: Arc<[ContainerStatus]>,
+    pub(crate) ephemeral_containers: Option<Arc<[ContainerStatus]>>,
+    pub(crate) ip: Option<Ipv4Addr>,
+    pub(crate) has_sandbox: bool,
+    pub(crate) restarts_all: bool,
+    pub(crate) generation: i64,
+    pub(crate) progress: Progress,
+}
+
+/// How far the end of a pod had come when its status was generated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Progress {
+    MayRun,
+    /// No container runs or will run.
+    Terminated,
+    /// This is the last status, after which the object may be deleted. Kubernetes: podIsFinished.
+    Finished,
+}
+
+impl CachedStatus {
+    /// The status before the first sync: the one that the API server has.
+    pub(crate) fn stored_in(pod: &Pod) -> Self {
+        CachedStatus {
+            phase: pod.status.phase,
+            init_containers: pod.status.init_containers.clone(),
+            containers: pod.status.containers.clone(),
+            ephemeral_containers: pod.status.ephemeral_containers.clone(),
+            ip: pod.status.pod_ip,
+            has_sandbox: false,
+            restarts_all: false,
+            generation: pod.meta.generation,
+            progress: Progress::MayRun,
+        }
+    }
+}
+
+/// The state of a pod's reports.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reporting {
+    /// Whether this kubelet has begun a report of the pod.
+    pub(crate) has_begun: bool,
+    /// The status of the report in progress.
+    pub(crate) under_way: Option<Box<CachedStatus>>,
+    /// Whether the status changed meanwhile.
+    pub(crate) again: bool,
+    /// Whether the last status is stored.
+    pub(crate) final_stored: bool,
+    /// Whether the DELETE without grace was sent.
+    pub(crate) deleted: bool,
+    /// Whether it failed, so that the next report sends it again.
+    pub(crate) delete_again: bool,
+    /// Whether the pod is ready in the last status sent.
+    pub(crate) ready: bool,
+    /// The last version of the pod in which the API server had this kubelet's status.
+    pub(crate) stored: u64,
+}
