@@ -321,3 +321,23 @@ fn jobs_of_other_controllers_and_pods_for_other_systems_do_not_run() {
     let status = &cluster.shown(Kind::Pod, "foreign")["status"];
     assert_eq!((&status["phase"], &status["reason"]), (&json!("Failed"), &json!("PodOSNotSupported")));
 }
+
+#[test]
+fn the_back_off_of_a_job_counts_from_the_end_of_the_sidecar() {
+    let mut cluster = Cluster::new();
+    // `sleep` ignores SIGTERM, so the sidecar ends 30 s after the job's container.
+    let sidecar = json!({"name": "side", "image": "busybox", "command": ["sleep", "9999"], "restartPolicy": "Always"});
+    let main = json!({"name": "main", "image": "busybox", "command": ["false"]});
+    let spec = json!({"restartPolicy": "Never", "initContainers": [sidecar], "containers": [main]});
+    cluster.create(Kind::Job, "default", json!({"metadata": {"name": "app"}, "spec": {"template": {"spec": spec}}}));
+    cluster.run(70_000);
+
+    let pods = cluster.world.objects(Kind::Pod);
+    let mut pods: Vec<_> = pods.iter().filter_map(|object| object.as_pod()).collect();
+    pods.sort_by_key(|pod| pod.meta.created);
+    let objects::ContainerState::Terminated { finished, .. } = pods[0].status.init_containers[0].state else {
+        panic!("the first sidecar has ended")
+    };
+    let waited = pods[1].meta.created.since(finished).as_secs_f64();
+    assert!((10.0..13.0).contains(&waited), "{waited} s");
+}

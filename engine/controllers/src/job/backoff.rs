@@ -3,7 +3,8 @@
 //! Models: kubernetes v1.36.2 pkg/controller/job/backoff_utils.go.
 
 use kernel::{Duration, Instant};
-use objects::{ContainerState, Pod};
+use objects::effective::is_sidecar;
+use objects::{ContainerState, ContainerStatus, Pod};
 
 /// Back-off after the first failure, which doubles with each further one; Kubernetes: DefaultJobPodFailureBackOff.
 const FIRST: Duration = Duration::from_secs(10);
@@ -45,14 +46,15 @@ pub fn remaining(failures: u32, last: Instant, now: Instant) -> Duration {
     (last + wait).since(now)
 }
 
-/// When a pod terminated: the end of its last container, or else the best known time. Kubernetes: getFinishedTime.
+/// When a pod terminated: the end of its last container or sidecar, or else the best known time. Kubernetes:
+/// getFinishedTime.
 pub fn finished(pod: &Pod) -> Instant {
-    let ended = |state: &ContainerState| match state {
-        ContainerState::Terminated { finished, .. } => Some(*finished),
-        _ => None,
+    let is_of_sidecar = |status: &&ContainerStatus| {
+        let mut specs = pod.spec.api.init_containers.iter().flatten();
+        specs.any(|spec| *spec.name == *status.name && is_sidecar(spec))
     };
-    let containers: Option<Vec<Instant>> = pod.status.containers.iter().map(|status| ended(&status.state)).collect();
-    if let Some(last) = containers.and_then(|ends| ends.into_iter().max()) {
+    let of_containers = latest_end(None, pod.status.containers.iter());
+    if let Some(last) = latest_end(of_containers, pod.status.init_containers.iter().filter(is_of_sidecar)) {
         return last;
     }
     if let Some(ready) = pod.condition("Ready").filter(|ready| !ready.holds()) {
@@ -63,6 +65,14 @@ pub fn finished(pod: &Pod) -> Instant {
         Instant::START + deletion.at.since(Instant::START + grace)
     });
     deleted.unwrap_or(pod.meta.created)
+}
+
+/// The latest of `earlier` and the ends of the containers; `None` if a container has not ended.
+fn latest_end<'a>(earlier: Option<Instant>, mut all: impl Iterator<Item = &'a ContainerStatus>) -> Option<Instant> {
+    all.try_fold(earlier, |latest, status| match status.state {
+        ContainerState::Terminated { finished, .. } => Some(latest.max(Some(finished))),
+        _ => None,
+    })?
 }
 
 #[cfg(test)]
