@@ -188,6 +188,15 @@ impl Base {
         TREES[self as usize].get_or_init(|| Arc::new(self.build())).clone()
     }
 
+    /// The languages whose interpreters the distribution brings.
+    pub(super) fn languages(self) -> &'static [&'static str] {
+        match self {
+            Base::None | Base::Busybox | Base::Alpine => &[],
+            Base::Debian | Base::Ubuntu => &["bash", "perl"],
+            Base::Redhat => &["bash"],
+        }
+    }
+
     /// The texts of `/etc/passwd` and `/etc/group`.
     pub(super) fn accounts(self) -> (&'static str, &'static str) {
         match self {

@@ -236,6 +236,27 @@ impl Images {
         folders.any(|folder| tree.find(&format!("{folder}/{name}")).is_some())
     }
 
+    /// Whether an image is known to lack the language with which a program comes, as `nginx` lacks that of `python3`.
+    /// `is_official`: whether the image is from the makers of the program after which it is named.
+    #[doc(hidden)]
+    pub fn lacks_language_of(&self, image: &str, program: &str, is_official: bool) -> bool {
+        let (name, tag) = parts(image);
+        let Some(language) = Program::language_of(program) else { return false };
+        let Some((entry, _)) = built_in().find(name, tag).filter(|_| self.own.find(name, tag).is_none()) else {
+            return false;
+        };
+
+        // Another publisher's image of the same name may have anything.
+        let is_same = is_official || entry.names.iter().any(|known| known.contains('/') && ends_with(name, known));
+        let is_known = is_same && (entry.complete || entry.languages.is_some());
+        let has_language = entry.languages.iter().flatten().any(|listed| listed == language)
+            || entry.base.languages().contains(&language)
+            || entry.programs.keys().any(|path| Program::language_of(path) == Some(language))
+            // A variant such as `nginx:alpine-perl`.
+            || tag.split('-').any(|part| part == language);
+        is_known && !has_language
+    }
+
     /// Whether an image can have its tag; `None` if the image is not known. Those of users have every tag.
     pub fn may_have_tag(&self, image: &str) -> Option<bool> {
         let (name, tag) = parts(image);

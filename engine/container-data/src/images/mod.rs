@@ -57,6 +57,11 @@ pub struct Image {
     pub version: String,
     /// Whether all of its programs are known, so that others do not exist.
     pub complete: bool,
+    /// The languages of `programs.yaml` that it has besides those of its base and its `programs`; it lacks all others.
+    /// `None`: not known, unless the image is complete.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub languages: Option<Vec<String>>,
     /// Newest versions of each series, for tags such as `1.25`.
     pub releases: Vec<String>,
     pub entrypoint: Vec<String>,
@@ -109,6 +114,7 @@ impl Image {
             base: or(self.base, &base.base),
             version: or(self.version, &base.version),
             complete: self.complete || base.complete,
+            languages: self.languages.or_else(|| base.languages.clone()),
             releases: or(self.releases, &base.releases),
             entrypoint: or(self.entrypoint, &base.entrypoint),
             command: or(self.command, &base.command),

@@ -15,6 +15,9 @@ pub(super) struct Program {
     interprets: bool,
     /// Words in the command lines of those that are simulated.
     runs: Vec<String>,
+    /// A language, and the names of the programs that come with it.
+    language: String,
+    commands: Vec<String>,
     /// Whether its purpose is to take memory.
     pub hog: bool,
     memory: Option<Workers>,
@@ -54,10 +57,21 @@ struct Workers {
 }
 
 impl Program {
-    pub fn at(path: &str) -> Option<&'static Program> {
+    fn all() -> &'static [Program] {
         static TABLE: OnceLock<Vec<Program>> = OnceLock::new();
+        TABLE.get_or_init(|| table!("programs"))
+    }
+
+    pub fn at(path: &str) -> Option<&'static Program> {
         let name = path.rsplit('/').next()?;
-        TABLE.get_or_init(|| table!("programs")).iter().find(|program| program.names.iter().any(|known| known == name))
+        Program::all().iter().find(|program| program.names.iter().any(|known| known == name))
+    }
+
+    /// The language with which a program comes: `python` for `/usr/bin/pip3`.
+    pub fn language_of(path: &str) -> Option<&'static str> {
+        let name = path.rsplit('/').next()?.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let row = Program::all().iter().find(|row| row.commands.iter().any(|known| known == name))?;
+        Some(&row.language)
     }
 
     pub fn hog(&self, args: &[&str]) -> Option<Hog> {

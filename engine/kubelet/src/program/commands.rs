@@ -13,6 +13,9 @@ use super::words;
 /// Programs that bring others into a container.
 const INSTALLERS: [&str; 9] = ["apk", "apt", "apt-get", "dnf", "microdnf", "npm", "pip", "pip3", "yum"];
 
+/// The folders of the usual `PATH`.
+const PROGRAM_FOLDERS: [&str; 6] = ["/bin", "/sbin", "/usr/bin", "/usr/local/bin", "/usr/local/sbin", "/usr/sbin"];
+
 /// Paths that do not depend on the image, with all below them.
 const SIMULATED_PATHS: [&str; 8] =
     ["/dev", "/etc/hostname", "/etc/hosts", "/etc/resolv.conf", "/proc", "/run/secrets", "/tmp", "/var/run/secrets"];
@@ -57,22 +60,53 @@ pub(crate) fn has_known_commands(argv: &[impl AsRef<str>]) -> bool {
 pub(super) fn has_simulated_commands(container: &Container, images: &Images) -> bool {
     let words = words(container);
     let survey = survey(&words);
-    let is_simulated = |name: &str| {
-        is_tool(name, &words)
-            || is_client(&[name.to_owned()])
-            || images.has_server(image(container), name)
-            || name.starts_with('/') && images.links_to_program(image(container), name)
-    };
-    !words.is_empty() && !survey.runs_file && programs(&survey).all(is_simulated)
+    !words.is_empty() && !survey.runs_file && programs(&survey).all(|name| is_simulated(name, container, images))
+}
+
+fn is_simulated(program: &str, container: &Container, images: &Images) -> bool {
+    is_tool(program, &words(container))
+        || is_client(&[program.to_owned()])
+        || images.has_server(image(container), program)
+        || program.starts_with('/') && images.links_to_program(image(container), program)
 }
 
 /// Whether a container's command can call no program but those that its image is known to have.
 pub(super) fn lacks_others(container: &Container, images: &Images) -> bool {
-    let may_exist = |name: &str| {
-        let is_elsewhere = name.rsplit_once('/').is_some_and(|(folder, _)| !matches!(folder, "/bin" | "/usr/bin"));
-        is_elsewhere || INSTALLERS.contains(&base(name)) || Images::is_interpreter(name)
-    };
-    complete_outline(container, images).is_some() && !programs(&survey(&words(container))).any(may_exist)
+    let words = words(container);
+    let is_complete = complete_outline(container, images).is_some();
+    if words.is_empty() || !is_complete && images.outline(image(container)).is_none() {
+        return is_complete;
+    }
+
+    // Commands that are not seen may install an interpreter, or add its folder to the search path.
+    let survey = survey(&words);
+    let may_get_more = survey.runs_file || survey.has_hidden_part || words.iter().any(|word| word.contains("PATH="));
+    let is_absent = |name: &str| !may_get_more && lacks_interpreter(name, container, images);
+    let installs = |name: &str| INSTALLERS.contains(&base(name));
+    let mut others = programs(&survey).filter(|name| !is_absent(name));
+
+    if is_complete {
+        let is_elsewhere =
+            |name: &str| name.rsplit_once('/').is_some_and(|(folder, _)| !matches!(folder, "/bin" | "/usr/bin"));
+        return !others.any(|name| is_elsewhere(name) || installs(name) || Images::is_interpreter(name));
+    }
+    // Only the languages of this image are known, so the other programs have to be simulated.
+    programs(&survey).any(is_absent) && others.all(|name| !installs(name) && is_simulated(name, container, images))
+}
+
+/// Whether a program belongs to a language that the container's image lacks, and no volume can bring it.
+fn lacks_interpreter(program: &str, container: &Container, images: &Images) -> bool {
+    let image = image(container);
+    program.rsplit_once('/').is_none_or(|(folder, _)| PROGRAM_FOLDERS.contains(&folder))
+        && images.lacks_language_of(image, program, crate::images::is_from_its_makers(image))
+        && !may_mount_programs(container)
+}
+
+/// Whether a container may find programs in its volumes without naming their folder.
+fn may_mount_programs(container: &Container) -> bool {
+    let has_programs = |path: &str| path.contains("bin") || PROGRAM_FOLDERS.iter().any(|it| is_within(it, path));
+    container.volume_mounts.iter().flatten().any(|mount| has_programs(&mount.mount_path))
+        || container.env.iter().flatten().any(|variable| variable.name == "PATH")
 }
 
 /// The outline of a container's image, if all its programs and files are known.
@@ -177,16 +211,19 @@ fn is_within(path: &str, folder: &str) -> bool {
 /// The program with which a container would start, if its image is known not to have it.
 pub(crate) fn missing<'a>(container: &'a Container, images: &Images) -> Option<&'a str> {
     let first = words(container).first().copied().filter(|first| !EVERYWHERE.contains(&base(first)))?;
-    let outline = complete_outline(container, images)?;
-    if super::images::creation(container, images).is_some() {
-        return None;
-    }
+    let outline = images.outline(image(container))?;
     // An entry point gets arguments without a command.
     let is_direct = container.command.is_some() || outline.arguments == Arguments::Command;
-    let may_be_mounted = container.volume_mounts.iter().flatten().any(|mount| mount.mount_path.contains("bin"))
-        || container.env.iter().flatten().any(|variable| variable.name == "PATH");
+    if !is_direct || super::images::creation(container, images).is_some() {
+        return None;
+    }
+    if lacks_interpreter(first, container, images) {
+        return Some(first);
+    }
+
+    complete_outline(container, images)?;
     let is_known = !first.contains('$') && (is_shell(first) || lacks_others(container, images));
-    (is_direct && is_known && !may_be_mounted && !images.has_program(image(container), base(first))).then_some(first)
+    (is_known && !may_mount_programs(container) && !images.has_program(image(container), base(first))).then_some(first)
 }
 
 /// Whether a command runs if its container is opened after its start. Otherwise a program that only waits stands for

@@ -47,6 +47,49 @@ fn a_script_fails_unless_it_has_missed_what_the_real_image_may_have() {
 }
 
 #[test]
+fn a_script_does_not_find_an_interpreter_that_its_image_lacks() {
+    for (image, script, code, is_assumed) in [
+        ("nginx:1.27", "python3 -m http.server", 127, false),
+        ("nginx:1.27", "pip install flask && /usr/local/bin/python3.12 app.py", 127, false),
+        ("busybox:1.36", "echo starting; exec java -jar app.jar", 127, false),
+        ("python:3.12", "node server.js", 127, false),
+        ("node:22-slim", "python3 build.py", 127, false),
+        ("redis:7", "sleep 1; ruby seed.rb", 127, false),
+        ("nginx:1.27", "python3 check.py || exit 4", 4, false),
+        ("python:3.12-alpine", "python3 app.py", 0, true),
+        ("node:22", "python3 build.py", 0, true),
+        ("rockylinux:9", "python3 app.py", 0, true),
+        ("alpine", "apk add python3 && python3 app.py", 0, true),
+        ("alpine", "export PATH=/tools:$PATH; python3 app.py", 0, true),
+        ("alpine", "/opt/venv/bin/python app.py", 0, true),
+        ("example.com/team/python:3", "node server.js", 0, true),
+        (UNKNOWN, "python3 app.py", 0, true),
+    ] {
+        let container = json!({"image": image, "command": shell(script)});
+        assert_eq!(end_of(container, json!({})), (json!(code), is_assumed), "{image}: {script}");
+    }
+}
+
+#[test]
+fn a_container_does_not_start_with_an_interpreter_that_its_image_lacks() {
+    let end = |image: &str, command: &[&str]| end_of(json!({"image": image, "command": command}), json!({})).0;
+    assert_eq!(end("nginx:1.27", &["python3", "app.py"]), 128);
+    assert_eq!(end("python:3.12", &["npm", "start"]), 128);
+    for (image, code) in [("redis:7-alpine", 128), ("curlimages/curl", 128), ("redis:7", 0), ("postgres:17-alpine", 0)]
+    {
+        assert_eq!(end(image, &["/bin/bash", "-c", "true"]), code, "{image}");
+    }
+    assert_eq!(end("nginx:1.27-alpine-perl", &["perl", "app.pl"]), 0);
+
+    // The entry point of nginx is a script, which starts its arguments.
+    assert_eq!(end_of(json!({"image": "nginx:1.27", "args": ["python3", "app.py"]}), json!({})).0, 127);
+
+    let mounts = json!([{"name": "tools", "mountPath": "/usr/local"}]);
+    let container = json!({"image": "nginx:1.27", "command": ["python3", "app.py"], "volumeMounts": mounts});
+    assert_eq!(end_of(container, json!({"volumes": [{"name": "tools", "emptyDir": {}}]})), (json!(0), true));
+}
+
+#[test]
 fn what_follows_an_unknown_program_takes_its_time() {
     let container = json!({"image": UNKNOWN, "command": shell("./job; sleep 3600")});
     assert_eq!(end_of(container, json!({})), (Value::Null, true));

@@ -6,6 +6,7 @@
   like: redis
   base: alpine
 - names: [redis, valkey]
+  languages: []
   base: debian
   version: "7.2.5"
   releases: ["7.2.5", "7.0.15", "6.2.14", "6.0.20", "5.0.14"]
@@ -24,8 +25,10 @@
 - names: [postgres]
   tags: "*alpine*"
   like: postgres
+  languages: [bash]
   base: alpine
 - names: [postgres]
+  languages: []
   base: debian
   version: "18.3"
   releases: ["18.3", "17.9", "16.13", "15.17", "14.22", "13.23", "12.22", "11.22", "10.23", "9.6.24"]
@@ -190,6 +193,7 @@
 
 # docker-library/memcached 1/debian/Dockerfile.
 - names: [memcached]
+  languages: []
   base: debian
   version: "1.6.45"
   entrypoint: [docker-entrypoint.sh]

@@ -40,8 +40,10 @@
   complete: true
   base: ubuntu
   command: [/bin/bash]
+# In most of their versions, the package manager is written in Python.
 - names: [almalinux, amazonlinux, centos, fedora, oraclelinux, rockylinux]
   complete: true
+  languages: [python]
   base: redhat
   command: [/bin/bash]
 # archlinux/archlinux-docker Dockerfile.template. Its GNU tools are like those of the base.
@@ -63,6 +65,7 @@
   like: python
   programs: *slim
 - names: [python]
+  languages: []
   base: debian
   version: "3.14.6"
   releases: ["3.14.6", "3.13.13", "3.12.13", "3.11.15", "3.10.20", "3.9.25", "3.8.20", "3.7.17", "2.7.18"]
@@ -70,17 +73,20 @@
   env: [PATH=/usr/local/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin, "PYTHON_VERSION={version}"]
   programs: {/usr/local/bin/python3: python, /usr/local/bin/python: python, /usr/local/bin/pip: pip, /usr/bin/curl: curl, /usr/bin/wget: wget, /usr/bin/git: git, /usr/bin/ps: ps, /usr/bin/top: top, /usr/bin/free: free, /usr/bin/uptime: uptime}
 
-# nodejs/docker-node 24/trixie/Dockerfile, docker-entrypoint.sh.
+# nodejs/docker-node 24/trixie/Dockerfile, docker-entrypoint.sh. The full image has the Python of buildpack-deps' mercurial.
 - names: [node]
   tags: "*alpine*"
+  languages: []
   like: node
   base: alpine
   programs: *slim
 - names: [node]
   tags: "*slim*"
+  languages: []
   like: node
   programs: *slim
 - names: [node]
+  languages: [python]
   base: debian
   version: "24.19.0"
   releases: ["26.7.0", "25.9.0", "24.19.0", "23.11.1", "22.23.2", "21.7.3", "20.20.2", "18.20.8", "16.20.2", "14.21.3", "12.22.12", "10.24.1", "8.17.0"]
@@ -97,16 +103,27 @@
   version: "5.40.1"
   command: [perl5.40.1, -de0]
   programs: {/usr/local/bin/perl: perl, /usr/local/bin/perl5.40.1: perl}
-- names: [golang, openjdk, eclipse-temurin, php, ruby]
+# docker-library/golang Dockerfile-linux.template, which builds on buildpack-deps' scm variant or on Alpine.
+- names: [golang]
+  tags: "*alpine*"
+  languages: [go]
+  base: alpine
+  command: [sh]
+- names: [golang]
+  languages: [go, python]
+  base: debian
+  command: [bash]
+- names: [openjdk, eclipse-temurin, php, ruby]
   tags: "*alpine*"
   base: alpine
   command: [sh]
-- names: [golang, openjdk, eclipse-temurin, php, ruby]
+- names: [openjdk, eclipse-temurin, php, ruby]
   base: debian
   command: [bash]
 
 # curl/curl-container Dockerfile.
 - names: [curlimages/curl, curl]
+  languages: []
   base: alpine
   version: "8.14.1"
   entrypoint: [/entrypoint.sh]

@@ -286,8 +286,10 @@
 - names: [httpd]
   tags: "*alpine*"
   like: httpd
+  languages: [perl]
   base: alpine
 - names: [httpd]
+  languages: []
   base: debian
   version: "2.4.68"
   releases: ["2.4.68"]
