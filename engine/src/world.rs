@@ -60,6 +60,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use self::etcd_link::EtcdEffects;
+use crate::store::Store;
 use crate::{bootstrap, packet_path};
 use addons::metrics_server::MetricsServer;
 use addons::traffic::Traffic;
@@ -462,6 +463,11 @@ impl World {
         }
 
         if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
+            if matches!(event, KubeletEvent::Start) {
+                let store = Store::of(&self.etcd);
+                kubelet.find_expansions(&|claim| store.object(objects::Kind::PersistentVolumeClaim, claim));
+            }
+
             let started = packet_path::started_in(&event);
             kubelet.handle(event, &self.setup, &mut effects);
             self.kubelet_watches += kubelet.take_opened_watches();

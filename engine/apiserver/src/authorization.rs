@@ -20,7 +20,8 @@ pub fn authorize(user: &User, request: &Request, cache: &WatchCache) -> Result<(
         User::Node(_) => {
             let reads = !request.verb.mutating();
             let own = matches!(request.kind, Kind::Pod | Kind::Node | Kind::Lease | Kind::Event | Kind::CSI_NODE);
-            reads || own || request.subresource == Subresource::Token
+            let expands = request.kind == Kind::PersistentVolumeClaim && request.subresource == Subresource::Status;
+            reads || own || expands || request.subresource == Subresource::Token
         }
         User::Component(Agent::Scheduler(_)) => {
             let own = matches!(request.kind, Kind::Pod | Kind::Event | Kind::Lease);

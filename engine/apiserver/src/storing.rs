@@ -1,14 +1,18 @@
 //! Commits the registry's result to etcd by conditional writes, and handles their responses.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::cache::WatchCache;
 use super::in_flight::Pending;
 use super::storage::stamped;
 use super::write::Outcome;
 use super::{ApiServer, policies, registry, storage, versioned_reads};
 use etcd::Response;
 use kernel::Duration;
-use objects::{Key, Kind, Object};
+use objects::volume::Claim;
+use objects::volume_expansion::Progress;
+use objects::{Key, Kind, Name, Object, pod_claims};
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::kubelet::KubeletEvent;
 use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
@@ -191,6 +195,9 @@ impl ApiServer {
                 if request.kind == Kind::Node {
                     show_to_kubelet(request, setup, out);
                 }
+                if let Some(Object::PersistentVolumeClaim(claim)) = object.as_deref() {
+                    show_expansion_to_kubelets(claim, &self.cache, setup, out);
+                }
                 // The reply to an update that deletes the object has the version that the update would have written.
                 let deletion = matches!(request.verb, Verb::Delete | Verb::DeleteCollection);
                 let last = last.map(|last| if deletion { stamped(last, revision) } else { last });
@@ -240,6 +247,22 @@ fn show_to_kubelet(request: &Request, setup: &Setup, out: &mut Effects) {
         && let Some((index, _)) = (0..).zip(&setup.nodes).find(|(_, node)| node.name == request.key.name)
     {
         out.after(Duration::ZERO, Event::Kubelet(index, KubeletEvent::NodeWritten));
+    }
+}
+
+/// A real kubelet reads the claims of a pod at every sync. A simulated kubelet does so only for a claim that is being
+/// expanded, so it has to be notified of the expansion.
+fn show_expansion_to_kubelets(claim: &Claim, cache: &WatchCache, setup: &Setup, out: &mut Effects) {
+    if !matches!(Progress::of(claim), Some(Progress::ControllerResizeInProgress | Progress::NodeResizePending)) {
+        return;
+    }
+
+    let key = claim.meta.key();
+    let pods = cache.in_namespace(Kind::Pod, &key.namespace).filter_map(|object| object.as_pod());
+    let users = pods.filter(|pod| pod_claims::of(pod).any(|used| used.key == key));
+    let nodes: BTreeSet<&Name> = users.filter_map(|pod| pod.node.as_ref()).collect();
+    for (index, _) in (0..).zip(&setup.nodes).filter(|(_, node)| nodes.contains(&node.name)) {
+        out.after(Duration::ZERO, Event::Kubelet(index, KubeletEvent::ClaimExpands(Box::new(key.clone()))));
     }
 }
 

@@ -46,6 +46,7 @@ pub mod statefulset;
 pub mod taint_eviction;
 pub mod tokens;
 pub mod ttl_after_finished;
+mod volume_expansion;
 
 use self::attach_detach::AttachDetachController;
 use self::caches::Caches;
@@ -75,6 +76,7 @@ use self::statefulset::StatefulSetController;
 use self::taint_eviction::TaintEvictionController;
 use self::tokens::TokensController;
 use self::ttl_after_finished::TtlAfterFinishedController;
+use self::volume_expansion::{ExpandController, VolumeResizer};
 use kernel::{Duration, Endpoint, Instant};
 use objects::event::EventType;
 use objects::{Key, Kind, Uid};
@@ -178,6 +180,8 @@ controllers! {
     ingress_status: Running<IngressStatusController> = Running::new(IngressStatusController);
     mirroring: Running<EndpointSliceMirroringController> = Running::new(EndpointSliceMirroringController::default());
     ephemeral_volume: Running<EphemeralVolumeController> = Running::new(EphemeralVolumeController);
+    volume_expand: Running<ExpandController> = Running::new(ExpandController);
+    volume_resizer: Running<VolumeResizer> = Running::new(VolumeResizer::default());
     garbage_collector: GarbageCollector = GarbageCollector::default();
 }
 

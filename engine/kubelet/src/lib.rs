@@ -12,7 +12,7 @@
 //! `shutdown`, `pod_termination`; `static_pods` has static pods and their mirrors.
 //! `pod_network` has the network plugin and addresses, `name_server` the containers that answer lookups,
 //! `runtime` the container runtime as an operator sees it, `restart_all` the restart of a whole pod, `records` the
-//! trace records of containers.
+//! trace records of containers, `volume_expansion` the last step for a claim that grows.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/{kubelet,pod_workers,kubelet_node_status}.go, status/status_manager.go,
 //! config/config.go, images/image_manager.go.
@@ -78,6 +78,7 @@ mod system_oom;
 mod termination;
 mod usage;
 mod view;
+mod volume_expansion;
 mod volumes;
 
 use std::collections::BTreeMap;
@@ -151,6 +152,7 @@ pub struct Kubelet {
     preempting: BTreeMap<Uid, Vec<Uid>>,
     /// Whether the resize of a pod may be unfinished.
     resizes: bool,
+    expansions: volume_expansion::Expansions,
     requests: Open<Purpose>,
     network: pod_network::PodNetwork,
     next_ip: u32,
@@ -191,6 +193,8 @@ enum Purpose {
     Mirror(Uid),
     /// Deletes an obsolete mirror.
     MirrorDelete,
+    /// Reads or marks a claim that is being expanded.
+    Expansion,
 }
 
 /// The context of a step of a pod worker.
@@ -243,6 +247,7 @@ impl Kubelet {
             runtime_down: None,
             preempting: BTreeMap::new(),
             resizes: false,
+            expansions: volume_expansion::Expansions::new(),
             requests: Open::default(),
             network: pod_network::PodNetwork::default(),
             next_ip: 2,
@@ -335,6 +340,8 @@ impl Kubelet {
             KubeletEvent::NodeWritten => self.read_node_again(out),
             KubeletEvent::RuntimeBack => self.runtime_back(setup, out),
             KubeletEvent::Mirror => self.sync_mirrors(setup, out),
+            KubeletEvent::ClaimExpands(claim) => self.follow_expansion(*claim, setup, out),
+            KubeletEvent::SyncClaims => {}
         }
         self.upkeep(setup, out);
     }
@@ -342,6 +349,9 @@ impl Kubelet {
     /// What follows every event of a running kubelet.
     fn upkeep(&mut self, setup: &Setup, out: &mut Effects) {
         self.mind_other_watches(setup, out.now());
+        if !self.expansions.is_empty() {
+            self.read_due_claims(out);
+        }
         self.recorder.pump(Agent::Kubelet(self.index), &mut self.connection, Duration::ZERO, out);
     }
 
@@ -411,7 +421,9 @@ impl Kubelet {
             Purpose::RootCa(uid) => {
                 self.with_worker(uid, setup, out, |worker, ctx| worker.root_ca_read(reply.result, ctx))
             }
+            Purpose::Expansion => self.continue_expansion(reply.number, &reply.result, setup, out),
             Purpose::Volume(uid) => {
+                self.notice_expansion(&reply.result);
                 self.with_worker(uid, setup, out, |worker, ctx| worker.volume_read(reply.result, ctx))
             }
             Purpose::Environment(uid) => {
@@ -430,6 +442,9 @@ impl Kubelet {
         let object = change.object().clone();
         let Object::Pod(pod) = &*object else { return };
         let uid = pod.meta.uid;
+        if !self.expansions.is_empty() {
+            self.sync_claims_of(pod, change.old.as_deref());
+        }
         // After a new list, a pod that was replaced under its name looks like a change. Upstream's pod configuration
         // compares uids, and removes the old one.
         let replaced = |old: &Arc<Object>| old.meta().uid != uid && !static_pods::is_mirror(pod_of(old));

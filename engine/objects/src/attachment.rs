@@ -76,6 +76,11 @@ pub fn is_known_for_disks(driver: &str) -> bool {
     DISKS.contains(&driver)
 }
 
+/// Whether a driver is known to offer file systems that nodes mount over the network.
+pub(crate) fn is_known_for_file_systems(driver: &str) -> bool {
+    FILE_SYSTEMS.contains(&driver)
+}
+
 fn attaches(driver: &str) -> bool {
     let csi = driver.split(['.', '-', '/']).any(|part| part == "csi");
     is_known_for_disks(driver) || csi && !FILE_SYSTEMS.contains(&driver)

@@ -45,6 +45,7 @@ pub mod text;
 pub mod verb;
 pub mod versions;
 pub mod volume;
+pub mod volume_expansion;
 pub mod volume_limits;
 pub mod workload;
 

@@ -59,6 +59,11 @@ pub enum Agent {
     IngressController,
     EndpointSliceMirroringController,
     EphemeralVolumeController,
+    #[doc(hidden)]
+    ExpandController,
+    /// The resizers of all CSI drivers.
+    #[doc(hidden)]
+    VolumeResizer,
 }
 
 impl Agent {
@@ -125,6 +130,8 @@ impl Agent {
             Agent::IngressController => "nginx-ingress-controller",
             Agent::EndpointSliceMirroringController => "endpointslicemirroring-controller",
             Agent::EphemeralVolumeController => "ephemeral-volume-controller",
+            Agent::ExpandController => "expand-controller",
+            Agent::VolumeResizer => "external-resizer",
         }
     }
 

@@ -3,8 +3,12 @@
 use std::sync::Arc;
 
 use crate::request::{Answer, Body, DeleteOptions, ListOptions, Patch, Subresource, Verb};
+use kernel::Instant;
+use objects::patch::PatchType;
 use objects::selector::Selector;
 use objects::status::Status;
+use objects::volume::Claim;
+use objects::volume_expansion::Mark;
 use objects::{Key, Kind, Name, Object};
 
 /// A request without a number.
@@ -70,6 +74,13 @@ impl Call {
 
     pub fn patch(kind: Kind, key: Key, patch: Patch) -> Self {
         Call::new(Verb::Patch, kind, key, Body::Patch(patch))
+    }
+
+    /// Records a step of an expansion in the status of a claim.
+    #[doc(hidden)]
+    pub fn mark_expansion(claim: &Claim, mark: Mark, now: Instant) -> Self {
+        let patch = Patch::Json(PatchType::Merge, Arc::new(mark.patch(claim, now)));
+        Call::patch(Kind::PersistentVolumeClaim, claim.meta.key(), patch).of(Subresource::Status)
     }
 
     pub fn delete(kind: Kind, key: Key, options: DeleteOptions) -> Self {

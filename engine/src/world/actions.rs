@@ -5,6 +5,7 @@ use kernel::out::{Action, Out, RecordId};
 use kernel::{Duration, Endpoint, Instant};
 use protocol::client::Agent;
 use protocol::event::{Effects, Event, Queued};
+use protocol::kubelet::KubeletEvent;
 use protocol::process::{Ending, Process};
 use protocol::trace::{Note, What};
 
@@ -57,6 +58,10 @@ impl World {
                 Action::Timer { at, event: event @ Event::Retry(_), cause } => self.plan_retry(at, event, cause),
                 // A provider carries out an order also after its client has crashed.
                 Action::Timer { at, event: Event::Machine(order), cause } => self.take_order(order, at, from, cause),
+                // An API server sets this timer, for whichever process the kubelet has at that time.
+                Action::Timer { at, event: event @ Event::Kubelet(_, KubeletEvent::ClaimExpands(_)), cause } => {
+                    self.push(at, from, Queued::to_any(event, cause));
+                }
                 Action::Timer { at, event, cause } => {
                     let incarnation = self.processes.incarnation(from);
                     self.push(at, from, Queued { event, cause, incarnation });

@@ -15,7 +15,7 @@ use super::drawing::{Drawing, Window, failure};
 use crate::timeline::{Lane, LaneGroup, SpanKind, TickKind};
 
 const ALWAYS: [Agent; 2] = [Agent::DeploymentController, Agent::ReplicaSetController];
-const IF_BUSY: [Agent; 27] = [
+const IF_BUSY: [Agent; 29] = [
     Agent::ReplicationController,
     Agent::StatefulSetController,
     Agent::DaemonSetController,
@@ -41,6 +41,8 @@ const IF_BUSY: [Agent; 27] = [
     Agent::PvProtectionController,
     Agent::AttachDetachController,
     Agent::EphemeralVolumeController,
+    Agent::ExpandController,
+    Agent::VolumeResizer,
     Agent::ResourceClaimController,
     Agent::ClusterRoleAggregationController,
 ];

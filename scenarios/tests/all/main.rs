@@ -77,5 +77,6 @@ mod theme;
 mod tools;
 mod urls;
 mod verdicts;
+mod volume_expansion;
 mod volumes;
 mod workloads;

@@ -8,7 +8,6 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/persistentvolume/pv_controller.go, pkg/volume/util/finalizer.go,
 //! and the behaviour of sig-storage-lib-external-provisioner.
-//! Left out, with the assumption `field`: resizing.
 //! Left out, in the limits as "without a helper pod": the pod that empties a volume.
 //! Left out, with the assumption `provisioner`: provisioners that are not installed.
 

@@ -21,12 +21,12 @@ use crate::state::PodWorker;
 const SYNC: u64 = 60;
 
 impl PodWorker {
-    fn sync_period(&self) -> Duration {
+    pub(crate) fn sync_period(&self) -> Duration {
         Duration::from_secs(SYNC + self.uid.0 as u64 % (SYNC / 2))
     }
 
     /// The last periodic sync up to a time.
-    fn periodic_sync(&self, until: Instant, ctx: &Context<'_, '_>) -> Instant {
+    pub(crate) fn periodic_sync(&self, until: Instant, ctx: &Context<'_, '_>) -> Instant {
         let first = ctx.setup.at_wall(self.admitted.unwrap_or(Instant::START)).min(until);
         first + self.sync_period().times(until.since(first).as_nanos() / self.sync_period().as_nanos())
     }

@@ -14,7 +14,7 @@ pub use program_override::{Override, ProgramOverride, StandingOverride};
 
 use self::pull::Failure;
 use crate::request::Delivery;
-use objects::UidWords;
+use objects::{Key, UidWords};
 
 /// An event of a kubelet or of its node's container runtime.
 #[derive(Clone, Debug)]
@@ -61,6 +61,13 @@ pub enum KubeletEvent {
     RuntimeBack,
     /// Time to try again to create the node's CSINode.
     CreateCsiNode,
+    /// The expansion of this claim has begun, or waits for a kubelet. It stands for the requests with which a real
+    /// kubelet reads every claim at every sync of a pod.
+    #[doc(hidden)]
+    ClaimExpands(Box<Key>),
+    /// Time for the sync of a pod whose claim is being expanded.
+    #[doc(hidden)]
+    SyncClaims,
 }
 
 impl KubeletEvent {

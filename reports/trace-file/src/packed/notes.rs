@@ -153,6 +153,8 @@ variants!(Agent:
     42 IngressController,
     43 EndpointSliceMirroringController,
     44 EphemeralVolumeController,
+    45 ExpandController,
+    46 VolumeResizer,
 );
 
 variants!(Change:

@@ -297,11 +297,6 @@ fields:
     assumed: the volume starts empty
   - name: volumeAttributesClassName
     assumed: all volumes are equally fast
-  - name: resources.requests.storage
-    paths: resources.requests[storage]
-    # Only a patch has a size without access modes.
-    unless: {accessModes: "*"}
-    assumed: a bound claim keeps its size
 
 - of: PersistentVolume
   rows:
@@ -325,11 +320,6 @@ fields:
 
 - of: StorageClass
   rows:
-  - name: allowVolumeExpansion
-    paths: /allowVolumeExpansion
-    # The class of a derived cluster, which no user has written.
-    unless: {provisioner: "*.wavetank.dev"}
-    assumed: a bound claim keeps its size
   - name: mountOptions
     paths: /mountOptions
     only: [noexec, ro]

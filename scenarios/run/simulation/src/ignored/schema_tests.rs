@@ -252,7 +252,7 @@ fn the_files_of_a_row_read_its_fields() {
 }
 
 /// Fields that always raise, of which the engine gives a part of the effect.
-const IN_PART: &str = "allowVolumeExpansion azureFile container externalName glusterfs hostIP imagePullSecrets \
+const IN_PART: &str = "azureFile container externalName glusterfs hostIP imagePullSecrets \
                        ingressClassName medium nameservers privileged resourceClaims sysctls volumeAttributesClassName";
 
 /// Such fields with a name that other types have as well.

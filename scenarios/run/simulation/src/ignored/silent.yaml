@@ -310,6 +310,7 @@ fields:
   rows:
   - read_in: controllers/src/persistent_volume/claims.rs
     paths: /{provisioner,reclaimPolicy,volumeBindingMode}
+  - {read_in: apiserver/src/admission/mod.rs, paths: /allowVolumeExpansion}
   - read_in: scheduler/src/cache/volumes.rs
     paths: /allowedTopologies.matchLabelExpressions.{key,values}
   - because: only the storage system outside of the cluster reads them
