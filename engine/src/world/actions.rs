@@ -5,7 +5,6 @@ use kernel::out::{Action, Out, RecordId};
 use kernel::{Duration, Endpoint, Instant};
 use protocol::client::Agent;
 use protocol::event::{Effects, Event, Queued};
-use protocol::kubelet::KubeletEvent;
 use protocol::process::{Ending, Process};
 use protocol::trace::{Note, What};
 
@@ -50,7 +49,7 @@ impl World {
                     }
                 }
                 Action::Timer { at, event: Event::Registry(request), cause } => {
-                    let incarnation = self.processes.incarnation(from);
+                    let incarnation = self.processes.incarnation(Endpoint::Kubelet(request.node));
                     let (takes, event) = self.registries.serve(&request, at);
                     self.push(at + takes, from, Queued { event, cause, incarnation });
                 }
@@ -58,9 +57,10 @@ impl World {
                 Action::Timer { at, event: event @ Event::Retry(_), cause } => self.plan_retry(at, event, cause),
                 // A provider carries out an order also after its client has crashed.
                 Action::Timer { at, event: Event::Machine(order), cause } => self.take_order(order, at, from, cause),
-                // An API server sets this timer, for whichever process the kubelet has at that time.
-                Action::Timer { at, event: event @ Event::Kubelet(_, KubeletEvent::ClaimExpands(_)), cause } => {
-                    self.push(at, from, Queued::to_any(event, cause));
+                // Containers and API servers also set timers for a kubelet, and they have not restarted with it.
+                Action::Timer { at, event: event @ Event::Kubelet(node, _), cause } => {
+                    let incarnation = self.processes.incarnation(Endpoint::Kubelet(node));
+                    self.push(at, from, Queued { event, cause, incarnation });
                 }
                 Action::Timer { at, event, cause } => {
                     let incarnation = self.processes.incarnation(from);
