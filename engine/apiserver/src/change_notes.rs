@@ -35,9 +35,10 @@ pub fn change_note(created: bool, new: &Option<Arc<Object>>, object: &Arc<Object
 fn pod_state(pod: &Pod) -> PodState {
     use objects::ContainerState;
     let harmless = ["ContainerCreating", "PodInitializing", "RestartingAllContainers", ""];
-    let failing = pod.status.containers.iter().any(
-        |container| matches!(&container.state, ContainerState::Waiting { reason, .. } if !harmless.contains(&&**reason)),
-    );
+    let failing = pod.status.containers.iter().any(|container| match &container.state {
+        ContainerState::Waiting { reason, .. } => !harmless.contains(&&**reason),
+        _ => pod.is_in_crash_loop(container),
+    });
     PodState {
         phase: pod.status.phase,
         bound: pod.node.is_some(),

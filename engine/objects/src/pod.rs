@@ -194,6 +194,10 @@ pub enum ContainerState {
     Terminated { exit_code: i32, reason: Text, message: Text, started: Instant, finished: Instant, container_id: u64 },
 }
 
+/// A container that ran this long restarts without back-off.
+#[doc(hidden)]
+pub const CRASH_LOOP_FORGOTTEN: Duration = Duration::from_secs(600);
+
 impl Pod {
     /// Finds a condition by its type.
     #[inline]
@@ -207,6 +211,27 @@ impl Pod {
         // A kubelet reports it third, and each condition that is read may be a cache miss.
         let third = self.status.conditions.get(2).filter(|condition| &*condition.kind == "Ready");
         third.or_else(|| self.condition("Ready")).is_some_and(Condition::holds)
+    }
+
+    /// Whether a container of the pod waits in a crash loop. For the first minute of a back-off, its status usually
+    /// shows the exit and not `CrashLoopBackOff`. Only the first exit after ten quiet minutes has no back-off.
+    #[doc(hidden)]
+    pub fn is_in_crash_loop(&self, container: &ContainerStatus) -> bool {
+        match (&container.state, &container.last) {
+            (ContainerState::Waiting { reason, .. }, _) => &**reason == "CrashLoopBackOff",
+            (
+                ContainerState::Terminated { exit_code, finished, .. },
+                Some(ContainerState::Terminated { finished: before, .. }),
+            ) => {
+                let restarts = match self.spec.api.restart_policy.as_deref() {
+                    Some("Never") => false,
+                    Some("OnFailure") => *exit_code != 0,
+                    _ => *exit_code != 0 || self.status.containers.iter().any(|it| it.name == container.name),
+                };
+                restarts && self.active() && finished.since(*before) < CRASH_LOOP_FORGOTTEN
+            }
+            _ => false,
+        }
     }
 
     /// Whether the pod is neither finished nor being deleted.

@@ -19,7 +19,7 @@ pub const IMAGE_PULL: (Duration, Duration) = (Duration::from_secs(10), Duration:
 /// initialCrashLoopBackOff.
 pub const CRASH_LOOP: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(300));
 /// A container that ran this long restarts without back-off, whatever the longest wait.
-pub const CRASH_LOOP_FORGOTTEN: Duration = Duration::from_secs(600);
+pub const CRASH_LOOP_FORGOTTEN: Duration = objects::pod::CRASH_LOOP_FORGOTTEN;
 
 /// Waits per key; each step doubles the wait.
 #[derive(Clone, Debug)]

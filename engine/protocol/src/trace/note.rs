@@ -309,7 +309,7 @@ pub struct PodState {
     pub bound: bool,
     pub ready: bool,
     pub deleting: bool,
-    /// Whether a container waits after a failure (ErrImagePull, ImagePullBackOff, CrashLoopBackOff, …).
+    /// Whether a container waits after a failure (ErrImagePull, ImagePullBackOff, a crash loop, …).
     pub failing: bool,
 }
 

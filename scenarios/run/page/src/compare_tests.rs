@@ -34,6 +34,23 @@ fn generated_parts_may_differ() {
 }
 
 #[test]
+fn a_failing_pod_may_show_its_error_or_its_back_off() {
+    let pods =
+        |status: &str, restarts: &str| format!("NAME   STATUS             RESTARTS\nweb    {status:19}{restarts}");
+    for (shown, printed, restarts, is_same) in [
+        ("CrashLoopBackOff", "Error", "2 (9s ago)", true),
+        ("CrashLoopBackOff", "Completed", "2 (9s ago)", true),
+        ("ErrImagePull", "ImagePullBackOff", "0", true),
+        ("Completed", "Error", "0", false),
+        ("Completed", "Error", "2 (9s ago)", false),
+        ("CrashLoopBackOff", "Running", "2 (9s ago)", false),
+    ] {
+        let comparison = compare(&pods(shown, restarts), &pods(printed, restarts), "kubectl get pods");
+        assert_eq!(comparison == Comparison::SameButGenerated, is_same, "{shown}, {printed}: {comparison:?}");
+    }
+}
+
+#[test]
 fn an_ellipsis_stands_for_lines() {
     let printed = "Name: web\nNamespace: default\nStatus: Running\nEvents: <none>\n";
     assert_eq!(compare("Name: web\n...\nEvents: <none>", printed, ""), Comparison::Same);

@@ -7,6 +7,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::back_off::find_back_off;
+
 /// How an expectation begins.
 static BEGINNING: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let named = r"expect(?:ed)?(?:(?: [a-z]+){0,2}\s*[:=]| (?:an )?(?:error|failure|to fail)\b)";
@@ -141,7 +143,11 @@ pub fn judge(expected: &str, happened: Happened<'_>) -> Evidence {
     {
         return Evidence::Against(format!("the output has no \"{first}\""));
     }
+    let cells: Vec<&str> = happened.output.split_whitespace().collect();
+    let back_offs: Vec<String> = cells.windows(2).filter_map(|pair| find_back_off(pair[0], pair[1])).collect();
+    let is_in_back_off = |status: &&str| back_offs.iter().any(|back_off| back_off.ends_with(*status));
     match (statuses(expected), statuses(happened.output)) {
+        (wanted, _) if wanted.iter().any(is_in_back_off) => Evidence::None,
         (wanted, found) if is_negated || wanted.is_empty() || found.is_empty() => Evidence::None,
         (wanted, found) if wanted.iter().any(|status| found.contains(status)) => Evidence::None,
         (wanted, found) => Evidence::Against(format!("the status is {}, not {}", found.join(" or "), wanted[0])),
@@ -168,6 +174,14 @@ mod tests {
 
     fn judged(expected: &str, command: &str, exit: i32, output: &str) -> Evidence {
         judge(expected, Happened { command, exit: Some(exit), output, is_quick: true })
+    }
+
+    #[test]
+    fn a_pod_that_shows_its_exit_after_restarts_is_in_a_crash_loop() {
+        let pods = |restarts: &str| format!("web 1/1 Running 0 9m\nbad 0/1 Error {restarts} 1m\n");
+        let judge = |restarts| judged("CrashLoopBackOff", "kubectl get pods", 0, &pods(restarts));
+        assert_eq!(judge("2 (9s ago)"), Evidence::None);
+        assert!(matches!(judge("0"), Evidence::Against(_)));
     }
 
     #[test]

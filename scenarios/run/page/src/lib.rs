@@ -17,6 +17,7 @@
 
 #[cfg(test)]
 mod author_tests;
+mod back_off;
 mod backticks;
 mod block;
 mod code_blocks;

@@ -180,7 +180,9 @@ fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
     let (new_objects, new) = split_output(now);
     let missing = Vec::from_iter(old_objects.difference(&new_objects).cloned());
     let mut lines = changed_lines(&braces::fold(&missing), &[]);
-    lines.extend(changed_lines(&old, &new));
+    if !output::differs_in_moment_of_loop(&old, &new) {
+        lines.extend(changed_lines(&old, &new));
+    }
 
     let is_action = matches!(command_line::effect(&now.line), Effect::Changes | Effect::Cordons);
     let (rank, sentence) = if let Some(sentence) = changed_exit(before, now) {

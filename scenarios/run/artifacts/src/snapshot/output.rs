@@ -116,6 +116,13 @@ fn as_back_off(row: &str) -> String {
     row
 }
 
+/// Whether two outputs are equal, except that a pod which exits with code 0 again and again shows its exit in one and
+/// its back-off in the other. A snapshot keeps `Completed`, because the pod of a Job may have ended so after a restart.
+pub(super) fn differs_in_moment_of_loop(old: &[&str], new: &[&str]) -> bool {
+    let in_back_off = |row: &&str| row.replace("  Completed  …  …", "  CrashLoopBackOff  …  …");
+    old.iter().map(in_back_off).eq(new.iter().map(in_back_off))
+}
+
 /// Whether an object has changed may hang on a label.
 fn confirmation(line: &str) -> String {
     let object = line.strip_suffix(" configured").or_else(|| line.strip_suffix(" unchanged"));

@@ -26,8 +26,8 @@ pub(crate) fn is_shortened(shown: &[&str]) -> bool {
 pub enum Comparison {
     /// The same text, whatever the spacing. Lines `...` stand for any lines, `[..]` for any part of a line.
     Same,
-    /// Only what differs from cluster to cluster: random parts of names, ages, times, addresses, uids, node ports, and
-    /// what belongs to the machines.
+    /// Only what differs from cluster to cluster: random parts of names, ages, times, addresses, uids, node ports,
+    /// what belongs to the machines, and whether a failing pod shows its error or its back-off.
     SameButGenerated,
     Differs {
         reason: Option<Reason>,
@@ -86,7 +86,12 @@ pub fn compare(shown: &str, printed: &str, command: &str) -> Comparison {
         return Comparison::Same;
     }
     let (even_shown, even_printed) = (shown.without_generated(), printed.without_generated());
-    if matching::matches(&even_shown.lines(), &even_printed.lines()) {
+    let with_back_offs = |text: &Text| text.clone().with_back_offs().lines();
+    if matching::matches(&even_shown.lines(), &even_printed.lines())
+        // Only one side at a time, so that two different errors still differ.
+        || matching::matches(&even_shown.lines(), &with_back_offs(&even_printed))
+        || matching::matches(&with_back_offs(&even_shown), &even_printed.lines())
+    {
         return Comparison::SameButGenerated;
     }
     let reason = reason(&even_shown, &even_printed, command);

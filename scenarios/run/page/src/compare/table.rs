@@ -1,6 +1,7 @@
 //! An output as lines whose spacing doesn't matter: kubectl aligns columns to values that are generated.
 
 use super::generated;
+use crate::back_off::find_back_off;
 
 /// Headings of two words, for tables whose spacing is lost.
 const TWO_WORDS: &[&str] =
@@ -93,6 +94,23 @@ impl Text {
                 cell.clone_from(like);
             }
         }
+    }
+
+    /// The text in which each failing pod has its back-off as its status.
+    pub fn with_back_offs(mut self) -> Text {
+        for part in &mut self.parts {
+            let Part::Table { heading, rows } = part else { continue };
+            let Some(at) = heading.cells.windows(2).position(|pair| pair == ["STATUS", "RESTARTS"]) else { continue };
+            for row in rows {
+                if let Some([status, restarts]) = row.cells.get_mut(at..at + 2)
+                    && let Some(back_off) = find_back_off(status, restarts)
+                {
+                    *status = back_off;
+                }
+            }
+            part.sort();
+        }
+        self
     }
 
     /// The text with names for what is generated.

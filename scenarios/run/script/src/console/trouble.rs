@@ -46,7 +46,8 @@ fn is_troubled(object: &Object) -> bool {
 fn reason(object: &Object) -> Option<String> {
     let status = &json::to_json(object)["status"];
     let all = |list: &str| status[list].as_array().into_iter().flatten();
-    let containers = all("containerStatuses").flat_map(|it| [&it["lastState"]["terminated"], &it["state"]["waiting"]]);
+    let containers = all("containerStatuses")
+        .flat_map(|it| [&it["state"]["terminated"], &it["lastState"]["terminated"], &it["state"]["waiting"]]);
     let is_false = |it: &&Value| it["status"] != "True" && (object.as_node().is_none() || it["type"] == "Ready");
     containers.chain(all("conditions").filter(is_false)).find_map(|it| it["message"].as_str().map(str::to_owned))
 }

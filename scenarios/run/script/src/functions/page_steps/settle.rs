@@ -97,6 +97,11 @@ fn is_busy(session: &Session) -> bool {
         if pod.ready() {
             return false;
         }
+        // The kubelet has seen the pod's end, and publishes the phase a relist or two later.
+        let has_ended = pod.condition("Ready").is_some_and(|it| matches!(&*it.reason, "PodCompleted" | "PodFailed"));
+        if has_ended && pod.active() {
+            return true;
+        }
         let status = &json::to_json(object)["status"];
         let containers = status["containerStatuses"].as_array();
         containers.is_none_or(Vec::is_empty) && status["phase"] == "Pending"

@@ -112,7 +112,11 @@ impl Failure<'_> {
         let ended =
             ["state", "lastState"].into_iter().map(|key| &container[key]["terminated"]).find(|it| it.is_object());
         let Some(code) = ended.and_then(|ended| ended["exitCode"].as_i64()).filter(|code| *code != 0) else {
-            let why = format!("`{who}` waits with {}", waiting["reason"].as_str()?);
+            // A container that exits with code 0 again and again shows its exit during most of the back-off.
+            let exits_again = container["state"]["terminated"].is_object() && container["restartCount"] != 0;
+            let is_looping = exits_again && status["phase"] == "Running";
+            let reason = waiting["reason"].as_str().or(is_looping.then_some("CrashLoopBackOff"))?;
+            let why = format!("`{who}` waits with {reason}");
             return Some(Sign::Cause(Cause::new(Owner::Unknown, why)));
         };
         Some(self.assumed_program(pod).map_or_else(|| self.of_crash(pod, container, code), Sign::Cause))

@@ -6,8 +6,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::ContainerState;
-use wavetank_engine::objects::{ContainerStatus, Key, Kind, Pod, json};
-use wavetank_engine::protocol::backoff::CRASH_LOOP_FORGOTTEN;
+use wavetank_engine::objects::{Key, Kind, Pod, json};
 use wavetank_reports::account::{NodeRefusal, Reason};
 
 /// `shop/web-0`
@@ -31,7 +30,7 @@ pub fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
         // After a boot the pod waits for its volumes and its sandbox, whose events say more.
         ContainerState::Terminated { reason, .. } if &**reason == "Unknown" && pod.active() => None,
         // Its message has the delay and the pod's name, and not the cause.
-        _ if is_in_crash_loop(pod, container) => {
+        _ if pod.is_in_crash_loop(container) => {
             Some(not_ready("CrashLoopBackOff", &format!("the container {} exits again and again", container.name)))
         }
         ContainerState::Waiting { reason, message } => Some(not_ready(reason, message)),
@@ -41,25 +40,6 @@ pub fn obstacles(world: &World, pod: &Pod) -> Vec<Reason> {
         _ => None,
     });
     failing.take(1).collect()
-}
-
-/// Whether a container is in back-off, which its status shows only a moment after the exit.
-fn is_in_crash_loop(pod: &Pod, container: &ContainerStatus) -> bool {
-    match (&container.state, &container.last) {
-        (ContainerState::Waiting { reason, .. }, _) => &**reason == "CrashLoopBackOff",
-        (
-            ContainerState::Terminated { exit_code, finished, .. },
-            Some(ContainerState::Terminated { finished: before, .. }),
-        ) => {
-            let restarts = match pod.spec.api.restart_policy.as_deref() {
-                Some("Never") => false,
-                Some("OnFailure") => *exit_code != 0,
-                _ => *exit_code != 0 || pod.status.containers.iter().any(|regular| regular.name == container.name),
-            };
-            restarts && pod.active() && finished.since(*before) < CRASH_LOOP_FORGOTTEN
-        }
-        _ => false,
-    }
 }
 
 fn without_node(world: &World, pod: &Pod, message: &str) -> Vec<Reason> {
