@@ -19,6 +19,10 @@ impl PodWorker {
         if let Some(cause) = self.container_mut(n).cause.take() {
             ctx.out.because(cause);
         }
+        if last_exit.is_some() {
+            // Every sync refreshes the volumes. That matters most here: a mended ConfigMap ends a crash loop.
+            self.sync_volumes(ctx);
+        }
         if last_exit.is_some_and(|finished| self.back_off(n, finished, ctx)) {
             return self.continue_sync(ctx);
         }

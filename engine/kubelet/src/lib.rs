@@ -1,7 +1,7 @@
 //! The kubelet: registers its node, renews its lease, reports its status, and runs the pods bound to it.
 //!
 //! Reading order: `node` (registration, lease, status), `state` (what it knows about a pod), `admission`, `pod_worker`
-//! (the syncs of a pod) with `relist` and `pod_actions`. The actions of a sync are in `volumes` and `needs`, `pulls` and
+//! (the syncs of a pod) with `relist` and `pod_actions`. The actions of a sync are in `volumes`, `needs`, `pulls`,
 //! `images`, `containers`, `ephemeral`, `hooks`, `restart`, `resize` and `termination`. Then `probes`, `status` and
 //! `phase` (the reported status), `report` (sending it), `usage`, `outage` (what remains after the end of the
 //! process, or of the machine), `adoption` (saved nodes and pods), `other_watches` (only counted). Programs in

@@ -54,6 +54,12 @@ impl PodWorker {
         self.request_sync(ctx);
     }
 
+    /// Lets the work queue request a sync at a time, unless another sync begins before.
+    fn enqueue_sync(&mut self, due: Instant, ctx: &mut Context<'_, '_>) {
+        self.syncs.due = due;
+        ctx.after(due.since(ctx.out.now()), self.uid, PodEvent::Retry);
+    }
+
     /// A second request can shorten the grace period only until the termination has begun.
     pub(super) fn request_termination(&mut self, grace: u64, ctx: &mut Context<'_, '_>) {
         if self.stage >= Stage::Terminating {
@@ -118,13 +124,15 @@ impl PodWorker {
                 self.delete(ctx);
             }
         }
-        if was_found && self.status.progress == Progress::Finished {
+        let needs_sync = was_found || has_changed || pod.status.phase.terminal();
+        match self.stage {
+            // The kubelet decides about a resize right after this, and the sync should know the decision.
+            Stage::Active if needs_sync && self.resize.is_some() => self.enqueue_sync(ctx.out.now(), ctx),
+            Stage::Active if needs_sync => self.request_sync(ctx),
             // The earlier kubelet may not have sent the last status.
-            self.report_now(ctx);
-        } else if was_found && !was_active
-            || self.stage == Stage::Active && (was_found || has_changed || pod.status.phase.terminal())
-        {
-            self.request_sync(ctx);
+            _ if was_found && self.status.progress == Progress::Finished => self.report_now(ctx),
+            _ if was_found && !was_active => self.request_sync(ctx),
+            _ => {}
         }
     }
 
@@ -235,15 +243,13 @@ impl PodWorker {
     fn complete_termination(&mut self, ctx: &mut Context<'_, '_>) {
         assert!(!self.sandbox && !self.containers().any(Container::runs), "nothing of a terminated pod runs");
         (self.stage, self.syncs.request) = (Stage::Terminated, None);
-        if !self.has_completed {
-            self.note(PodStep::Terminated, "", ctx);
-        }
+        self.note(PodStep::Terminated, "", ctx);
         self.write_status(ctx);
         self.request_sync(ctx);
         self.continue_sync(ctx);
     }
 
-    /// Sends the last status. Once that is stored, the object of a deleted pod is removed. Kubernetes: SyncTerminatedPod.
+    /// Sends the last status, after which the object of a deleted pod is removed. Kubernetes: SyncTerminatedPod.
     fn sync_terminated_pod(&mut self, ctx: &mut Context<'_, '_>) -> Vec<Action> {
         self.status = status::finish(self, ctx.now());
         self.report_now(ctx);
@@ -307,8 +313,7 @@ impl PodWorker {
             self.begin_sync_after_relist(ctx);
         } else if let Some(wait) = self.draw_wait_in_queue(&sync, ctx) {
             let due = ctx.relist.next_tick_of_sync_loop(now + wait);
-            self.syncs.due = sync.probed_at.map_or(due, |at| at.min(due));
-            ctx.after(self.syncs.due.since(now), self.uid, PodEvent::Retry);
+            self.enqueue_sync(sync.probed_at.map_or(due, |at| at.min(due)), ctx);
         }
     }
 
@@ -326,8 +331,8 @@ impl PodWorker {
             None => return None,
         };
         // Upstream adds up to a half. Kubernetes: workerResyncIntervalJitterFactor, workerBackOffPeriodJitterFactor.
-        self.tries += 1;
-        let jitter = ctx.setup.rng("kubelet", "work-queue", &self.pod().meta.name, self.tries.into()).below(1_000_000);
+        self.waits = self.waits.wrapping_add(1);
+        let jitter = ctx.setup.rng("kubelet", "restart", &self.pod().meta.name, self.waits.into()).below(1_000_000);
         Some(wait + wait.fraction(jitter, 2_000_000))
     }
 

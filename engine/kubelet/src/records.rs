@@ -1,5 +1,5 @@
-//! The Events of containers, and the trace records of a pod's steps and of its containers' hooks, probes, signals, exits
-//! and restarts. Each record is the cause of what follows it.
+//! The Events of containers, and the trace records of a pod's steps and of its containers' hooks, probes, signals,
+//! exits and restarts. Each record is the cause of what follows it.
 //!
 //! Models: nothing of Kubernetes.
 

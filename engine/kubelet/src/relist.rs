@@ -21,6 +21,11 @@ impl Relist {
         Relist { period, lead: setup.rng("kubelet", "relist", name, 0).below(period.max(1)) }
     }
 
+    /// Whether the kubelet is set to notice every change at once, as the stand-ins for kubelets in test clusters do.
+    pub(super) fn is_immediate(self) -> bool {
+        self.period == 0
+    }
+
     /// The first relist after `at`.
     pub(super) fn next(self, at: Instant) -> Instant {
         let Some(since_last) = (at.as_nanos() + self.lead).checked_rem(self.period) else { return at };

@@ -35,8 +35,8 @@ impl PodWorker {
     }
 
     pub(super) fn draw_status_lag(&mut self, ctx: &Context<'_, '_>) -> Duration {
-        self.lags = self.lags.wrapping_add(1);
-        ctx.draw(&ctx.setup.profile.kubelet.status_lag, "status-lag", self.pod(), self.lags.into())
+        self.waits = self.waits.wrapping_add(1);
+        ctx.draw(&ctx.setup.profile.kubelet.status_lag, "status-lag", self.pod(), self.waits.into())
     }
 
     /// Follows what other clients have written in the status since the version `before`.

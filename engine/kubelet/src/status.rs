@@ -264,7 +264,7 @@ pub(super) fn statuses(worker: &PodWorker, numbers: std::ops::Range<usize>) -> A
     numbers.map(status_of).collect()
 }
 
-/// The fields `state` and `lastState` of the n-th container. An exit shows until a sync has failed to start the next run.
+/// The fields `state` and `lastState` of the n-th container. An exit shows until a restart has failed.
 fn find_states(worker: &PodWorker, n: usize) -> (ContainerState, Option<ContainerState>) {
     let container = worker.locate(n).1;
     let last = container.last.clone();

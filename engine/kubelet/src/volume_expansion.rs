@@ -171,5 +171,5 @@ fn writers_of<'a>(pods: &'a Workers, claim: &'a Key) -> impl Iterator<Item = &'a
 }
 
 fn has_mounted(worker: &PodWorker) -> bool {
-    worker.stage > Stage::Volumes
+    worker.has_volumes
 }

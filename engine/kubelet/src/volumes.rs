@@ -100,9 +100,12 @@ impl PodWorker {
             Some(Ipv4Addr::from(network + address))
         };
         self.note(PodStep::SandboxReady, "", ctx);
-        // Only this condition changes now. The address shows with the next sync. Kubernetes: OnPodSandboxReady.
+        // Only this condition changes now, and the address shows with the next sync. Kubernetes: OnPodSandboxReady.
         self.status.has_sandbox = true;
-        self.report_now(ctx);
+        if ctx.relist.is_immediate() {
+            self.status.ip = self.ip;
+        }
+        self.report_soon(ctx);
         self.continue_sync(ctx);
     }
 }

@@ -200,7 +200,8 @@ fn a_container_that_fails_is_started_again_ever_later() {
         "default",
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": spec}),
     );
-    cluster.run(120_000);
+    // The back-off of 160 s has begun after at most 225 s, and shows after at most 90 s more.
+    cluster.run(300_000);
     let status = cluster.shown(Kind::Pod, "p")["status"].clone();
     let container = &status["containerStatuses"][0];
     assert_eq!(
@@ -208,7 +209,7 @@ fn a_container_that_fails_is_started_again_ever_later() {
         (&json!("Running"), &json!("CrashLoopBackOff"))
     );
     assert_eq!(container["lastState"]["terminated"]["exitCode"], 3);
-    assert!((3..=5).contains(&container["restartCount"].as_i64().unwrap_or(0)), "{container}");
+    assert_eq!(container["restartCount"], 5);
 }
 
 #[test]

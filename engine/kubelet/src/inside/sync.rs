@@ -1,5 +1,5 @@
 //! When changed ConfigMaps, Secrets and fields of a pod arrive in its volumes: with the pod's periodic sync, and with
-//! the sync that follows a change of the pod.
+//! the syncs that follow a change of the pod or the exit of a container.
 //!
 //! The times depend only on the pod, so that its containers see a change together, whenever they were opened.
 //!
@@ -120,7 +120,7 @@ impl PodWorker {
         }
     }
 
-    /// The pod has changed, so its volumes are written again.
+    /// A sync writes the pod's volumes again.
     pub(crate) fn sync_volumes(&mut self, ctx: &mut Context<'_, '_>) {
         if !self.pod().spec.api.volumes.iter().flatten().any(volumes::changes) {
             return;

@@ -53,8 +53,8 @@ pub(crate) struct PodWorker {
     pub(crate) mounts_failed: u32,
     /// Number of objects for volumes that have been read.
     pub(crate) mounted: usize,
-    /// Counters that give each random draw of their kind another result.
-    pub(crate) lags: u32,
+    /// Counters that give each random draw another result: of lags and jitters, of failed syncs, and of pulls.
+    pub(crate) waits: u32,
     pub(crate) tries: u32,
     pub(crate) pulls: u32,
     /// Images whose last pull failed.
@@ -108,7 +108,7 @@ impl PodWorker {
             reported: Default::default(),
             mounts_failed: 0,
             mounted: 0,
-            lags: 0,
+            waits: 0,
             tries: 0,
             pulls: 0,
             failed_pulls: BTreeMap::new(),

@@ -121,7 +121,8 @@ fn addresses_are_given_out_once_and_host_network_pods_have_their_nodes() {
             let once = json!({"restartPolicy": "Never", "containers": [{"name": "a", "image": "busybox:1.36"}]});
             cluster.create(Kind::Pod, "default", pod(&format!("short-{batch}-{n}"), once));
         }
-        cluster.run(30_000);
+        // The pods of the first batch wait for their pulls, and show their addresses afterwards.
+        cluster.run(90_000);
         let shorts = (0..45).map(|n| address(&cluster, &format!("short-{batch}-{n}")));
         assert!(shorts.into_iter().all(|short| short.is_string() && short != kept));
     }

@@ -60,13 +60,15 @@ fn a_registry_that_is_down_stops_only_what_is_not_there() {
     assert_eq!(phase(&cluster, "cached"), "Running");
     assert_eq!(waiting(&cluster, "new").0, "ContainerCreating", "dialling takes its time");
     cluster.run(13_000);
+    assert_eq!(waiting(&cluster, "new").0, "ErrImagePull");
+    cluster.run(15_000);
     let (reason, message) = waiting(&cluster, "new");
     assert_eq!(reason, "ImagePullBackOff");
     assert!(message.contains("Back-off pulling image \"redis:7\": ErrImagePull: rpc error: code = DeadlineExceeded"));
     let head = "failed to do request: Head \"https://registry-1.docker.io/v2/library/redis/manifests/7\": dial tcp";
     assert!(message.contains(head) && message.ends_with(":443: i/o timeout"), "{message}");
     cluster.world.registries_mut().mend(&Scope::All);
-    cluster.run(30_000);
+    cluster.run(70_000);
     assert_eq!(phase(&cluster, "new"), "Running");
 }
 

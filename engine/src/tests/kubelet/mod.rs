@@ -12,6 +12,7 @@ mod resize;
 mod server_probes;
 mod services;
 mod sockets;
+mod sync;
 mod unknown;
 
 use serde_json::{Value, json};
@@ -109,7 +110,7 @@ fn nobody_knows_of_a_back_off_after_a_boot_or_with_a_new_kubelet() {
         cluster.run(110_000);
         let state = |cluster: &Cluster| shown(cluster, "web")["status"]["containerStatuses"][0].clone();
         let before = state(&cluster);
-        assert_eq!(before["state"]["waiting"]["reason"], "CrashLoopBackOff", "for 80 s by now");
+        assert_eq!((&before["restartCount"], &before["ready"]), (&json!(4), &json!(false)), "it waits for 80 s");
         let kubelet = Process::Kubelet(0);
         let gone = if machine { cluster.world.lose_power(0) } else { cluster.world.kill(kubelet) };
         assert!(gone);

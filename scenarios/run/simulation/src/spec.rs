@@ -18,6 +18,7 @@ pub mod manifests;
 pub mod metric;
 pub mod network;
 pub mod periods;
+mod timing_fields;
 pub mod traffic;
 pub mod webhooks;
 pub mod work;
@@ -39,8 +40,9 @@ use wavetank_engine::setup::{KubeletTiming, NodeSpec, Pull, Setup};
 use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::{bootstrap, profiles};
 
-use self::keys::{Field, Key};
+use self::keys::Key;
 use self::periods::period;
+use self::timing_fields::Field;
 use crate::saved_cluster::{self, Placement};
 use crate::{duration, hints};
 
@@ -504,7 +506,7 @@ fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
             .to_owned());
     }
     for (key, value) in map {
-        match keys::field(timing, key) {
+        match timing_fields::field(timing, key) {
             None => {}
             Some(Field::Latency(latency)) => *latency = constant(time(key, value)?),
             Some(Field::Optional(latency)) => *latency = Some(constant(time(key, value)?)),

@@ -104,7 +104,7 @@ fields:
   # Probes and hooks
   - read_in: kubelet/src/state/prober.rs protocol/src/kubelet/probe.rs
     paths: LASTING.PROBE.{failureThreshold,initialDelaySeconds,periodSeconds,successThreshold}
-  - read_in: kubelet/src/probes/mod.rs protocol/src/kubelet/probe.rs
+  - read_in: kubelet/src/termination.rs protocol/src/kubelet/probe.rs
     paths: LASTING.PROBE.terminationGracePeriodSeconds
   - read_in: kubelet/src/probes/answers.rs kubelet/src/probes/network.rs protocol/src/kubelet/probe.rs
     paths: >-

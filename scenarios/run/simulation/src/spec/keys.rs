@@ -7,9 +7,11 @@ mod manifests;
 
 use std::fmt::Write;
 
-use wavetank_engine::kernel::{Duration, Latency};
+use wavetank_engine::kernel::Latency;
 use wavetank_engine::profiles;
-use wavetank_engine::setup::{KubeletTiming, Pull};
+use wavetank_engine::setup::Pull;
+
+use super::timing_fields::{Field, field};
 
 pub use self::autoscaler::{AUTOSCALER, GROUP};
 pub(crate) use self::manifests::OPERATORS;
@@ -435,8 +437,6 @@ pub const IMAGE_PROGRAM: &[Key] = &[
         "#{ \"admin init\": [#{ apiVersion: \"v1\", kind: \"Secret\", metadata: #{ name: \"auth\" } }] }",
         "objects by words of a command line: such a container creates those that do not exist, and ends",
     ),
-    key("sandbox_stop", "\"1s\"", "stopping the sandbox, after the pod's last container has ended"),
-    key("relist", "\"2s\"", "interval at which exits of containers are noticed; `\"0s\"`: at once"),
     key("pull", "\"works\"", "how its pull ends, whatever its name suggests: `\"works\"`, `\"fails\"` or `\"hangs\"`"),
     key("probes", "\"apart\"", "whether probes wait behind requests: `\"queued\"` (default) or `\"apart\"`"),
     key("starts", "\"5s\"", "how long it starts until it listens (default 0s)"),
@@ -455,6 +455,12 @@ pub const KUBELET: &[Key] = &[
     key("status_report", "\"1m\"", "longest time without a report of the node's status"),
     key("admit", "\"50ms\"", "from seeing a pod to its first status"),
     key("sandbox", "\"1s\"", "setting up a pod's sandbox and network"),
+    key("sandbox_stop", "\"1s\"", "stopping the sandbox, after the pod's last container has ended"),
+    key(
+        "relist",
+        "\"2s\"",
+        "interval at which the kubelet lists its containers, and so notices exits; `\"0s\"`: at once",
+    ),
     key("pull", "\"2s\"", "pulling an image, whatever its size"),
     key("bandwidth", "\"10M\"", "bytes per second of a node's pulls; not together with `pull`"),
     key("serialize_pulls", "false", "whether a node pulls one image at a time"),
@@ -557,49 +563,6 @@ pub const STORAGE: &[Key] = &[key(
     "\"10s\"",
     "how long the provisioner of a StorageClass takes to create a volume (default 2s)",
 )];
-
-/// A field of the kubelet's timing, by its type.
-pub(super) enum Field<'a> {
-    Latency(&'a mut Latency),
-    /// A latency that may be absent.
-    Optional(&'a mut Option<Latency>),
-    /// A period, longer than zero.
-    Interval(&'a mut Duration),
-    /// A period, or zero for "at once".
-    IntervalOrZero(&'a mut Duration),
-    Flag(&'a mut bool),
-    /// A fixed time for every pull.
-    Pull(&'a mut Pull),
-    /// A time that depends on the image size.
-    Bandwidth(&'a mut Pull),
-}
-
-/// The field that a key of `kubelet` sets.
-pub(super) fn field<'a>(timing: &'a mut KubeletTiming, key: &str) -> Option<Field<'a>> {
-    Some(match key {
-        "node_ready" => Field::Latency(&mut timing.node_ready),
-        "lease_renew" => Field::Interval(&mut timing.lease_renew),
-        "status_check" => Field::Interval(&mut timing.status_check),
-        "status_report" => Field::Interval(&mut timing.status_report),
-        "admit" => Field::Latency(&mut timing.admit),
-        "sandbox" => Field::Latency(&mut timing.sandbox),
-        "sandbox_stop" => Field::Latency(&mut timing.sandbox_stop),
-        "relist" => Field::IntervalOrZero(&mut timing.relist),
-        "pull" => Field::Pull(&mut timing.pull),
-        "bandwidth" => Field::Bandwidth(&mut timing.pull),
-        "serialize_pulls" => Field::Flag(&mut timing.serialize_pulls),
-        "pull_failure" => Field::Latency(&mut timing.pull_failure),
-        "create" => Field::Latency(&mut timing.create),
-        "start" => Field::Latency(&mut timing.start),
-        "readiness" => Field::Optional(&mut timing.readiness),
-        "status_lag" => Field::Latency(&mut timing.status_lag),
-        "termination" => Field::Latency(&mut timing.termination),
-        "job" => Field::Latency(&mut timing.job),
-        "init" => Field::Latency(&mut timing.init),
-        "resync" => Field::Latency(&mut timing.resync),
-        _ => return None,
-    })
-}
 
 /// A single table in Markdown.
 pub fn table(keys: &[Key]) -> String {
