@@ -38,7 +38,10 @@ fn cluster(folder: PathBuf) -> Session {
         {"name": "worker-1", "images": images, "labels": {"disktype": "ssd", "topology.kubernetes.io/zone": "zone-a"}},
         {"name": "worker-2", "images": images, "labels": {"disktype": "hdd", "topology.kubernetes.io/zone": "zone-b"}},
         {"name": "worker-3", "images": images, "labels": {"topology.kubernetes.io/zone": "zone-b"}},
-    ]});
+    ], "kubelet": {
+        // The recorded cluster has stand-ins for kubelets, which are quicker than real ones.
+        "sandbox": "300ms", "sandbox_stop": "0s", "relist": "0s"
+    }});
     Session::create(&spec, &Overrides { folder, ..Overrides::default() }).expect("a cluster")
 }
 

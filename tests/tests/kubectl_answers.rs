@@ -109,7 +109,8 @@ fn state(name: &str, manifest: &str) -> Host {
         {"name": "worker-2", "labels": {"disktype": "hdd", "topology.kubernetes.io/zone": "zone-b"}},
         {"name": "worker-3", "labels": {"topology.kubernetes.io/zone": "zone-b"}},
     ], "kubelet": {
-        "eviction_hard": {}, "image_programs": false, "pull": "500ms", "serialize_pulls": false, "sandbox": "300ms", "create": "50ms", "start": "50ms"
+        "eviction_hard": {}, "image_programs": false, "pull": "500ms", "serialize_pulls": false, "sandbox": "300ms", "create": "50ms", "start": "50ms",
+        "sandbox_stop": "0s", "relist": "0s"
     }});
     // A recorded command refers to a folder whose content was not recorded.
     std::fs::create_dir_all(folder.join("dir")).expect("an empty folder");
@@ -126,7 +127,24 @@ fn state(name: &str, manifest: &str) -> Host {
         }
     }
     host.pass(60 * SECOND);
+    if manifest == FULL {
+        await_back_offs(&mut host);
+    }
     host
+}
+
+/// The recorder's stand-ins for kubelets show a back-off at once. A real kubelet shows it with the pod's next sync,
+/// which a changed label requests.
+fn await_back_offs(host: &mut Host) {
+    for _ in 0..20 {
+        let pods = host.kubectl(&words("get pods --no-headers"), &BTreeMap::new()).stdout;
+        let shows_error = |row: &&str| row.contains("ErrImagePull") || row.contains("Error") && row.contains(" ago)");
+        let Some(pod) = pods.lines().find(shows_error).and_then(|row| row.split(' ').next()) else { return };
+        for change in ["sync=now", "sync-"] {
+            host.kubectl(&words(&format!("label pod {pod} {change}")), &BTreeMap::new());
+        }
+    }
+    panic!("a pod does not show its back-off");
 }
 
 /// The cluster a few seconds after `kubectl apply`, with the recorded placement: if a pod is placed on another node,

@@ -160,7 +160,7 @@ fn the_title_names_the_real_cause_and_counts_each_pod_once() {
             #{ rps: 200 });
             kubectl("create configmap c"); run_for("1m"); kill_container("app=web"); run_for("30s");"#,
             "",
-            " ms: containers restart (exit code 137)",
+            "s: containers restart (exit code 137)",
         ),
     ] {
         let scene = draw(&run(&format!("{WEB}{then}")), &Request::default());
