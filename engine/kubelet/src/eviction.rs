@@ -255,7 +255,7 @@ impl Kubelet {
     /// Grace period of a pod evicted by a soft threshold: its own, limited by the configuration. [s]
     fn soft_grace(&self, uid: Uid, setup: &Setup) -> u64 {
         let own = self.pods.get(&uid).map_or(30, |worker| worker.grace_of_spec());
-        setup.kubelet.eviction_max_pod_grace.min(own.max(0) as u64)
+        setup.kubelet.eviction_max_pod_grace.min(own)
     }
 
     /// Why a node under pressure rejects a pod.

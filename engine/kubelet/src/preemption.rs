@@ -75,7 +75,7 @@ impl Kubelet {
             self.with_worker(*victim, setup, out, |worker, ctx| {
                 let (agent, regarding) = (ctx.agent(), worker.object.reference());
                 ctx.recorder.record(agent, regarding, EventType::Warning, "Preempting", WHY.into(), ctx.out);
-                let grace = worker.grace_of_spec().max(0) as u64;
+                let grace = worker.grace_of_spec();
                 let termination =
                     PodTermination { reason: "Preempting", message: WHY.into(), disruption: DISRUPTION.into(), grace };
                 worker.kill_pod(termination, ctx);
