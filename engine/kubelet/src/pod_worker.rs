@@ -127,7 +127,9 @@ impl PodWorker {
         let needs_sync = was_found || has_changed || pod.status.phase.terminal();
         match self.stage {
             // The kubelet decides about a resize right after this, and the sync should know the decision.
-            Stage::Active if needs_sync && self.resize.is_some() => self.enqueue_sync(ctx.out.now(), ctx),
+            Stage::Active if has_changed && !was_found && self.resize.is_some() => {
+                self.enqueue_sync(ctx.out.now(), ctx)
+            }
             Stage::Active if needs_sync => self.request_sync(ctx),
             // The earlier kubelet may not have sent the last status.
             _ if was_found && self.status.progress == Progress::Finished => self.report_now(ctx),

@@ -6,10 +6,11 @@ use super::container_lifecycle::{annotated, condition, delete};
 use super::inside::{shell, state};
 use super::{pod, shown};
 use crate::tests::cluster::Cluster;
+use objects::patch::PatchType;
 use objects::{Key, Kind};
 use protocol::image_registry::{Scope, Trouble};
 use protocol::process::Process;
-use protocol::request::{Body, DeleteOptions, Verb};
+use protocol::request::{Body, DeleteOptions, Patch, Subresource, Verb};
 
 fn container(name: &str, script: &str, more: Value) -> Value {
     let mut container = json!({"name": name, "image": "busybox:1.36", "command": shell(script)});
@@ -205,6 +206,10 @@ impl Dice {
                 made["lifecycle"][hook] = self.pick(&actions);
             }
         }
+        made["resources"] = json!({"requests": {"cpu": "10m"}});
+        if lasts && self.roll(2) == 0 {
+            made["resizePolicy"] = json!([{"resourceName": "cpu", "restartPolicy": "RestartContainer"}]);
+        }
         match self.roll(16) {
             0 => made["image"] = json!("busybox:does-not-exist"),
             1 => made["command"] = json!(["no-such-program"]),
@@ -248,8 +253,11 @@ fn any_pod_goes_after_its_deletion_whatever_interrupts_its_syncs() {
         let (mut cluster, mut dice) = (Cluster::new(), Dice(seed));
         let names: Vec<String> = (0..8).map(|n| format!("p{n}")).collect();
         for name in &names {
-            cluster.create(Kind::Pod, "default", pod(name, dice.make_spec()));
+            // Some combinations of policies are invalid.
+            let body = Body::Json(pod(name, dice.make_spec()).into());
+            _ = cluster.ask(Verb::Create, Kind::Pod, Key::new("default", name), body);
         }
+        assert!(cluster.count(Kind::Pod) > 0, "seed {seed}");
         for _ in 0..25 {
             cluster.run(dice.pick(&[1, 50, 400, 1_500, 6_000]));
             let name = dice.pick(&names);
@@ -266,6 +274,12 @@ fn any_pod_goes_after_its_deletion_whatever_interrupts_its_syncs() {
                     containers[0]["image"] =
                         json!(dice.pick(&["busybox:1.36", "busybox:1.37", "busybox:does-not-exist"]));
                     cluster.patch(Kind::Pod, Key::new("default", &name), json!({"spec": {"containers": containers}}));
+                }
+                12 if is_there => {
+                    let resources = json!({"requests": {"cpu": dice.pick(&["10m", "20m", "3"])}});
+                    let patch = json!({"spec": {"containers": [{"name": "main-0", "resources": resources}]}});
+                    let body = Body::Patch(Patch::Json(PatchType::StrategicMerge, patch.into()));
+                    _ = cluster.ask_part(Verb::Patch, Kind::Pod, Subresource::Resize, Key::new("default", &name), body);
                 }
                 _ => {}
             }
