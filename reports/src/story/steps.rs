@@ -12,6 +12,8 @@ use super::log::{Act, Log, Place};
 
 /// Waits of a component before it acts by its clock are steps of their own from this length on. [ns]
 pub(super) const WAIT: i64 = 500_000_000;
+/// The longest time from the end of a pod's sync to a requested next one: a relist, and its own duration. [ns]
+const RELIST: i64 = 1_500_000_000;
 
 /// A step of a chain.
 #[derive(Clone, Debug)]
@@ -103,6 +105,8 @@ pub(super) enum Action {
     Runs {
         container: Arc<str>,
     },
+    /// A kubelet ends the pod's sync that was under way, before it acts on something new.
+    FinishesSync,
     Stops,
     /// Anything else: the record's type.
     Other(&'static str),
@@ -260,8 +264,23 @@ impl Grouping<'_> {
             Some(Act::Leading) => Action::WaitsToLead,
             Some(Act::Started) => Action::IsDown,
             _ if by == Agent::HorizontalPodAutoscaler && self.links[link].inferred => Action::WaitsForMetrics,
+            _ if self.follows_sync(link) => Action::FinishesSync,
             _ => Action::Waits,
         }
+    }
+
+    /// Whether a kubelet has worked on the pod of this link until a relist before it, and so was not down.
+    fn follows_sync(&self, link: usize) -> bool {
+        let place = self.links[link].place;
+        let own = self.log.entry(place);
+        let earlier = (0..place).rev().map(|place| self.log.entry(place));
+        let mut recent = earlier.take_while(|entry| own.at - entry.at <= RELIST);
+        matches!(own.by, Agent::Kubelet(_))
+            && recent.any(|entry| {
+                entry.by == own.by
+                    && entry.object == own.object
+                    && matches!(entry.act, Act::Pod { .. } | Act::Container(_))
+            })
     }
 
     /// Records that end without a write, at the end of a chain.

@@ -77,6 +77,7 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::Starts { container } => format!("starts container {container}"),
         Action::BecomesReady { container } => format!("waits until container {container} is ready"),
         Action::Runs { container } => format!("runs container {container} until it exits"),
+        Action::FinishesSync => format!("finishes its sync of {subject}, such as a pull or a hook"),
         Action::Stops => of("stops the containers", ""),
         Action::Other(what) => (*what).replace('-', " "),
     }
