@@ -180,7 +180,7 @@ fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
     let (new_objects, new) = split_output(now);
     let missing = Vec::from_iter(old_objects.difference(&new_objects).cloned());
     let mut lines = changed_lines(&braces::fold(&missing), &[]);
-    if !output::differs_in_moment_of_loop(&old, &new) {
+    if !output::differs_by_moment(&old, &new) {
         lines.extend(changed_lines(&old, &new));
     }
 

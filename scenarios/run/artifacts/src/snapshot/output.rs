@@ -116,11 +116,20 @@ fn as_back_off(row: &str) -> String {
     row
 }
 
-/// Whether two outputs are equal, except that a pod which exits with code 0 again and again shows its exit in one and
-/// its back-off in the other. A snapshot keeps `Completed`, because the pod of a Job may have ended so after a restart.
-pub(super) fn differs_in_moment_of_loop(old: &[&str], new: &[&str]) -> bool {
-    let in_back_off = |row: &&str| row.replace("  Completed  …  …", "  CrashLoopBackOff  …  …");
-    old.iter().map(in_back_off).eq(new.iter().map(in_back_off))
+/// Whether two outputs differ only in what depends on the moment, and is kept in a snapshot all the same:
+///
+/// - A pod that exits with code 0 again and again shows `Completed` or its back-off. The pod of a Job may also have
+///   ended so after a restart.
+/// - `kubectl describe` sorts events by their last repetition.
+pub(super) fn differs_by_moment(old: &[&str], new: &[&str]) -> bool {
+    let even_out = |lines: &[&str]| {
+        let mut lines =
+            Vec::from_iter(lines.iter().map(|it| it.replace("  Completed  …  …", "  CrashLoopBackOff  …  …")));
+        let is_event = |line: &str| ["Normal  ", "Warning  "].iter().any(|kind| line.trim_start().starts_with(kind));
+        lines.chunk_by_mut(|one, next| is_event(one) && is_event(next)).for_each(<[String]>::sort);
+        lines
+    };
+    even_out(old) == even_out(new)
 }
 
 /// Whether an object has changed may hang on a label.
@@ -137,4 +146,18 @@ fn of_drain(line: &str) -> Option<String> {
 
     let end = if line.starts_with("cannot delete ") { line.rfind(": ") } else { line.find(" due to error: ") };
     Some(line[..end.unwrap_or(line.len())].to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_order_of_events_and_the_moment_of_a_loop_are_no_difference() {
+        let (pulled, failed) = ("  Normal  Pulled  …  kubelet  pulled", "  Warning  Failed  …  kubelet  failed");
+        assert!(differs_by_moment(&["Events:", pulled, failed], &["Events:", failed, pulled]));
+        assert!(!differs_by_moment(&["Events:", pulled, failed], &["Events:", pulled]));
+        assert!(differs_by_moment(&["a  0/1  CrashLoopBackOff  …  …"], &["a  0/1  Completed  …  …"]));
+        assert!(!differs_by_moment(&["a  0/1  CrashLoopBackOff  …  …"], &["a  0/1  Completed  0  …"]));
+    }
 }
