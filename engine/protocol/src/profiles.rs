@@ -15,9 +15,9 @@
 //! - kube-proxy: `sync` and the cost per object and endpoint are estimates. They make 5,000 Services of 5 endpoints
 //!   each take about three seconds the first time and a tenth of a second later, when only changes are written.
 //! - Kubelet: the intervals are upstream's defaults. `resync` is upstream's 10 s times 1 to 1.5. Three sums are
-//!   fitted to the medians of a real kubelet with containerd: 0.75 s from the first status to a running container,
-//!   0.4 s from SIGTERM to the last status, and 0.2 s to stop a sandbox. Their division among the steps, and the times
-//!   of the registry, are estimates. Scripts can set them all.
+//!   fitted to the medians of a real kubelet with containerd: 0.55 s from the first status to a running container,
+//!   0.35 s from SIGTERM to the last status, and 0.15 s to stop a sandbox. Their division among the steps, and the
+//!   times of the registry, are estimates. Scripts can set them all.
 
 use crate::capacity::ApiWork;
 use crate::setup::{ApiCosts, KubeletTiming, Profile, ProxyTiming, Pull};
@@ -140,8 +140,8 @@ fn kubelet() -> KubeletTiming {
         status_check: Duration::from_secs(10),
         status_report: Duration::from_secs(300),
         admit: about(20.0, 1.5),
-        sandbox: about(600.0, 1.4),
-        sandbox_stop: about(200.0, 1.5),
+        sandbox: about(400.0, 1.4),
+        sandbox_stop: about(150.0, 1.5),
         relist: Duration::from_secs(1),
         pull: Pull::Bandwidth { overhead: about(800.0, 1.4), bytes_per_second: 50_000_000 },
         serialize_pulls: true,
