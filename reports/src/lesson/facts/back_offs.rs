@@ -26,6 +26,13 @@ impl Pod {
         all
     }
 
+    /// When the last container of a failed pod has exited. The phase says so a second or two later.
+    fn find_failure(&self) -> Option<u64> {
+        let published = self.first(State::Failed)?.0;
+        let last_exit = self.incidents.inside.runs().filter(|run| run.exit.is_some()).map(|run| run.period.1).max();
+        Some(last_exit.map_or(published, |exit| exit.min(published)))
+    }
+
     pub fn pull_back_offs(&self) -> impl Iterator<Item = BackOff> {
         let pairs = self.states.windows(2).filter(|_| self.incidents.pull_failed.is_some());
         pairs
@@ -35,10 +42,10 @@ impl Pod {
 }
 
 impl Workload {
-    /// Of a Job: from the failure of a pod to the creation of the next. Its controller knows only whole seconds.
+    /// Of a Job: from the last exit in a failed pod to the next pod. Its controller knows only whole seconds.
     pub fn retries(&self) -> Vec<BackOff> {
         let pairs = self.pods.windows(2).filter(|_| self.kind == Kind::Job);
-        let waits = pairs.filter_map(|pair| measured((pair[0].first(State::Failed)?.0, pair[1].life().0)));
+        let waits = pairs.filter_map(|pair| measured((pair[0].find_failure()?, pair[1].life().0)));
         waits.map(|wait| BackOff { length: wait.period.1 - wait.period.0 / SECOND * SECOND, ..wait }).collect()
     }
 }

@@ -34,7 +34,7 @@ pub(super) use self::deeds::{Actor, Deed, Done, ETCD};
 pub(super) use self::elections::{Elections, Lease, RaftRole, Renewals};
 pub(super) use self::objects::Object;
 pub(super) use self::shares::Shares;
-pub(super) use self::workloads::{Pod, State, Workload, counts};
+pub(super) use self::workloads::{Pod, State, Workload, counts, find_counted_part};
 use super::{Period, within};
 use crate::account::{Account, NodeState};
 use crate::from_trace::drawing::Window;

@@ -85,6 +85,8 @@ pub(in crate::lesson) struct Incidents {
     pub pull_failed: Option<Period>,
     /// When its kubelet first failed to create a container, and why: `configmap "settings" not found`.
     pub create_failed: Option<(u64, String)>,
+    /// When its kubelet had stopped it. The object of a deleted pod stays for up to a second longer.
+    pub terminated: Option<u64>,
     pub mount_failed: bool,
     pub attach_failed: bool,
     /// The resource for lack of which it was evicted.
@@ -269,14 +271,25 @@ impl Workload {
     }
 }
 
+/// The part of a pod's bar in which the pod is counted. Controllers replace a deleted pod as soon as it has terminated,
+/// so if it counted until its object is gone, the strategy Recreate would seem to run two versions at once.
+pub(in crate::lesson) fn find_counted_part((start, end): Period, tone: Tone, terminated: &[u64]) -> Period {
+    let within = terminated.iter().find(|at| tone == Tone::Terminating && (start..end).contains(*at));
+    (start, within.map_or(end, |at| *at))
+}
+
 /// The number of pods in the chosen states, over time. It does not fall at the `end` of the run.
 pub(in crate::lesson) fn counts<'p>(
     pods: impl Iterator<Item = &'p Pod>,
     end: u64,
     chosen: impl Fn(State) -> bool,
 ) -> Steps {
-    let periods = pods.flat_map(|pod| &pod.states).filter(|(_, state)| chosen(*state));
-    let mut changes: Vec<(u64, i64)> = periods.flat_map(|(period, _)| [(period.0, 1), (period.1, -1)]).collect();
+    let chosen = &chosen;
+    let periods = pods.flat_map(|pod| {
+        let states = pod.states.iter().filter(move |(_, state)| chosen(*state));
+        states.map(|(period, state)| find_counted_part(*period, state.tone(), pod.incidents.terminated.as_slice()))
+    });
+    let mut changes: Vec<(u64, i64)> = periods.flat_map(|period| [(period.0, 1), (period.1, -1)]).collect();
     changes.sort_unstable();
     let (mut steps, mut number): (Steps, u64) = (Vec::new(), 0);
     for same in changes.chunk_by(|one, other| one.0 == other.0).filter(|same| same[0].0 < end) {
@@ -381,6 +394,7 @@ impl Reader {
                 let is_first = self.started.entry(key.clone()).or_default().insert(detail.clone());
                 self.container_started(at, key, is_first);
             }
+            What::Pod { step: PodStep::Terminated, .. } => self.note(key, |incidents| incidents.terminated = Some(at)),
             What::Pod { step: PodStep::PullFailed, .. } => self.note(key, |incidents| {
                 let open = incidents.pull_failed.filter(|failed| failed.1 == u64::MAX);
                 incidents.pull_failed = open.or(Some((at, u64::MAX)));

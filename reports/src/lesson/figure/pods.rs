@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Colors;
 use super::names::Catalogue;
+use crate::lesson::facts::find_counted_part;
 use crate::lesson::model::{Body, Group, Layer, Plot, Row, Stroke};
 use crate::lesson::rows::OfPod;
 use crate::meanings::Tone;
@@ -103,9 +104,10 @@ fn layers(catalogue: &Catalogue<'_>, pods: &[usize], colors: Colors) -> Vec<Laye
             let (tone, meaning) = if is_plain { (Tone::Waiting, "not ready") } else { (bar.tone, bar.meaning) };
             let layer = changes.entry((!is_ready, category, tone, meaning)).or_default();
 
-            *layer.entry(bar.period.0).or_default() += 1;
-            if bar.period.1 < catalogue.choice.facts.end {
-                *layer.entry(bar.period.1).or_default() -= 1;
+            let (start, end) = find_counted_part(bar.period, bar.tone, &pod.terminated);
+            *layer.entry(start).or_default() += 1;
+            if end < catalogue.choice.facts.end {
+                *layer.entry(end).or_default() -= 1;
             }
         }
     }

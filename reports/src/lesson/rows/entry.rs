@@ -30,6 +30,8 @@ pub(in crate::lesson) struct OfPod {
     pub later_versions: Vec<(u64, usize)>,
     pub node: String,
     pub life: Period,
+    /// When a kubelet had stopped the pod, and each later pod with the same name.
+    pub terminated: Vec<u64>,
     /// Whether it belongs to the control plane or an add-on.
     pub is_system: bool,
     /// Whether the row is one below the pod's own: a container, a probe, its place in the endpoints.

@@ -252,6 +252,7 @@ fn of_pod(workload: &Workload, lives: &[&Pod]) -> OfPod {
         later_versions: lives[1..].iter().map(|pod| (pod.life().0, pod.version_number)).collect(),
         node: first.node.clone().unwrap_or_default(),
         life: (first.life().0, last.life().1),
+        terminated: lives.iter().filter_map(|pod| pod.incidents.terminated).collect(),
         is_system: workload.is_system(),
         is_part: false,
     }
