@@ -130,7 +130,8 @@ fn a_killed_process_is_a_restart_of_its_container() {
 fn a_process_that_is_kept_down_is_in_a_crash_loop() {
     let mut cluster = cluster(Distribution::Kind, 0);
     let fault = down(&mut cluster, false);
-    cluster.run(15_000);
+    // The second restart comes with the sync that follows a back-off of 10 to 15 s.
+    cluster.run(20_000);
     assert_eq!(scheduler(&cluster), (2, "CrashLoopBackOff".to_owned()));
     assert!(!cluster.world.is_running(SCHEDULER));
     cluster.world.end_fault(fault);
