@@ -43,6 +43,7 @@ spec:
       - name: exporter
         image: images.acme.io:5000/telemetry/exporter:1.0
         ports: [{name: metrics, containerPort: 9102}]
+        readinessProbe: {tcpSocket: {port: metrics}, periodSeconds: 2}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
