@@ -334,7 +334,7 @@ impl PodWorker {
         };
         // Upstream adds up to a half. Kubernetes: workerResyncIntervalJitterFactor, workerBackOffPeriodJitterFactor.
         self.waits = self.waits.wrapping_add(1);
-        let jitter = ctx.setup.rng("kubelet", "restart", &self.pod().meta.name, self.waits.into()).below(1_000_000);
+        let jitter = ctx.setup.rng("kubelet", "requeue", &self.pod().meta.name, self.waits.into()).below(1_000_000);
         Some(wait + wait.fraction(jitter, 2_000_000))
     }
 
