@@ -107,7 +107,8 @@ fn nobody_knows_of_a_back_off_after_a_boot_or_with_a_new_kubelet() {
         let mut crashing = pod("web", json!({}));
         crashing["metadata"]["annotations"] = json!({"wavetank.dev/run": "2s exit 1"});
         cluster.create(Kind::Pod, "default", crashing);
-        cluster.run(110_000);
+        // With the jitter of the back-offs, the fourth restart comes after 80 to 120 s.
+        cluster.run(130_000);
         let state = |cluster: &Cluster| shown(cluster, "web")["status"]["containerStatuses"][0].clone();
         let before = state(&cluster);
         assert_eq!((&before["restartCount"], &before["ready"]), (&json!(4), &json!(false)), "it waits for 80 s");
