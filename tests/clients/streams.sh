@@ -48,8 +48,9 @@ cmp "$folder/data" "$folder/again"
 
 # Ports.
 forward() { # forward TARGET PORTS: listens when this returns
+    rm -f "$folder/forward"
     kubectl port-forward "$@" > "$folder/forward" 2>&1 &
-    for _ in $(seq 100); do grep -q "Forwarding from" "$folder/forward" && return; sleep 0.1; done
+    for _ in $(seq 100); do grep -qs "Forwarding from" "$folder/forward" && return; sleep 0.1; done
     echo "FAILED: kubectl port-forward $*"
     cat "$folder/forward"
     exit 1
@@ -63,6 +64,7 @@ says "404 Not Found" curl -sS http://localhost:18080/none
 unset KUBECTL_PORT_FORWARD_WEBSOCKETS
 forward "$pod" 18083:81
 curl -s http://localhost:18083/ && { echo "FAILED: port 81 answers"; exit 1; }
+for _ in $(seq 100); do grep -q "connection refused" "$folder/forward" && break; sleep 0.1; done
 says "connection refused" cat "$folder/forward"
 
 # Through the API server.
