@@ -3,6 +3,7 @@
 
 mod cpu;
 pub mod metrics_server;
+pub mod network_policy;
 pub mod proxy;
 pub mod stand_in;
 pub mod traffic;

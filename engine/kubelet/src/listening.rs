@@ -8,10 +8,12 @@
 //! Models: nothing of Kubernetes; it stands for the programs. `ports` says at which ports.
 
 use super::Context;
-use super::program::annotation_of;
+use super::program::{self, annotation_of};
 use super::state::{Container, PodWorker, Run};
+use k8s_openapi::api::core::v1 as api;
 use kernel::{Duration, Instant};
-use protocol::kubelet::PodEvent;
+use objects::ObjectMeta;
+use protocol::kubelet::{KubeletConfiguration, PodEvent};
 use protocol::kubelet::schedule::seconds;
 
 /// Annotation with the time from a container's start until its program listens: `5s`.
@@ -19,6 +21,36 @@ pub const LISTENS_AFTER: &str = "wavetank.dev/listens-after";
 
 /// Annotation by which a program listens between SIGTERM and its end: `true`.
 pub const DRAINS: &str = "wavetank.dev/drains";
+
+/// The time until a container's program listens, if an annotation or the description of its image states one.
+pub fn find_stated_start(
+    meta: &ObjectMeta,
+    container: &str,
+    image: &str,
+    kubelet: &KubeletConfiguration,
+) -> Option<Duration> {
+    annotation_of(meta, LISTENS_AFTER, container).and_then(seconds).or_else(|| {
+        let of_server = kubelet.images.described_server(image).map(|it| Duration::from_millis_f64(it.ready * 1e3));
+        let after = of_server.or_else(|| Some(kubelet.images.outline_of_own(image)?.listens_after));
+        after.filter(|after| *after > Duration::ZERO)
+    })
+}
+
+/// How long a container's program goes on listening once its pod is deleted, if the grace period allows that. `None`
+/// if the program drains, or has a preStop hook whose duration is not known.
+pub fn predict_listening_after_deletion(meta: &ObjectMeta, container: &api::Container) -> Option<Duration> {
+    if annotation_of(meta, DRAINS, &container.name) == Some("true") {
+        return None;
+    }
+    let Some(hook) = container.lifecycle.as_ref().and_then(|all| all.pre_stop.as_ref()) else {
+        return Some(Duration::ZERO);
+    };
+    match (&hook.sleep, hook.exec.as_ref().and_then(|exec| exec.command.as_deref())) {
+        (Some(sleep), _) => Some(Duration::from_secs(sleep.seconds.max(0).unsigned_abs())),
+        (_, Some(command)) => program::estimate(command).filter(|_| program::is_certain(command)).map(|end| end.0),
+        _ => hook.http_get.is_none().then_some(Duration::ZERO),
+    }
+}
 
 impl Container {
     /// Whether the program accepts connections at `now`: it runs, listens already, and has not got SIGTERM, or drains.
@@ -44,10 +76,7 @@ impl PodWorker {
         let image = &self.locate(n).1.image;
         let images = &ctx.setup.kubelet.images;
         let described = images.described_server(image).cloned();
-        let after = annotation_of(meta, LISTENS_AFTER, name)
-            .and_then(seconds)
-            .or_else(|| Some(Duration::from_millis_f64(described.as_ref()?.ready * 1e3)))
-            .unwrap_or_else(|| images.outline_of_own(image).map_or(Duration::ZERO, |outline| outline.listens_after));
+        let after = find_stated_start(meta, name, image, &ctx.setup.kubelet).unwrap_or(Duration::ZERO);
         let drains = annotation_of(meta, DRAINS, name) == Some("true");
         let program = &mut self.container_mut(n).program;
         (program.listens, program.drains) = (program.begun + after, drains);

@@ -27,6 +27,8 @@ pub enum TrafficPort {
     Open(Option<AssumptionReport>),
     Closed,
     NotListening,
+    /// The server answers with this status of 500 or more.
+    Fails(u16),
 }
 
 impl PodWorker {
@@ -91,15 +93,23 @@ impl PodWorker {
         let is_declared = || !self.owners(port.number.into()).is_empty();
         match self.port_state(port, precedents, now) {
             _ if self.reported.gone => TrafficPort::NotListening,
-            PortState::Socket(_) | PortState::Described(_) => TrafficPort::Open(None),
+            PortState::Socket(n) | PortState::Described(n) => self.answer_request(n, None),
             _ if self.is_known_to_listen(port, setup, now) => TrafficPort::Open(None),
             // Among unknown programs, the one that was chosen for the requests has the port.
             PortState::Assumed(_) if !is_declared() && !self.service(now).listening => TrafficPort::NotListening,
             PortState::Assumed(n) => {
-                TrafficPort::Open(self.port_assumption(n, port).filter(|_| setup.kubelet.image_programs))
+                self.answer_request(n, self.port_assumption(n, port).filter(|_| setup.kubelet.image_programs))
             }
             PortState::Closed => TrafficPort::Closed,
             PortState::NotListening => TrafficPort::NotListening,
+        }
+    }
+
+    /// `traffic` asks for `/`. A 404 is no failure, because a description lists only some pages.
+    fn answer_request(&self, n: usize, assumed: Option<AssumptionReport>) -> TrafficPort {
+        match self.described(n).map(|server| server.reply_at("/").0) {
+            Some(status @ 500..) => TrafficPort::Fails(status),
+            _ => TrafficPort::Open(assumed),
         }
     }
 

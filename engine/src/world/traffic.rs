@@ -264,6 +264,7 @@ impl World {
                 None
             }
             TrafficPort::Closed => Some(LossCause::ClosedPort(port.number)),
+            TrafficPort::Fails(status) => Some(LossCause::ServerError(status)),
             TrafficPort::NotListening => Some(LossCause::NotListening),
         }
     }

@@ -8,6 +8,7 @@ mod cluster;
 pub mod details;
 mod fault_labels;
 mod known_faults;
+mod lost_requests;
 mod messages;
 mod pairs;
 mod reason;
@@ -28,6 +29,7 @@ pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKi
 pub(crate) use self::fault_labels::{is_label_of_power_loss, zone_of};
 #[doc(hidden)]
 pub use self::known_faults::KnownFaults;
+pub use self::lost_requests::{BrokenLink, Gap, StartSource};
 #[doc(hidden)]
 pub use self::messages::QuotaExcess;
 pub use self::reason::Reason;

@@ -6,7 +6,7 @@ use std::fmt::{self, Display, Formatter};
 use go::time::format_duration;
 use serde::{Deserialize, Serialize};
 
-use super::Subject;
+use super::{BrokenLink, Gap, Subject};
 
 /// Maximum number of names in a sentence.
 const MAX_NAMED: usize = 3;
@@ -67,6 +67,14 @@ pub enum Reason {
     Selector { selector: String },
     /// The control plane of a saved cluster runs outside of its nodes, so that the other findings are too mild.
     ControlPlaneKeptRunning,
+    /// Requests cannot pass this link of their path.
+    Path { link: BrokenLink },
+    /// Requests go to a container that does not listen.
+    NotListening { gap: Gap },
+    /// No disruption budget keeps enough pods running while many nodes drain.
+    NoBudget,
+    /// No rule keeps the pods on different nodes.
+    NoSpread,
 }
 
 impl Reason {
@@ -137,6 +145,10 @@ impl Reason {
             }
             Reason::Selector { selector } => format!("no ready pod has the labels {selector}"),
             Reason::ControlPlaneKeptRunning => "too few of its nodes have power".to_owned(),
+            Reason::Path { link } => link.to_string(),
+            Reason::NotListening { gap } => gap.to_string(),
+            Reason::NoBudget => "no disruption budget keeps enough of its pods running".to_owned(),
+            Reason::NoSpread => "no anti-affinity or spread constraint keeps its pods on different nodes".to_owned(),
         }
     }
 

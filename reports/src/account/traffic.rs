@@ -87,6 +87,8 @@ pub enum LossError {
     Timeout,
     Reset,
     Overloaded,
+    /// A reply with a status of 500 or more.
+    Status,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -103,6 +105,7 @@ pub enum LossCause {
     Conntrack,
     Link,
     PodNetwork,
+    ServerError(u16),
 }
 
 impl Traffic {
@@ -214,6 +217,7 @@ impl LossReason {
     #[doc(hidden)]
     pub fn new(loss: Loss, cause: Option<LossCause>) -> Self {
         let error = match loss {
+            _ if matches!(cause, Some(LossCause::ServerError(_))) => LossError::Status,
             Loss::Refused => LossError::Refused,
             Loss::TimedOut => LossError::Timeout,
             Loss::Reset => LossError::Reset,
@@ -230,6 +234,7 @@ impl LossError {
             LossError::Timeout => "timeout",
             LossError::Reset => "reset",
             LossError::Overloaded => "overloaded",
+            LossError::Status => "error status",
         }
     }
 }
@@ -245,6 +250,7 @@ impl Display for LossCause {
         f.write_str(match self {
             LossCause::NoEndpoints => "the Service has no ready endpoint",
             LossCause::ClosedPort(port) => return write!(f, "nothing listens at port {port}"),
+            LossCause::ServerError(status) => return write!(f, "the program answers with status {status}"),
             LossCause::NotListening => "the pod's program has stopped or not yet started",
             LossCause::NodeDown => "a node has no power",
             LossCause::Policy => "a NetworkPolicy drops them",

@@ -23,6 +23,8 @@ pub enum LossCause {
     NotListening,
     /// The pod's program runs, but not at this port.
     ClosedPort(u16),
+    /// The description of the pod's image states this status of 500 or more for the path `/`.
+    ServerError(u16),
 }
 
 #[derive(Clone, Debug, Default)]

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use addons::traffic::results::LossCause;
 use wavetank_engine::kernel::Latency;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Object};
@@ -275,6 +276,11 @@ pub fn summary(flow: &Flow) -> String {
     };
     for (by, count) in Obstacle::ALL.into_iter().zip(flow.stopped_by).filter(|(_, count)| *count > 0) {
         text += &format!(", {count} stopped by {}", by.as_str());
+    }
+    for ((_, cause), lost) in &flow.results.lost {
+        if let Some(LossCause::ServerError(status)) = cause {
+            text += &format!(", {} with status {status}", lost.all.iter().map(|batch| batch.count).sum::<u64>());
+        }
     }
     if tally.in_flight() > 0 {
         text += &format!(", {} in flight", tally.in_flight());

@@ -43,6 +43,7 @@ fn cause(cause: results::LossCause) -> LossCause {
         results::LossCause::NoEndpoints => LossCause::NoEndpoints,
         results::LossCause::NodeDown => LossCause::NodeDown,
         results::LossCause::NotListening => LossCause::NotListening,
+        results::LossCause::ServerError(status) => LossCause::ServerError(status),
         results::LossCause::ClosedPort(port) => LossCause::ClosedPort(port),
     }
 }

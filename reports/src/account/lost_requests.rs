@@ -1,0 +1,117 @@
+//! Why requests do not reach a program, and the words for it.
+
+use std::fmt::{self, Display, Formatter};
+
+use go::time::format_duration;
+use serde::{Deserialize, Serialize};
+
+use super::{Nanos, Reason, Subject};
+
+/// The link at which the path of a request ends too early.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum BrokenLink {
+    /// None of the Gateways that a route names exists.
+    NoGateway { gateway: Subject },
+    /// A route names a Service in another namespace, and no ReferenceGrant allows that.
+    NoGrant { service: Subject },
+    NoService { service: Subject },
+    /// `ports` are those that the Service has.
+    NoPort { service: Subject, port: String, ports: Vec<String> },
+    /// The selector of the Service matches no pod.
+    NoPods { service: Subject },
+    /// The `targetPort` of the Service is a name that no container has.
+    NoNamedPort { service: Subject, name: String, workload: Subject },
+    /// The `targetPort` of the Service is a number, and the pods show only other `ports`.
+    ClosedPort { service: Subject, port: u16, workload: Subject, ports: Vec<u16> },
+    /// A NetworkPolicy selects the `workload`, and none allows the connection.
+    Policy { policy: Subject, workload: Subject, port: u16, is_egress: bool },
+}
+
+/// The time in which a Service sends requests to a container that does not listen.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Gap {
+    /// The pod is ready at once, and its program listens only after `start`.
+    AtStart { container: String, start: Nanos, source: StartSource },
+    /// The program stops listening `serves` after its pod's deletion, and requests keep coming for `lag`.
+    AtStop { container: String, serves: Nanos, lag: Nanos, is_cut_by_grace_period: bool },
+}
+
+/// Where the time that a program needs until it listens comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum StartSource {
+    Stated,
+    Probes,
+    /// The probes that the container has on the other side of a change.
+    OtherRevision,
+    Default,
+}
+
+impl BrokenLink {
+    /// False if the files may just not show the port or the Gateway. Such a link counts only if a change breaks it.
+    pub fn is_certain(&self) -> bool {
+        !matches!(self, BrokenLink::ClosedPort { .. } | BrokenLink::NoGateway { .. })
+    }
+}
+
+impl Display for BrokenLink {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            BrokenLink::NoGateway { gateway: missing } | BrokenLink::NoService { service: missing } => {
+                write!(f, "there is no {missing}")
+            }
+            BrokenLink::NoGrant { service } => write!(f, "no ReferenceGrant lets the route use {service}"),
+            BrokenLink::NoPort { service, port, ports } if ports.is_empty() => write!(f, "{service} has no port {port}"),
+            BrokenLink::NoPort { service, port, ports } => {
+                write!(f, "{service} has no port {port}, only {}", Reason::names(ports))
+            }
+            BrokenLink::NoPods { service } => write!(f, "{service} selects no pod"),
+            BrokenLink::NoNamedPort { service, name, workload } => {
+                write!(f, "the targetPort of {service} is `{name}`, and {workload} has no port of that name")
+            }
+            BrokenLink::ClosedPort { service, port, workload, ports } if ports.is_empty() => {
+                write!(f, "the targetPort of {service} is {port}, and it also selects {workload}, which shows no port")
+            }
+            BrokenLink::ClosedPort { service, port, workload, ports } => {
+                write!(f, "the targetPort of {service} is {port}, but {workload} listens at {}", Reason::names(ports))
+            }
+            BrokenLink::Policy { policy, workload, port, is_egress: true } => {
+                write!(f, "{policy} restricts the egress of {workload}, and no rule allows this connection to port {port}")
+            }
+            BrokenLink::Policy { policy, workload, port, .. } => {
+                write!(f, "{policy} isolates {workload}, and no rule admits these requests at the pod's port {port}")
+            }
+        }
+    }
+}
+
+impl Display for Gap {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Gap::AtStart { container, start, source } => {
+                let source = match source {
+                    StartSource::Stated => "as you have stated",
+                    StartSource::Probes => "as its other probes suggest",
+                    StartSource::OtherRevision => "as its probes in the other revision suggest",
+                    StartSource::Default => "assumed by default",
+                };
+                let start = format_duration(*start);
+                write!(f, "container {container} has no readiness probe, and needs {start} until it listens ({source})")
+            }
+            Gap::AtStop { container, serves, lag, is_cut_by_grace_period } => {
+                let time = format_duration(*serves);
+                match serves {
+                    _ if *is_cut_by_grace_period => write!(f, "the grace period ends container {container} after {time}"),
+                    0 => write!(f, "container {container} stops at once, as no preStop hook delays that"),
+                    _ => write!(f, "the preStop hook of container {container} waits only {time}"),
+                }?;
+                write!(f, ", and requests keep arriving for {}", format_duration(*lag))
+            }
+        }
+    }
+}
