@@ -33,7 +33,11 @@ const CATCH_UP: u64 = 1_000_000_000;
 pub fn apply<D: Driver>(change: &Change, driver: &mut D) -> Result<Vec<Objection>, D::Error> {
     let plan = driver.with_session(|session| Plan::of(change, session))?;
     let before = driver.with_session(|session| (!change.base.is_empty()).then(|| session.clone()))?;
-    let applied = AppliedChange { objections: change.objections.clone(), ..AppliedChange::default() };
+    let applied = AppliedChange {
+        objections: change.objections.clone(),
+        noted: change.noted.clone(),
+        ..AppliedChange::default()
+    };
     let mut delivery =
         Delivery { change, plan: &plan, driver, before, applied, stopped: BTreeSet::new(), refused: BTreeSet::new() };
 

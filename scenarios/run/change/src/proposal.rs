@@ -44,6 +44,7 @@ impl Proposal {
         let mut change = Change {
             releases: group_by_release(&base, &self.manifests),
             not_judged: inert.chain(unrendered).collect(),
+            noted: prepared.noted.iter().chain(&removal.noted).map(Unjudged::from).collect(),
             base: prepared.base,
             manifests: prepared.change,
             provided: prepared.provided,

@@ -31,6 +31,9 @@ pub struct Change {
     /// The parts of the change that cannot be tried.
     #[serde(serialize_with = "serialize_unjudged")]
     pub not_judged: Vec<Unjudged>,
+    /// The same for parts that pass a gate with a note.
+    #[serde(serialize_with = "serialize_unjudged")]
+    pub noted: Vec<Unjudged>,
 }
 
 impl Change {

@@ -79,6 +79,14 @@ impl Cluster {
         self.infer_as((kind.api_version(), kind.name()), object, created, reason);
     }
 
+    /// Adds the definition of a namespaced kind whose objects were saved.
+    pub(crate) fn infer_definition(&mut self, definition: Value, created: &str) {
+        let (group, of) = (text(&definition["spec"]["group"]), text(&definition["spec"]["names"]["kind"]));
+        self.definitions.insert((group.to_owned(), of.to_owned()), true);
+        let reason = format!("the files have a {of}");
+        self.infer(Kind::CRD, definition, created, reason);
+    }
+
     /// Like [`Cluster::infer`], with apiVersion and name of the kind.
     pub(crate) fn infer_as(&mut self, of: (&str, &str), mut object: Value, created: &str, reason: String) {
         let (version, kind) = of;

@@ -12,6 +12,7 @@ use objects::{Kind, versions};
 use serde_json::Value;
 
 use crate::cluster::Cluster;
+use crate::definitions::define_routing;
 use crate::left_out::{LeftOuts, UNBUILT, UNDEFINED, UNREADABLE};
 use crate::old_versions;
 use crate::secrets::SecretValues;
@@ -209,6 +210,11 @@ impl Collection {
         // Only now are all values known that an annotation may repeat.
         for object in cluster.all_mut().chain(custom.all_mut()).chain(&mut manifests) {
             secrets.hide(object);
+        }
+        if !cluster.is_empty() {
+            for definition in define_routing(cluster.all().chain(custom.all()).map(|(_, object)| object)) {
+                cluster.infer_definition(definition, &times.newest_text());
+            }
         }
         let mut others = Cluster::default();
         for object in custom.into_objects() {

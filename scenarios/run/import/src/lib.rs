@@ -14,6 +14,7 @@
 
 mod cluster;
 mod collection;
+mod definitions;
 pub mod derive;
 mod documents;
 mod dump;
@@ -39,6 +40,7 @@ use serde_json::Value;
 
 use collection::{Collected, Collection};
 pub use collection::{built_in, is_custom_group};
+pub use definitions::CustomKind;
 pub use documents::documents;
 pub use dump::{Dump, DumpError, may_have_objects};
 use facts::Facts;

@@ -8,6 +8,7 @@ use super::expansion::{Custom, Expansion, is_deployed_hook};
 use super::manifest::{Id, id, is_custom, listed, qualified, template};
 use super::{Derived, Inert, Options, detach, missing, pull_local_images, saved_pods, stage};
 use crate::Saved;
+use crate::definitions::define_routing;
 use crate::value::{kind, list, map, put};
 
 /// Annotation of a pod template whose operator restarts the pods.
@@ -24,6 +25,8 @@ pub struct Prepared {
     pub assumed: Vec<String>,
     /// Objects that are added, changed or removed without an effect here.
     pub inert: Vec<Inert>,
+    /// The same for kinds whose change only gets a note.
+    pub noted: Vec<Inert>,
 }
 
 impl Prepared {
@@ -72,6 +75,7 @@ impl Prepared {
             .assumed
             .extend(names.map(|names| format!("other tools provide what the change needs and lacks: {names}")));
         prepared.provided = provided;
+        prepared.provided.extend(define_routing(cluster.iter().copied().chain(&prepared.change)));
 
         prepared.provided.sort_by_cached_key(stage);
         prepared.base.sort_by_cached_key(stage);
@@ -85,6 +89,7 @@ impl Prepared {
             present.custom.iter().chain(&old.custom).map(|it| (qualified(&it.object), it)).collect();
         let kept: BTreeSet<String> = new.custom.iter().map(|it| qualified(&it.object)).collect();
         let removed = old.custom.iter().filter(|it| !kept.contains(&qualified(&it.object)));
+        self.noted.extend(removed.clone().filter_map(|it| why_noted(it, options)));
         self.inert.extend(removed.filter_map(|it| why_inert(it, options)));
 
         let mut restarted = Vec::new();
@@ -94,6 +99,7 @@ impl Prepared {
                 continue;
             }
             self.inert.extend(why_inert(custom, options));
+            self.noted.extend(why_noted(custom, options));
 
             let restarts = options.operators.of_object(&custom.object).is_some_and(|it| it.restarts);
             if restarts && before.is_some_and(|before| before.made == custom.made) {
@@ -174,6 +180,10 @@ fn why_inert(custom: &Custom, options: &Options) -> Option<Inert> {
         let why = options.operators.of_object(&custom.object)?.change_not_judged.as_ref()?;
         Some(Inert::new(&custom.object, why, "review this change yourself, and accept it in wavetank.toml"))
     })
+}
+
+fn why_noted(custom: &Custom, options: &Options) -> Option<Inert> {
+    Some(Inert::new(&custom.object, options.operators.of_object(&custom.object)?.change_note.as_ref()?, ""))
 }
 
 /// Labels and annotations count only if they decide whether the description covers the object.

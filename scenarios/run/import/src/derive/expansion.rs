@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::manifest::{Id, id, is_cluster_wide, is_custom, listed, qualified, template};
 use super::{Inert, Options};
+use crate::definitions::is_routing;
 use crate::operators::{Description, Fields, MADE_BY};
 use crate::value::{annotation, group, kind, name, namespace, put, text};
 
@@ -90,7 +91,7 @@ impl Expansion {
         listed(names).map(|names| format!("operators are not run; by their descriptions, these are tried: {names}"))
     }
 
-    /// What an API server gets: custom resources only if it has their definition.
+    /// What an API server gets: custom resources only if it has their definition, or gets a stand-in for it.
     pub(super) fn into_manifests(self, around: &[&Value]) -> Vec<Value> {
         let all = self.built_in.iter().chain(around.iter().copied());
         let definitions = all.filter(|it| kind(it) == "CustomResourceDefinition").map(|it| &it["spec"]);
@@ -99,7 +100,7 @@ impl Expansion {
         let mut added = Vec::new();
         for Custom { object, made, .. } in self.custom {
             added.extend(made.into_iter().flatten());
-            if served.contains(&(group(text(&object["apiVersion"])), kind(&object))) {
+            if is_routing(&object) || served.contains(&(group(text(&object["apiVersion"])), kind(&object))) {
                 added.push(object);
             }
         }

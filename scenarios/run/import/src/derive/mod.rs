@@ -22,6 +22,7 @@ use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template
 pub use self::nodes::Pools;
 pub use self::saved_pods::with_stand_ins;
 use crate::Saved;
+use crate::definitions::define_routing;
 use crate::operators::Descriptions;
 use crate::value::{kind, list, name, namespace, text};
 
@@ -150,6 +151,7 @@ impl Derived {
         assumed.extend(named.map(|names| format!("other tools provide what the manifests lack: {names}")));
 
         manifests.extend(provided.iter().cloned());
+        manifests.extend(define_routing(manifests.iter()));
         assumed.extend(missing::shared_storage(&manifests));
         manifests.sort_by_cached_key(stage);
         Derived { manifests, provided, custom, has_local_images, inert, assumed }

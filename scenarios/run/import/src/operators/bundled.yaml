@@ -373,15 +373,18 @@ ReplicationSource.volsync.backube: {not_judged_if: spec.syncthing}
   Instrumentation.opentelemetry.io
 : {}
 ? >-
-  HTTPRoute.gateway.networking.k8s.io GRPCRoute.gateway.networking.k8s.io TCPRoute.gateway.networking.k8s.io
-  TLSRoute.gateway.networking.k8s.io UDPRoute.gateway.networking.k8s.io ReferenceGrant.gateway.networking.k8s.io
+  HTTPRoute.gateway.networking.k8s.io GRPCRoute.gateway.networking.k8s.io ReferenceGrant.gateway.networking.k8s.io
+  *.telemetry.istio.io
+: {}
+? >-
+  TCPRoute.gateway.networking.k8s.io TLSRoute.gateway.networking.k8s.io UDPRoute.gateway.networking.k8s.io
   BackendTLSPolicy.gateway.networking.k8s.io GatewayClass.gateway.networking.k8s.io
-  *.networking.istio.io *.security.istio.io *.telemetry.istio.io *.traefik.io *.traefik.containo.us
+  *.networking.istio.io *.security.istio.io *.traefik.io *.traefik.containo.us
   *.route.openshift.io *.networking.gke.io *.elbv2.k8s.aws *.externaldns.k8s.io *.metallb.io
   *.configuration.konghq.com *.linkerd.io *.policy.linkerd.io BackendConfig.cloud.google.com
   HTTPProxy.projectcontour.io BackendTrafficPolicy.gateway.envoyproxy.io ClientTrafficPolicy.gateway.envoyproxy.io
   SecurityPolicy.gateway.envoyproxy.io CiliumNetworkPolicy.cilium.io CiliumClusterwideNetworkPolicy.cilium.io
-: {}
+: {change_note: it may route or block requests}
 ? >-
   *.cert-manager.io *.external-secrets.io *.generators.external-secrets.io *.secrets-store.csi.x-k8s.io
   *.secrets.hashicorp.com *.snapshot.storage.k8s.io *.velero.io *.volsync.backube Backup.postgresql.cnpg.io

@@ -45,6 +45,7 @@ pub struct Description {
     pub(crate) restarts: bool,
     not_judged_if: Value,
     pub(crate) change_not_judged: Option<String>,
+    pub(crate) change_note: Option<String>,
 }
 
 /// Another object of the namespace, which templates read as `related`.

@@ -11,6 +11,8 @@ use super::coverage::Unjudged;
 /// All changes that were applied since the cluster was copied.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AppliedChange {
+    /// False if no change was applied at all.
+    pub is_applied: bool,
     pub objections: Vec<Objection>,
     /// The objects that a change has deleted on purpose.
     pub deleted: BTreeSet<Subject>,
@@ -20,6 +22,8 @@ pub struct AppliedChange {
     pub hooks: BTreeSet<Subject>,
     /// What fails without the change too, and so could not be tried.
     pub unjudged: Vec<Unjudged>,
+    /// The changed objects of kinds that are not simulated, and only get a note.
+    pub noted: Vec<Unjudged>,
     pub warnings: Vec<String>,
 }
 
@@ -35,11 +39,13 @@ pub struct Objection {
 
 impl AppliedChange {
     pub fn append(&mut self, later: AppliedChange) {
+        self.is_applied = true;
         self.objections.extend(later.objections);
         self.deleted.extend(later.deleted);
         self.without_replicas.extend(later.without_replicas);
         self.hooks.extend(later.hooks);
         self.unjudged.extend(later.unjudged);
+        self.noted.extend(later.noted);
         self.warnings.extend(later.warnings);
     }
 }

@@ -64,4 +64,9 @@ pub const OPERATOR: &[Key] = &[
     ),
     key("not_judged_if", "\"spec.shards\"", "conditions of which each makes an object not judged"),
     key("change_not_judged", "\"it may refuse pods\"", "a change of such an object is not judged, for this reason"),
+    key(
+        "change_note",
+        "\"it routes requests\"",
+        "a change of such an object passes, with a note that gives this reason",
+    ),
 ];
