@@ -13,20 +13,50 @@ use super::{Nanos, Reason, Subject};
 #[non_exhaustive]
 pub enum BrokenLink {
     /// None of the Gateways that a route names exists.
-    NoGateway { gateway: Subject },
+    NoGateway {
+        gateway: Subject,
+    },
+    /// No listener of the Gateway takes the route, by its name or by the route's namespace.
+    NotAdmitted {
+        gateway: Subject,
+    },
     /// A route names a Service in another namespace, and no ReferenceGrant allows that.
-    NoGrant { service: Subject },
-    NoService { service: Subject },
+    NoGrant {
+        service: Subject,
+    },
+    NoService {
+        service: Subject,
+    },
     /// `ports` are those that the Service has.
-    NoPort { service: Subject, port: String, ports: Vec<String> },
+    NoPort {
+        service: Subject,
+        port: String,
+        ports: Vec<String>,
+    },
     /// The selector of the Service matches no pod.
-    NoPods { service: Subject },
+    NoPods {
+        service: Subject,
+    },
     /// The `targetPort` of the Service is a name that no container has.
-    NoNamedPort { service: Subject, name: String, workload: Subject },
+    NoNamedPort {
+        service: Subject,
+        name: String,
+        workload: Subject,
+    },
     /// The `targetPort` of the Service is a number, and the pods show only other `ports`.
-    ClosedPort { service: Subject, port: u16, workload: Subject, ports: Vec<u16> },
+    ClosedPort {
+        service: Subject,
+        port: u16,
+        workload: Subject,
+        ports: Vec<u16>,
+    },
     /// A NetworkPolicy selects the `workload`, and none allows the connection.
-    Policy { policy: Subject, workload: Subject, port: u16, is_egress: bool },
+    Policy {
+        policy: Subject,
+        workload: Subject,
+        port: u16,
+        is_egress: bool,
+    },
 }
 
 /// The time in which a Service sends requests to a container that does not listen.
@@ -53,9 +83,10 @@ pub enum StartSource {
 }
 
 impl BrokenLink {
-    /// False if the files may just not show the port or the Gateway. Such a link counts only if a change breaks it.
+    /// False if the files may just not show the port, the Gateway or a label. Such a link counts only if a change
+    /// breaks it.
     pub fn is_certain(&self) -> bool {
-        !matches!(self, BrokenLink::ClosedPort { .. } | BrokenLink::NoGateway { .. })
+        !matches!(self, BrokenLink::ClosedPort { .. } | BrokenLink::NoGateway { .. } | BrokenLink::NotAdmitted { .. })
     }
 }
 
@@ -65,8 +96,11 @@ impl Display for BrokenLink {
             BrokenLink::NoGateway { gateway: missing } | BrokenLink::NoService { service: missing } => {
                 write!(f, "there is no {missing}")
             }
+            BrokenLink::NotAdmitted { gateway } => write!(f, "no listener of {gateway} takes the route"),
             BrokenLink::NoGrant { service } => write!(f, "no ReferenceGrant lets the route use {service}"),
-            BrokenLink::NoPort { service, port, ports } if ports.is_empty() => write!(f, "{service} has no port {port}"),
+            BrokenLink::NoPort { service, port, ports } if ports.is_empty() => {
+                write!(f, "{service} has no port {port}")
+            }
             BrokenLink::NoPort { service, port, ports } => {
                 write!(f, "{service} has no port {port}, only {}", Reason::names(ports))
             }
@@ -81,7 +115,10 @@ impl Display for BrokenLink {
                 write!(f, "the targetPort of {service} is {port}, but {workload} listens at {}", Reason::names(ports))
             }
             BrokenLink::Policy { policy, workload, port, is_egress: true } => {
-                write!(f, "{policy} restricts the egress of {workload}, and no rule allows this connection to port {port}")
+                write!(
+                    f,
+                    "{policy} restricts the egress of {workload}, and no rule allows this connection to port {port}"
+                )
             }
             BrokenLink::Policy { policy, workload, port, .. } => {
                 write!(f, "{policy} isolates {workload}, and no rule admits these requests at the pod's port {port}")
@@ -106,7 +143,9 @@ impl Display for Gap {
             Gap::AtStop { container, serves, lag, is_cut_by_grace_period } => {
                 let time = format_duration(*serves);
                 match serves {
-                    _ if *is_cut_by_grace_period => write!(f, "the grace period ends container {container} after {time}"),
+                    _ if *is_cut_by_grace_period => {
+                        write!(f, "the grace period ends container {container} after {time}")
+                    }
                     0 => write!(f, "container {container} stops at once, as no preStop hook delays that"),
                     _ => write!(f, "the preStop hook of container {container} waits only {time}"),
                 }?;

@@ -12,8 +12,10 @@ pub mod seeds;
 pub mod text;
 
 pub use simulation::findings::{
-    Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, UnknownLevel, coverage,
+    Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, Note, NoteKind, UnknownLevel, coverage,
 };
 pub use wavetank_reports::account::{Reason, Subject};
 
-pub use self::rules::{Verdict, find_needed_pods, find_scalable, note_trial_at_minimum, try_templates};
+pub use self::rules::{
+    Verdict, WeakPorts, find_needed_pods, find_scalable, find_weak_ports, note_trial_at_minimum, try_templates,
+};

@@ -10,7 +10,7 @@ use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::coverage::Coverage;
 use crate::outcome::range::Range;
-use crate::{Effect, Finding, Level, Reason, Subject, Verdict};
+use crate::{Effect, Finding, Level, Note, Reason, Subject, Verdict};
 
 /// All that any seed has shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -26,6 +26,8 @@ pub struct Verdicts {
     pub accepted: Vec<Recurring>,
     pub coverage: Coverage,
     pub warnings: Vec<String>,
+    /// Those of the first seed.
+    pub notes: Vec<Note>,
     #[doc(hidden)]
     pub exceptions: Vec<Exception>,
     /// Workloads that lacked pods before the change, with the first seed.
@@ -64,6 +66,7 @@ impl Verdicts {
             exceptions: distinct(runs.iter().flat_map(|(_, verdict)| &verdict.exceptions)),
             short_before: first.short_before.clone(),
             short_reasons: first.short_reasons.clone(),
+            notes: first.notes.clone(),
             workloads: first.workloads,
             deleted: first.deleted.clone(),
             ..Verdicts::default()
@@ -93,13 +96,14 @@ impl Verdicts {
 impl Serialize for Verdicts {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let seeds = BTreeMap::from_iter(self.seeds.iter().map(|(level, seeds)| (self.coverage.word(*level), seeds)));
-        let mut fields = serializer.serialize_struct("Verdicts", 9)?;
+        let mut fields = serializer.serialize_struct("Verdicts", 10)?;
         fields.serialize_field("level", self.word())?;
         fields.serialize_field("seeds", &seeds)?;
         fields.serialize_field("findings", &self.findings)?;
         fields.serialize_field("accepted", &self.accepted)?;
         fields.serialize_field("coverage", &self.coverage)?;
         fields.serialize_field("warnings", &self.warnings)?;
+        fields.serialize_field("notes", &self.notes)?;
         fields.serialize_field("short_before", &self.short_before)?;
         fields.serialize_field("short_reasons", &self.short_reasons)?;
         fields.serialize_field("workloads", &self.workloads)?;
@@ -131,6 +135,7 @@ fn recurring(runs: &[(u64, Verdict)], list: fn(&Verdict) -> &[Finding]) -> Vec<R
             let is_alike = |one: &&mut Recurring| {
                 let is_same_effect = match &finding.effect {
                     Effect::UnknownField { .. } => one.worst.effect == finding.effect,
+                    Effect::Unreachable { .. } | Effect::LosesRequests { .. } => one.worst.name == finding.name,
                     effect => discriminant(&one.worst.effect) == discriminant(effect),
                 };
                 is_same_effect && one.worst.level == finding.level

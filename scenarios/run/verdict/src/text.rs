@@ -65,6 +65,11 @@ fn without_findings(all: &Verdicts) -> String {
         1 => " One workload lacked pods already.".to_owned(),
         count => format!(" {count} workloads lacked pods already."),
     };
+    let short = match all.notes.len() {
+        0 => short,
+        1 => format!("{short} See the note for what this does not show."),
+        count => format!("{short} See the {count} notes for what this does not show."),
+    };
     if !all.deleted.is_empty() {
         let deleted = names(&all.deleted);
         return format!("Safe: the change deletes {deleted}, and leaves no Service without its pods.{short}");
@@ -132,7 +137,9 @@ fn asides(all: &Verdicts, max_entries: usize) -> String {
         format!("{:INDENT$}{}\n{}", "accepted", what(one), indented(reason))
     });
     let warnings = all.warnings.iter().map(|line| format!("{:INDENT$}{line}\n", "warning"));
-    [not_judged(&all.coverage, max_entries), first(accepted, max_entries), first(warnings, max_entries)].concat()
+    let notes = all.notes.iter().map(|note| format!("{:INDENT$}{note}\n", "note"));
+    let lists = [first(accepted, max_entries), first(notes, max_entries), first(warnings, max_entries)];
+    not_judged(&all.coverage, max_entries) + lists.concat().as_str()
 }
 
 /// What was not judged, why, and what to add. Objects with the same words share an entry.
@@ -209,7 +216,8 @@ fn tags(finding: &Finding) -> String {
 /// Who suffers what, and how long.
 pub fn what(one: &Recurring) -> String {
     let minimum = one.worst.at_minimum.map(|pods| format!(" when scaled to its minimum of {pods}"));
-    [harm(one), minimum.unwrap_or_default()].concat()
+    let usual = if one.worst.as_before { ", as in any of its rollouts so far" } else { "" };
+    [harm(one), minimum.unwrap_or_default(), usual.to_owned()].concat()
 }
 
 /// The harm of a workload whose pods were counted against a need, or together with others.
@@ -274,10 +282,29 @@ fn harm(one: &Recurring) -> String {
         Effect::ScaleUndone { asked, desired } => format!("{who} is scaled to {asked} and ends with {desired}"),
         Effect::Failed => format!("{who} fails"),
         Effect::Interrupted => format!("{who} loses a pod that is at work"),
-        Effect::Refused { .. } | Effect::UnknownField { .. } | Effect::HookFailed { .. } => {
+        Effect::Unreachable { paths } => {
+            let others = match paths.len() - 1 {
+                0 => String::new(),
+                count => format!(", and on {}", counted(count, "other path")),
+            };
+            format!("requests fail {}{others}", paths[0])
+        }
+        Effect::LosesRequests { ports } => format!("{who} loses requests to {} {time}", names(ports)),
+        Effect::Refused { .. } | Effect::UnknownField { .. } | Effect::HookFailed { .. } | Effect::NoTarget { .. } => {
             describe_objection(who, effect)
         }
     }
+}
+
+/// A finding without its times, nodes and numbers of pods, so that the line is the same with every seed.
+pub fn describe_for_snapshot(finding: &Finding) -> String {
+    let is_of_spec = |reason: &&Reason| matches!(reason, Reason::Path { .. } | Reason::NotListening { .. });
+    let why = match finding.reasons.iter().find(is_of_spec) {
+        Some(reason) => reason.brief(),
+        None if finding.effect.is_objection() => describe_objection(&finding.who, &finding.effect),
+        None => finding.name.meaning().to_owned(),
+    };
+    format!("{}: {}: {why} [{}]", finding.level.name(), finding.who, finding.name.as_str())
 }
 
 /// The sentence for an effect of which [`Effect::is_objection`] holds.
@@ -285,6 +312,7 @@ pub fn describe_objection(who: &Subject, effect: &Effect) -> String {
     match effect {
         Effect::Refused { message, .. } => format!("{who} is refused: {message}"),
         Effect::UnknownField { field } => format!("{who} has the unknown field {field}"),
+        Effect::NoTarget { target } => format!("{who} scales {target}, which does not exist"),
         Effect::HookFailed { phase, timeout: None } => format!("the {phase} hook {who} fails, which stops its release"),
         Effect::HookFailed { phase, timeout: Some(seconds) } => {
             let time = duration::text(seconds.saturating_mul(1_000_000_000));

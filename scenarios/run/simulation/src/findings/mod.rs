@@ -5,6 +5,7 @@
 pub mod change;
 pub mod coverage;
 mod name;
+mod note;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use wavetank_reports::account::{NodeRefusal, Reason, Subject};
 
 pub use self::name::FindingName;
+pub use self::note::{Note, NoteKind};
 
 /// How bad a change is, from the best to the worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -22,11 +24,11 @@ pub enum Level {
     /// The change is complete, and no workload lacked pods that it had.
     #[default]
     Safe,
-    /// A workload had fewer pods for a while.
+    /// A workload had fewer pods for a while, or lost some requests.
     Degraded,
     /// The change does not complete, pods are still missing at the end, or fewer are left than a budget needs.
     Blocked,
-    /// A workload had no available pod or fewer than it needs, or the control plane stopped.
+    /// A workload had no available pod or fewer than it needs, a path of requests broke, or the control plane stopped.
     Outage,
 }
 
@@ -87,6 +89,8 @@ pub struct Finding {
     pub peers: Vec<Subject>,
     /// The minimum of its autoscaler, if it happens only with so few pods.
     pub at_minimum: Option<i64>,
+    /// Whether these are requests that the rollout of a change loses for a cause that the old pods had too.
+    pub as_before: bool,
     /// The team's reason, if it accepts this.
     pub accepted: Option<String>,
 }
@@ -171,19 +175,26 @@ pub enum Effect {
     UnknownField { field: String },
     /// A hook has failed, or has not finished within `timeout`. Its release stops there. [s]
     HookFailed { phase: String, timeout: Option<u64> },
+    /// An autoscaler names a workload that does not exist.
+    NoTarget { target: Subject },
+    /// No request arrives on these paths: `from ingress/front (shop.example.com/) to service/web port 80`.
+    Unreachable { paths: Vec<String> },
+    /// Requests to these ports of Services go to pods that do not listen: `service/web port 80`.
+    LosesRequests { ports: Vec<String> },
 }
 
 impl Effect {
     /// Whether it is about applying a change, and not about the pods of a workload.
     #[doc(hidden)]
     pub fn is_objection(&self) -> bool {
-        matches!(self, Effect::Refused { .. } | Effect::UnknownField { .. } | Effect::HookFailed { .. })
+        use Effect::{HookFailed, NoTarget, Refused, UnknownField};
+        matches!(self, Refused { .. } | UnknownField { .. } | HookFailed { .. } | NoTarget { .. })
     }
 
     pub fn level(&self) -> Level {
         match self {
-            Effect::Down => Level::Outage,
-            Effect::Fewer { .. } | Effect::Interrupted => Level::Degraded,
+            Effect::Down | Effect::Unreachable { .. } => Level::Outage,
+            Effect::Fewer { .. } | Effect::Interrupted | Effect::LosesRequests { .. } => Level::Degraded,
             _ => Level::Blocked,
         }
     }
@@ -207,6 +218,7 @@ impl Finding {
             service: None,
             peers: Vec::new(),
             at_minimum: None,
+            as_before: false,
             accepted: None,
         }
     }
@@ -218,7 +230,14 @@ impl Finding {
 
     /// Whether it is more than the time that the cluster needs to replace a pod.
     pub fn is_serious(&self) -> bool {
-        self.level > Level::Degraded || self.lacks_node() || self.name == FindingName::BudgetSelectsNothing
+        let is_brief = matches!(self.effect, Effect::Fewer { .. } | Effect::Missing { .. } | Effect::Interrupted);
+        self.level > Level::Degraded || !is_brief || self.lacks_node() || self.name == FindingName::BudgetSelectsNothing
+    }
+
+    /// Whether requests go to pods that do not listen, while pods are replaced.
+    #[doc(hidden)]
+    pub fn loses_requests(&self) -> bool {
+        matches!(self.effect, Effect::LosesRequests { .. })
     }
 
     /// The reason for a headline. The later a reason, the more it says about what can be done.
@@ -246,12 +265,14 @@ impl Finding {
     }
 
     /// Orders findings, the most harmful first: by level; then the control plane, and by importance; then workloads
-    /// before what runs on each node; then failed drains, what lasts until the end, and what lasts longer.
+    /// before what runs on each node; then what is more than a replaced pod, failed drains, what lasts until the end,
+    /// and what lasts longer.
     pub fn by_harm(&self, other: &Self) -> Ordering {
         let rank = |one: &Finding| {
             let is_control_plane = one.who.kind == Subject::CONTROL_PLANE;
             let stops_drain = matches!(one.effect, Effect::NotEvicted { .. });
-            (one.level, is_control_plane, one.importance, !one.who.is_per_node(), stops_drain, one.until_end)
+            let is_workload = !one.who.is_per_node();
+            (one.level, is_control_plane, one.importance, is_workload, one.is_serious(), stops_drain, one.until_end)
         };
         rank(other).cmp(&rank(self)).then(other.seconds.total_cmp(&self.seconds)).then(self.who.cmp(&other.who))
     }

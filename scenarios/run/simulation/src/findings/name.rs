@@ -1,6 +1,7 @@
 //! The names of findings. Users' exceptions and code scanners keep them, so a name never changes.
 
 use serde::{Serialize, Serializer};
+use wavetank_reports::account::{BrokenLink, Gap};
 
 use super::{Effect, Finding, Level, NeededBy, Reason};
 
@@ -66,6 +67,15 @@ names! {
     UnknownField "unknown-field" "a field is misspelt or in the wrong place",
     HookFails "hook-fails" "a hook fails, and stops its release",
     NotJudged "not-judged" "a workload never ran, or nothing here acts on an object",
+    ServiceMissing "service-missing" "a route or a workload names a Service that does not exist",
+    PortMissing "port-missing" "requests go to a port that the Service or its pods do not have",
+    PolicyDropsRequests "policy-drops-requests" "a NetworkPolicy drops requests",
+    RouteNotAccepted "route-not-accepted" "no Gateway takes a route, or it lacks a ReferenceGrant",
+    ReadyTooEarly "ready-too-early" "pods get requests before their program listens",
+    StopsTooEarly "stops-too-early" "pods stop while requests still reach them",
+    DrainedTogether "drained-together" "no disruption budget keeps pods running while many nodes drain",
+    MayShareNode "may-share-node" "nothing keeps the pods from sharing one node",
+    AutoscalerWithoutTarget "autoscaler-without-target" "an autoscaler names a workload that does not exist",
 }
 
 impl FindingName {
@@ -77,7 +87,12 @@ impl FindingName {
             NeededBy::Budget(_) => Self::BelowBudget,
         });
         let of_reason = finding.reasons.iter().rev().find_map(|reason| Self::of_reason(finding, reason));
-        of_need.or(of_reason).unwrap_or_else(|| Self::of_effect(finding))
+        let of_trial = finding.reasons.iter().find_map(|reason| match reason {
+            Reason::NoBudget => Some(Self::DrainedTogether),
+            Reason::NoSpread => Some(Self::MayShareNode),
+            _ => None,
+        });
+        of_trial.or(of_need).or(of_reason).unwrap_or_else(|| Self::of_effect(finding))
     }
 
     fn of_reason(finding: &Finding, reason: &Reason) -> Option<Self> {
@@ -86,6 +101,8 @@ impl FindingName {
         Some(match reason {
             _ if finding.effect.is_objection() => return None,
             _ if finding.effect == Effect::Failed => Self::JobFails,
+            Reason::Path { link } => Self::of_link(link),
+            Reason::NotListening { gap } => Self::of_gap(gap),
             Reason::ControlPlaneKeptRunning => Self::ControlPlaneDown,
             Reason::Selector { .. } if finding.who.kind == "Service" => Self::ServiceSelectsNothing,
             Reason::Selector { .. } => Self::BudgetSelectsNothing,
@@ -108,6 +125,23 @@ impl FindingName {
         })
     }
 
+    fn of_link(link: &BrokenLink) -> Self {
+        match link {
+            BrokenLink::NoGateway { .. } | BrokenLink::NotAdmitted { .. } | BrokenLink::NoGrant { .. } => {
+                Self::RouteNotAccepted
+            }
+            BrokenLink::NoService { .. } => Self::ServiceMissing,
+            BrokenLink::NoPods { .. } => Self::ServiceSelectsNothing,
+            BrokenLink::Policy { .. } => Self::PolicyDropsRequests,
+            _ => Self::PortMissing,
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn of_gap(gap: &Gap) -> Self {
+        if matches!(gap, Gap::AtStart { .. }) { Self::ReadyTooEarly } else { Self::StopsTooEarly }
+    }
+
     fn of_effect(finding: &Finding) -> Self {
         match (&finding.effect, finding.reasons.first()) {
             (Effect::Down, _) if finding.who.kind == super::Subject::CONTROL_PLANE => Self::ControlPlaneDown,
@@ -128,6 +162,8 @@ impl FindingName {
             (Effect::Refused { .. }, _) => Self::ChangeRefused,
             (Effect::UnknownField { .. }, _) => Self::UnknownField,
             (Effect::HookFailed { .. }, _) => Self::HookFails,
+            (Effect::NoTarget { .. }, _) => Self::AutoscalerWithoutTarget,
+            (Effect::Unreachable { .. } | Effect::LosesRequests { .. }, _) => unreachable!("their reasons name these"),
         }
     }
 }

@@ -74,7 +74,14 @@ impl Exception {
     /// Whether it accepts such a finding about one of its objects.
     #[doc(hidden)]
     pub fn covers(&self, finding: &Finding) -> bool {
-        self.finding.map_or(!finding.effect.is_objection(), |name| name == finding.name)
+        // Each of the later names says no more than an earlier one, which teams may have accepted already.
+        let earlier = match finding.name {
+            FindingName::DrainedTogether => FindingName::PodsEvictedTogether,
+            FindingName::MayShareNode => FindingName::PodsLostTogether,
+            FindingName::AutoscalerWithoutTarget => FindingName::NotJudged,
+            name => name,
+        };
+        self.finding.map_or(!finding.effect.is_objection(), |name| name == finding.name || name == earlier)
             && self.level.is_none_or(|worst| finding.level <= worst)
             && self.during.is_none_or(|during| during == During::of(finding))
     }

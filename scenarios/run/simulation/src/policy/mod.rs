@@ -6,6 +6,7 @@
 mod exception;
 pub mod pattern;
 
+use request_paths::Address;
 use wavetank_engine::objects::labels::Labels;
 
 pub use self::exception::{During, Exception};
@@ -34,6 +35,7 @@ pub struct Rule {
     pub name: String,
     pub line: Option<usize>,
     pub stated: Stated,
+    pub calls: Vec<Address>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,6 +44,9 @@ pub struct Stated {
     pub needs: Option<Needs>,
     pub tolerates: Option<Nanos>,
     pub is_scalable: Option<bool>,
+    pub listens_after: Option<Nanos>,
+    pub drains: Option<bool>,
+    pub routing_lag: Option<Nanos>,
 }
 
 /// The available pods without which a service does not work.
@@ -84,17 +89,32 @@ impl Policy {
     /// What the file states about an object with any of these [names](pattern::name).
     #[doc(hidden)]
     pub fn stated(&self, names: &[String]) -> Stated {
-        let rules = self.rules.iter().filter(|rule| names.iter().any(|name| pattern::matches(&rule.name, name)));
-        rules.fold(Stated::default(), |earlier, rule| rule.stated.or(earlier))
+        self.select_rules(names).fold(Stated::default(), |earlier, rule| rule.stated.or(earlier))
+    }
+
+    /// The addresses that such an object is stated to call.
+    #[doc(hidden)]
+    pub fn list_calls(&self, names: &[String]) -> Vec<Address> {
+        self.select_rules(names).flat_map(|rule| rule.calls.iter().cloned()).collect()
+    }
+
+    fn select_rules(&self, names: &[String]) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|rule| names.iter().any(|name| pattern::matches(&rule.name, name)))
     }
 }
 
 impl Rule {
     pub fn set(&mut self, key: &str, text: &str) -> Result<(), PolicyError> {
-        if key != "name" {
-            return self.stated.set(key, text);
+        match key {
+            "name" => self.name = pattern::read("name", text)?,
+            "calls" => {
+                let all = serde_json::from_str(text).unwrap_or_else(|_| vec![text.to_owned()]);
+                let no_address = |it: &str| wrong("calls", it, "write addresses such as \"db:5432\" or \"cart.shop\"");
+                let read = |it: &String| Address::read(it).ok_or_else(|| no_address(it));
+                self.calls = all.iter().map(read).collect::<Result<_, _>>()?;
+            }
+            _ => self.stated.set(key, text)?,
         }
-        self.name = pattern::read("name", text)?;
         Ok(())
     }
 }
@@ -106,18 +126,25 @@ impl Stated {
             needs: self.needs.or(other.needs),
             tolerates: self.tolerates.or(other.tolerates),
             is_scalable: self.is_scalable.or(other.is_scalable),
+            listens_after: self.listens_after.or(other.listens_after),
+            drains: self.drains.or(other.drains),
+            routing_lag: self.routing_lag.or(other.routing_lag),
         }
     }
 
     fn set(&mut self, key: &str, text: &str) -> Result<(), PolicyError> {
-        let no_duration = |_| wrong("tolerates", text, "write a duration such as \"30s\" or \"5m\"");
+        let read_duration =
+            |key| duration::parse(text).map_err(|_| wrong(key, text, "write a duration such as \"30s\" or \"5m\""));
         let no_need = || wrong("needs", text, "write a number from 1, a share such as \"50%\", or \"majority\"");
-        let no_boolean = |_| wrong("scalable", text, "write true or false");
+        let read_boolean = |key| text.parse().map_err(|_| wrong(key, text, "write true or false"));
         match key {
             "importance" => self.importance = Some(one_of("importance", text, &Importance::ALL, Importance::name)?),
             "needs" => self.needs = Some(Needs::read(text).ok_or_else(no_need)?),
-            "tolerates" => self.tolerates = Some(duration::parse(text).map_err(no_duration)?),
-            "scalable" => self.is_scalable = Some(text.parse().map_err(no_boolean)?),
+            "tolerates" => self.tolerates = Some(read_duration("tolerates")?),
+            "scalable" => self.is_scalable = Some(read_boolean("scalable")?),
+            "listens_after" => self.listens_after = Some(read_duration("listens_after")?),
+            "drains" => self.drains = Some(read_boolean("drains")?),
+            "routing_lag" => self.routing_lag = Some(read_duration("routing_lag")?),
             _ => unreachable!("`{key}` is no key of a workload"),
         }
         Ok(())

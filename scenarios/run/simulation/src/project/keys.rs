@@ -87,6 +87,10 @@ const WORKLOADS: &[Key] = &[
     key("needs", "2", "fewer available pods are an outage: a number, a share such as `\"50%\"`, or `\"majority\"`"),
     key("tolerates", "\"30s\"", "a shortage or outage that is over within this time is accepted"),
     key("scalable", "true", "whether a remedy may add replicas"),
+    key("calls", "[\"db:5432\"]", "addresses that the workload calls, beyond those that its settings show"),
+    key("listens_after", "\"20s\"", "the time that its program needs until it listens (default: by its probes, or 5s)"),
+    key("drains", "true", "whether its program goes on serving after SIGTERM, and so needs no preStop hook"),
+    key("routing_lag", "\"15s\"", "how long requests keep arriving after one of its pods is deleted (default: 2s)"),
 ];
 
 const ACCEPT: &[Key] = &[
@@ -247,6 +251,10 @@ const TYPES: &[(&str, Type)] = &[
     ("workloads.importance", Type::Text),
     ("workloads.tolerates", Type::Text),
     ("workloads.scalable", Type::Boolean),
+    ("workloads.calls", Type::Texts),
+    ("workloads.listens_after", Type::Text),
+    ("workloads.drains", Type::Boolean),
+    ("workloads.routing_lag", Type::Text),
     ("accept.object", Type::Text),
     ("accept.finding", Type::Text),
     ("accept.level", Type::Text),

@@ -102,7 +102,12 @@ impl Following {
         if self.since.is_none() {
             self.begin(observer);
         }
-        self.baseline.get_or_insert_with(|| Arc::new(Baseline::of(observer, world)));
+        if self.baseline.is_none() {
+            let baseline = Baseline::of(observer, world);
+            self.judging.remember_starts(&baseline);
+            self.baseline = Some(Arc::new(baseline));
+            observer.turns = Some(Vec::new());
+        }
     }
 
     pub fn follower(&self, observer: &Observer) -> &Follower {

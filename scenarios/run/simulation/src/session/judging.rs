@@ -5,11 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use request_paths::gaps::suggest_start;
 use serde_json::json;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_reports::account::{Reason, Subject, Workload};
 
+use super::follower::baseline::Baseline;
 use super::observer::Observer;
+use super::trials::Trial;
 use super::{Exit, Nanos, Session};
 use crate::findings::Finding;
 use crate::findings::change::AppliedChange;
@@ -31,6 +34,10 @@ pub struct Judging {
     pub at_minimum: Vec<Finding>,
     /// The workloads whose templates were tried in a copy; with the reasons, if their pods did not get ready.
     pub tried: BTreeMap<Subject, Option<Vec<Reason>>>,
+    /// The trial that the verdict is about, if it is about one.
+    pub trial: Option<Trial>,
+    /// The longest start that the probes of each container have suggested, in any revision so far.
+    pub suggested_starts: Arc<BTreeMap<Subject, BTreeMap<String, Nanos>>>,
 }
 
 /// A workload that has more pods than its autoscaler's minimum.
@@ -47,7 +54,20 @@ impl Judging {
         self.at_minimum.clear();
         self.tried.clear();
         self.change = AppliedChange::default();
+        self.trial = None;
         self
+    }
+
+    /// A probe that a change removes still tells how long the program needs.
+    pub(super) fn remember_starts(&mut self, baseline: &Baseline) {
+        let pods = baseline.pods.iter().filter_map(|(who, pods)| Some((who, pods.first()?.as_pod()?)));
+        for (who, container) in pods.flat_map(|(who, pod)| pod.spec.api.containers.iter().map(move |it| (who, it))) {
+            let known = self.suggested_starts.get(who).and_then(|all| all.get(&container.name)).copied();
+            if let Some(start) = suggest_start(container).filter(|start| Some(*start) > known) {
+                let all = Arc::make_mut(&mut self.suggested_starts);
+                all.entry(who.clone()).or_default().insert(container.name.clone(), start);
+            }
+        }
     }
 }
 

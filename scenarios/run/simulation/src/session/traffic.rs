@@ -38,13 +38,19 @@ pub struct LossWindow {
 }
 
 impl Session {
-    /// Starts sending requests to a Service such as `service/web` or `service/web -n shop`; returns the number of the
-    /// flow.
+    /// Starts sending requests to a Service such as `service/web` or `service/web -n shop`, or to the backend of a
+    /// route such as `ingress/front`; returns the number of the flow.
     ///
     /// # Errors
     /// When there is no such Service or node, or requests cannot come to it in this way.
-    pub fn start_traffic(&mut self, target: &str, spec: TrafficSpec) -> Result<usize, String> {
-        let key = service_named(target)?;
+    pub fn start_traffic(&mut self, target: &str, mut spec: TrafficSpec) -> Result<usize, String> {
+        let key = match self.find_backend(target).map_err(|why| why.to_string())? {
+            Some((service, port)) => {
+                spec.port = spec.port.or(port);
+                service.key()
+            }
+            None => service_named(target)?,
+        };
         self.check_service(&key, &spec)?;
         let nodes = self.nodes_named(&spec.nodes)?;
         let clients = self.clients(&key, &spec)?;

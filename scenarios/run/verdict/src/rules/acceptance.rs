@@ -1,6 +1,6 @@
 //! Applies the team's exceptions and tolerated times, and finds the settings that have no effect.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::duration;
 use simulation::policy::{Annotated, Exception, pattern};
@@ -8,7 +8,7 @@ use wavetank_engine::objects::Kind;
 
 use super::coverage::Unjudged;
 use super::inventory::Inventory;
-use super::{Finding, FindingName, Subject};
+use super::{Effect, Finding, FindingName, Subject};
 use crate::resilience::seconds;
 
 pub(super) struct Acceptance<'a> {
@@ -39,8 +39,22 @@ impl<'a> Acceptance<'a> {
         Acceptance { inventory, exceptions, wrong_annotations }
     }
 
+    /// Gives each accepted finding its reason. A team that accepts a workload's outage accepts its lost requests too.
+    pub fn accept(&mut self, findings: &mut [Finding]) {
+        let mut of_outages = BTreeMap::new();
+        for finding in findings.iter_mut() {
+            finding.accepted = self.of_finding(finding);
+            if let Some(reason) = finding.accepted.clone().filter(|_| finding.effect == Effect::Down) {
+                of_outages.insert(finding.who.clone(), reason);
+            }
+        }
+        for finding in findings.iter_mut().filter(|finding| finding.loses_requests() && finding.accepted.is_none()) {
+            finding.accepted = of_outages.get(&finding.who).cloned();
+        }
+    }
+
     /// The reason for which a finding is accepted, if it is.
-    pub fn of_finding(&mut self, finding: &Finding) -> Option<String> {
+    fn of_finding(&mut self, finding: &Finding) -> Option<String> {
         self.reason(&finding.who, &|exception| exception.covers(finding)).or_else(|| {
             let limit = self.inventory.stated(&finding.who).tolerates?;
             let is_within = !finding.until_end && finding.seconds > 0.0 && finding.seconds <= seconds(limit);
@@ -83,7 +97,8 @@ impl<'a> Acceptance<'a> {
     fn all_names(&self) -> BTreeSet<String> {
         let Inventory { session, groups, .. } = self.inventory;
         let kinds = [Kind::Node, Kind::CronJob, Kind::HorizontalPodAutoscaler];
-        let objects = kinds.into_iter().flat_map(|kind| session.world().objects(kind));
+        let kinds = kinds.into_iter().chain(request_paths::list_kinds(session.world()));
+        let objects = kinds.flat_map(|kind| session.world().objects(kind));
         let others = objects.map(|it| Subject::new(it.kind().name(), &it.key())).chain([Subject::control_plane()]);
 
         let mut names = BTreeSet::from_iter(others.map(|who| pattern::name(&who)));

@@ -2,22 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use wavetank_engine::objects::{Key, Kind, json};
 use wavetank_reports::account::WaitCause;
 
 use super::coverage::Unjudged;
 use super::inventory::Inventory;
 use super::periods::spans_since;
-use super::{Finding, Reason, Subject, roles, rollout, templates};
+use super::{Finding, Reason, Subject, autoscalers, roles, rollout, templates};
 
-/// The namespaces in which `like` installs pods. They are not the user's, and so no evidence.
-const OF_INSTALLER: [&str; 3] = ["kube-system", "local-path-storage", "kube-flannel"];
 const DESCRIBE_NODES: &str = "describe nodes that fit it in wavetank.toml, or save a cluster in which it runs";
 
 /// The number of workloads that were judged, and all that was not.
 pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unjudged>) {
     let with_findings: BTreeSet<&Subject> = findings.iter().map(|finding| &finding.who).collect();
-    let is_installed = inventory.session.world().setup().like.is_some();
 
     let mut judged = 0;
     let judging = inventory.session.judging();
@@ -25,7 +21,7 @@ pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unj
     let new_pods = inventory.pods.keys().copied().filter(|who| who.kind == "Pod");
     for who in BTreeSet::from_iter(inventory.followed.keys().chain(new_pods)) {
         let is_changed = is_changed(inventory, who);
-        let is_of_installer = is_installed && !is_changed && OF_INSTALLER.contains(&&*who.namespace);
+        let is_of_installer = !is_changed && inventory.session.is_of_installer(who);
         if is_of_installer || judging.change.hooks.contains(who) {
             continue;
         }
@@ -40,8 +36,7 @@ pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unj
     }
 
     let (tried, mut changed) = templates::evidence(inventory);
-    let autoscalers = inventory.changed(Kind::HorizontalPodAutoscaler, "/spec");
-    changed.extend(autoscalers.into_iter().filter_map(|who| without_target(inventory, who)));
+    changed.extend(autoscalers::list_unjudged(inventory));
     changed.iter_mut().for_each(|one| one.is_changed = true);
     unjudged.extend(changed);
     (judged + tried, unjudged)
@@ -51,29 +46,6 @@ fn mark_as_workload(mut unjudged: Unjudged, is_changed: bool) -> Unjudged {
     unjudged.is_workload = true;
     unjudged.is_changed = is_changed;
     unjudged
-}
-
-/// A verdict counts pods, and so cannot see a change that only keeps requests from them.
-pub(super) fn warnings(inventory: &Inventory) -> Vec<String> {
-    let mut routes = inventory.changed(Kind::Service, "/spec/ports");
-    routes.retain(|who| inventory.causes.before.originals.contains_key(&(Kind::Service, who.key())));
-    routes.extend(inventory.deleted(Kind::Service));
-    for kind in [Kind::Ingress, Kind::NetworkPolicy] {
-        routes.extend(inventory.changed(kind, "/spec").into_iter().chain(inventory.deleted(kind)));
-    }
-
-    let warning = || format!("the verdict is about pods, not about requests through {}", Reason::names(&routes));
-    Vec::from_iter((!routes.is_empty()).then(warning))
-}
-
-fn without_target(inventory: &Inventory, autoscaler: Subject) -> Option<Unjudged> {
-    let object = inventory.session.world().object(Kind::HorizontalPodAutoscaler, &autoscaler.key())?;
-    let target = &json::to_json(&object)["spec"]["scaleTargetRef"];
-    let kind = target["kind"].as_str().filter(|kind| matches!(*kind, "Deployment" | "StatefulSet"))?;
-    let target = Subject::new(kind, &Key::new(&autoscaler.namespace, target["name"].as_str()?));
-
-    let add = "correct `scaleTargetRef`, or add the workload to the files";
-    inventory.object(&target).is_none().then(|| Unjudged::new(autoscaler, format!("there is no {target}"), add))
 }
 
 /// Whether the members that are left still count the others is known only to their program.

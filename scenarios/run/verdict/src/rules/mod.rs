@@ -4,20 +4,27 @@
 //! * `judge` – the findings of each workload, with `periods`, `rollout` and `selectors`.
 //! * `service` – counts the pods of a service together, against what it needs; `needs` – tells that before a run.
 //! * `change` – the findings about a change itself; `templates` – tries those that the cluster would use only later.
+//! * `lost_requests` – requests to pods that do not listen; `paths` – requests that reach no pod at all.
+//! * `autoscalers` – those without a workload; `unfavourable` – what two trials keep; `protections` – the notes.
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
 
 mod acceptance;
+mod autoscalers;
 mod change;
 mod evidence;
 mod inventory;
 mod judge;
+mod lost_requests;
 mod needs;
+mod paths;
 mod periods;
+mod protections;
 mod roles;
 mod rollout;
 mod selectors;
 mod service;
 mod templates;
+mod unfavourable;
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -25,15 +32,17 @@ use std::mem::discriminant;
 use serde::ser::SerializeStruct;
 use serde::{Serialize, Serializer};
 use simulation::findings::coverage::Coverage;
-use simulation::findings::{Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, coverage};
+use simulation::findings::{Effect, Finding, FindingName, Importance, Level, Needed, NeededBy, Note, coverage};
 use simulation::policy::Exception;
 use simulation::session::Session;
 use simulation::session::follower::causes::Causes;
+use simulation::session::trials::Trial;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::{Reason, Subject};
 
 use self::acceptance::Acceptance;
 use self::inventory::Inventory;
+pub use self::lost_requests::{WeakPorts, find_weak_ports};
 pub use self::needs::find_needed_pods;
 pub use self::templates::try_templates;
 
@@ -50,6 +59,8 @@ pub struct Verdict {
     pub coverage: Coverage,
     /// Settings and objects that have no effect, and findings that may be too mild.
     pub warnings: Vec<String>,
+    /// The protections that a change removes or weakens, and its parts whose effect is not simulated.
+    pub notes: Vec<Note>,
     /// All that were in force.
     #[doc(hidden)]
     pub exceptions: Vec<Exception>,
@@ -71,10 +82,25 @@ impl Verdict {
         let inventory = &Inventory::of(session, causes);
         let mut acceptance = Acceptance::of(inventory);
 
+        let trial = session.judging().trial;
+        let of_paths = match trial {
+            None => paths::compare_paths(inventory),
+            Some(Trial::References) => paths::inspect_paths(inventory),
+            Some(_) => paths::Results::default(),
+        };
+        let of_autoscalers = match trial {
+            Some(Trial::References) => autoscalers::find_all_without_target(inventory),
+            _ => autoscalers::find_changed_without_target(inventory),
+        };
+
         let mut findings = named_findings(inventory);
         templates::add_findings(inventory, &mut findings);
         add_if_worse(&mut findings, &session.judging().at_minimum);
-        findings.iter_mut().for_each(|finding| finding.accepted = acceptance.of_finding(finding));
+        if let Some(trial @ (Trial::MassDrain | Trial::Crowding)) = trial {
+            unfavourable::keep_own_findings(inventory, trial, &mut findings);
+        }
+        findings.extend(name_findings(inventory, [of_paths.findings, of_autoscalers].concat()));
+        acceptance.accept(&mut findings);
         findings.shared_sort_by(Finding::by_harm);
 
         let (judged, mut unjudged) = evidence::of(inventory, &findings);
@@ -96,10 +122,11 @@ impl Verdict {
                 service::warnings(inventory),
                 possible_quorums,
                 selectors::warnings(inventory),
-                evidence::warnings(inventory),
+                of_paths.warnings,
                 session.judging().change.warnings.clone(),
             ]
             .concat(),
+            notes: [protections::list_notes(inventory), of_paths.notes].concat(),
             exceptions: acceptance.exceptions,
             short_reasons: short.clone().filter_map(|(who, _)| why(who)).collect(),
             short_before: short.map(|(who, _)| who.clone()).collect(),
@@ -124,13 +151,14 @@ impl Verdict {
 
 impl Serialize for Verdict {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("Verdict", 9)?;
+        let mut fields = serializer.serialize_struct("Verdict", 10)?;
         fields.serialize_field("level", self.word())?;
         fields.serialize_field("findings", &self.findings)?;
         fields.serialize_field("accepted", &self.accepted)?;
         fields.serialize_field("coverage", &self.coverage)?;
         fields.serialize_field("is_covered", &!self.coverage.fails_gate())?;
         fields.serialize_field("warnings", &self.warnings)?;
+        fields.serialize_field("notes", &self.notes)?;
         fields.serialize_field("short_before", &self.short_before)?;
         fields.serialize_field("short_reasons", &self.short_reasons)?;
         fields.serialize_field("workloads", &self.workloads)?;
@@ -151,7 +179,8 @@ pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
     for mut finding in named_findings(&Inventory::of(copy, &causes)) {
         finding.at_minimum = copy.judging().lowered.get(&finding.who).copied();
         // There the autoscaler undoes any scaling, since it is held.
-        let is_of_size = finding.name != FindingName::ScaleUndone && !finding.effect.is_objection();
+        let is_of_size =
+            finding.name != FindingName::ScaleUndone && !finding.effect.is_objection() && !finding.loses_requests();
         if finding.at_minimum.is_some() && finding.is_serious() && is_of_size {
             session.judging_mut().at_minimum.push(finding);
         }
@@ -161,6 +190,11 @@ pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
 fn named_findings(inventory: &Inventory) -> Vec<Finding> {
     let mut findings = judge::findings(inventory);
     change::adjust_findings(inventory, &mut findings);
+    findings.extend(lost_requests::find_losses(inventory, &findings));
+    name_findings(inventory, findings)
+}
+
+fn name_findings(inventory: &Inventory, mut findings: Vec<Finding>) -> Vec<Finding> {
     for finding in &mut findings {
         finding.name = FindingName::of(finding);
         finding.importance = roles::importance(inventory, &finding.who);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use simulation::session::Session;
 use simulation::session::follower::causes::Causes;
-use simulation::session::trial::{Failure, Trial};
+use simulation::session::template_trial::{Failure, TemplateTrial};
 use wavetank_engine::objects::{Kind, Object, json};
 
 use super::coverage::Unjudged;
@@ -91,7 +91,7 @@ fn exits_as_before(session: &Session, who: &Subject, reasons: &[Reason]) -> bool
     copy.follow_anew();
     let exit = copy.run_kubectl(&who.namespace, &["patch", "cronjob", &who.name, "--type=json", "-p", &patch], None);
 
-    let result = exit.filter(|exit| exit.code == 0).map(|_| Trial::StartJob.run(&mut copy, who));
+    let result = exit.filter(|exit| exit.code == 0).map(|_| TemplateTrial::StartJob.run(&mut copy, who));
     matches!(result, Some(Err(Failure::NotReady(job))) if obstacles(&copy, &job) == reasons)
 }
 
@@ -102,29 +102,31 @@ fn obstacles(copy: &Session, owner: &Subject) -> Vec<Reason> {
     reasons.filter(|reason| !reason.is_trigger() && *reason != Reason::SingleReplica).collect()
 }
 
-fn untried(inventory: &Inventory) -> BTreeMap<Subject, Trial> {
+fn untried(inventory: &Inventory) -> BTreeMap<Subject, TemplateTrial> {
     let mut all = BTreeMap::new();
     for who in users_of_deleted(inventory).into_iter().chain(inventory.changed(Kind::ReplicaSet, "/spec/template")) {
         if who.kind == "CronJob" {
-            all.insert(who, Trial::StartJob);
+            all.insert(who, TemplateTrial::StartJob);
         } else if inventory.causes.before.pods.contains_key(&who) && inventory.desired(&who) > 0 {
-            all.insert(who, Trial::Replace);
+            all.insert(who, TemplateTrial::Replace);
         }
     }
     all.extend(inventory.followed.keys().filter_map(|who| Some((who.clone(), of_held_rollout(inventory, who)?))));
-    all.extend(inventory.changed(Kind::CronJob, "/spec/jobTemplate").into_iter().map(|who| (who, Trial::StartJob)));
+    all.extend(
+        inventory.changed(Kind::CronJob, "/spec/jobTemplate").into_iter().map(|who| (who, TemplateTrial::StartJob)),
+    );
 
     all.retain(|who, _| !inventory.session.judging().tried.contains_key(who));
     all
 }
 
 /// The trial for a new template that the workload's own settings keep from all of its pods.
-fn of_held_rollout(inventory: &Inventory, who: &Subject) -> Option<Trial> {
+fn of_held_rollout(inventory: &Inventory, who: &Subject) -> Option<TemplateTrial> {
     let object = inventory.object(who)?;
     let states = rollout::since_new_template(inventory, who);
     if is_switched_off(inventory, who) {
         let is_new = !inventory.causes.before.initial.contains_key(who);
-        return (is_new || states.is_some()).then_some(Trial::ScaleToOne);
+        return (is_new || states.is_some()).then_some(TemplateTrial::ScaleToOne);
     }
 
     let desired = inventory.desired(who);
@@ -132,10 +134,10 @@ fn of_held_rollout(inventory: &Inventory, who: &Subject) -> Option<Trial> {
         return None;
     }
     if rollout::waits_for_deletion(inventory, who) {
-        return Some(Trial::Replace);
+        return Some(TemplateTrial::Replace);
     }
     let partition = json::to_json(object)["spec"]["updateStrategy"]["rollingUpdate"]["partition"].as_i64()?;
-    (partition >= desired).then_some(Trial::LiftPartition)
+    (partition >= desired).then_some(TemplateTrial::LiftPartition)
 }
 
 /// The workloads and CronJobs whose pods name a deleted object or key. The trial shows whether they need it.

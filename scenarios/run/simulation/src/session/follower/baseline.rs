@@ -18,18 +18,16 @@ use crate::session::observer::{ObservedPod, Observer, obstacles};
 const CRASH_LOOP: (i32, Duration) = (2, Duration::from_secs(600));
 /// It has recovered once it runs this much longer than it did the last time.
 const RECOVERY: Duration = Duration::from_secs(10);
-/// Kinds whose changes matter to a verdict, and are not in the account.
-const COMPARED: [Kind; 10] = [
-    Kind::Service,
+/// Kinds whose changes matter to a verdict, besides those of the paths of requests.
+const COMPARED: [Kind; 8] = [
     Kind::PodDisruptionBudget,
     Kind::CronJob,
     Kind::ReplicaSet,
     Kind::HorizontalPodAutoscaler,
-    Kind::ConfigMap,
     Kind::Secret,
-    Kind::ServiceAccount,
-    Kind::Ingress,
-    Kind::NetworkPolicy,
+    Kind::Deployment,
+    Kind::StatefulSet,
+    Kind::DaemonSet,
 ];
 
 #[derive(Clone, Debug, Default)]
@@ -45,7 +43,7 @@ pub struct Baseline {
     pub placed: BTreeMap<Subject, i64>,
     /// The active pods of each workload.
     pub pods: BTreeMap<Subject, Vec<Arc<Object>>>,
-    /// The objects of the `COMPARED` kinds.
+    /// The objects of the `COMPARED` kinds, and those of the paths of requests.
     pub originals: BTreeMap<(Kind, Key), Arc<Object>>,
     /// Workloads with a pod that crashes again and again, or is on a node that has failed. Such a pod is not available
     /// in `initial`.
@@ -103,7 +101,8 @@ impl Baseline {
         baseline.of_nodes =
             owners.filter(|owner| baseline.others.contains_key(owner) && !owner.is_per_node()).collect();
 
-        let originals = COMPARED.into_iter().flat_map(|kind| world.objects(kind));
+        let originals =
+            COMPARED.into_iter().chain(request_paths::list_kinds(world)).flat_map(|kind| world.objects(kind));
         baseline.originals = originals.map(|object| ((object.kind(), object.key()), object)).collect();
         baseline
     }

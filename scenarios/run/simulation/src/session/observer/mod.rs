@@ -24,6 +24,7 @@ use wavetank_engine::objects::{Key, Kind, Name, Object, Uid};
 use wavetank_reports::account::{Account, Condition, CustomResource, FailedCommand, Subject};
 
 pub(crate) use self::pods::ObservedPod;
+pub use self::pods::Turn;
 use self::workloads::Owner;
 use super::{CommandReport, Exit, Nanos, Session};
 
@@ -80,6 +81,8 @@ pub struct Observer {
     /// The keys in etcd of the account's custom resources, in their order.
     custom_resources: Lookup<String, ()>,
     recorded: Arc<details::Recorded>,
+    /// Since the last baseline, in order of time; `None` in a run without a verdict.
+    pub turns: Option<Vec<Turn>>,
 }
 
 impl Session {

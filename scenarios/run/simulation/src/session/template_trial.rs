@@ -20,7 +20,7 @@ const JOB: &str = "wavetank-trial";
 
 /// How a workload comes to new pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trial {
+pub enum TemplateTrial {
     /// Its pods are deleted one by one.
     Replace,
     /// The same, without its `partition`.
@@ -38,23 +38,23 @@ pub enum Failure {
     Interrupted,
 }
 
-impl Trial {
+impl TemplateTrial {
     pub fn run(self, copy: &mut Session, who: &Subject) -> Result<(), Failure> {
         let object = format!("{}/{}", who.kind.to_lowercase(), who.name);
         let job = Subject::new("Job", &Key::new(&who.namespace, JOB));
-        let owner = if self == Trial::StartJob { &job } else { who };
+        let owner = if self == TemplateTrial::StartJob { &job } else { who };
         let mut run = Run { copy, owner };
         let had = run.working();
 
         match self {
-            Trial::Replace => run.replace_pods()?,
-            Trial::LiftPartition => {
+            TemplateTrial::Replace => run.replace_pods()?,
+            TemplateTrial::LiftPartition => {
                 let patch = r#"{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"#;
                 run.kubectl(&["patch", &object, "-p", patch], None)?;
                 run.replace_pods()?;
             }
-            Trial::ScaleToOne => run.kubectl(&["scale", &object, "--replicas=1"], None)?,
-            Trial::StartJob => run.start_job(who)?,
+            TemplateTrial::ScaleToOne => run.kubectl(&["scale", &object, "--replicas=1"], None)?,
+            TemplateTrial::StartJob => run.start_job(who)?,
         }
 
         run.wait_for(had)?;

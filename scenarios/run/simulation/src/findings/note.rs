@@ -1,0 +1,49 @@
+//! What a reviewer should know about a change, although it is no finding.
+
+use std::fmt::{self, Display, Formatter};
+
+use serde::Serialize;
+
+use super::{FindingName, Subject};
+
+/// One line about a change. It never fails a gate.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[non_exhaustive]
+pub struct Note {
+    pub kind: NoteKind,
+    pub who: Subject,
+    /// What follows the name of the object: `loses its readiness probe`.
+    pub text: String,
+    /// For a protection: the findings that it prevents.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub prevents: &'static [FindingName],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum NoteKind {
+    /// The change removes or weakens a protection, such as a probe or a disruption budget.
+    Protection,
+    /// The effect depends on a program or on clients that are not simulated.
+    NotSimulated,
+}
+
+impl Note {
+    #[doc(hidden)]
+    pub fn about_protection(who: &Subject, text: String, prevents: &'static [FindingName]) -> Self {
+        Note { kind: NoteKind::Protection, who: who.clone(), text, prevents }
+    }
+
+    #[doc(hidden)]
+    pub fn about_unsimulated(who: &Subject, text: String) -> Self {
+        Note { kind: NoteKind::NotSimulated, who: who.clone(), text, prevents: &[] }
+    }
+}
+
+impl Display for Note {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.who, self.text)
+    }
+}

@@ -1,0 +1,30 @@
+//! The findings of the two trials that take the unfavourable case. Each looks for one missing protection, so all else
+//! that happens in it is left out. No real failure need be this bad, so the findings are at most "degraded".
+
+use simulation::session::trials::Trial;
+
+use super::inventory::Inventory;
+use super::{Effect, Finding, FindingName, Level, Reason};
+
+pub(super) fn keep_own_findings(inventory: &Inventory, trial: Trial, findings: &mut Vec<Finding>) {
+    findings.retain_mut(|finding| {
+        finding.level = finding.level.min(Level::Degraded);
+        // Other pods may lack a node or a webhook in this trial. A budget that holds a healthy workload does so always.
+        if matches!(finding.name, FindingName::BudgetBlocks | FindingName::SeveralBudgets) {
+            return inventory.session.is_complete(&finding.who);
+        }
+
+        let is_single = inventory.desired(&finding.who) < 2 && finding.peers.is_empty();
+        if finding.effect != Effect::Down || is_single || finding.who.is_per_node() || finding.who.kind == "Pod" {
+            return false;
+        }
+        let (trigger, missing): (fn(&Reason) -> bool, _) = match trial {
+            Trial::MassDrain => (|it| matches!(it, Reason::Evicted { .. }), Reason::NoBudget),
+            _ => (|it| matches!(it, Reason::NodeLost { .. }), Reason::NoSpread),
+        };
+        let Some(trigger) = finding.reasons.iter().find(|reason| trigger(reason)).cloned() else { return false };
+        finding.reasons = vec![trigger, missing];
+        finding.name = FindingName::of(finding);
+        !inventory.session.is_of_installer(&finding.who)
+    });
+}
