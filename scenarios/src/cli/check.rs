@@ -51,11 +51,11 @@ The output folder gets the report as text, JSON, Markdown for a pull request, SA
 as remedy.yaml.
 
 Examples:
-  wavetank check --base origin/main --fail-on blocked
+  wavetank check --base origin/main --fail-on degraded
   wavetank check deploy/ --accept \"known issue, fix planned\"
   wavetank check cluster.yaml
   wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/fixed
-  wavetank check cluster.yaml -f manifests/ --base main/manifests/ --fail-on blocked")]
+  wavetank check cluster.yaml -f manifests/ --base main/manifests/ --fail-on degraded")]
 pub(super) struct CheckArgs {
     /// Manifests, a chart or a saved cluster: files, folders, or - for standard input [default: from wavetank.toml]
     #[arg(value_name = "CLUSTER")]

@@ -13,9 +13,9 @@ use simulation::assumptions::Assumptions;
 use simulation::policy::Policy;
 use simulation::target::TargetError;
 use sweep::seeds::SeedList;
-use verdict::Level;
 use verdict::seeds::Verdicts;
 use verdict::text::{names, summary};
+use verdict::{FindingName, Level};
 use wavetank_reports::series::{self, Chart};
 use what_if::answer::Answer;
 use what_if::cluster::{Cluster, Fork};
@@ -304,7 +304,12 @@ fn exit_code(args: &WhatIfArgs, verdicts: &Verdicts, assumptions: &Assumptions) 
         write_stderr("note: what is not judged fails the gate, unless wavetank.toml accepts the finding `not-judged`");
     }
 
-    let fails = args.fail_on.is_some_and(|limit| verdicts.level >= limit || is_uncovered);
+    // An autoscaler without its workload was not tried as its author meant it.
+    let lacks_target = verdicts.findings.iter().any(|one| one.worst.name == FindingName::AutoscalerWithoutTarget);
+    let counted = verdicts.findings.iter().filter(|one| !one.worst.as_before);
+    let fails = args
+        .fail_on
+        .is_some_and(|limit| counted.clone().any(|one| one.worst.level >= limit) || is_uncovered || lacks_target);
     args.strict.exit_code(if fails { FAILED } else { FINE }, is_uncovered || !assumptions.is_empty())
 }
 

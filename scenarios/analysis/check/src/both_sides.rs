@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::{Change, Plan};
-use serde_json::{Value, json};
 use verdict::text::names;
 use verdict::{Finding, Reason, Subject};
-use wavetank_engine::objects::{self, json as api_json};
 use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::nodes::Nodes;
-use what_if::question::changes::{ask_about, restart};
+use what_if::question::changes::ask_about;
+use what_if::question::trials::roll_out;
+use what_if::remedy::Aim;
 use what_if::{Asked, SETTLE};
 
 use crate::comparison::{Comparison, Objection, Side};
@@ -18,9 +18,6 @@ use crate::placement::Placement;
 use crate::plan::{Failure, Kind, Scope};
 use crate::reach::Reach;
 use crate::survey::{CheckError, Shortcuts, Survey, Tried};
-
-const WITH_ROLLOUTS: [objects::Kind; 3] =
-    [objects::Kind::Deployment, objects::Kind::StatefulSet, objects::Kind::DaemonSet];
 
 /// A change whose effect on the failures is wanted.
 #[derive(Clone, Debug, Default)]
@@ -67,7 +64,11 @@ impl BothSides {
             deleted: existing.difference(&remaining).cloned().collect(),
             ..Comparison::default()
         };
-        let next_rollouts = if scope.kinds.is_empty() { next_rollouts(&comparison, &old, &new)? } else { None };
+        // The probes of either revision tell how long a program needs.
+        for (old, new) in old.iter().zip(&new) {
+            let starts = new.session().judging().suggested_starts.clone();
+            old.session().judging_mut().suggested_starts = starts;
+        }
 
         let old_placement = Placement::of(&old[0]);
         let new_placement = Placement::of(&new[0]);
@@ -75,21 +76,17 @@ impl BothSides {
 
         let shortcuts = Shortcuts { may_omit: &|who| !reach.has_workload(who), known: BTreeMap::new() };
         let mut after = Survey::with(cluster, &new, scope, &shortcuts)?;
-        let mut before =
-            if is_empty { after.clone() } else { without_change(cluster, &old, scope, &reach, &mut after)? };
+        let before = if is_empty { after.clone() } else { without_change(cluster, &old, scope, &reach, &mut after)? };
         after.plan.assumed.extend(of_new_nodes(&cluster.nodes, &new[0]));
-        if let Some((without, with)) = next_rollouts {
-            before.rollouts.push(without);
-            after.rollouts.push(with);
-        }
 
+        let [old_ports, new_ports] = [&old[0], &new[0]].map(|fork| verdict::find_weak_ports(&fork.session()));
         comparison.compare(
-            &Side { survey: &before, workloads: existing, placement: old_placement },
-            &Side { survey: &after, workloads: remaining, placement: new_placement },
+            &Side { survey: &before, workloads: existing, placement: old_placement, weak_ports: old_ports },
+            &Side { survey: &after, workloads: remaining, placement: new_placement, weak_ports: new_ports },
             self.counts_added,
         );
         comparison.before = before;
-        after.rollouts.insert(0, making);
+        after.trials.insert(0, making);
         Ok((after, comparison))
     }
 }
@@ -106,7 +103,7 @@ fn without_change(
     let shortcuts = Shortcuts { may_omit: &|who| omitted.contains(who), known: reach.unaltered(after) };
     let before = Survey::with(cluster, old, scope, &shortcuts)?;
 
-    let all = &before.plan.failures;
+    let all = Vec::from_iter(before.plan.failures.iter().filter(|it| it.kind.is_failure()));
     let count = all.iter().filter(|it| shortcuts.known.contains_key(&*it.question)).count();
     // An interrupted check compares nothing.
     if count > 0 && after.not_reached + before.not_reached == 0 {
@@ -121,11 +118,14 @@ fn without_change(
 
 /// The workloads that the change interrupts for a while, and that a mere restart interrupts no less.
 fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>, AnswerError> {
-    let is_about_pods = |finding: &&Finding| finding.is_serious() && !finding.effect.is_objection();
+    let is_about_pods = |finding: &&Finding| {
+        finding.is_serious() && Aim::of(finding) == Some(Aim::Pods) && !finding.effect.is_objection()
+    };
     let serious = || making.verdict.findings.iter().map(|one| &one.worst).filter(is_about_pods);
     let is_of_rollout = |finding: &Finding| !finding.until_end && finding.reasons.contains(&Reason::Deleted);
     let mut interrupted = BTreeSet::from_iter(serious().filter(|it| is_of_rollout(it)).map(|it| it.who.clone()));
-    interrupted.retain(|who| strategy(&old[0], who).is_some());
+    let with_rollouts = BTreeSet::from_iter(old[0].session().list_workloads());
+    interrupted.retain(|who| with_rollouts.contains(who));
     if interrupted.is_empty() {
         return Ok(interrupted);
     }
@@ -133,8 +133,9 @@ fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>,
     let control = rollout(&interrupted, old)?;
     for finding in serious() {
         let is_as_often = |other: &Finding| other.at_minimum.is_none() || finding.at_minimum.is_some();
-        let is_as_bad =
-            |other: &Finding| other.who == finding.who && other.level >= finding.level && is_as_often(other);
+        let is_as_bad = |other: &Finding| {
+            other.who == finding.who && !other.loses_requests() && other.level >= finding.level && is_as_often(other)
+        };
         if !is_of_rollout(finding) || !control.findings().any(|one| is_as_bad(&one.worst)) {
             interrupted.remove(&finding.who);
         }
@@ -142,25 +143,8 @@ fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>,
     Ok(interrupted)
 }
 
-/// A new strategy or size starts no rollout, so its harm would show only later. This tries one on both sides.
-fn next_rollouts(change: &Comparison, old: &[Fork], new: &[Fork]) -> Result<Option<(Tried, Tried)>, AnswerError> {
-    let differs = |who: &&Subject| strategy(&old[0], who).zip(strategy(&new[0], who)).is_some_and(|(a, b)| a != b);
-    let workloads: BTreeSet<Subject> = change.objects.iter().filter(differs).cloned().collect();
-    if workloads.is_empty() {
-        return Ok(None);
-    }
-    Ok(Some((rollout(&workloads, old)?, rollout(&workloads, new)?)))
-}
-
-/// What decides how many pods a rollout leaves to a workload; `None` if it has no rollouts.
-fn strategy(fork: &Fork, who: &Subject) -> Option<Value> {
-    let kind = WITH_ROLLOUTS.into_iter().find(|kind| kind.name() == who.kind)?;
-    let object = api_json::to_json(&*fork.session().world().object(kind, &who.key())?);
-    Some(json!([object["spec"]["strategy"], object["spec"]["updateStrategy"], object["spec"]["replicas"]]))
-}
-
 fn rollout(workloads: &BTreeSet<Subject>, forks: &[Fork]) -> Result<Tried, AnswerError> {
-    let asked = Asked::from(restart(workloads));
+    let asked = Asked::from(roll_out(workloads));
     let runs = forks.iter().map(|fork| fork.ask(&asked).map(|(ran, _)| ran)).collect::<Result<_, _>>()?;
     Ok(Tried::of(Failure { kind: Kind::Rollout, question: "the next rollout".to_owned() }, asked, forks, runs))
 }

@@ -11,7 +11,7 @@ use wavetank_engine::kernel::sort::SharedSort;
 use what_if::cluster::Progress;
 use what_if::error::AnswerError;
 use what_if::patch::{Change, Patch};
-use what_if::remedy::Remedies;
+use what_if::remedy::{Aim, Remedies};
 
 use crate::plan::Kind;
 use crate::survey::{Survey, Tried};
@@ -128,19 +128,23 @@ pub fn try_remedies(
     let searches = searches(causes, survey, wanted);
 
     // All causes that one failure shows get their remedies in the same copies.
-    let mut together = BTreeMap::<usize, BTreeSet<&Subject>>::new();
+    let mut together = BTreeMap::<(usize, Aim), BTreeSet<&Subject>>::new();
     for search in &searches {
-        together.entry(search.rank).or_default().extend(&search.workloads);
+        together.entry((search.rank, search.aim)).or_default().extend(&search.workloads);
     }
-    let found = Vec::from_iter(together).into_par_iter().with_max_len(1).map(|(rank, workloads)| {
+    let found = Vec::from_iter(together).into_par_iter().with_max_len(1).map(|((rank, aim), workloads)| {
         let tried = survey.at(rank);
-        (rank, Remedies::search(&tried.asked, &tried.forks, &tried.by_seed, |who| workloads.contains(who), progress))
+        let is_wanted = |who: &Subject| workloads.contains(who);
+        (
+            (rank, aim),
+            Remedies::search_with_aim(&tried.asked, &tried.forks, &tried.by_seed, (aim, &is_wanted), progress),
+        )
     });
     let found = BTreeMap::from_iter(found.collect::<Vec<_>>());
 
-    for Search { cause, rank, workloads, .. } in searches {
+    for Search { cause, rank, aim, workloads, .. } in searches {
         let tried = survey.at(rank);
-        let all = match &found[&rank] {
+        let all = match &found[&(rank, aim)] {
             Err(AnswerError::Interrupted) => continue,
             all => all.as_ref().map_err(Clone::clone)?,
         };
@@ -158,6 +162,7 @@ struct Search {
     turn: usize,
     cause: usize,
     rank: usize,
+    aim: Aim,
     workloads: BTreeSet<Subject>,
 }
 
@@ -165,18 +170,21 @@ fn searches(causes: &[Cause], survey: &Survey, wanted: &BTreeSet<(&str, &Subject
     let is_small = survey.all().next().is_none_or(|tried| tried.forks[0].session().followed_pods().count() <= SMALL);
     let mut searches = Vec::new();
     for (place, cause) in causes.iter().enumerate() {
+        let Some(aim) = Aim::of(&cause.worst.1.worst) else { continue };
         let mut open: BTreeSet<&Subject> =
             cause.workloads.iter().filter(|who| wanted.contains(&(cause.name.as_str(), *who))).collect();
         for turn in 0..if is_small { SEARCHES.0 } else { 1 } {
             // In a small cluster, what helps against a lost zone is preferred, as it helps against more.
             let worth = |(rank, hit): &(&usize, &BTreeSet<Subject>)| {
-                let cheapness = (!is_small).then_some(survey.at(**rank).failure.kind.min(Kind::Node));
-                (cheapness, hit.iter().filter(|who| open.contains(who)).count(), Reverse(**rank))
+                let kind = survey.at(**rank).failure.kind;
+                let is_fitting = if aim == Aim::Requests { kind == Kind::Rollout } else { kind.is_failure() };
+                let cheapness = (!is_small).then_some(kind.min(Kind::Node));
+                (is_fitting, cheapness, hit.iter().filter(|who| open.contains(who)).count(), Reverse(**rank))
             };
             let useful = cause.hits.iter().filter(|(_, hit)| hit.iter().any(|who| open.contains(who)));
             let Some((rank, hit)) = useful.max_by_key(worth) else { break };
             let workloads = hit.iter().filter(|who| open.remove(who)).cloned().collect();
-            searches.push(Search { turn, cause: place, rank: *rank, workloads });
+            searches.push(Search { turn, cause: place, rank: *rank, aim, workloads });
         }
     }
     searches.shared_sort_by_key(|search| (search.turn, search.cause));

@@ -18,9 +18,10 @@ use crate::both_sides::BothSides;
 use crate::causes::{self, Cause};
 use crate::comparison::Comparison;
 use crate::entries::{self, Entry, Status};
+use crate::notes::{self, NoteEntry};
 use crate::places::Places;
 use crate::plan::{Kind, Scope};
-use crate::survey::{self, CheckError, Survey};
+use crate::survey::{self, CheckError, Survey, Tried};
 
 /// What to check.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +39,7 @@ pub struct Options {
 #[derive(Clone, Serialize)]
 #[non_exhaustive]
 pub struct Check {
-    /// The worst verdict of any failure; with a change, the worst that is due to it.
+    /// The worst verdict of any failure or trial; with a change, the worst that is due to it.
     #[serde(skip)]
     pub level: Level,
     /// Its name, or `not-judged`.
@@ -51,6 +52,8 @@ pub struct Check {
     pub seeds: Vec<u64>,
     pub coverage: Coverage,
     pub findings: Vec<Entry>,
+    /// About the change.
+    pub notes: Vec<NoteEntry>,
     /// With a change, these are the failures after it.
     #[serde(flatten)]
     pub survey: Survey,
@@ -65,6 +68,9 @@ pub struct Check {
     pub assumptions: Assumptions,
     #[serde(skip)]
     pub workloads: BTreeSet<Subject>,
+    /// Those whose rollout was tried.
+    #[serde(skip)]
+    pub(crate) rolled_out: BTreeSet<Subject>,
     /// The available pods in the worst failure.
     #[serde(skip)]
     pub timeline: Option<Chart>,
@@ -75,7 +81,8 @@ impl Check {
     pub fn of(cluster: &Cluster, options: &Options) -> Result<Self, CheckError> {
         let (mut survey, mut change, side) = surveyed(cluster, options)?;
         let coverage = coverage(&survey, change.as_ref());
-        let level = change.as_ref().map_or(survey.level(), Comparison::level);
+        let of_all = survey.all().map(|tried| tried.verdict.level).max();
+        let level = change.as_ref().map_or(of_all.unwrap_or(Level::Safe), Comparison::level);
 
         let mut findings = entries::of(&survey, change.as_ref(), &coverage, &options.places);
         let timeline = timeline(&survey, &findings)?;
@@ -101,6 +108,8 @@ impl Check {
             format!("Interrupted after {} of {all} failures{side}; remedies may be missing.", all - survey.not_reached)
         });
         let workloads = survey.failures.first().map(|tried| tried.forks[0].workloads()).unwrap_or_default();
+        let rollouts = survey.trials.iter().filter(|tried| tried.failure.kind == Kind::Rollout);
+        let rolled_out = rollouts.flat_map(|tried| tried.forks[0].session().list_workloads_to_roll()).collect();
         survey.release_forks();
         change.iter_mut().for_each(|change| change.before.release_forks());
 
@@ -112,6 +121,7 @@ impl Check {
             seeds: options.seeds.clone(),
             coverage,
             findings,
+            notes: change.iter().flat_map(|change| notes::list(change, &options.places)).collect(),
             warnings: survey.all().flat_map(|tried| tried.verdict.warnings.clone()).collect(),
             survey,
             causes,
@@ -120,6 +130,7 @@ impl Check {
             assumed,
             assumptions,
             workloads,
+            rolled_out,
             timeline,
         })
     }
@@ -165,13 +176,15 @@ fn surveyed(cluster: &Cluster, options: &Options) -> Result<(Survey, Option<Comp
 
 fn coverage(survey: &Survey, change: Option<&Comparison>) -> Coverage {
     let mut coverage = Coverage::default();
-    survey.all().for_each(|tried| coverage.add(&tried.verdict.coverage));
+    // The trials move pods to nodes of their own, where one that never ran may run.
+    let is_usual = |tried: &&Tried| tried.failure.kind <= Kind::Change;
+    survey.all().filter(is_usual).for_each(|tried| coverage.add(&tried.verdict.coverage));
     let Some(change) = change else { return coverage };
 
     // Of an object that the change creates, only the run that made it can tell: it may have been refused in the base.
     let total = coverage.total();
     coverage.not_judged.retain(|one| one.is_changed || !change.created.contains(&one.who));
-    let most = survey.all().map(|tried| tried.verdict.coverage.judged).max().unwrap_or(0);
+    let most = survey.all().filter(is_usual).map(|tried| tried.verdict.coverage.judged).max().unwrap_or(0);
     coverage.judged = most.min(coverage.judged + total - coverage.total());
     coverage
 }
@@ -213,11 +226,16 @@ fn of_empty_nodes(survey: &Survey) -> Option<String> {
 
 /// What the questions assume, once for each kind.
 fn of_questions(survey: &Survey) -> Vec<String> {
-    let has = |kind: Kind| survey.failures.iter().find(|tried| tried.failure.kind == kind);
+    let has = |kind: Kind| survey.all().find(|tried| tried.failure.kind == kind);
     let loss = has(Kind::Zone).or(has(Kind::Node)).map(|_| "a lost zone or node is back after 10 minutes".to_owned());
     let own = |kind: Kind, start: &'static str| {
         let lines = has(kind).into_iter().flat_map(|tried| &tried.asked.question.assumed);
         lines.map(move |line| format!("{start}{line}"))
     };
-    loss.into_iter().chain(own(Kind::Drain, "")).chain(own(Kind::Upgrade, "in the upgrade, ")).collect()
+    let of_trials = Kind::TRIALS.into_iter().flat_map(|kind| own(kind, ""));
+    loss.into_iter()
+        .chain(own(Kind::Drain, ""))
+        .chain(own(Kind::Upgrade, "in the upgrade, "))
+        .chain(of_trials)
+        .collect()
 }

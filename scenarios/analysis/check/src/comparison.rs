@@ -1,14 +1,15 @@
 //! What a change makes worse or better.
 //!
 //! A rollout moves pods to other nodes, so failures are not compared one by one. For each workload and each kind of
-//! failure, its serious findings before the change are compared with those after it.
+//! failure, its serious findings before the change are compared with those after it. Lost requests are
+//! compared by port and cause instead, so a new cause counts also where requests were lost before.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use simulation::policy::Exception;
 use verdict::seeds::{Recurring, Verdicts};
-use verdict::{Effect, Finding, FindingName, Level, Subject};
+use verdict::{Effect, Finding, FindingName, Level, Subject, WeakPorts};
 use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::causes::cause;
@@ -107,6 +108,8 @@ pub(crate) struct Side<'a> {
     pub survey: &'a Survey,
     pub workloads: BTreeSet<Subject>,
     pub placement: Placement,
+    /// Of each workload that serves requests.
+    pub weak_ports: BTreeMap<Subject, WeakPorts>,
 }
 
 /// A finding with its question.
@@ -131,12 +134,14 @@ impl Comparison {
             let old_name = renamed.get(who).copied().unwrap_or(who);
             let was = old.get(&(old_name, kind)).map_or(&[][..], Vec::as_slice);
             let is = new.get(&(who, kind)).map_or(&[][..], Vec::as_slice);
-            let is_new = after.workloads.contains(who) && !before.workloads.contains(old_name);
+            // A workload that is scaled up from zero had no weak points only because it had no pods.
+            let is_started = after.placement.images(who).is_some() && before.placement.images(old_name).is_none();
+            let is_new = after.workloads.contains(who) && (is_started || !before.workloads.contains(old_name));
             let difference = |(question, finding): &Found<'_>, level: Option<Level>| Difference {
                 who: who.clone(),
                 is_new,
                 kinds: vec![kind],
-                before: worst_level(was),
+                before: worst_level(&select_comparable(was, &finding.worst, kind)),
                 after: level,
                 cause: cause(&finding.worst, kind),
                 question: (*question).to_owned(),
@@ -147,15 +152,24 @@ impl Comparison {
             let is_cut =
                 |one: &Finding| one.name == FindingName::SingleReplica && before.placement.has_several(old_name);
             let mut is_worse = false;
-            for found in is.iter().filter(|(_, one)| exceeds(&one.worst, was) || is_cut(&one.worst) && !is_single(was))
-            {
+            for found in is {
                 let finding = &found.1.worst;
-                let is_explained = forwards.explains(old_name, finding, kind);
+                let is_more = before.lacks(old_name, finding, was, kind) || is_cut(finding) && !is_single(was);
+                if !is_more || self.has_own(finding, kind) {
+                    continue;
+                }
+
+                let is_explained = finding.loses_requests() || forwards.explains(old_name, finding, kind);
+                let is_added = is_new || finding.loses_requests() && !before.weak_ports.contains_key(old_name);
                 let list = if !is_explained {
+                    // These trials leave nothing to chance.
+                    if matches!(kind, Kind::MassDrain | Kind::Crowding) {
+                        continue;
+                    }
                     &mut self.by_chance
                 } else if finding.accepted.is_some() {
                     &mut self.accepted
-                } else if is_new && !counts_added && !holds_up(finding) {
+                } else if is_added && !counts_added && !(holds_up(finding) && kind.is_failure()) {
                     &mut self.added
                 } else {
                     &mut self.worse
@@ -164,10 +178,12 @@ impl Comparison {
                 is_worse |= is_explained;
             }
 
-            let is_relieved =
-                |(_, one): &&Found<'_>| exceeds(&one.worst, is) && backwards.explains(who, &one.worst, kind);
+            let is_relieved = |(_, one): &&Found<'_>| match one.worst.loses_requests() {
+                true => after.weak_ports.contains_key(who) && after.lacks(who, &one.worst, is, kind),
+                false => after.lacks(who, &one.worst, is, kind) && backwards.explains(who, &one.worst, kind),
+            };
             if let Some(found) = was.iter().find(is_relieved).filter(|_| !is_worse) {
-                add(&mut self.better, difference(found, worst_level(is)));
+                add(&mut self.better, difference(found, worst_level(&select_comparable(is, &found.1.worst, kind))));
             }
         }
 
@@ -176,14 +192,24 @@ impl Comparison {
         }
     }
 
+    /// Whether the verdict on making the change has a broken reference already.
+    fn has_own(&self, finding: &Finding, kind: Kind) -> bool {
+        let mut own = self.verdict.findings.iter().chain(&self.verdict.accepted).map(|one| &one.worst);
+        let is_same =
+            |one: &Finding| one.name == finding.name && (one.who == finding.who || one.reasons == finding.reasons);
+        kind == Kind::References && own.any(is_same)
+    }
+
     /// What goes wrong while the change is made. A rollout that takes pods away as any would is no harm of this one.
     pub fn own_harm(&self) -> impl Iterator<Item = &Recurring> {
         let serious = self.verdict.findings.iter().filter(|one| one.worst.is_serious());
         serious.filter(|one| !self.is_usual_interruption(&one.worst))
     }
 
+    /// The old pods stop as they always did. Whether the new ones lose requests shows in the trials after the change.
     pub(crate) fn is_usual_interruption(&self, finding: &Finding) -> bool {
-        !finding.effect.is_objection() && self.always_interrupted.contains(&finding.who)
+        let is_of_pods = !finding.effect.is_objection() && !matches!(finding.effect, Effect::Unreachable { .. });
+        finding.loses_requests() || is_of_pods && self.always_interrupted.contains(&finding.who)
     }
 
     /// Whether an object or a hook was not applied as it is written, and the team does not accept that.
@@ -196,6 +222,32 @@ impl Comparison {
         let own = self.own_harm().map(|one| one.worst.level);
         own.chain(self.worse.iter().filter_map(|one| one.after)).max().unwrap_or_default()
     }
+}
+
+impl Side<'_> {
+    /// Whether this side has nothing as bad as a finding of the other side. `own` are its findings in that `kind`.
+    fn lacks(&self, who: &Subject, finding: &Finding, own: &[Found<'_>], kind: Kind) -> bool {
+        let Effect::LosesRequests { ports } = &finding.effect else {
+            // The drains show whether a budget blocks them.
+            let is_repeated = kind == Kind::MassDrain && holds_up(finding);
+            return !is_repeated && exceeds(finding, &select_comparable(own, finding, kind));
+        };
+
+        let Some(known) = self.weak_ports.get(who) else { return true };
+        let mut same = ports.iter().filter_map(|port| known.get(port)).peekable();
+        match same.peek() {
+            Some(_) => same.any(|causes| !causes.contains(&finding.name)),
+            // The Service or its port was renamed.
+            None => known.values().all(|causes| !causes.contains(&finding.name)),
+        }
+    }
+}
+
+/// Findings about pods are compared by their levels. Those of the other sorts are compared only within their cause.
+fn select_comparable<'a>(all: &[Found<'a>], finding: &Finding, kind: Kind) -> Vec<Found<'a>> {
+    let has_own_cause = |one: &Finding| one.loses_requests() || kind > Kind::Rollout;
+    let is_comparable = |one: &Finding| one.name == finding.name || !has_own_cause(one) && !has_own_cause(finding);
+    all.iter().copied().filter(|(_, one)| is_comparable(&one.worst)).collect()
 }
 
 /// Those of each workload in each kind of failure, accepted or not, the most harmful first.

@@ -8,8 +8,9 @@ use simulation::policy::{Exception, pattern};
 use verdict::coverage::{Coverage, Unjudged};
 use verdict::seeds::Recurring;
 use verdict::text::{brief, what};
-use verdict::{Effect, Finding, FindingName, Level, Subject};
+use verdict::{Effect, Finding, FindingName, Level, Reason, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
+use wavetank_reports::account::BrokenLink;
 use what_if::patch::Change;
 
 use crate::causes::{Cause, budgets, concerns};
@@ -100,6 +101,28 @@ pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Covera
     entries
 }
 
+/// The line of `who` that has the wrong name or number, or else the field in which the right one is missing.
+fn locate_link(who: &Subject, link: &BrokenLink, places: &Places) -> Option<Place> {
+    let (keys, word): (&[&str], _) = match link {
+        BrokenLink::NoGateway { gateway } => (&["spec", "parentRefs"], Some(gateway.name.clone())),
+        BrokenLink::NotAdmitted { .. } => (&["spec", "parentRefs"], None),
+        BrokenLink::NoService { service } | BrokenLink::NoGrant { service } | BrokenLink::NoPods { service } => {
+            (&["spec"], Some(service.name.clone()))
+        }
+        BrokenLink::NoPort { service, .. } if service == who => (&["spec", "ports"], None),
+        BrokenLink::NoPort { port, .. } => (&["spec"], Some(port.clone())),
+        BrokenLink::NoNamedPort { service, name, .. } if service == who => {
+            (&["spec", "targetPort"], Some(name.clone()))
+        }
+        BrokenLink::ClosedPort { service, port, .. } if service == who => (&["spec", "ports"], Some(port.to_string())),
+        BrokenLink::Policy { is_egress, .. } => {
+            (if *is_egress { &["spec", "egress"] } else { &["spec", "ingress"] }, None)
+        }
+        _ => (&["spec", "containers", "ports"], None),
+    };
+    word.and_then(|word| places.of_word(who, keys, &word)).or_else(|| places.of(who, keys))
+}
+
 /// An object has one finding for each of its unknown fields.
 fn unknown_field(finding: &Finding) -> Option<&str> {
     if let Effect::UnknownField { field } = &finding.effect { Some(field) } else { None }
@@ -162,13 +185,18 @@ impl Entry {
             FindingName::BudgetSelectsNothing | FindingName::ServiceSelectsNothing => field(&["spec", "selector"]),
             FindingName::PodsReplacedTogether => field(&["spec", "strategy"]),
             FindingName::NoRoom => field(&["spec", "resources", "requests"]),
+            FindingName::ReadyTooEarly | FindingName::StopsTooEarly => field(&["spec", "containers"]),
             _ => field(&[]),
         };
+        let of_link = finding.reasons.iter().find_map(|reason| match reason {
+            Reason::Path { link } => locate_link(&finding.who, link, places),
+            _ => None,
+        });
         let of_budget = budgets(finding).find_map(|budget| places.of(&budget, &["spec"]));
         Entry {
             level: Some(finding.level),
             text: what_and_why(one),
-            place: of_budget.or(place),
+            place: of_budget.or(of_link).or(place),
             accepted: finding.accepted.clone(),
             exception: Exception::of(finding, ""),
             ..Entry::new(finding.name, &finding.who)
@@ -185,6 +213,7 @@ impl Entry {
 
         let field =
             if let Effect::Refused { field, .. } = effect { field.as_deref() } else { unknown_field(&one.worst) };
+        let field = field.or(matches!(effect, Effect::NoTarget { .. }).then_some("spec.scaleTargetRef"));
         let keys = field.map_or_else(Vec::new, split_field);
         Entry {
             level: Some(one.worst.level),

@@ -1,4 +1,4 @@
-//! All single failures of a cluster at once: each zone, each node, each drain, an upgrade.
+//! All single failures of a cluster at once: each zone, each node, each drain, an upgrade; and the trials.
 //!
 //! Each failure is a question of `what-if`, and has the same answer there. Modules in reading order:
 //!
@@ -8,6 +8,7 @@
 //! * [`both_sides`] – tries the failures before and after a change; `reach` – the failures that it can alter.
 //! * [`comparison`] – what it makes worse or better; `placement` – what is only chance.
 //! * [`entries`] – each finding once, for a reviewer; [`places`] – its file and line, and those of its remedy.
+//! * [`notes`] – the protections that a change weakens, and what is not simulated.
 //! * [`check`] – all of this in turn; [`review`] – the checks of all environments, the gate and the exceptions.
 //! * [`report`] – the result as text, Markdown, SARIF and a page.
 
@@ -17,6 +18,7 @@ pub mod causes;
 pub mod check;
 pub mod comparison;
 pub mod entries;
+pub mod notes;
 mod placement;
 pub mod places;
 pub mod plan;

@@ -13,8 +13,10 @@ use objects::effective::Side;
 use objects::selector::Selector;
 use objects::{Pod, labels};
 use serde_json::{Value, json};
+use simulation::session::Session;
 use verdict::{Finding, FindingName, Reason, Subject};
 use wavetank_engine::World;
+use wavetank_reports::account::WaitCause;
 use what_if::cluster::Fork;
 
 use crate::alike::names_node;
@@ -57,6 +59,8 @@ struct Rules {
     delay: i32,
     /// Without their tags.
     images: BTreeSet<String>,
+    /// That of its rollouts.
+    strategy: Value,
 }
 
 impl Placement {
@@ -74,6 +78,7 @@ impl Placement {
             let newest = own.iter().max_by_key(|pod| pod.meta.created).expect("a workload is listed with a pod");
             let mut rules = Rules::of(newest, own.len());
             rules.ties.extend(names_node(world, who).then(|| "node name".to_owned()));
+            rules.strategy = read_strategy(&session, who);
             workloads.insert(who.clone(), rules);
             for label in newest.meta.labels.iter().map(|(key, value)| Some((&**key, &**value))).chain([None]) {
                 samples.entry((&who.namespace, label)).or_default().push((who, newest));
@@ -169,17 +174,30 @@ impl Step<'_> {
     pub fn explains(&self, was: &Subject, finding: &Finding, kind: Kind) -> bool {
         let none = Rules::default();
         let old = self.from.workloads.get(was).unwrap_or(&none);
-        let Some(new) = self.to.workloads.get(&finding.who).filter(|_| kind != Kind::Rollout) else { return true };
+        let Some(new) = self.to.workloads.get(&finding.who) else { return true };
 
-        let is_evicted = matches!(kind, Kind::Drain | Kind::Upgrade);
+        let is_evicted = matches!(kind, Kind::Drain | Kind::Upgrade | Kind::MassDrain);
         let is_weaker = new.is_less_spread_than(old)
             || self.loses_nodes
             || is_evicted && !old.budgets.is_subset(&new.budgets)
             || kind == Kind::Upgrade && old.pods > 0 && new.delay > old.delay;
         let is_preempted = finding.reasons.iter().any(|reason| matches!(reason, Reason::Preempted { .. }));
+        // A new pod gets the disk of the old one only if it happens to land on the same node.
+        let waits_for_disk =
+            kind == Kind::Rollout && finding.reasons.iter().any(|it| it.cause() == Some(WaitCause::VolumeInUse));
         let is_crowded = (finding.lacks_node() || is_preempted) && self.gets_fuller;
 
         match finding.name {
+            FindingName::QuotaExceeded | FindingName::PodsRefused | FindingName::PodsNotReady if !waits_for_disk => {
+                true
+            }
+            _ if kind == Kind::Rollout => {
+                old.strategy != new.strategy || old.pods != new.pods || old.ties != new.ties || is_crowded
+            }
+            // A second replica is no step back, although the two may go together.
+            FindingName::DrainedTogether | FindingName::MayShareNode => {
+                old.pods == 0 || old.minimum + old.peers > 1 && (is_weaker || new.pods < old.pods)
+            }
             FindingName::PodsLostTogether | FindingName::PodsEvictedTogether | FindingName::BelowBudget => {
                 is_weaker || is_crowded
             }
@@ -191,6 +209,12 @@ impl Step<'_> {
             _ => true,
         }
     }
+}
+
+fn read_strategy(session: &Session, who: &Subject) -> Value {
+    let object = session.observed().owners.get(who).and_then(|owner| owner.object.as_deref());
+    let spec = object.map_or(Value::Null, |object| objects::json::to_json(object)["spec"].take());
+    json!([spec["strategy"], spec["updateStrategy"]])
 }
 
 /// One pod of each workload, by namespace and by each of its labels; under `None`, all of the namespace.

@@ -107,6 +107,16 @@ impl Places {
         Some(Place::new(&origin.file, field.unwrap_or(origin.line)))
     }
 
+    /// The first line with this word, from the field with these keys on.
+    pub(crate) fn of_word(&self, who: &Subject, keys: &[&str], word: &str) -> Option<Place> {
+        let origin = self.origin(who)?;
+        let text = text_of(&origin.file)?;
+        let lines = (1..).zip(text.lines()).skip(line_of(&text, origin.line, keys)? - 1);
+        let has_word = |line: &str| line.split(|c: char| !c.is_alphanumeric() && c != '-').any(|it| it == word);
+        let (number, _) = lines.take_while(|(_, line)| !line.starts_with("---")).find(|(_, line)| has_word(line))?;
+        Some(Place::new(&origin.file, number))
+    }
+
     /// The place that sets the least number of a workload's pods.
     pub(crate) fn of_replicas(&self, who: &Subject) -> Option<Place> {
         let of_scaler = self.scalers.get(who).and_then(|scaler| self.of(scaler, &["spec", "minReplicas"]));

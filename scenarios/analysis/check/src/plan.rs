@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use simulation::number::counted;
+use simulation::session::trials::Trial;
 use verdict::Subject;
 use verdict::text::{host, names};
 use wavetank_engine::kernel::sort::SharedSort;
@@ -27,14 +28,21 @@ pub enum Kind {
     Zone,
     Node,
     Drain,
-    /// Making a change. Like the next, it is tried only with a change, and is no single failure.
+    /// Making a change. This kind and the following ones, which are the [`Trial`]s, are no single failures.
     Change,
-    /// The first rollout after a change.
     Rollout,
+    MassDrain,
+    Crowding,
+    References,
 }
 
 impl Kind {
     pub const ALL: [Kind; 4] = [Kind::Zone, Kind::Node, Kind::Drain, Kind::Upgrade];
+    pub const TRIALS: [Kind; 4] = [Kind::References, Kind::Rollout, Kind::MassDrain, Kind::Crowding];
+
+    pub fn is_failure(self) -> bool {
+        self < Kind::Change
+    }
 
     /// The word for the command line.
     pub fn name(self) -> &'static str {
@@ -44,7 +52,10 @@ impl Kind {
             Kind::Node => "node",
             Kind::Drain => "drain",
             Kind::Change => "change",
-            Kind::Rollout => "rollout",
+            Kind::Rollout => Trial::Rollout.name(),
+            Kind::MassDrain => Trial::MassDrain.name(),
+            Kind::Crowding => Trial::Crowding.name(),
+            Kind::References => Trial::References.name(),
         }
     }
 
@@ -53,6 +64,9 @@ impl Kind {
         match self {
             Kind::Zone => "lost zone",
             Kind::Node => "lost node",
+            Kind::MassDrain => "mass drain",
+            Kind::Crowding => "crowding trial",
+            Kind::References => "check of references",
             other => other.name(),
         }
     }
@@ -129,6 +143,20 @@ impl Plan {
             plan.add_nodes(&chosen, nodes, scope);
         }
         plan
+    }
+
+    /// Adds the trials, unless the user has chosen kinds of failures.
+    pub(crate) fn add_trials(&mut self, fork: &Fork, is_derived: bool, scope: &Scope) {
+        for kind in Kind::TRIALS.into_iter().filter(|_| scope.kinds.is_empty()) {
+            match kind {
+                // A saved cluster shows where its pods really are.
+                Kind::Crowding if !is_derived => {}
+                Kind::MassDrain if fork.may_lack_budgets() => {
+                    self.assumed.push("no mass drain is tried, as the files may lack disruption budgets".to_owned());
+                }
+                _ => self.failures.push(Failure { kind, question: format!("trial {}", kind.name()) }),
+            }
+        }
     }
 
     /// Adds the loss and the drain of nodes that were left out so far.

@@ -25,9 +25,9 @@ use crate::plan::{Failure, Kind, Plan, Scope};
 pub struct Survey {
     /// The most harmful first.
     pub failures: Vec<Tried>,
-    /// Making a change, and the rollout after it.
-    #[serde(skip)]
-    pub rollouts: Vec<Tried>,
+    /// Making a change, which the comparison reports; and the trials.
+    #[serde(serialize_with = "serialize_trials")]
+    pub trials: Vec<Tried>,
     /// Failures whose runs gave no answer, each with the error.
     pub unanswered: Vec<Unanswered>,
     /// Number of failures that an interruption has left without an answer.
@@ -75,6 +75,10 @@ pub struct Unanswered {
     pub error: AnswerError,
 }
 
+fn serialize_trials<S: serde::Serializer>(all: &[Tried], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(all.iter().filter(|tried| tried.failure.kind != Kind::Change))
+}
+
 fn serialize_message<S: serde::Serializer>(error: &AnswerError, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(error)
 }
@@ -107,6 +111,7 @@ impl Survey {
         if plan.failures.is_empty() {
             return Err(CheckError::NothingToTry(plan.assumed));
         }
+        plan.add_trials(&forks[0], cluster.derived().is_some(), scope);
 
         let mut survey = Survey::default();
         let mut done = 0;
@@ -127,6 +132,7 @@ impl Survey {
             plan.add_nodes(&more, &nodes, scope);
         }
         plan.conclude(&nodes);
+        survey.trials = survey.failures.extract_if(.., |tried| !tried.failure.kind.is_failure()).collect();
 
         let mut ranked = Vec::from_iter(survey.failures.drain(..).map(|tried| (Reverse(tried.harm()), tried)));
         ranked.shared_sort_by(|a, b| a.0.cmp(&b.0));
@@ -208,19 +214,19 @@ impl Survey {
         self.failures.first().map_or(Level::Safe, |worst| worst.verdict.level)
     }
 
-    /// The failures, and then the rollouts.
+    /// The failures, and then the trials.
     pub fn all(&self) -> impl Iterator<Item = &Tried> + Clone {
-        self.failures.iter().chain(&self.rollouts)
+        self.failures.iter().chain(&self.trials)
     }
 
     /// One of [`Survey::all`].
     pub fn at(&self, rank: usize) -> &Tried {
-        self.all().nth(rank).expect("a rank is that of a failure or a rollout")
+        self.all().nth(rank).expect("a rank is that of a failure or a trial")
     }
 
     /// Frees the copies of the cluster, once nothing more is asked.
     pub(crate) fn release_forks(&mut self) {
-        self.failures.iter_mut().chain(&mut self.rollouts).for_each(|tried| tried.forks.clear());
+        self.failures.iter_mut().chain(&mut self.trials).for_each(|tried| tried.forks.clear());
     }
 }
 

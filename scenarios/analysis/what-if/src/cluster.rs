@@ -421,7 +421,8 @@ impl Fork {
     }
 
     /// Whether the real cluster may have disruption budgets that were not saved.
-    pub(crate) fn may_lack_budgets(&self) -> bool {
+    #[doc(hidden)]
+    pub fn may_lack_budgets(&self) -> bool {
         self.overrides.saved_cluster.as_deref().is_some_and(saved_cluster::may_lack_budgets)
     }
 

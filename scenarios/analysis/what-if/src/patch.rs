@@ -91,8 +91,15 @@ fn merge(into: &mut Value, fields: &Value) {
         }
         // The lists of remedies have keys, by which the API server merges them.
         (Value::Array(into), Value::Array(items)) => {
-            let new: Vec<Value> = items.iter().filter(|item| !into.contains(item)).cloned().collect();
-            into.extend(new);
+            for item in items {
+                match into
+                    .iter_mut()
+                    .find(|known| *known == item || item["name"].is_string() && known["name"] == item["name"])
+                {
+                    Some(known) => merge(known, item),
+                    None => into.push(item.clone()),
+                }
+            }
         }
         (into, value) => *into = value.clone(),
     }

@@ -30,7 +30,11 @@ pub(crate) fn script(question: &str, cluster: &Value, before: &str, steps: &str,
         let allowed: Vec<&str> = Level::ALL.into_iter().filter(|level| *level < limit).map(Level::name).collect();
         let text = literal(&format!("the verdict is {}", allowed.join(" or ")));
         let failing: Vec<&str> = Level::ALL.into_iter().filter(|level| *level >= limit).map(Level::name).collect();
-        format!("expect(found.verdict.is_covered && found.verdict.level !in {}, {text});\n", array(&failing))
+        let passes = match limit {
+            Level::Degraded => "found.verdict.findings.all(|it| it.as_before)".to_owned(),
+            _ => format!("found.verdict.level !in {}", array(&failing)),
+        };
+        format!("expect(found.verdict.is_covered && {passes}, {text});\n")
     });
     format!(
         "// What if: {}\n{LONG}\n\ncluster({});\n{before}let before = fork();\n{steps}{}let found = differences(before);\n\

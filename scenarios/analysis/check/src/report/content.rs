@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use simulation::number::counted;
+use verdict::NoteKind;
 use verdict::text::{names, what};
 
 use super::blocks::{Block, Item};
 use super::{items, tables, words};
 use crate::check::Check;
 use crate::entries::{Entry, Status};
+use crate::notes::NoteEntry;
 use crate::review::Review;
 
 const ADDED: &str = "Weak points of added workloads, which pass the gate";
@@ -147,9 +149,13 @@ fn gaps(review: &Review, check: &Check, maximum: usize) -> Vec<Block> {
     let once = |lines: Vec<String>| if std::ptr::eq(check, &review.worst) { lines } else { Vec::new() };
     let unused = review.unused_exceptions.iter().map(ToString::to_string);
 
+    let notes = |kind| check.notes.iter().filter(|it| it.note.kind == kind).map(NoteEntry::describe).collect();
+
     let sections = [
         ("Without an answer", unanswered.collect()),
         ("Not judged", unjudged.collect()),
+        ("Protections that this change removes or weakens", notes(NoteKind::Protection)),
+        ("Not simulated", notes(NoteKind::NotSimulated)),
         ("Exceptions that this change adds", once(review.added_exceptions.clone())),
         ("Harm of this change that is accepted", excused.collect()),
         ("Exceptions that match nothing in these failures", once(unused.collect())),

@@ -56,8 +56,9 @@ pub(super) fn workloads(check: &Check) -> Block {
     let cell = |who: &Subject, kind: Kind| match worst.get(&(who, kind)) {
         Some(finding) => verdict(finding),
         None if unjudged.contains(who) => "not judged".to_owned(),
-        // Only some workloads have a next rollout, and only workloads are hit by failures.
-        None if kind == Kind::Rollout || !check.workloads.contains(who) => "–".to_owned(),
+        // The later trials look for one weak point each, and only workloads are hit by failures.
+        None if kind > Kind::Rollout || !check.workloads.contains(who) => "–".to_owned(),
+        None if kind == Kind::Rollout && !check.rolled_out.contains(who) => "not tried".to_owned(),
         None if check.survey.unanswered.iter().any(|one| one.kind == kind) => "not judged".to_owned(),
         None if matches!(kind, Kind::Node | Kind::Drain) && check.survey.plan.only_on_alike.contains(who) => {
             "not tried".to_owned()
@@ -66,7 +67,8 @@ pub(super) fn workloads(check: &Check) -> Block {
     };
 
     let is_tried = |kind: &Kind| check.survey.all().any(|tried| tried.failure.kind == *kind);
-    let kinds = Vec::from_iter(words::every_kind().filter(is_tried));
+    let is_shown = |kind: &Kind| is_tried(kind) && (*kind <= Kind::Rollout || worst.keys().any(|(_, own)| own == kind));
+    let kinds = Vec::from_iter(words::every_kind().filter(is_shown));
     let row = |who: &Subject| [who.to_string()].into_iter().chain(kinds.iter().map(|kind| cell(who, *kind))).collect();
     let mut seen = BTreeSet::new();
     let all = check.findings.iter().map(|entry| &entry.who).chain(&check.workloads).filter(|who| seen.insert(*who));
@@ -77,7 +79,10 @@ pub(super) fn workloads(check: &Check) -> Block {
 fn heading(kind: Kind) -> &'static str {
     match kind {
         Kind::Change => "The change",
-        Kind::Rollout => "Next rollout",
+        Kind::Rollout => "Rollout",
+        Kind::MassDrain => "Mass drain",
+        Kind::Crowding => "Crowding",
+        Kind::References => "References",
         Kind::Zone => "Lost zone",
         Kind::Node => "Lost node",
         Kind::Drain => "Drain",

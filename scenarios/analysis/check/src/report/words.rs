@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use simulation::number::counted;
-use verdict::Level;
 use verdict::text::{names, what};
+use verdict::{Level, NoteKind};
 
 use crate::check::Check;
 use crate::comparison::{Comparison, Difference};
@@ -40,7 +40,10 @@ pub(super) fn tried(review: &Review, check: &Check) -> String {
         many => counted(many.len(), "seed"),
     };
     let base = review.base.as_ref().map(|base| format!(", against {base}")).unwrap_or_default();
-    format!("Tried: {}, with {seeds}{base}.", kinds(check.survey.failures.iter()))
+    let trials = check.survey.trials.iter().map(|tried| tried.failure.kind).filter(|kind| *kind != Kind::Change);
+    let trials = Vec::from_iter(trials.map(Kind::name)).join(", ");
+    let trials = if trials.is_empty() { trials } else { format!(" Further trials: {trials}.") };
+    format!("Tried: {}, with {seeds}{base}.{trials}", kinds(check.survey.failures.iter()))
 }
 
 /// What a change does apart from its findings, and what the cluster is.
@@ -51,19 +54,21 @@ pub(super) fn overview(check: &Check) -> Vec<String> {
     let is_whole = !check.coverage.not_judged.iter().any(|one| one.is_changed) && check.coverage.judged > 0;
     let mut lines = Vec::from_iter(match change.verdict.findings.first().or(change.verdict.accepted.first()) {
         _ if goes_wrong(change) => (!change.worse.is_empty()).then(|| format!("Afterwards {}.", effect(change))),
-        Some(worst) if change.always_interrupted.contains(&worst.worst.who) => {
+        Some(worst) if change.always_interrupted.contains(&worst.worst.who) && !worst.worst.as_before => {
             let others = names(change.always_interrupted.iter().filter(|who| **who != worst.worst.who));
             let others = if others.is_empty() { others } else { format!(" Likewise {others}.") };
             Some(format!("While the change is made, {}, as in any of its rollouts.{others}", what(worst)))
         }
         Some(worst) => Some(format!("While the change is made, {}.", what(worst))),
         // Below "Worse", the word "safe" would read as a second verdict.
-        None if !change.worse.is_empty() => None,
-        None => (is_whole && !change.is_empty).then(|| "Making the change is safe.".to_owned()),
+        None if !change.worse.is_empty() || !check.notes.is_empty() => None,
+        None => (is_whole && !change.is_empty).then(|| {
+            "Making the change is safe in the simulation: pods stay available, and requests arrive.".to_owned()
+        }),
     });
 
     // Without a difference, the counts show only where pods have landed.
-    if !change.worse.is_empty() || !change.better.is_empty() {
+    if change.worse.iter().chain(&change.better).any(is_of_failures) {
         lines.push(format!("Before: {}.", tally(&change.before)));
         lines.push(format!("After: {}.", tally(&check.survey)));
     }
@@ -86,14 +91,13 @@ pub(super) fn nouns<'a>(kinds: impl IntoIterator<Item = &'a Kind>) -> String {
     let kinds = BTreeSet::from_iter(kinds);
     let noun = |kind| match kind {
         Kind::Change => "making the change",
-        Kind::Rollout => "next rollout",
         other => other.noun(),
     };
     Vec::from_iter(every_kind().filter(|kind| kinds.contains(kind)).map(noun)).join(", ")
 }
 
 pub(super) fn every_kind() -> impl Iterator<Item = Kind> {
-    [Kind::Change, Kind::Rollout].into_iter().chain(Kind::ALL)
+    [Kind::Change].into_iter().chain(Kind::ALL).chain(Kind::TRIALS)
 }
 
 /// How many failures have which verdict: `Outage in 4 of 12 single failures, blocked in 1`.
@@ -128,6 +132,14 @@ fn of_failures(check: &Check) -> String {
         tried.verdict.findings.first().map(|it| format!(" The worst is {}: {}.", tried.failure.question, what(it))),
     );
 
+    let trials = check.survey.trials.iter().filter(|trial| trial.verdict.level > tried.verdict.level);
+    if let Some((trial, worst)) =
+        trials.filter_map(|it| Some((it, it.verdict.findings.first()?))).max_by_key(|it| it.1.worst.level)
+    {
+        let level = capitalized(trial.verdict.level.name());
+        line = format!("{level} in {}: {}. {}.", trial.failure.question, what(worst), tally(&check.survey));
+    }
+
     if let count @ 1.. = check.judged(Status::Accepted).count() {
         line.push_str(&format!(" Not counted: {}.", counted(count, "accepted finding")));
     }
@@ -161,7 +173,19 @@ fn of_change(check: &Check, change: &Comparison) -> String {
     if let count @ 1.. = change.deleted.len() {
         line.push_str(&format!(" It deletes {}.", counted(count, "workload")));
     }
+    let protections = check.notes.iter().filter(|entry| entry.note.kind == NoteKind::Protection).count();
+    if protections > 0 {
+        line.push_str(&format!(" It weakens {}.", counted(protections, "protection")));
+    }
+    if let count @ 1.. = check.notes.len() - protections {
+        line.push_str(&format!(" Not simulated: {} of it.", counted(count, "part")));
+    }
     line
+}
+
+/// Whether the counts of the single failures show a difference. Lost requests leave a drain "degraded".
+fn is_of_failures(one: &Difference) -> bool {
+    one.kinds.iter().any(|kind| kind.is_failure()) && !one.finding.worst.loses_requests()
 }
 
 fn goes_wrong(change: &Comparison) -> bool {
@@ -169,8 +193,16 @@ fn goes_wrong(change: &Comparison) -> bool {
 }
 
 fn effect(change: &Comparison) -> String {
-    let is_of_rollouts = change.worse.iter().chain(&change.better).all(|one| one.kinds == [Kind::Rollout]);
-    let when = if is_of_rollouts { "in later rollouts" } else { "in single failures" };
+    let all = || change.worse.iter().chain(&change.better);
+    let when = if all().any(is_of_failures) {
+        "in single failures"
+    } else if all().all(|one| one.kinds == [Kind::Rollout]) {
+        "in later rollouts"
+    } else if all().all(|one| one.finding.worst.loses_requests()) {
+        "when pods are replaced"
+    } else {
+        "in the further trials"
+    };
     match (workloads(&change.worse), workloads(&change.better)) {
         (0, 0) => "no workload fares worse or better in a single failure".to_owned(),
         (0, better) => format!("the change helps {} {when}, and harms none", counted(better, "workload")),

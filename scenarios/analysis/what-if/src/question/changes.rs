@@ -8,16 +8,14 @@ use change::{Change, Proposal, Side};
 use import::Saved;
 use inputs::files::UserFiles;
 use inputs::render::{self, Rendered, Tool};
-use serde_json::{Value, json};
+use serde_json::Value;
 use simulation::saved_cluster;
-use verdict::Subject;
 use verdict::text::names;
 
 use super::asked::{Asked, Question};
 use super::workloads::objects;
 use crate::error::QuestionError;
-use crate::judging::also_at_minimum;
-use crate::text::{SETTLE_AND_TRY, apply_change, kubectl, literal};
+use crate::text::{SETTLE_AND_TRY, apply_change, literal};
 
 /// Reads the manifests of a change.
 #[derive(Clone, Debug, Default)]
@@ -149,13 +147,4 @@ pub fn describe_absent<'a>(saved: &Saved, objects: impl Iterator<Item = &'a Valu
     let absent = names(absent.map(|who| format!("{}/{}", who.kind.to_lowercase(), who.name)));
     (!absent.is_empty())
         .then(|| format!("not deleted, as the saved cluster lacks them: {absent}; -n names their namespace"))
-}
-
-/// A rollout of workloads that changes nothing else. Unlike `kubectl rollout restart`, it takes a paused one too.
-pub fn restart(workloads: &BTreeSet<Subject>) -> Question {
-    let patch = json!({"spec": {"template": {"metadata": {"annotations": {"restarted": "true"}}}}}).to_string();
-    let one =
-        |who: &Subject| kubectl(&["patch", &who.kind.to_lowercase(), &who.name, "-n", &who.namespace, "-p", &patch]);
-    let steps = workloads.iter().map(one).collect::<String>() + SETTLE_AND_TRY;
-    Question { steps: also_at_minimum(&steps), ..Question::default() }
 }

@@ -6,6 +6,7 @@ mod asked;
 pub mod changes;
 mod machines;
 pub mod manifests;
+pub mod trials;
 mod upgrade;
 mod words;
 mod workloads;
@@ -33,11 +34,12 @@ replace POOL with 2 --cpu 16        nodes of another size
 scale deployment/web 3x             another number of pods: 3x, 12, +25%
 apply -f new.yaml                   create or change objects; also -k FOLDER
 delete pdb/web                      delete objects; also -f FILE
-fit pod.yaml                        is there room for these pods?";
+fit pod.yaml                        is there room for these pods?
+trial rollout                       also mass-drain, crowding, references";
 
 /// The first words of the questions.
-pub const VERBS: [&str; 11] =
-    ["drain", "lose", "upgrade", "interrupt", "add", "remove", "replace", "scale", "apply", "delete", "fit"];
+pub const VERBS: [&str; 12] =
+    ["drain", "lose", "upgrade", "interrupt", "add", "remove", "replace", "scale", "apply", "delete", "fit", "trial"];
 
 /// A question whose words were read.
 pub(crate) enum Reading {
@@ -120,6 +122,7 @@ fn read_other(
         }
         ["replace", places @ ..] if !places.is_empty() => machines::replace(nodes, places, None, options)?,
         ["scale", workload, size] => workloads::scale(saved, workload, size, options.take("-n"))?.into(),
+        ["trial", name] => trials::read_trial(name)?.into(),
         _ => return Ok(None),
     }))
 }

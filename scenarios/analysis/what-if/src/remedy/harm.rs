@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::discriminant;
 
 use verdict::seeds::Verdicts;
-use verdict::{Finding, Level, Reason, Subject, Verdict};
+use verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
 
 use super::rules::hangs_on_disk;
 
@@ -30,13 +30,38 @@ impl Harm {
     }
 }
 
+/// Which findings a search is for. Lost requests have remedies of their own, which would hide the one that matters
+/// among those for an outage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Aim {
+    Pods,
+    Requests,
+}
+
+impl Aim {
+    /// `None` for a finding that only an edit of the manifest can mend.
+    pub fn of(finding: &Finding) -> Option<Aim> {
+        match finding.effect {
+            Effect::Unreachable { .. } | Effect::NoTarget { .. } => None,
+            Effect::LosesRequests { .. } => Some(Aim::Requests),
+            _ => Some(Aim::Pods),
+        }
+    }
+
+    /// A remedy for lost requests must not keep pods from starting.
+    pub(super) fn includes(self, finding: &Finding) -> bool {
+        let is_lasting = finding.until_end && finding.level >= Level::Blocked;
+        finding.is_serious() && Aim::of(finding).is_some_and(|own| own == self || is_lasting)
+    }
+}
+
 /// The serious findings of each workload, the most harmful first.
 pub(super) struct Suffering(pub BTreeMap<Subject, Vec<Finding>>);
 
 impl Suffering {
-    pub fn of(runs: &[(u64, Verdict)]) -> Self {
+    pub fn of(runs: &[(u64, Verdict)], aim: Aim) -> Self {
         let mut all = BTreeMap::<Subject, Vec<Finding>>::new();
-        for finding in Verdicts::of(runs).findings.into_iter().map(|one| one.worst).filter(Finding::is_serious) {
+        for finding in Verdicts::of(runs).findings.into_iter().map(|one| one.worst).filter(|it| aim.includes(it)) {
             all.entry(finding.who.clone()).or_default().push(finding);
         }
         Suffering(all)

@@ -8,6 +8,7 @@
 mod facts;
 mod found;
 mod harm;
+mod listening;
 mod rules;
 mod singletons;
 mod workload;
@@ -22,6 +23,7 @@ use verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
 
 use self::facts::Facts;
 pub use self::found::{Advice, Remedies, Remedy};
+pub use self::harm::Aim;
 use self::harm::{Harm, Suffering};
 use self::workload::{Proposal, replicas_of};
 use crate::cluster::{Fork, Progress};
@@ -49,6 +51,7 @@ struct Step {
 
 struct Search<'a> {
     asked: &'a Asked,
+    aim: Aim,
     forks: &'a [Fork],
     progress: &'a dyn Progress,
     facts: Facts,
@@ -76,8 +79,22 @@ impl Remedies {
         is_wanted: impl Fn(&Subject) -> bool,
         progress: &dyn Progress,
     ) -> Result<Self, AnswerError> {
-        let before = Suffering::of(answer);
-        let (wanted, ignored): (BTreeSet<Subject>, _) = before.0.keys().cloned().partition(is_wanted);
+        let has_worse = Suffering::of(answer, Aim::Pods).0.keys().any(&is_wanted);
+        let aim = if has_worse { Aim::Pods } else { Aim::Requests };
+        Remedies::search_with_aim(asked, forks, answer, (aim, &is_wanted), progress)
+    }
+
+    /// The same for one sort of findings.
+    #[doc(hidden)]
+    pub fn search_with_aim(
+        asked: &Asked,
+        forks: &[Fork],
+        answer: &[(u64, Verdict)],
+        (aim, is_wanted): (Aim, &dyn Fn(&Subject) -> bool),
+        progress: &dyn Progress,
+    ) -> Result<Self, AnswerError> {
+        let before = Suffering::of(answer, aim);
+        let (wanted, ignored): (BTreeSet<Subject>, _) = before.0.keys().cloned().partition(|who| is_wanted(who));
         let Some(first) = forks.first().filter(|_| !wanted.is_empty()) else { return Ok(Remedies::default()) };
         let facts = Facts::of(first);
         let prefix = free_prefix("more", &Vec::from_iter(facts.nodes.iter().map(|node| &*node.meta().name)));
@@ -85,6 +102,7 @@ impl Remedies {
         let known = answer.iter().map(|(seed, verdict)| ((nothing.clone(), *seed), verdict.clone())).collect();
         let mut search = Search {
             asked,
+            aim,
             forks,
             progress,
             facts,
@@ -99,7 +117,7 @@ impl Remedies {
 
         let mut worked = Vec::new();
         let (patch, runs) = search.best(answer)?;
-        let after = Suffering::of(&runs);
+        let after = Suffering::of(&runs, aim);
         let helps: Vec<Subject> =
             wanted.iter().filter(|who| after.harm(who).is_relief_from(before.harm(who))).cloned().collect();
 
@@ -157,8 +175,8 @@ impl Search<'_> {
             }
         }
 
-        let before = Suffering::of(answer);
-        if !Suffering::of(&runs).crowded_out(&before).is_empty() {
+        let before = Suffering::of(answer, self.aim);
+        if !Suffering::of(&runs, self.aim).crowded_out(&before).is_empty() {
             steps = self.harmless(&steps, &before, &all)?;
             let Some(judged) = self.trial(&patch(&steps), &all)? else {
                 return Ok((Patch::default(), answer.to_vec()));
@@ -185,7 +203,7 @@ impl Search<'_> {
             let longer = [kept.as_slice(), &own].concat();
             let Some(runs) = self.trial(&patch(&longer), seeds)? else { continue };
 
-            let victims = Suffering::of(&runs).crowded_out(before);
+            let victims = Suffering::of(&runs, self.aim).crowded_out(before);
             if victims.is_empty() {
                 kept = longer;
             } else {
@@ -201,7 +219,7 @@ impl Search<'_> {
     fn telling_seeds(&self, runs: &[(u64, Verdict)]) -> Vec<u64> {
         let all = Verdicts::of(runs);
         let serious =
-            all.findings.iter().filter(|one| one.worst.is_serious() && !self.ignored.contains(&one.worst.who));
+            all.findings.iter().filter(|one| self.aim.includes(&one.worst) && !self.ignored.contains(&one.worst.who));
         let mut seen = BTreeSet::new();
         serious.map(|one| one.seed).filter(|seed| seen.insert(*seed)).take(SEEDS).collect()
     }
@@ -209,7 +227,7 @@ impl Search<'_> {
     /// Adds changes round by round, until the rules have no more.
     fn grow(&mut self, mut steps: Vec<Step>, seeds: &[u64]) -> Result<Vec<Step>, AnswerError> {
         let Some(runs) = self.trial(&patch(&steps), seeds)? else { return Ok(steps) };
-        let (mut now, earlier) = (Suffering::of(&runs), steps.len());
+        let (mut now, earlier) = (Suffering::of(&runs, self.aim), steps.len());
         // The least harm that each workload has had, and the number of steps until then. Later ones did not help it.
         let mut reliefs = BTreeMap::<Subject, (Harm, usize)>::new();
         for _ in 0..ROUNDS {
@@ -226,7 +244,7 @@ impl Search<'_> {
             }
             let longer = [steps.as_slice(), &new].concat();
             let Some(runs) = self.trial(&patch(&longer), seeds)? else { continue };
-            let next = Suffering::of(&runs);
+            let next = Suffering::of(&runs, self.aim);
             // A second replica may need a budget or a constraint before it shows.
             let has_effect = |step: &Step| {
                 replicas_of(&step.change).is_some() || step.helps.iter().any(|(who, _)| !now.is_same(&next, who))
@@ -266,9 +284,8 @@ impl Search<'_> {
             }
 
             let mut changes = Vec::new();
-            let proposals =
-                findings.iter().flat_map(|it| rules::proposals(it, &self.facts, patch.changes(), self.asked));
-            for proposal in proposals {
+            let of_pods = findings.iter().flat_map(|it| rules::proposals(it, &self.facts, patch.changes(), self.asked));
+            for proposal in of_pods.chain(listening::propose(findings, &self.facts)) {
                 match proposal {
                     Proposal::Try(together) => changes.push(together),
                     Proposal::Advise(text) => drop(self.advice.entry(text).or_default().insert(who.clone())),
@@ -308,7 +325,7 @@ impl Search<'_> {
             let mut helped = |count: usize| -> Result<Vec<&Subject>, AnswerError> {
                 let patch = steps.iter().map(|step| step.change.clone()).chain([with(count)]).collect();
                 let Some(runs) = self.trial(&patch, seeds)? else { return Ok(Vec::new()) };
-                let after = Suffering::of(&runs);
+                let after = Suffering::of(&runs, self.aim);
                 Ok(waiting.iter().copied().filter(|who| !after.lacks_node(who)).collect())
             };
             let (mut too_few, mut enough, mut best) = (0, 1, helped(1)?);
@@ -354,7 +371,7 @@ impl Search<'_> {
         }
         let all: Vec<u64> = self.forks.iter().map(|fork| fork.seed).collect();
         let Some(runs) = self.trial(&patch, &all)? else { return Ok(None) };
-        let after = Suffering::of(&runs);
+        let after = Suffering::of(&runs, self.aim);
         let is_free = |who: &Subject| !after.findings(who).iter().any(|finding| is_held(&finding));
         let helps: Vec<Subject> = held.iter().map(|finding| finding.who.clone()).filter(is_free).collect();
         Ok((!helps.is_empty()).then(|| Remedy { patch, helps, only_loosens: true, verdict: Verdicts::of(&runs) }))

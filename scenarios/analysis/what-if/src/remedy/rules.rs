@@ -1,7 +1,7 @@
 //! The usual remedies for each reason of a finding, other than more nodes. None lowers a number of pods or its limits.
 
 use serde_json::{Map, Value, json};
-use verdict::{Effect, Finding, NeededBy, Reason};
+use verdict::{Effect, Finding, FindingName, NeededBy, Reason};
 use wavetank_engine::objects::labels::{HOSTNAME, ZONE};
 use wavetank_reports::account::{NodeRefusal, QuotaExcess, WaitCause};
 
@@ -110,7 +110,10 @@ fn against_loss(finding: &Finding, workload: &Workload<'_>, facts: &Facts, asked
     // Clouds end the pods of a spot machine, or of a drain that takes too long, without evicting them.
     let is_ended = has(|it| matches!(it, Reason::Deleted | Reason::Disrupted { .. })) && !asked.nodes.is_empty();
     if !is_evicted && !is_ended && !has(|reason| matches!(reason, Reason::NodeLost { .. })) {
-        return Vec::new();
+        let is_replaced = finding.name == FindingName::PodsReplacedTogether && workload.replicas > 1;
+        let advice =
+            "use a rolling update whose `maxUnavailable` is below its replicas, if two versions may run at once";
+        return Vec::from_iter(is_replaced.then(|| Proposal::advise(advice)));
     }
 
     let mut all = Vec::new();

@@ -62,13 +62,23 @@ struct Running<'a> {
 fn drain_nodes(call: &Call<'_>) -> Fallible<Dynamic> {
     let given = names(call, 0)?;
     let nodes: Vec<&str> = given.iter().map(|name| name.strip_prefix("node/").unwrap_or(name)).collect();
-    let options = options(call)?;
-    let mut drains = Drains::begin(borrow(call.host).session()?, &nodes, options.clone());
+    drain(call, &nodes, &options(call)?, || Ok(()))
+}
+
+/// Returns the list of the drained nodes. `meanwhile` runs once all drains have started.
+pub(super) fn drain(
+    call: &Call<'_>,
+    nodes: &[&str],
+    options: &DrainSpec,
+    meanwhile: impl FnOnce() -> Fallible<()>,
+) -> Fallible<Dynamic> {
+    let mut drains = Drains::begin(borrow(call.host).session()?, nodes, options.clone());
 
     let mut running = Vec::new();
     for node in nodes {
         running.extend(start(call, &drains, node)?);
     }
+    meanwhile()?;
 
     // An error of kubectl ends a drain, unless the pods are to be deleted when the time is over.
     let is_over = |drains: &Drains, one: &Running<'_>| -> Fallible<bool> {

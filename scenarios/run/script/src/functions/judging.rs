@@ -65,7 +65,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     },
 ];
 
-fn settle(call: &Call<'_>) -> Fallible<Dynamic> {
+pub(super) fn settle(call: &Call<'_>) -> Fallible<Dynamic> {
     let mut settling = Settling::new(borrow(call.host).session()?);
     loop {
         let Some(next) = settling.next_look(borrow(call.host).session()?) else { return Ok(Dynamic::UNIT) };
@@ -76,6 +76,7 @@ fn settle(call: &Call<'_>) -> Fallible<Dynamic> {
 fn also_at_minimum(call: &Call<'_>) -> Fallible<Dynamic> {
     let closure = call.closure(0)?;
     let copy = borrow(call.host).session()?.copy_at_minimum();
+    let mut tried = None;
     if let Some(copy) = copy {
         let number = {
             let host = &mut *borrow(call.host);
@@ -83,12 +84,15 @@ fn also_at_minimum(call: &Call<'_>) -> Fallible<Dynamic> {
             host.asides.len() - 1
         };
         drop(in_copy(call, number, &closure, "With autoscalers at their minimum:")?);
-
-        let mut host = borrow(call.host);
-        let copy = host.asides[number].session.take().expect("the copy is set aside again");
-        verdict::note_trial_at_minimum(host.session()?, &copy);
+        tried = borrow(call.host).asides[number].session.take();
     }
-    closure.call_within_context(call.context, ())
+
+    // The closure may be a trial, which begins a new verdict.
+    let result = closure.call_within_context(call.context, ())?;
+    if let Some(copy) = tried {
+        verdict::note_trial_at_minimum(borrow(call.host).session()?, &copy);
+    }
+    Ok(result)
 }
 
 fn try_templates(call: &Call<'_>) -> Fallible<Dynamic> {

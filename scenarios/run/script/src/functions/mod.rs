@@ -25,6 +25,7 @@ mod measure;
 mod metrics;
 mod objects;
 pub(super) mod page_steps;
+mod paths;
 mod plans;
 mod programs;
 mod prose;
@@ -35,6 +36,7 @@ mod standing;
 pub(super) mod terminal;
 mod time;
 pub(super) mod traffic;
+mod trials;
 mod waiting;
 mod webhooks;
 mod why;
@@ -73,6 +75,8 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         metrics::FUNCTIONS,
         time::FUNCTIONS,
         judging::FUNCTIONS,
+        trials::FUNCTIONS,
+        paths::FUNCTIONS,
         load::FUNCTIONS,
         api_server::FUNCTIONS,
         traffic::FUNCTIONS,

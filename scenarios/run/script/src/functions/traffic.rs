@@ -26,7 +26,8 @@ const TRAFFIC: Function = Function {
         simulated: the kube-proxy rules of its node choose a pod, which answers, refuses or does not respond, \
         depending on its state at that moment. The annotations `wavetank.dev/listens-after` and \
         `wavetank.dev/drains` define when a pod listens. Names, policies, links and load balancers are on \
-        [its way](network.md).\n\n\
+        [its way](network.md). A route with one backend, such as `ingress/front`, stands for that Service and port. \
+        A request fails if the description of the image states a status of 500 or more for `/`.\n\n\
         Nodes through which requests go get a kube-proxy if the cluster has none (`cluster(#{ kube_proxy: true \
         })`), and the first request waits until it has written its rules. The handle has the counters `sent`, \
         `served`, `lost`, `retried` and `in_flight`; `traffic_report` has the details.",
@@ -72,7 +73,8 @@ const TRAFFIC_REPORT: Function = Function {
         | `name`, `service` | the names of the traffic and of its Service |\n\
         | `sent`, `served`, `lost`, `in_flight` | numbers of requests |\n\
         | `retried` | attempts after the first |\n\
-        | `by_cause` | lost requests: a map of `refused`, `timeout`, `reset`, `overloaded` |\n\
+        | `by_cause` | lost requests: a map of `refused`, `timeout`, `reset`, `overloaded`. A reply with an error \
+        status counts as `refused` |\n\
         | `stopped_by` | attempts that reached no pod: a map of `dns`, `balancer`, `conntrack`, `link`, `pod_network`, \
         `policy` |\n\
         | `p50`, `p90`, `p99` | seconds from the first attempt to the answer, or `()` |\n\

@@ -17,7 +17,7 @@ use crate::functions::render::read_options;
 use crate::host::Host;
 use crate::words::dedent;
 
-const KEYS: [&str; 7] = ["manifests", "base", "delete", "patches", "namespace", "hooks", "prepared"];
+const KEYS: [&str; 8] = ["manifests", "base", "delete", "patches", "namespace", "hooks", "assume_secrets", "prepared"];
 
 pub(super) fn read_change(host: &Host, keys: &Map<String, Value>) -> Result<Change, Problem> {
     if let Some(key) = keys.keys().find(|key| !KEYS.contains(&key.as_str())) {
@@ -45,12 +45,18 @@ pub(super) fn read_change(host: &Host, keys: &Map<String, Value>) -> Result<Chan
         None => proposal.as_written(),
     };
 
-    match keys.get("hooks") {
-        None | Some(Value::Bool(true)) => {}
-        Some(Value::Bool(false)) => change.skip_hook_pods(),
-        Some(other) => return Err(Problem::new(format!("`hooks` of `apply_change` is true or false, not {other}"))),
+    if read_boolean(keys, "hooks")? == Some(false) {
+        change.skip_hook_pods();
+    }
+    if read_boolean(keys, "assume_secrets")? == Some(true) && cluster.is_none() {
+        change.provided.extend(import::missing_secrets(&change.manifests));
     }
     Ok(change)
+}
+
+fn read_boolean(keys: &Map<String, Value>, key: &str) -> Result<Option<bool>, Problem> {
+    let wrong = |value: &Value| Problem::new(format!("`{key}` of `apply_change` is true or false, not {value}"));
+    keys.get(key).map(|value| value.as_bool().ok_or_else(|| wrong(value))).transpose()
 }
 
 fn read_text<'a>(keys: &'a Map<String, Value>, key: &str) -> Result<Option<&'a str>, Problem> {

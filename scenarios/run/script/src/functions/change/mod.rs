@@ -21,8 +21,9 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     group: Group::Commands,
     signatures: &["apply_change(#{ … })"],
     summary: "Installs or upgrades manifests [as Helm, Flux and Argo CD do](changes.md), with their hooks. It does not \
-        wait for rollouts. Returns `#{ ok, problems }`, with a sentence for each object that was refused and each hook \
-        that failed. These also become part of the verdict of `differences`.\n\n\
+        wait for rollouts. Returns `#{ ok, problems, secrets }`. `problems` has a sentence for each object that was \
+        refused and each hook that failed; these also become part of the verdict of `differences`. `secrets` names the \
+        Secrets that are assumed.\n\n\
         | key | value |\n\
         |---|---|\n\
         | `manifests` | the path of a file, a folder, a kustomization or a chart; YAML text; or a list of these. A \
@@ -32,6 +33,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         | `patches` | a path or YAML text with [patches](remedies.md) |\n\
         | `namespace` | for the objects that have none |\n\
         | `hooks` | `false` leaves out the Jobs and Pods of hooks, such as one that needs a database outside the cluster |\n\
+        | `assume_secrets` | `true` creates the Secrets that the manifests use and lack, with made-up values |\n\
         | `prepared` | instead of the other keys: the change as `what-if --print` writes it |",
     example: "let made = apply_change(#{ manifests: `\n    apiVersion: v1\n    kind: ConfigMap\n    metadata: {name: settings}\n` });\n\
         expect(made.ok, \"the change is made\");",
@@ -61,7 +63,9 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
     for problem in &problems {
         host.say(Kind::Simulator, &format!("wavetank: {problem}"))?;
     }
-    Ok(to_script(&json!({"ok": problems.is_empty(), "problems": problems})))
+    let secrets = change.provided.iter().filter(|object| object["kind"] == "Secret");
+    let secrets = Vec::from_iter(secrets.map(|secret| ::change::manifest::subject(secret).to_string()));
+    Ok(to_script(&json!({"ok": problems.is_empty(), "problems": problems, "secrets": secrets})))
 }
 
 fn describe(objection: &Objection) -> String {

@@ -1,0 +1,40 @@
+//! The notes on a change, each with its place and with the trials in which a lost protection has mattered.
+
+use serde::Serialize;
+use verdict::{Finding, Note, NoteKind};
+
+use crate::comparison::Comparison;
+use crate::places::{Place, Places};
+
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct NoteEntry {
+    #[serde(flatten)]
+    pub note: Note,
+    #[serde(flatten)]
+    pub place: Option<Place>,
+    /// The question that shows the harm, as `what-if` takes it; `None` if none does.
+    pub mattered_in: Option<String>,
+}
+
+pub(crate) fn list(change: &Comparison, places: &Places) -> Vec<NoteEntry> {
+    let describe = |note: &Note| {
+        let is_due = |finding: &Finding| finding.who == note.who && note.prevents.contains(&finding.name);
+        let mut later = change.worse.iter().chain(&change.accepted);
+        let later = later.find(|one| is_due(&one.finding.worst)).map(|one| one.question.clone());
+        let at_once = || change.own_harm().any(|one| is_due(&one.worst)).then(|| "the change".to_owned());
+        NoteEntry { note: note.clone(), place: places.of(&note.who, &[]), mattered_in: later.or_else(at_once) }
+    };
+    change.verdict.notes.iter().map(describe).collect()
+}
+
+impl NoteEntry {
+    pub(crate) fn describe(&self) -> String {
+        let place = self.place.as_ref().map_or(String::new(), |place| format!("{place}: "));
+        match (&self.mattered_in, self.note.kind) {
+            (Some(question), _) => format!("{place}{}; that does harm in `{question}`", self.note),
+            (None, NoteKind::Protection) => format!("{place}{}; no trial shows new harm from that", self.note),
+            (None, _) => format!("{place}{}", self.note),
+        }
+    }
+}
