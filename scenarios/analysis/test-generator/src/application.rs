@@ -81,18 +81,6 @@ impl<'a> Application<'a> {
         }
         ports
     }
-
-    /// A short, unique name for the traffic to a port: `web`, or as much of `web.shop:80` as it takes.
-    pub fn name_of_port(&self, service: &Value, port: &Value) -> String {
-        let mut unique = name(service).to_owned();
-        if self.services.iter().filter(|other| name(other) == name(service)).count() > 1 {
-            unique += &format!(".{}", namespace(service));
-        }
-        if tcp_ports(&service["spec"]).count() > 1 {
-            unique += &format!(":{}", port["port"]);
-        }
-        unique
-    }
 }
 
 impl<'a> Workload<'a> {

@@ -1,15 +1,14 @@
 //! `wavetank new --tests-for`: writes snapshot tests for the manifests of an application.
 //!
-//! The tests apply the manifests by their paths, so they test later edits. What the manifests show today of the
-//! programs, their clients and the cluster is written down beside them: a later edit that contradicts it changes the
-//! outcome.
+//! The tests apply the manifests by their paths, so they test later edits. They find workloads, Services and Secrets
+//! when they run, and make the same trials as `check`. What the manifests show today of the programs and the cluster is
+//! written down beside them: a later edit that contradicts it changes the outcome.
 //!
 //! * `sources` reads the manifests, and `application` finds the workloads and Services in them.
-//! * `images`, `nodes`, `stand_ins`, `connections`, `timing` and `usage` infer what the manifests expect.
+//! * `images`, `nodes`, `stand_ins`, `timing` and `usage` infer what the manifests expect.
 //! * `scripts` fills the templates, `project` adds to `wavetank.toml`, and `trial` tries the result.
 
 mod application;
-mod connections;
 mod error;
 mod images;
 mod nodes;
@@ -29,7 +28,6 @@ use inputs::files::UserFiles;
 use inputs::render;
 
 use crate::application::Application;
-use crate::connections::Connections;
 pub use crate::error::Error;
 use crate::project::Project;
 use crate::scripts::Suite;
@@ -59,13 +57,11 @@ pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options)
     if application.service_ports().is_empty() {
         notes.push("the manifests have no Service to send requests to, so the tests cannot show lost ones".to_owned());
     }
-    let connections = Connections::of(&application);
-    notes.extend(connections.note());
     let images = images::describe(&application, &project, &mut notes);
     let stand_ins = stand_ins::for_cluster(&application, &project, &mut notes);
     let suite = Suite { application: &application, project: &project, sources: &sources, images: &images, stand_ins };
     let files: Vec<(PathBuf, String)> =
-        suite.files(&connections).into_iter().map(|(name, text)| (folder.join(name), text)).collect();
+        suite.files().into_iter().map(|(name, text)| (folder.join(name), text)).collect();
 
     if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
         return Err(Error::Exists(path.clone()));

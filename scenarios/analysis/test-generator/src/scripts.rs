@@ -1,12 +1,11 @@
 //! Fills the templates of the tests.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use api::json::{name, number, present, text};
+use api::json::{present, text};
 use serde_json::{Map, Value};
 
-use crate::application::{Application, is_kind, kind_and_name, namespace, target};
-use crate::connections::{Connection, Connections, can_follow_ingresses};
+use crate::application::{Application, kind_and_name, namespace};
 use crate::project::Project;
 use crate::sources::Sources;
 use crate::text::{fill, joined, lines, literal};
@@ -36,25 +35,23 @@ impl Suite<'_> {
     /// Paths in the folder of the tests, and texts. A test that would have nothing to do is left out.
     ///
     /// Tests are numbered, so that the first to fail is the simplest that shows an error.
-    pub fn files(&self, connections: &Connections) -> Vec<(&'static str, String)> {
-        let mut files = vec![(START, self.start())];
-        if !connections.all.is_empty() || can_follow_ingresses(self.application) {
-            files.push(("2-network.rhai", self.network(connections)));
-        }
+    pub fn files(&self) -> Vec<(&'static str, String)> {
+        let mut files = vec![(START, self.start()), ("2-network.rhai", template!("network.rhai"))];
         if self.application.rolling().next().is_some() {
+            let stuck = timing::bad_release(self.application);
             files.push(("3-rollout.rhai", template!("rollout.rhai")));
             files.push(("4-drain.rhai", template!("drain.rhai")));
-            files.push(("5-bad-release.rhai", self.bad_release()));
+            files.push(("5-bad-release.rhai", template!("bad-release.rhai", stuck = stuck)));
             files.push(("lib/bad-release.yaml", self.bad_patch()));
+            // A saved cluster shows where its pods really are.
+            if !self.project.sets_any(&["from"]) {
+                files.push(("6-crowding.rhai", template!("crowding.rhai")));
+            }
         }
 
         files.push(("lib/app.rhai", self.library()));
         if !self.stand_ins.is_empty() {
             files.push(("lib/cluster.yaml", template!("cluster.yaml", objects = documents(&self.stand_ins))));
-        }
-        if !connections.stand_ins.is_empty() {
-            let objects = documents(connections.namespaces.values().chain(connections.stand_ins.values()));
-            files.push(("lib/clients.yaml", template!("clients.yaml", objects = objects)));
         }
         if self.has_file_of_images() {
             files.push(("lib/images.yaml", images::yaml(self.images)));
@@ -63,30 +60,11 @@ impl Suite<'_> {
     }
 
     fn library(&self) -> String {
-        let application = self.application;
-        let mut workloads: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for workload in application.rolling() {
-            workloads.entry(namespace(workload.object)).or_default().push(literal(&kind_and_name(workload.object)));
-        }
-        let services = application.service_ports().into_iter().map(|(service, port)| {
-            let name = literal(&application.name_of_port(service, port));
-            format!("{name}: #{{ service: {}, port: {} }},", literal(&target(service)), number(port, "/port"))
-        });
-
-        let suspend = |job| format!("kubectl(`patch {} -p '{{\"spec\":{{\"suspend\":true}}}}'`);", target(job));
-        let suspend = lines(self.cron_jobs().map(suspend));
-        let suspend = only_if(!suspend.is_empty(), template!("suspend.rhai", commands = suspend));
-
         template!(
             "app.rhai",
-            workloads = lines(workloads.iter().map(|(namespace, names)| array(&literal(namespace), names))),
-            services = lines(services),
-            timeout = timing::timeout(application),
-            calm = timing::calm(application),
             cluster = self.cluster(),
             prepare = only_if(!self.stand_ins.is_empty(), kubectl("apply -f lib/cluster.yaml")),
             manifests = lines(self.sources.entries.iter().map(|entry| format!("{entry},"))),
-            suspend = suspend,
         )
     }
 
@@ -111,30 +89,16 @@ impl Suite<'_> {
     }
 
     fn start(&self) -> String {
-        let run_once = |job| kubectl(&format!("create job {}-once --from={}", name(job), target(job)));
-        let jobs = lines(self.cron_jobs().map(run_once));
-        let demands = lines(self.application.rolling().map(|workload| {
-            let memory = usage::memory_of_pod(workload);
-            format!("demand({}, #{{ memory_per_pod: \"{memory}Mi\" }});", literal(&target(workload.object)))
+        let amounts = lines(self.application.rolling().map(|workload| {
+            let name = format!("{} -n {}", kind_and_name(workload.object), namespace(workload.object));
+            format!("{}: \"{}Mi\",", literal(&name), usage::memory_of_pod(workload))
         }));
         let can_demand = self.project.cluster.get("metrics_server") != Some(&Value::Bool(false));
 
         template!(
             "start.rhai",
-            jobs = only_if(!jobs.is_empty(), template!("jobs.rhai", commands = jobs)),
-            memory = only_if(can_demand && !demands.is_empty(), template!("memory.rhai", demands = demands)),
+            memory = only_if(can_demand && !amounts.is_empty(), template!("memory.rhai", amounts = amounts)),
             cpu = usage::cpu_of_request(self.application),
-            liveness = timing::liveness(self.application),
-        )
-    }
-
-    fn bad_release(&self) -> String {
-        let has_stateful_set = self.application.of_kind("StatefulSet").next().is_some();
-
-        template!(
-            "bad-release.rhai",
-            stuck = timing::bad_release(self.application),
-            unstick = only_if(has_stateful_set, template!("unstick.rhai")),
         )
     }
 
@@ -152,23 +116,6 @@ impl Suite<'_> {
             }
         }
         template!("bad-release.yaml", exceptions = lines(exceptions))
-    }
-
-    fn network(&self, connections: &Connections) -> String {
-        let calls = connections.all.iter().map(|Connection { service, port, client, name }| {
-            format!("connect({}, {}, {}, {port});", literal(name), literal(client), literal(service))
-        });
-
-        template!(
-            "network.rhai",
-            clients = only_if(!connections.stand_ins.is_empty(), template!("clients.rhai")),
-            connections = lines(calls),
-            ingresses = only_if(can_follow_ingresses(self.application), template!("ingresses.rhai")),
-        )
-    }
-
-    fn cron_jobs(&self) -> impl Iterator<Item = &Value> {
-        self.application.workloads.iter().map(|workload| workload.object).filter(|object| is_kind(object, "CronJob"))
     }
 
     fn has_file_of_images(&self) -> bool {

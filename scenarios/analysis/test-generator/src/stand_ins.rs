@@ -1,10 +1,11 @@
-//! What the manifests expect to find in the cluster: namespaces, classes, definitions and Secrets.
+//! What the manifests expect to find in the cluster: namespaces, classes and definitions.
 //!
 //! Missing ConfigMaps and ServiceAccounts stay missing, because they usually are errors of the manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::json::{list, name, text};
+use import::CustomKind;
 use serde_json::{Value, json};
 
 use crate::application::{Application, custom_version, kind_and_name, namespace, target};
@@ -27,7 +28,11 @@ pub(crate) fn for_cluster(application: &Application<'_>, project: &Project, note
         objects.extend(definitions(application));
         objects.extend(storage_classes(application, project));
         objects.extend(classes_of_pods(application));
-        objects.extend(import::missing_secrets(application.objects));
+
+        let secrets = joined(import::missing_secrets(application.objects).iter().map(kind_and_name), ", ");
+        if !secrets.is_empty() {
+            notes.push(format!("the manifests use and lack {secrets}; the tests make them up, and keep their names"));
+        }
     }
 
     let own: BTreeSet<String> = application.objects.iter().map(target).collect();
@@ -54,18 +59,7 @@ fn definition(application: &Application<'_>, group: &str, kind: &str, versions: 
     let own = specs.find(|spec| spec["group"] == group && spec["names"]["kind"] == kind);
     let plural = own.map_or_else(|| format!("{}s", kind.to_lowercase()), |spec| text(spec, "/names/plural").to_owned());
     let scope = own.map_or("Namespaced", |spec| text(spec, "/scope"));
-
-    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
-    let version =
-        |(place, name): (usize, &&str)| json!({"name": name, "served": true, "storage": place == 0, "schema": schema});
-    let versions: Vec<Value> = versions.iter().enumerate().map(version).collect();
-
-    let mut metadata = json!({"name": format!("{plural}.{group}")});
-    if group.ends_with(".k8s.io") || group.ends_with(".kubernetes.io") {
-        metadata["annotations"] = json!({"api-approved.kubernetes.io": "unapproved, a stand-in"});
-    }
-    json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": metadata,
-        "spec": {"group": group, "scope": scope, "names": {"kind": kind, "plural": plural}, "versions": versions}})
+    CustomKind { group, kind, plural: &plural, scope }.define(versions.iter().copied())
 }
 
 fn storage_classes(application: &Application<'_>, project: &Project) -> Vec<Value> {

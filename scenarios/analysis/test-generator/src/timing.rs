@@ -10,7 +10,7 @@ use crate::application::{Application, Workload};
 /// Long enough that a pod without a readiness probe loses requests.
 const MIN_START: i64 = 5;
 const MAX_START: i64 = 60;
-/// Four waits of a test must fit into the hour of a run.
+/// A bad release must fit into the hour of a run, with the time to settle before and after it.
 const MAX_WAIT: i64 = 720;
 /// For pulls, scheduling and the differences between seeds and profiles.
 const MARGIN: i64 = 60;
@@ -49,25 +49,8 @@ pub(crate) fn start(containers: &[&Value]) -> i64 {
     killing.map(|probe| probe.patience() * 3 / 4).fold(wanted, i64::min)
 }
 
-/// The time in which every workload can replace its pods one by one.
-pub(crate) fn timeout(application: &Application<'_>) -> i64 {
-    let rollout = |workload: &Workload<'_>| {
-        let ready = workload.containers().map(|container| {
-            let probes = ["startupProbe", "readinessProbe"].into_iter().filter_map(|it| Probe::of(container, it));
-            start(&[container]) + probes.map(|probe| probe.delay + probe.period).sum::<i64>()
-        });
-        (ready.max().unwrap_or(0) + min_ready(workload) + grace(workload)) * workload.replicas.max(3)
-    };
-    wait_for(application.workloads.iter().map(rollout))
-}
-
-/// A time that is longer than the pauses within a rollout.
-pub(crate) fn calm(application: &Application<'_>) -> i64 {
-    15 + application.workloads.iter().map(min_ready).max().unwrap_or(0)
-}
-
 /// The time after which every container with a failing liveness probe has been restarted.
-pub(crate) fn liveness(application: &Application<'_>) -> i64 {
+fn liveness(application: &Application<'_>) -> i64 {
     let restart = |workload: &Workload<'_>| {
         let probes = workload.containers().filter_map(|container| Probe::of(container, "livenessProbe"));
         probes.map(|probe| probe.patience() + probe.period + grace(workload)).max().unwrap_or(0)
@@ -91,10 +74,6 @@ fn wait_for(times: impl Iterator<Item = i64>) -> i64 {
 
 fn grace(workload: &Workload<'_>) -> i64 {
     bounded(workload.pod, "/spec/terminationGracePeriodSeconds", 30)
-}
-
-fn min_ready(workload: &Workload<'_>) -> i64 {
-    bounded(workload.object, "/spec/minReadySeconds", 0)
 }
 
 fn bounded(object: &Value, pointer: &str, default: i64) -> i64 {

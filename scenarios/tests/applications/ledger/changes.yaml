@@ -36,11 +36,11 @@ regressions:
 - name: typo in a Secret
   file: base/db.yaml
   replace: ['db-login', 'db-logon']
-  cause: ['db-logon', 'not found']
+  cause: ['db-logon', 'assumed Secrets']
 - name: typo in the Secret of a CronJob
   file: base/jobs.yaml
   replace: ['db-login', 'db-logon']
-  cause: ['db-logon', 'not found']
+  cause: ['db-logon', 'assumed Secrets']
 - name: database without a password
   file: base/db.yaml
   replace: ['POSTGRES_PASSWORD', 'POSTGRES_PASS']

@@ -24,7 +24,7 @@ regressions:
 - name: anti-affinity that selects nothing
   file: deploy/all.yaml
   replace: ['labelSelector: {matchLabels: {app: collector}}', 'labelSelector: {matchLabels: {app: other}}']
-  cause: ['collector', 'affinity|evicted']
+  cause: ['collector', 'may-share-node']
 - name: autoscaler without its target
   file: deploy/all.yaml
   replace: ['Deployment, name: collector', 'Deployment, name: colector']

@@ -23,7 +23,7 @@ pub fn causes(run: &Run) -> Vec<String> {
 
     let mut facts = Outcome::new(&account, &[0], end, Some(session.world())).facts(&Masks::default()).concat();
     facts.retain(|fact| fact.severity < Severity::Normal);
-    facts.sort_by_key(|fact| fact.severity);
+    facts.sort_by_key(|fact| (fact.severity, fact.severity == Severity::LostRequests && !fact.is_outage));
     let sentences = facts.into_iter().map(|fact| match fact.cause {
         Some(cause) if fact.severity == Severity::MissingPods || fact.severity == Severity::Gap => {
             format!("{}: {}; {cause}", fact.subject, fact.text)

@@ -24,7 +24,8 @@ struct Change {
 enum Rank {
     Command,
     MissingObject,
-    Outcome(Severity),
+    /// With whether the cause may lie elsewhere: a caller fails because its call does.
+    Outcome(Severity, bool),
     FailedWait,
     /// These mostly follow from the others, and come after those of all steps.
     Output,
@@ -150,12 +151,21 @@ fn entries(before: Option<&Entry>, now: Option<&Entry>) -> Vec<Change> {
         (Some(Entry::Value { name: old_name, lines: old }), Some(Entry::Value { name, lines })) if old_name == name => {
             let sentence = match (&old[..], &lines[..]) {
                 ([old], [new]) => format!("{} is {}, before {}", quoted(name), shortened(new), shortened(old)),
-                _ => format!("{} has changed", quoted(name)),
+                _ => format!("{} has changed{}", quoted(name), describe_first_change(old, lines)),
             };
             vec![Change { rank: Rank::Output, sentence, cause: None, lines: changed_lines(old, lines), context }]
         }
         _ => vec![other_entry(before, now)],
     }
+}
+
+fn describe_first_change(before: &[String], now: &[String]) -> String {
+    let find_first = |own: &[String], other: &[String]| {
+        let other = BTreeSet::from_iter(other);
+        own.iter().find(|line| !other.contains(line)).map(|line| shortened(line.trim()))
+    };
+    let new = find_first(now, before).map(|line| format!("; new: {line}"));
+    new.into_iter().chain(find_first(before, now).map(|line| format!("; gone: {line}"))).collect()
 }
 
 fn other_entry(before: Option<&Entry>, now: Option<&Entry>) -> Change {
@@ -266,9 +276,10 @@ fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry
     let when = action.map_or_else(|| "at the start".to_owned(), |action| format!("after {}", quoted(&title(action))));
 
     let explained = added.iter().filter(|fact| fact.cause.is_some()).min_by_key(|fact| fact.severity);
+    let has_broken_link = added.iter().any(|fact| fact.severity == Severity::LostRequests && fact.is_outage);
     let lines = |facts: &[&Fact]| Vec::from_iter(facts.iter().map(|fact| fact.line()));
     Some(Change {
-        rank: Rank::Outcome(added.iter().map(|fact| fact.severity).min().unwrap_or_default()),
+        rank: Rank::Outcome(added.iter().map(|fact| fact.severity).min().unwrap_or_default(), !has_broken_link),
         sentence: format!("{subject} {when}: {what}"),
         cause: explained.and_then(|fact| fact.cause.clone()).or_else(|| remark(&before, &now)),
         lines: changed_lines(&lines(&removed), &lines(&added)),

@@ -94,7 +94,8 @@ impl Outcome<'_> {
             let sum = format!("{lost} of {} requests are lost ({}){cause}", lost + served, reason.error);
             fact.text = format!("{}: {}", share(traffic, period, served), words(losses, occasion));
             fact.severity = Severity::LostRequests;
-            fact.is_outage = matches!(reason.cause, Some(LossCause::Policy | LossCause::ClosedPort(_)));
+            fact.is_outage =
+                matches!(reason.cause, Some(LossCause::Policy | LossCause::ClosedPort(_) | LossCause::ServerError(_)));
             fact.cause = Some(with_remark(sum, service.and_then(|service| self.remark(service, step, reason))));
         }
 
