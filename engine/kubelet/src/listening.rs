@@ -13,8 +13,8 @@ use super::state::{Container, PodWorker, Run};
 use k8s_openapi::api::core::v1 as api;
 use kernel::{Duration, Instant};
 use objects::ObjectMeta;
-use protocol::kubelet::{KubeletConfiguration, PodEvent};
 use protocol::kubelet::schedule::seconds;
+use protocol::kubelet::{KubeletConfiguration, PodEvent};
 
 /// Annotation with the time from a container's start until its program listens: `5s`.
 pub const LISTENS_AFTER: &str = "wavetank.dev/listens-after";

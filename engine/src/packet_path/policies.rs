@@ -80,7 +80,9 @@ impl PacketPath {
             let Sender::Pod(node, pod) = packet.sender else { return true };
             let client = cluster.stored_pod(node, pod);
             let from = describe_end(client.as_ref(), None);
-            cluster.find_blocking_policy(&Connection { from, to: end, protocol: packet.protocol.name(), port: *port }).is_none()
+            cluster
+                .find_blocking_policy(&Connection { from, to: end, protocol: packet.protocol.name(), port: *port })
+                .is_none()
         };
         let port = if is_saved { [6443].into_iter().find(is_open).unwrap_or(443) } else { port };
         cluster.allows(packet, (end, None, port), "the API server", out)
@@ -125,8 +127,10 @@ impl Cluster<'_> {
         let dns_server = End { pod: Some((namespace, &labels)), has_any_address: true, ..End::default() };
         let lookup = Connection { from, to: dns_server, protocol: "UDP", port };
         let name = server.as_ref().map(|pod| object_name(Kind::Pod, &pod.key())).unwrap_or_default();
-        let of_lookup = || self.find_blocking_in(&lookup, Direction::Egress).filter(|_| looks_up).map(|it| (it, "the name server"));
-        let found = self.find_blocking_in(&request, Direction::Egress).map(|policy| (policy, name.as_str())).or_else(of_lookup);
+        let of_lookup =
+            || self.find_blocking_in(&lookup, Direction::Egress).filter(|_| looks_up).map(|it| (it, "the name server"));
+        let found =
+            self.find_blocking_in(&request, Direction::Egress).map(|policy| (policy, name.as_str())).or_else(of_lookup);
         if let Some((policy, name)) = found.filter(|_| self.enforces_policies()) {
             out.report(AssumptionKind::UnknownClient.about(object_name(Kind::NetworkPolicy, &policy)).detail(name));
         }
@@ -199,5 +203,4 @@ impl Cluster<'_> {
         let known = self.pod_on(node, pod)?;
         Some(self.store.object(Kind::Pod, &known.key()).filter(|stored| stored.meta().uid == pod).unwrap_or(known))
     }
-
 }

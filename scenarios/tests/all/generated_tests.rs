@@ -63,13 +63,20 @@ fn a_manifest_that_is_added_beside_other_files_is_tested() {
 }
 
 #[test]
-fn services_whose_callers_are_unknown_are_named() {
-    // web is a NodePort Service, and its settings name cart.
-    let internal = |name: &str| WEB.replace("web", name).replace("NodePort", "ClusterIP");
-    let blog = internal("blog");
-    let cart = internal("cart");
-    let folder = with_files(&[("deploy/web.yaml", WEB), ("deploy/blog.yaml", &blog), ("deploy/cart.yaml", &cart)]);
-    folder.run(GENERATE).ends(0).says("do not show which workloads call service/blog;");
+fn workloads_services_and_secrets_are_found_when_the_tests_run() {
+    let blog = WEB.replace("web", "blog").replace("shop/blog", "shop/web");
+    let folder = with_files(&[("deploy/web.yaml", WEB), ("deploy/blog.yaml", &blog)]);
+    folder.run(GENERATE).ends(0);
+    folder.run("test tests --update").ends(0);
+
+    let news = blog.replace("blog", "news").replace("configMapRef: {name: news-settings}", "secretRef: {name: keys}");
+    folder.write("deploy/blog.yaml", &news);
+    folder.run("test tests/1-start.rhai").ends(1);
+    folder.run("test tests --update").ends(0);
+
+    let start = folder.read("tests/1-start.snapshot");
+    assert!(start.contains("secret/keys") && start.contains("traffic/news:80: no request lost"), "{start}");
+    assert!(!folder.read("tests/5-bad-release.snapshot").contains("blog"));
 }
 
 #[test]
@@ -129,6 +136,7 @@ fn a_rollout_of_a_pod_without_probes_has_one_outcome_with_every_seed() {
     folder.run(GENERATE).ends(0);
 
     folder.run("test tests/3-rollout.rhai --update").ends(0);
-    assert!(folder.read("tests/3-rollout.snapshot").contains("(no preStop hook) (no readinessProbe)"));
+    let snapshot = folder.read("tests/3-rollout.snapshot");
+    assert!(snapshot.contains("[ready-too-early]") && snapshot.contains("[stops-too-early]"), "{snapshot}");
     folder.run("test tests/3-rollout.rhai --seeds 1..4").ends(0);
 }

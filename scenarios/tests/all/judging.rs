@@ -163,9 +163,11 @@ fn what_pods_cannot_show_is_named() {
     let limits =
         json!({"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "x"}, "maxReplicas": 2});
 
-    apply(&folder, &object("autoscaling/v2", "HorizontalPodAutoscaler", "x", limits)).ends(1).says("no deployment/x");
+    apply(&folder, &object("autoscaling/v2", "HorizontalPodAutoscaler", "x", limits))
+        .ends(1)
+        .says("deployment/x, which does not exist");
     apply(&folder, &service("new", json!({"app": "x"}))).says("service/new leads nowhere");
-    ask(&folder, "delete service/store").says("not about requests through service/store");
+    ask(&folder, "delete service/store").says("service/store no longer takes requests");
     ask(&folder, "scale statefulset/store 1").says("Not judged: statefulset/store: it is scaled below its quorum");
 }
 

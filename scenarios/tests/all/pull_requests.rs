@@ -167,7 +167,7 @@ fn harmful_commits_fail_with_their_line() {
     folder.run("check --base HEAD --only drain --strict").ends(5).says("Not judged: the change of database/db");
 
     folder.write("web.yaml", &with(&web, "strategy: {type: Recreate}"));
-    folder.run(&format!("{GATE} --no-remedies")).ends(1).says("deployment/web, was fine: next rollout");
+    folder.run(&format!("{GATE} --no-remedies")).ends(1).says("deployment/web, was fine: rollout");
 }
 
 #[test]

@@ -1,11 +1,39 @@
 //! A change is applied in one way, and that is the way of the team's tool.
 
 mod one_verdict;
+mod requests;
 mod tools;
 
+use std::collections::BTreeMap;
 use std::process::Command;
 
+use serde_json::Value;
+
 use crate::folder::Folder;
+
+type Objects = BTreeMap<String, Value>;
+
+fn edit(objects: &Objects, edits: &Value) -> Objects {
+    let mut edited = objects.clone();
+    // In the order of the keys, an object comes before the edits of its fields.
+    for (key, value) in BTreeMap::from_iter(edits.as_object().into_iter().flatten()) {
+        let mut path = key.split('/');
+        let mut place = edited.entry(path.next().unwrap().to_owned()).or_default();
+        for step in path {
+            place = match step.parse::<usize>() {
+                Ok(index) => &mut place[index],
+                Err(_) => &mut place[step],
+            };
+        }
+        *place = value.clone();
+    }
+    edited.retain(|_, object| !object.is_null());
+    edited
+}
+
+fn to_yaml<'a>(objects: impl IntoIterator<Item = &'a Value>) -> String {
+    objects.into_iter().map(|object| format!("---\n{}", api::yaml_text(object))).collect()
+}
 
 /// Makes the folder a repository whose branch `main` has all of its files.
 fn commit_all(folder: &Folder) {

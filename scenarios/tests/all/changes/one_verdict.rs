@@ -1,10 +1,10 @@
 //! Each change of `table.yaml` gets its verdict in every way of asking.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::commit_all;
+use super::{Objects, commit_all, edit, to_yaml};
 use crate::folder::{Folder, Outcome};
 
 const WHAT_IF: &str = "what-if --seed 1 --no-remedies --json";
@@ -12,30 +12,6 @@ const CHECK: &str = "check --only upgrade --no-remedies --json";
 const PRINT_VERDICT: &str = "print(`VERDICT ${to_json(differences(before).verdict)}`);";
 /// Part of each value of the table's Secrets, as it is and in base64.
 const SECRET_VALUES: [&str; 2] = ["sesame", "c2VzYW1l"];
-
-type Objects = BTreeMap<String, Value>;
-
-fn edit(objects: &Objects, edits: &Value) -> Objects {
-    let mut edited = objects.clone();
-    // In the order of the keys, an object comes before the edits of its fields.
-    for (key, value) in BTreeMap::from_iter(edits.as_object().into_iter().flatten()) {
-        let mut path = key.split('/');
-        let mut place = edited.entry(path.next().unwrap().to_owned()).or_default();
-        for step in path {
-            place = match step.parse::<usize>() {
-                Ok(index) => &mut place[index],
-                Err(_) => &mut place[step],
-            };
-        }
-        *place = value.clone();
-    }
-    edited.retain(|_, object| !object.is_null());
-    edited
-}
-
-fn to_yaml<'a>(objects: impl IntoIterator<Item = &'a Value>) -> String {
-    objects.into_iter().map(|object| format!("---\n{}", api::yaml_text(object))).collect()
-}
 
 /// `blocked change-refused`
 fn summarize(verdict: &Value) -> String {

@@ -15,7 +15,11 @@ application:
         metadata: {labels: {app: web}}
         spec:
           containers:
-            - {name: main, image: "nginx:1.27", envFrom: [{configMapRef: {name: settings}}]}
+            - name: main
+              image: "nginx:1.27"
+              envFrom: [{configMapRef: {name: settings}}]
+              readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 2}
+              lifecycle: {preStop: {sleep: {seconds: 5}}}
   service:
     {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}
   settings: {apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {colour: red}}
@@ -162,3 +166,8 @@ changes:
   - name: a hook for installations does not run in an upgrade
     after: {job: *job, job/metadata/annotations: {helm.sh/hook: pre-install}, <<: [*fails, *image]}
     verdict: safe
+  - {name: a wrong target port, after: {service/spec/ports/0/targetPort: 8008}, verdict: outage port-missing}
+  - name: a new image without a preStop hook
+    before: {web/spec/template/spec/containers/0/lifecycle: null}
+    after: *image
+    verdict: degraded
