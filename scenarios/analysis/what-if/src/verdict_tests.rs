@@ -156,7 +156,7 @@ fn a_change_that_does_not_take_effect_is_not_safe() {
     says(&applied(&folder, &job), "Blocked: job/migrate fails: BackoffLimitExceeded");
     says(&applied(&folder, &object("v1", "Pod", "big", pod_spec("9"))), "Blocked: pod/big does not get ready: no room");
     says(&applied(&folder, &service("shpo")), "Outage: service/door has no available pod");
-    assert!(applied(&folder, &deployment("shop", 2, "1100m")).findings.iter().all(|one| one.worst.as_before));
+    assert!(applied(&folder, &deployment("shop", 2, "1100m")).findings.iter().all(|one| one.as_before));
 }
 
 #[test]

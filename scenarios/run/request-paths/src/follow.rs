@@ -46,7 +46,9 @@ pub(crate) fn follow(cluster: &Cluster<'_>, service: &Subject, request: &Request
     let is_direct = is_headless(spec) && !request.uses_ports;
     let direct = request.port.and_then(|port| port.parse().ok()).filter(|_| is_direct && request.sender.is_some());
     let direct = direct.map(|port| ServicePort { port, ..ServicePort::default() });
-    let ports = direct.as_ref().map_or_else(|| select_ports(spec, request.port), |port| vec![port]);
+    let mut ports = direct.as_ref().map_or_else(|| select_ports(spec, request.port), |port| vec![port]);
+    // Routes carry HTTP.
+    ports.retain(|port| !request.uses_ports || find_other_protocol(port).is_none());
     if let Some(port) = request.port.filter(|_| ports.is_empty()) {
         let ports = spec.ports.iter().flatten().map(describe_port).collect();
         return vec![BrokenLink::NoPort { service: service.clone(), port: port.to_owned(), ports }];
@@ -82,7 +84,13 @@ fn select_ports<'a>(service: &'a ServiceSpec, wanted: Option<&str>) -> Vec<&'a S
 }
 
 fn describe_port(port: &ServicePort) -> String {
-    port.name.as_ref().map_or_else(|| port.port.to_string(), |name| format!("{} ({name})", port.port))
+    let number = find_other_protocol(port).map_or_else(|| port.port.to_string(), |it| format!("{}/{it}", port.port));
+    port.name.iter().fold(number, |number, name| format!("{number} ({name})"))
+}
+
+/// `None` for TCP.
+pub(crate) fn find_other_protocol(port: &ServicePort) -> Option<&str> {
+    port.protocol.as_deref().filter(|protocol| *protocol != "TCP")
 }
 
 fn list_targets<'a>(backends: &[(&'a Subject, &'a Pod)], port: &ServicePort) -> Vec<Target<'a>> {

@@ -10,7 +10,7 @@ use wavetank_engine::objects::Pod;
 use wavetank_reports::account::{Gap, Nanos, StartSource};
 
 use crate::cluster::is_headless;
-use crate::follow::{list_declared_ports, list_probed_ports, list_servers, resolve_port};
+use crate::follow::{find_other_protocol, list_declared_ports, list_probed_ports, list_servers, resolve_port};
 
 const SECOND: Nanos = 1_000_000_000;
 /// How long requests keep arriving after a pod's deletion. A busy kube-proxy learns of it after about a second, and
@@ -20,6 +20,8 @@ pub const ROUTING_LAG: Nanos = 2 * SECOND;
 const DEFAULT_START: Nanos = 5 * SECOND;
 /// Probes allow for the slowest start, so they suggest no more than this.
 const MAX_SUGGESTED_START: Nanos = 60 * SECOND;
+/// Words in the names of ports and Services that only a monitoring system calls.
+const OF_METRICS: [&str; 3] = ["metrics", "prometheus", "exporter"];
 
 /// What is known of a workload beyond its pod.
 pub struct Timing<'a> {
@@ -46,11 +48,11 @@ pub fn list_served_ports<'a>(
 ) -> Vec<&'a ServicePort> {
     // A missed scrape harms no user, and resolvers ask again. Peers that want unready addresses expect refusals.
     let is_forgiving = |port: &ServicePort| {
-        [name, port.name.as_deref().unwrap_or("")].iter().any(|name| name.contains("metrics"))
+        [name, port.name.as_deref().unwrap_or("")].iter().any(|name| OF_METRICS.iter().any(|it| name.contains(it)))
             || name == "kube-dns"
             || service.publish_not_ready_addresses == Some(true)
     };
-    let tcp = service.ports.iter().flatten().filter(|port| port.protocol.as_deref().is_none_or(|it| it == "TCP"));
+    let tcp = service.ports.iter().flatten().filter(|port| find_other_protocol(port).is_none());
     tcp.filter(|port| !is_forgiving(port) || is_routed()).collect()
 }
 

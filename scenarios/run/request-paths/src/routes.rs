@@ -72,13 +72,17 @@ fn read_route(object: &Object, gateways: &BTreeMap<Key, Value>, grants: &[Value]
         Key::new(reference["namespace"].as_str().unwrap_or(&route.namespace), text(reference, "/name"))
     };
 
+    let hosts = strings(spec, "/hostnames");
+
     // One parent that takes the route is enough.
     let refusals = list(spec, "/parentRefs").iter().map(|parent| {
         let gateway = Subject::new("Gateway", &key_of(parent));
         match gateways.get(&gateway.key()) {
             _ if !matches!(text(parent, "/kind"), "" | "Gateway") => None,
             None => Some(BrokenLink::NoGateway { gateway }),
-            Some(found) => (!admits(found, parent, &route, objects)).then_some(BrokenLink::NotAdmitted { gateway }),
+            Some(found) => {
+                (!admits(found, parent, &route, &hosts, objects)).then_some(BrokenLink::NotAdmitted { gateway })
+            }
         }
     });
     let no_gateway = refusals.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().next());
@@ -98,7 +102,7 @@ fn read_route(object: &Object, gateways: &BTreeMap<Key, Value>, grants: &[Value]
             let no_grant = (!is_allowed).then(|| BrokenLink::NoGrant { service: service.clone() });
             backends.push(Backend {
                 route: route.clone(),
-                rule: name_rule(&strings(spec, "/hostnames"), &path),
+                rule: name_rule(&hosts, &path),
                 service,
                 port: scalar_at(reference, "/port"),
                 share: (100 * weight(reference)).div_ceil(total) as u8,
@@ -109,8 +113,8 @@ fn read_route(object: &Object, gateways: &BTreeMap<Key, Value>, grants: &[Value]
     backends
 }
 
-/// Whether a Gateway has a listener that the route asks for, and that takes routes of its namespace.
-fn admits(gateway: &Value, parent: &Value, route: &Subject, objects: &Objects) -> bool {
+/// Whether a Gateway has a listener that the route asks for, and that takes routes of its namespace and its hosts.
+fn admits(gateway: &Value, parent: &Value, route: &Subject, hosts: &[&str], objects: &Objects) -> bool {
     let is_selected = |selector: &Value| {
         let namespace = objects.get(&(Kind::Namespace, Key::new("", &route.namespace)));
         let selector =
@@ -127,7 +131,15 @@ fn admits(gateway: &Value, parent: &Value, route: &Subject, objects: &Objects) -
             .iter()
             .all(|(asked, own)| parent[asked].is_null() || parent[asked] == listener[own])
     };
-    list(gateway, "/spec/listeners").iter().filter(is_asked_for).any(takes_route)
+    let has_host = |listener: &&Value| {
+        let is_shared = |own: &str| hosts.iter().any(|host| includes_host(own, host) || includes_host(host, own));
+        hosts.is_empty() || listener["hostname"].as_str().is_none_or(is_shared)
+    };
+    list(gateway, "/spec/listeners").iter().filter(is_asked_for).filter(has_host).any(takes_route)
+}
+
+fn includes_host(pattern: &str, host: &str) -> bool {
+    pattern == host || pattern.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
 }
 
 fn allows(grant: &Value, route: &Subject, service: &Subject) -> bool {

@@ -70,7 +70,7 @@ fn a_wrong_port_and_a_removed_probe_fail_the_gate_and_a_new_image_passes() {
 fn each_change_of_the_table_gets_its_findings() {
     use rayon::prelude::*;
 
-    // Each row has another seed, because no finding may depend on luck.
+    // Each row has another seed, because no finding may depend on the seed.
     read_table().1.par_iter().enumerate().for_each(|(place, row)| check_row(place, row, 1 + place % 7));
 }
 
@@ -97,8 +97,9 @@ fn a_plain_check_finds_a_rollout_that_cannot_finish() {
     let edits = json!({"web/spec/template/spec/affinity": apart, "budget": null, "cart": null, "carts": null});
     let folder = write_sides("stuck", &edits, &Value::Null);
 
-    let outcome = folder.run("check old --nodes 3 --no-remedies --fail-on blocked").ends(1);
-    outcome.says("Blocked in trial rollout: the rollout of deployment/web does not finish");
+    let report = folder.run("check old --nodes 3 --no-remedies --fail-on blocked --json").ends(1).json();
+    let rollout = report["trials"].as_array().unwrap().iter().find(|it| it["question"] == "trial rollout").unwrap();
+    assert_eq!(rollout["verdict"]["level"], "blocked");
 }
 
 #[test]
@@ -118,7 +119,7 @@ fn the_project_file_states_times_and_calls() {
     ask(&format!("{web}\nrouting_lag = \"15s\""), rollout).says("waits only 5s, and requests keep arriving for 15s");
     ask(web, GATE).ends(0);
     ask(&format!("{web}\ncalls = [\"cart:7070\"]"), GATE).ends(1).says("there is no service/cart");
-    ask(&format!("{web}\ncalls = [\"my cart\"]"), GATE).ends(2).says("`calls` cannot be");
+    ask(&format!("{web}\ncalls = [\"my cart\"]"), GATE).ends(2).prints_error("`calls` cannot be");
 }
 
 #[test]

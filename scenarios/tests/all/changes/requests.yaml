@@ -109,6 +109,13 @@ changes:
     before: {route: *route, gateway: *gateway}
     after: {route/spec/parentRefs/0/sectionName: https}
     open: [outage route-not-accepted httproute/edge]
+  - name: a host that no listener has
+    before: {route: *route, gateway: *gateway, gateway/spec/listeners/0/hostname: "*.example.com", route/spec/hostnames: [a.example.com]}
+    after: {route/spec/hostnames: [a.example.org]}
+    open: [outage route-not-accepted httproute/edge]
+  - name: a port that becomes UDP behind an Ingress
+    after: {service/spec/ports/0/protocol: UDP}
+    open: [outage port-missing service/web]
   - name: a policy with the port of the Service
     after: {policy: *policy, policy/spec/ingress: [{ports: [{port: 80}]}]}
     open: [outage policy-drops-requests networkpolicy/guard]
@@ -167,7 +174,7 @@ changes:
   # Notes, which pass.
   - name: a shorter hook that is still long enough
     after: {web/spec/template/spec/containers/0/lifecycle/preStop/sleep/seconds: 3}
-    says: has a shorter preStop hook; no trial shows new harm
+    says: has a shorter preStop hook; no trial has a new finding
   - name: a read-only root file system
     after: {web/spec/template/spec/containers/0/securityContext: {readOnlyRootFilesystem: true}}
     says: gets readOnlyRootFilesystem; whether its program works with that is not simulated
@@ -181,6 +188,16 @@ changes:
   - name: a policy of another plugin
     after: {other: {apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: guard}, spec: {}}}
     says: it may route or block requests, which is not simulated
+  - name: a probe at a port that the program does not declare
+    after: {web/spec/template/spec/containers/0/readinessProbe/httpGet/port: 8081}
+    says: declares or probes other ports
+  - name: another class of an Ingress
+    after: {ingress/spec/ingressClassName: ngnix}
+    says: whether a controller serves it is not known
+  - name: a policy that admits other clients
+    before: {policy: *policy, policy/spec/ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}], policy/spec/egress: [*to-cart, *dns]}
+    after: {policy/spec/ingress: [{from: [{ipBlock: {cidr: 10.1.0.0/16}}]}]}
+    says: loses the NetworkPolicy rule for 10.0.0.0/8
 
   # Harmless, although cart loses requests in every rollout.
   - {name: a new image, after: {cart/spec/template/spec/containers/0/image: "shop/cart:2"}, says: as in any of its rollouts}

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use import::operators::MADE_BY;
-use request_paths::{Breakage, Client, Cluster, Evidence, Objects, Path, Rights};
+use request_paths::{Breakage, Client, Cluster, Destination, Evidence, Objects, Path, Rights};
 use simulation::findings::Note;
 use wavetank_engine::objects::{Kind, Object};
 use wavetank_reports::account::BrokenLink;
@@ -61,8 +61,22 @@ pub(super) fn compare_paths(inventory: &Inventory) -> Results {
 
     let mentioned = BTreeSet::from_iter(broken.iter().filter_map(|(_, _, path)| path.service()));
     notes.extend(sides.describe_removed(request_paths::find_removed(&before, &after), &mentioned));
+    notes.extend(describe_lost_clients(&before, &after, &mentioned));
     notes.extend(sides.describe_lost_rights());
     Results { findings: group_by_link(broken, Level::Outage), notes, warnings: Vec::new() }
+}
+
+/// A note for each Service whose NetworkPolicies admit other clients than before. The files may not show those clients.
+fn describe_lost_clients(before: &[Path], after: &[Path], mentioned: &BTreeSet<&Subject>) -> Vec<Note> {
+    let has_rules = |path: &&Path| !path.admitted.is_empty();
+    let earlier = BTreeMap::from_iter(before.iter().filter(has_rules).map(|path| (&path.to, &path.admitted)));
+    let describe = |path: &Path| {
+        let service = path.service().filter(|service| !mentioned.contains(service))?;
+        let lost = Reason::names(earlier.get(&path.to)?.iter().filter(|client| !path.admitted.contains(client)));
+        let text = format!("loses the NetworkPolicy rule for {lost}; whether such a client calls it is not known");
+        (!lost.is_empty()).then(|| (service.clone(), Note::about_unsimulated(service, text)))
+    };
+    BTreeMap::from_iter(after.iter().filter(has_rules).filter_map(describe)).into_values().collect()
 }
 
 /// The paths that cannot work. Perhaps no client uses them, so they are only "degraded".
@@ -188,15 +202,20 @@ impl Sides<'_> {
 
     /// A note for each route or Service that offers less. Those that go with their workloads are left out.
     fn describe_removed(&self, removed: Vec<&Path>, mentioned: &BTreeSet<&Subject>) -> Vec<Note> {
-        let mut by_owner = BTreeMap::<&Subject, Vec<String>>::new();
+        let mut by_owner = BTreeMap::<&Subject, BTreeSet<String>>::new();
         for (path, service) in removed.into_iter().filter_map(|path| Some((path, path.service()?))) {
             let mut backends = self.before.list_backends(service).into_iter();
             if !mentioned.contains(service) && backends.any(|(who, _)| self.after.workloads().contains_key(who)) {
-                by_owner.entry(path.sender().unwrap_or(service)).or_default().push(path.to_string());
+                let what = match (&path.from, &path.to) {
+                    (Client::Route { rule, .. }, _) => format!("for {rule}"),
+                    (Client::AnyPod, Destination::Service { port: Some(port), .. }) => format!("at port {port}"),
+                    _ => "from outside".to_owned(),
+                };
+                by_owner.entry(path.sender().unwrap_or(service)).or_default().insert(what);
             }
         }
 
-        let describe = |(who, paths): (&Subject, Vec<String>)| {
+        let describe = |(who, paths): (&Subject, BTreeSet<String>)| {
             let text = format!(
                 "no longer takes requests {}; whether any client sends them is not known",
                 Reason::names(paths)

@@ -47,11 +47,12 @@ fn count(value: &Value, pointer: &str) -> i64 {
 }
 
 /// Each is measured on a container, whose `securityContext` has that of its pod merged in.
-const OF_CONTAINERS: [Row; 9] = [
+const OF_CONTAINERS: [Row; 10] = [
     protection(["loses its readiness probe", ""], |it| count(it, "/readinessProbe"), &[ReadyTooEarly]),
     protection(["loses its startup probe", ""], |it| count(it, "/startupProbe"), &[ReadyTooEarly]),
     protection(["loses its liveness probe", ""], |it| count(it, "/livenessProbe"), &[]),
     protection(["loses its preStop hook", "has a shorter preStop hook"], measure_pre_stop, &[StopsTooEarly]),
+    unsimulated("gets a preStop hook of unknown duration", |it| (measure_pre_stop(it) < i64::MAX).into()),
     unsimulated("gets readOnlyRootFilesystem", |it| (it["securityContext"]["readOnlyRootFilesystem"] != true).into()),
     unsimulated("gets runAsNonRoot", |it| (it["securityContext"]["runAsNonRoot"] != true).into()),
     unsimulated("gets runAsUser", |it| (integer(it, "/securityContext/runAsUser").unwrap_or(0) == 0).into()),
@@ -82,6 +83,16 @@ const OF_WORKLOADS: [Row; 9] = [
     protection(["", "gets a higher maxUnavailable for its rollouts"], measure_pace, OF_STRATEGY),
 ];
 
+/// Fields that only a controller outside of the simulation acts on, with what follows the object's name if they change.
+const OF_ROUTING: [(Kind, &str, &str); 2] = [
+    (Kind::Ingress, "/spec/ingressClassName", "gets another class; whether a controller serves it is not known"),
+    (
+        Kind::Service,
+        "/spec/publishNotReadyAddresses",
+        "changes publishNotReadyAddresses; the requests that unready pods get are not counted",
+    ),
+];
+
 /// A hook whose time is not known counts as a long one.
 fn measure_pre_stop(container: &Value) -> i64 {
     let hook = &container["lifecycle"]["preStop"];
@@ -91,7 +102,14 @@ fn measure_pre_stop(container: &Value) -> i64 {
 }
 
 fn measure_anti_affinity(spec: &Value) -> i64 {
-    let terms = |name: &str| list(&spec["template"]["spec"]["affinity"]["podAntiAffinity"][name], "").len() as i64;
+    // With another key or other namespaces, a rule may keep no pods apart.
+    let weigh = |term: &Value| {
+        let term = term.get("podAffinityTerm").unwrap_or(term);
+        let has_usual_key = ["/hostname", "/zone"].iter().any(|end| text(term, "/topologyKey").ends_with(end));
+        1 + i64::from(has_usual_key && !present(term, "/namespaces"))
+    };
+    let rules = &spec["template"]["spec"]["affinity"]["podAntiAffinity"];
+    let terms = |name: &str| list(&rules[name], "").iter().map(weigh).sum::<i64>();
     2 * terms("requiredDuringSchedulingIgnoredDuringExecution")
         + terms("preferredDuringSchedulingIgnoredDuringExecution")
 }
@@ -140,6 +158,11 @@ pub(super) fn list_notes(inventory: &Inventory) -> Vec<Note> {
     }
     notes.extend(compare_budgets(inventory));
     notes.extend(compare_namespaces(inventory));
+    for (kind, field, words) in OF_ROUTING {
+        let mut changed = inventory.changed(kind, field);
+        changed.retain(|who| inventory.causes.before.originals.contains_key(&(kind, who.key())));
+        notes.extend(changed.iter().map(|who| Note::about_unsimulated(who, words.to_owned())));
+    }
 
     let describe = |one: &Unjudged| format!("is part of the change; {}, which is not simulated", one.why);
     let noted = inventory.session.judging().change.noted.iter();
@@ -163,7 +186,8 @@ fn compare_workload(who: &Subject, old: &Object, new: &Object, is_autoscaled: bo
         let place = if is_only { String::new() } else { format!(" in container {}", text(container, "/name")) };
         notes.extend(OF_CONTAINERS.iter().filter_map(|row| row.compare(who, earlier, container, &place)));
         if has_only_new_ports(earlier, container) {
-            let text = format!("declares other ports{place}, but has the same image, arguments and variables");
+            let text =
+                format!("declares or probes other ports{place}, but has the same image, arguments and variables");
             notes.push(Note::about_unsimulated(who, text + "; its program is assumed to listen at them"));
         }
     }
@@ -172,10 +196,19 @@ fn compare_workload(who: &Subject, old: &Object, new: &Object, is_autoscaled: bo
 
 /// A declared port does not make a program listen there.
 fn has_only_new_ports(old: &Value, new: &Value) -> bool {
-    let ports =
-        |container| BTreeSet::from_iter(list(container, "/ports").iter().map(|it| integer(it, "/containerPort")));
+    let ports = |container| {
+        let declared = list(container, "/ports").iter().map(|it| integer(it, "/containerPort"));
+        BTreeSet::from_iter(declared.flatten())
+    };
+    let probed = |container: &Value| {
+        let probes = ["readinessProbe", "livenessProbe", "startupProbe"].map(|name| &container[name]);
+        let port = |probe: &Value| ["httpGet", "tcpSocket", "grpc"].iter().find_map(|it| probe[it]["port"].as_i64());
+        BTreeSet::from_iter(probes.into_iter().filter_map(port))
+    };
+    let is_moved = !ports(old).is_subset(&ports(new)) && !ports(new).is_subset(&ports(old));
+    let is_probed_elsewhere = !probed(old).is_empty() && !probed(new).is_subset(&(&probed(old) | &ports(old)));
     let is_same_program = ["image", "command", "args", "env", "envFrom"].iter().all(|key| old[key] == new[key]);
-    is_same_program && !ports(old).is_subset(&ports(new)) && !ports(new).is_subset(&ports(old))
+    is_same_program && (is_moved || is_probed_elsewhere)
 }
 
 /// Gateways, policies and webhooks in other files may select a namespace by its labels.
