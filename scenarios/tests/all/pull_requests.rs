@@ -144,6 +144,16 @@ fn pods_that_happen_to_share_a_node_are_no_harm_of_a_new_image() {
 }
 
 #[test]
+fn the_run_of_a_cron_job_that_a_failure_hits_is_no_harm_of_a_change() {
+    let job = "{apiVersion: batch/v1, kind: CronJob, metadata: {name: mail}, spec: {schedule: '* * * * *', jobTemplate: {spec: \
+        {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{name: a, image: busybox, command: [sleep, '59']}]}}}}}}";
+    let web = with(&deployment("web", 3), "minReadySeconds: 60");
+    let folder = repository("cron", &[("web.yaml", &web), ("mail.yaml", job)]);
+    folder.write("web.yaml", &web.replace(":1'", ":2'"));
+    drains(&folder, "--details").ends(0).says("[job-fails]");
+}
+
+#[test]
 fn harmful_commits_fail_with_their_line() {
     let web = deployment("web", 3);
     let folder = repository("harmful", &[("web.yaml", &web)]);

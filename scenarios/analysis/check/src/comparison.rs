@@ -254,12 +254,20 @@ fn select_comparable<'a>(all: &[Found<'a>], finding: &Finding, kind: Kind) -> Ve
 fn serious_findings(survey: &Survey) -> BTreeMap<(&Subject, Kind), Vec<Found<'_>>> {
     let mut all = BTreeMap::<_, Vec<Found<'_>>>::new();
     for tried in survey.all() {
-        for one in tried.findings().filter(|one| one.worst.is_serious()) {
+        let is_chance = |one: &Finding| tried.failure.kind.is_failure() && is_failed_scheduled_run(one);
+        for one in tried.findings().filter(|one| one.worst.is_serious() && !is_chance(&one.worst)) {
             all.entry((&one.worst.who, tried.failure.kind)).or_default().push((&tried.failure.question, one));
         }
     }
     all.values_mut().for_each(|own| own.shared_sort_by(|a, b| a.1.worst.by_harm(&b.1.worst)));
     all
+}
+
+/// A failure hits whichever Job of a CronJob runs at that time, and the other side of a change has other Jobs.
+fn is_failed_scheduled_run(finding: &Finding) -> bool {
+    // The CronJob controller appends the scheduled time, in minutes since 1970.
+    let is_time = |(_, end): (&str, &str)| end.len() == 8 && end.bytes().all(|byte| byte.is_ascii_digit());
+    finding.name == FindingName::JobFails && finding.who.name.rsplit_once('-').is_some_and(is_time)
 }
 
 /// The added workloads that take the place of a deleted one, each with that one.
