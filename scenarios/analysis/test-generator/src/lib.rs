@@ -68,10 +68,16 @@ pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options)
     }
     writer::check_folder(&folder.join("lib")).map_err(Error::Unwritable)?;
 
-    let mut written = Vec::from_iter(project.write(&images::toml(&images))?);
-    for (path, text) in files {
-        writer::create(&path, text, Readers::Usual)?;
-        written.push(path);
-    }
+    let mut created = Vec::new();
+    let write_all = || {
+        for (path, text) in files {
+            writer::create(&path, text, Readers::Usual)?;
+            created.push(path);
+        }
+        project.write(&images::toml(&images))
+    };
+    // A file that stays would be in the way of the next try.
+    let of_project = write_all().inspect_err(|_| created.iter().for_each(|path| drop(writer::remove(path))))?;
+    let written = of_project.into_iter().chain(created).collect();
     Ok(Generated { written, notes, problems: trial::problems(&folder.join(scripts::START))? })
 }

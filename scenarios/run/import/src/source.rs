@@ -200,6 +200,7 @@ fn text_size(files: &dyn Files, path: &Path, depth: usize) -> u64 {
 fn in_words(error: &std::io::Error) -> String {
     match error.kind() {
         std::io::ErrorKind::UnexpectedEof => "the compressed file ends too early; it was cut off".to_owned(),
+        std::io::ErrorKind::OutOfMemory => "there is not enough memory to unpack it".to_owned(),
         _ => format!("the archive is damaged: {error}"),
     }
 }

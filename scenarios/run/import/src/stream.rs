@@ -226,6 +226,8 @@ fn parse_error(part: &str, first: usize, error: &str) -> ParseError {
     let last = 1 + newlines(part.trim_end());
     let cause = match () {
         _ if part.contains("{{") => "it is a template; render it first, as with helm template".to_owned(),
+        // These are the parser's words.
+        _ if cause.contains("recursion limit") || cause.contains("max depth") => "it is nested too deeply".to_owned(),
         _ if line >= last => format!("{CUT_OFF} ({cause})"),
         _ => format!("it is not valid YAML: {cause}"),
     };

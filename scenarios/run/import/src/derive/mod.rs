@@ -124,6 +124,8 @@ impl Derived {
         assumed.extend(hooks.map(|names| format!("the cluster starts as if these hooks had succeeded: {names}")));
 
         let mut manifests = expansion.into_manifests(&[]);
+        let nodes = listed(take_node_edits(&mut manifests).iter().map(qualified));
+        assumed.extend(nodes.map(|names| format!("the nodes are derived, so these manifests are left out: {names}")));
         assumed.extend(without_namespace(&manifests));
         assumed.extend(detach(&mut manifests, &[]));
         let schedulers = listed(schedulers(&manifests).into_iter().map(str::to_owned));
@@ -178,6 +180,11 @@ impl Options {
         self.has_storage
             .then(|| json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": metadata}))
     }
+}
+
+/// Takes out the manifests that only put labels or taints on a real node. Here they would create a dead one.
+fn take_node_edits(manifests: &mut Vec<Value>) -> Vec<Value> {
+    manifests.extract_if(.., |it| kind(it) == "Node" && !is_custom(it) && it["status"].is_null()).collect()
 }
 
 /// The line about objects that may have been separated from the others of their release.
