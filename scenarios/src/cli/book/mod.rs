@@ -42,9 +42,9 @@ pub(super) struct BookArgs {
     /// Pages (*.md) and scripts (*.rhai), or folders with them [default: the chapters in wavetank.toml]
     #[arg(value_name = "PATH")]
     paths: Vec<PathBuf>,
-    /// Folder of the site; files of an earlier one are replaced, all others are kept
-    #[arg(long, short_alias = 'o', value_name = "DIR", default_value = "site")]
-    out: PathBuf,
+    /// Folder of the site; files of an earlier one are replaced, all others are kept [default: site]
+    #[arg(long, short_alias = 'o', value_name = "DIR")]
+    out: Option<PathBuf>,
     /// Title of the site [default: from wavetank.toml, or the name of the folder]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
@@ -68,12 +68,13 @@ const BOOK: Source = Source { manifest: "wavetank-book.json", files: &[] };
 
 /// Runs the command.
 pub(super) fn book(args: &BookArgs) -> CommandResult {
-    let place = Place::folder(args.out.clone());
-    place.check()?;
     args.common.allowed.apply()?;
     let built = args.live.then(|| live::built_files(args.browser_files.as_deref())).transpose()?;
 
     let project = course::project_of(args.paths.first().map_or(Path::new("."), PathBuf::as_path))?;
+    let out = args.out.clone().map_or_else(|| project.default_folder("site"), Ok)?;
+    let place = Place::folder(out.clone());
+    place.check()?;
     if args.paths.is_empty() && project.chapters()?.is_empty() {
         return Err(CommandError::user("no page is named")
             .with_hint("name a PATH, or list `chapters` below [course] in wavetank.toml"));
@@ -128,7 +129,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     if site.chapters.len() < sources.len() {
         output.keep_earlier();
     }
-    if interrupt.signal().is_some() && args.out.join("index.html").exists() {
+    if interrupt.signal().is_some() && out.join("index.html").exists() {
         // The earlier index also leads to the chapters that were not reached.
         files.retain(|(name, _)| name != "index.html");
         output.keep_earlier();
@@ -138,12 +139,12 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         output.add(&name, |out| out.write_all(&content));
     }
     let written = output.finish();
-    print(&format!("written       {}\n", args.out.join("index.html").display()));
+    print(&format!("written       {}\n", out.join("index.html").display()));
     if let Some(name) = site.review_file() {
-        print(&format!("to review     {}\n", args.out.join(name).display()));
+        print(&format!("to review     {}\n", out.join(name).display()));
     }
     if let Some((_, target)) = drafted {
-        print(&format!("drafted       {}, to append to {}\n", args.out.join(draft::FILE).display(), target.display()));
+        print(&format!("drafted       {}, to append to {}\n", out.join(draft::FILE).display(), target.display()));
     }
     let has_assumptions = site.chapters.iter().any(|chapter| !chapter.lesson.assumed.is_empty());
     Ok(args.common.strict.exit_code(terminal::report(&written).max(code), has_assumptions))

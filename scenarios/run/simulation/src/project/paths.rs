@@ -17,20 +17,36 @@ const MAX_LENGTH: usize = 1_024;
 impl ProjectFile {
     /// The folder in which runs get their folders. Unlike reading, no option lets a symlink lead out of the project.
     pub fn output_folder(&self) -> Result<PathBuf, ProjectError> {
-        let Some(name) = self.document.values.get("out").and_then(Value::as_str) else { return Ok(OUT.into()) };
+        let Some(name) = self.document.values.get("out").and_then(Value::as_str) else {
+            return self.default_folder(OUT);
+        };
         let error = |cause| self.error(self.document.line("out"), cause);
         if name == "." {
             return Err(error(Cause::OutIsRoot));
         }
 
-        let folder = self.root.path.join(name);
+        let refused = self.find_symlink_away(&self.root.path, name);
+        refused.map_or(Ok(self.root.path.join(name)), |symlink| Err(error(Cause::Symlink(symlink))))
+    }
+
+    /// A folder in the working directory that a command writes unless the user names another. A pull request may have
+    /// put a symlink there.
+    #[doc(hidden)]
+    pub fn default_folder(&self, name: &str) -> Result<PathBuf, ProjectError> {
+        let to_error =
+            |symlink: PathBuf| ProjectError { file: name.into(), line: None, cause: Cause::Symlink(symlink) };
+        self.find_symlink_away(Path::new(""), name).map(to_error).map_or(Ok(name.into()), Err)
+    }
+
+    /// A symlink on the way from `top` to an output folder, or within that, which leads out of `top`.
+    fn find_symlink_away(&self, top: &Path, name: &str) -> Option<PathBuf> {
+        let folder = top.join(name);
         let on_the_way = folder.ancestors().take(name.split('/').count()).map(Path::to_owned);
         let runs = self.entries(&folder);
         // Commands also write into folders of a run, such as the results of a sweep.
         let within_runs = runs.iter().flat_map(|run| self.entries(run)).filter(|path| self.root.files.has_folder(path));
 
-        let refused = on_the_way.chain(runs.clone()).chain(within_runs).find(|path| self.leads_away(path));
-        refused.map_or(Ok(folder), |symlink| Err(error(Cause::Symlink(symlink))))
+        on_the_way.chain(runs.clone()).chain(within_runs).find(|path| self.leads_away(top, path))
     }
 
     fn entries(&self, folder: &Path) -> BTreeSet<PathBuf> {
@@ -38,10 +54,10 @@ impl ProjectFile {
     }
 
     /// Whether a path is a symlink to a place that `out` could not name.
-    fn leads_away(&self, path: &Path) -> bool {
+    fn leads_away(&self, top: &Path, path: &Path) -> bool {
         let files = &self.root.files;
         let is_writable = |target: PathBuf| {
-            let below = target.strip_prefix(files.resolved(&self.root.path));
+            let below = target.strip_prefix(files.resolved(top));
             below.is_ok_and(|below| below_root(&below.to_string_lossy()).is_ok_and(|name| name != "."))
         };
         files.disk().entry(path, Links::Keep) == Some(Entry::Other)
