@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use host_files::signals::leave_to_command;
 use script::Interrupt;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
@@ -19,6 +20,7 @@ pub(super) fn catch() -> Result<Interrupt, CommandError> {
     let second = Arc::new(AtomicBool::new(false));
     let register = |signal| {
         // Actions run in the order of their registration: the first signal sets the flag that makes the second final.
+        leave_to_command(signal);
         flag::register_conditional_shutdown(signal, i32::from(SIGNALLED) + signal, second.clone())?;
         flag::register(signal, second.clone())?;
         flag::register_usize(signal, interrupt.cell(), signal as usize)
@@ -32,6 +34,7 @@ pub(super) fn catch() -> Result<Interrupt, CommandError> {
 /// For an interactive terminal: Ctrl-C stops what runs, however often it is pressed, and never the program.
 pub(super) fn catch_each_interrupt() -> std::io::Result<Interrupt> {
     let interrupt = Interrupt::default();
+    leave_to_command(SIGINT);
     flag::register_usize(SIGINT, interrupt.cell(), SIGINT as usize)?;
     Ok(interrupt)
 }

@@ -5,10 +5,14 @@
 
 mod memory;
 #[doc(hidden)]
+pub mod own_command;
+#[doc(hidden)]
 pub mod program;
 mod real;
 #[doc(hidden)]
 pub mod revision;
+#[doc(hidden)]
+pub mod signals;
 
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, Write};

@@ -12,7 +12,9 @@ use std::{env, fmt};
 
 use diagnostics::Diagnostic;
 
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(60);
+use crate::signals::Deferral;
+
+pub const TIME_LIMIT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(4);
 /// Maximum size of what a program prints. [bytes]
 const MAX_OUTPUT: u64 = 256 << 20;
@@ -31,6 +33,8 @@ pub enum Program {
     Helm,
     Kustomize,
     Git,
+    /// The shell that runs the command of `--render`.
+    Shell,
 }
 
 pub struct Call<'a> {
@@ -50,6 +54,7 @@ pub enum ProgramError {
     Missing(Program),
     TooSlow(Program, u64),
     TooLarge(Program),
+    Interrupted(Program),
     Failed(Program, String),
     System(Program, String),
 }
@@ -64,11 +69,13 @@ impl ProgramError {
             ProgramError::Missing(program) => Diagnostic::new(format!("{program} is not on the PATH"))
                 .with_hint(format!("install {}", program.names())),
             ProgramError::TooSlow(program, limit) => {
-                Diagnostic::new(format!("{program} was stopped at the time limit of {limit} s"))
+                let stopped = Diagnostic::new(format!("{program} was stopped at the time limit of {limit} s"));
+                if *program == Program::Shell { stopped.with_hint("--render-timeout raises it") } else { stopped }
             }
             ProgramError::TooLarge(program) => {
                 Diagnostic::new(format!("{program} was stopped, because it printed more than {MAX_OUTPUT} bytes"))
             }
+            ProgramError::Interrupted(program) => Diagnostic::new(format!("{program} was stopped by a signal")),
             ProgramError::Failed(program, why) => Diagnostic::new(format!("{program} fails: {why}")),
             ProgramError::System(program, why) => Diagnostic::new(format!("cannot run {program}: {why}")),
         }
@@ -82,6 +89,7 @@ impl Program {
             Program::Helm => &[&["helm"]],
             Program::Kustomize => &[&["kustomize", "build"], &["kubectl", "kustomize"]],
             Program::Git => &[&["git", "-c", "core.fsmonitor=false"]],
+            Program::Shell => &[&["sh", "-c"], &["cmd", "/C"]],
         }
     }
 
@@ -89,28 +97,31 @@ impl Program {
         Vec::from_iter(self.commands().iter().map(|words| words[0])).join(" or ")
     }
 
-    pub(crate) fn command(self) -> Result<Command, ProgramError> {
+    /// The program with the user's own settings, and so with access to the network.
+    pub fn prepare_command(self) -> Result<Command, ProgramError> {
         let found = self.commands().iter().find_map(|words| Some((on_path(words[0])?, &words[1..])));
         let (path, arguments) = found.ok_or(ProgramError::Missing(self))?;
 
         let mut command = Command::new(path);
-        // kustomize fetches through git, and git itself fetches what a partial clone lacks.
-        command.args(arguments).envs([
-            ("GIT_ALLOW_PROTOCOL", ""),
-            ("GIT_NO_LAZY_FETCH", "1"),
-            ("GIT_OPTIONAL_LOCKS", "0"),
-        ]);
+        // A hook of git gets these, relative to another folder, or for an index that is not the working tree's.
+        command.args(arguments).env_remove("GIT_DIR").env_remove("GIT_WORK_TREE").env_remove("GIT_INDEX_FILE");
+        Ok(command)
+    }
+
+    pub(crate) fn prepare_offline_command(self) -> Result<Command, ProgramError> {
+        let mut command = self.prepare_command()?;
+        // kustomize fetches through git. git itself fetches what a partial clone lacks, and so does the filter of LFS.
+        command.env("GIT_ALLOW_PROTOCOL", "");
+        command.envs([("GIT_NO_LAZY_FETCH", "1"), ("GIT_LFS_SKIP_SMUDGE", "1"), ("GIT_OPTIONAL_LOCKS", "0")]);
         Ok(command)
     }
 
     /// What a command prints. Files take the place of pipes, which would need threads.
-    pub(crate) fn output(self, command: &mut Command, input: &[u8], limit: Duration) -> Result<Vec<u8>, ProgramError> {
+    pub fn output(self, command: &mut Command, input: &[u8], limit: Duration) -> Result<Vec<u8>, ProgramError> {
         let system = |error: io::Error| ProgramError::System(self, error.to_string());
+        let deferral = Deferral::begin();
         let (mut child, outputs) = start(command, input).map_err(system)?;
-        let status = self.wait(&mut child, &outputs, limit).inspect_err(|_| {
-            // It may have ended by now.
-            let _ = child.kill().and_then(|()| child.wait());
-        })?;
+        let status = self.wait(&mut child, &outputs, limit, &deferral).inspect_err(|_| stop(&mut child))?;
 
         let [stdout, stderr] = outputs;
         if status.success() {
@@ -122,7 +133,13 @@ impl Program {
     }
 
     #[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a real program takes real time")]
-    fn wait(self, child: &mut Child, outputs: &[File], limit: Duration) -> Result<ExitStatus, ProgramError> {
+    fn wait(
+        self,
+        child: &mut Child,
+        outputs: &[File],
+        limit: Duration,
+        deferral: &Deferral,
+    ) -> Result<ExitStatus, ProgramError> {
         let began = std::time::Instant::now();
         while began.elapsed() < limit {
             let status = child.try_wait().map_err(|error| ProgramError::System(self, error.to_string()))?;
@@ -130,6 +147,7 @@ impl Program {
                 return Err(ProgramError::TooLarge(self));
             }
             match status {
+                _ if deferral.has_signal() => return Err(ProgramError::Interrupted(self)),
                 Some(status) => return Ok(status),
                 None => std::thread::sleep(POLL),
             }
@@ -140,13 +158,14 @@ impl Program {
 
 impl fmt::Display for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.commands()[0][0])
+        f.write_str(if *self == Program::Shell { "the command of --render" } else { self.commands()[0][0] })
     }
 }
 
 pub(crate) fn run(call: &Call<'_>) -> Result<Vec<u8>, ProgramError> {
     let system = |error: io::Error| ProgramError::System(call.program, error.to_string());
-    let mut command = call.program.command()?;
+    let mut command = call.program.prepare_offline_command()?;
+    let _until_files_are_removed = Deferral::begin();
     let scratch = tempfile::tempdir().map_err(system)?;
     call.files.iter().try_for_each(|(path, content)| copy_into(scratch.path(), path, content)).map_err(system)?;
 
@@ -181,9 +200,20 @@ fn start(command: &mut Command, input: &[u8]) -> io::Result<(Child, [File; 2])> 
     stdin.write_all(input)?;
     stdin.rewind()?;
 
+    // So that the programs which it starts can be stopped with it.
+    #[cfg(unix)]
+    std::os::unix::process::CommandExt::process_group(command, 0);
+
     let outputs = [tempfile::tempfile()?, tempfile::tempfile()?];
     let child = command.stdin(stdin).stdout(outputs[0].try_clone()?).stderr(outputs[1].try_clone()?).spawn()?;
     Ok((child, outputs))
+}
+
+/// The program may have ended by now, so errors mean nothing.
+fn stop(child: &mut Child) {
+    #[cfg(unix)]
+    let _ = rustix::process::kill_process_group(rustix::process::Pid::from_child(child), rustix::process::Signal::KILL);
+    let _ = child.kill().and_then(|()| child.wait());
 }
 
 fn content(mut file: File) -> io::Result<Vec<u8>> {

@@ -1,26 +1,31 @@
 //! The machine's files, with a git repository as it was at a commit. Nothing is checked out.
 //!
-//! What git does not have is the same at every commit: ignored files, submodules, and fetched charts.
+//! A file that git calls unchanged is read from the working tree, where git's filters have already decrypted it. So is
+//! what git does not have: ignored files and fetched charts. A submodule is read at the commit that the base names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
 use std::ops::Bound::{Included, Unbounded};
 use std::path::{Component, Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use diagnostics::Diagnostic;
 
 use crate::program::{Call, Program, ProgramError, TIME_LIMIT};
 use crate::{Disk, Entry, Links, RealDisk, TemporaryFile};
 
-/// The folder into which users fetch charts and other repositories.
+/// The folder into which `wavetank fetch` downloads charts and other repositories.
 pub const FETCHED: &str = ".wavetank";
 /// With a file, so many of the next ones are read, unless they are large: each call of git takes milliseconds.
 const READ_AHEAD: usize = 400;
 /// [bytes]
 const LARGE: u64 = 128 << 10;
 const MAX_LINKS: usize = 40;
+/// The modes that git gives to entries other than plain files.
+const EXECUTABLE: &str = "100755";
+const LINK: &str = "120000";
+const SUBMODULE: &str = "160000";
 
 pub struct Revision {
     pub commit: String,
@@ -28,16 +33,31 @@ pub struct Revision {
     pub root: PathBuf,
     /// Files and folders that are read from the working tree.
     pub unversioned: BTreeSet<PathBuf>,
+    /// The files that differ from the working tree. A folder is a submodule whose two versions cannot be compared.
+    pub changed: BTreeSet<PathBuf>,
     blobs: BTreeMap<PathBuf, Blob>,
     folders: BTreeMap<PathBuf, BTreeSet<OsString>>,
-    contents: Mutex<BTreeMap<String, Vec<u8>>>,
+    contents: Mutex<BTreeMap<PathBuf, Vec<u8>>>,
 }
 
 struct Blob {
     id: String,
-    /// `None` if a partial clone lacks it.
-    size: Option<u64>,
+    /// The working tree of the repository or submodule that has it.
+    repository: Arc<Path>,
     is_link: bool,
+    is_executable: bool,
+    content: Content,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Content {
+    Unchanged,
+    /// With its size. [bytes]
+    Stored(u64),
+    /// The same, but git converts it when it checks it out.
+    Filtered(u64),
+    /// A partial clone lacks it.
+    Missing,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -49,7 +69,6 @@ pub enum RevisionError {
         why: String,
     },
     Unknown(String),
-    Partial(String),
     #[error(transparent)]
     Git(#[from] ProgramError),
 }
@@ -64,9 +83,6 @@ impl RevisionError {
             RevisionError::Unknown(name) => {
                 Diagnostic::new(format!("{name}: no such file or directory, and git knows no such revision"))
                     .with_hint("a clone in CI often has one commit only; fetch the base branch with its history")
-            }
-            RevisionError::Partial(name) => {
-                Diagnostic::new(format!("the clone lacks files of {name}")).with_hint("clone without --filter")
             }
             RevisionError::Git(error) => error.diagnostic(),
         }
@@ -91,44 +107,123 @@ impl Revision {
         let commit = line(&root, &["merge-base", &tip, "HEAD"]).unwrap_or(tip);
 
         let mut revision = Revision {
-            commit,
-            unversioned: BTreeSet::from([root.join(".git")]),
-            root,
+            commit: commit.clone(),
+            root: root.clone(),
+            unversioned: BTreeSet::new(),
+            changed: BTreeSet::new(),
             blobs: BTreeMap::new(),
             folders: BTreeMap::new(),
             contents: Mutex::default(),
         };
-        revision.read_tree()?;
-        if revision.blobs.values().any(|blob| blob.size.is_none()) {
-            return Err(RevisionError::Partial(name.to_owned()));
-        }
-        revision.find_unversioned()?;
+        revision.add_repository(&root.into(), &commit)?;
         revision.index_folders();
         Ok(revision)
     }
 
-    fn read_tree(&mut self) -> Result<(), ProgramError> {
-        for row in line(&self.root, &["ls-tree", "-r", "-l", "-z", &self.commit])?.split('\0') {
-            let Some((about, path)) = row.split_once('\t') else { continue };
-            if let [mode, "blob", id, size] = about.split_whitespace().collect::<Vec<_>>()[..] {
-                let blob = Blob { id: id.to_owned(), size: size.parse().ok(), is_link: mode == "120000" };
-                self.blobs.insert(self.root.join(path), blob);
-            } else {
-                self.unversioned.insert(self.root.join(path));
+    fn add_repository(&mut self, root: &Arc<Path>, commit: &str) -> Result<(), ProgramError> {
+        let mut submodules = BTreeMap::new();
+        for row in list(root, &["ls-tree", "-r", "-z", commit])? {
+            let Some((about, name)) = row.split_once('\t') else { continue };
+            let [mode, _, id] = Vec::from_iter(about.split(' '))[..] else { continue };
+            if mode == SUBMODULE {
+                submodules.insert(root.join(name), Some(id.to_owned()));
+                continue;
+            }
+            let (id, repository, content) = (id.to_owned(), root.clone(), Content::Unchanged);
+            let blob = Blob { id, repository, is_link: mode == LINK, is_executable: mode == EXECUTABLE, content };
+            self.blobs.insert(root.join(name), blob);
+        }
+        self.find_unversioned(root)?;
+
+        let changed = self.find_changed(root, commit)?;
+        // A new submodule has no commit at the base.
+        for path in changed.iter().filter(|path| path.join(".git").exists()) {
+            submodules.entry(path.clone()).or_default();
+        }
+        self.describe_changed(root, &changed)?;
+        self.changed.extend(changed);
+
+        // The files that a sparse checkout leaves out are on neither side.
+        for name in list(root, &["ls-files", "-z", "-t"])?.iter().filter_map(|row| row.strip_prefix("S ")) {
+            if !root.join(name).exists() {
+                self.blobs.remove(&root.join(name));
+            }
+        }
+        submodules.into_iter().try_for_each(|(path, commit)| self.add_submodule(path, commit))
+    }
+
+    fn add_submodule(&mut self, path: PathBuf, commit: Option<String>) -> Result<(), ProgramError> {
+        let find_tree = || match &commit {
+            Some(commit) => line(&path, &["rev-parse", "--verify", &format!("{commit}^{{tree}}")]),
+            None => line(&path, &["hash-object", "-t", "tree", "--stdin"]),
+        };
+        if !path.is_symlink()
+            && path.join(".git").exists()
+            && let Ok(tree) = find_tree()
+        {
+            self.changed.remove(&path);
+            return self.add_repository(&path.into(), &tree);
+        }
+        self.unversioned.insert(path);
+        Ok(())
+    }
+
+    fn find_unversioned(&mut self, root: &Path) -> Result<(), ProgramError> {
+        self.unversioned.insert(root.join(".git"));
+        let others = ["ls-files", "-z", "--others", "--exclude-standard"];
+        for which in [&["--ignored", "--directory"][..], &["--", "*.tgz", &format!("*{FETCHED}/*")]] {
+            for name in list(root, &[&others, which].concat())? {
+                let path = root.join(name.trim_end_matches('/'));
+                if !self.blobs_from(&path).next().is_some_and(|(first, _)| first.starts_with(&path)) {
+                    self.unversioned.insert(path);
+                }
             }
         }
         Ok(())
     }
 
-    fn find_unversioned(&mut self) -> Result<(), ProgramError> {
-        let others = ["ls-files", "-z", "--others", "--exclude-standard"];
-        for which in [&["--ignored", "--directory"][..], &["--", "*.tgz", &format!("*{FETCHED}/*")]] {
-            for name in line(&self.root, &[&others, which].concat())?.split_terminator('\0') {
-                let path = self.root.join(name.trim_end_matches('/'));
-                if !self.blobs_from(&path).next().is_some_and(|(first, _)| first.starts_with(&path)) {
-                    self.unversioned.insert(path);
-                }
+    /// `git diff` would be shorter, but it rewrites the index, and needs the files that a partial clone lacks.
+    fn find_changed(&self, root: &Path, commit: &str) -> Result<BTreeSet<PathBuf>, ProgramError> {
+        let touched = list(root, &["diff-index", "--name-only", "-z", "--ignore-submodules=dirty", commit, "--"])?;
+        let new = list(root, &["ls-files", "-z", "--others", "--exclude-standard"])?;
+        let mut changed = BTreeSet::from_iter(touched.iter().chain(&new).map(|it| root.join(it.trim_end_matches('/'))));
+        changed.retain(|path| !self.is_real(path));
+
+        // git also lists a file that only has a new time.
+        let may_be_same = |name: &&String| {
+            let path = root.join(name);
+            let is_file = path.symlink_metadata().is_ok_and(|about| about.is_file());
+            is_file && self.blobs.get(&path).is_some_and(|blob| !blob.is_link) && !name.contains(['\n', '"'])
+        };
+        let doubtful = Vec::from_iter(touched.iter().filter(may_be_same));
+        let ids = ask_for_each(root, &["hash-object", "--stdin-paths"], &doubtful)?;
+        for (path, id) in doubtful.into_iter().map(|name| root.join(name)).zip(ids) {
+            if self.blobs[&path].id == id {
+                changed.remove(&path);
             }
+        }
+        Ok(changed)
+    }
+
+    fn describe_changed(&mut self, root: &Path, changed: &BTreeSet<PathBuf>) -> Result<(), ProgramError> {
+        let paths = Vec::from_iter(changed.iter().filter(|path| self.blobs.contains_key(*path)));
+        let ids = Vec::from_iter(paths.iter().map(|path| &self.blobs[*path].id));
+        let sizes = ask_for_each(root, &["cat-file", "--batch-check=%(objectsize)"], &ids)?;
+
+        let names: String = paths.iter().map(|path| format!("{}\0", path.display())).collect();
+        let asked = ["check-attr", "-z", "--stdin", "filter", "working-tree-encoding"];
+        let attributes = String::from_utf8_lossy(&run_git(root, &asked, names.as_bytes())?).into_owned();
+        let rows = Vec::from_iter(attributes.split_terminator('\0'));
+        let is_set = |row: &&[&str]| !["unspecified", "unset"].contains(&row[2]);
+        let filtered = BTreeSet::from_iter(rows.chunks_exact(3).filter(is_set).map(|row| Path::new(row[0])));
+
+        for (path, size) in paths.into_iter().zip(sizes) {
+            let blob = self.blobs.get_mut(path).expect("only such paths were asked for");
+            blob.content = match size.parse() {
+                Ok(size) if filtered.contains(&**path) && !blob.is_link => Content::Filtered(size),
+                Ok(size) => Content::Stored(size),
+                Err(_) => Content::Missing,
+            };
         }
         Ok(())
     }
@@ -152,26 +247,60 @@ impl Revision {
         !path.starts_with(&self.root) || path.ancestors().any(|part| self.unversioned.contains(part))
     }
 
+    /// The content of a changed file.
     fn content(&self, path: &Path) -> io::Result<Vec<u8>> {
         let blob = self.blobs.get(path).ok_or(ErrorKind::IsADirectory)?;
         let mut contents = self.contents.lock().unwrap_or_else(PoisonError::into_inner);
-        if !contents.contains_key(&blob.id) {
-            let next = self.blobs_from(path).skip(1).take(READ_AHEAD).map(|(_, next)| next);
-            let next = next.filter(|next| next.size < Some(LARGE) && !contents.contains_key(&next.id));
-            let wanted: Vec<&Blob> = next.chain([blob]).collect();
-            let ids: String = wanted.iter().map(|blob| format!("{}\n", blob.id)).collect();
-
-            // With an empty format, each content stands between two line ends.
-            let output = git(&self.root, &["cat-file", "--batch="], ids.as_bytes()).map_err(io::Error::other)?;
-            let mut rest = &output[..];
-            for blob in wanted {
-                let size = blob.size.expect("a partial clone is refused") as usize;
-                let (framed, after) = rest.split_at_checked(size + 2).ok_or(ErrorKind::UnexpectedEof)?;
-                contents.insert(blob.id.clone(), framed[1..=size].to_vec());
-                rest = after;
-            }
+        if let Some(known) = contents.get(path) {
+            return Ok(known.clone());
         }
-        Ok(contents[&blob.id].clone())
+
+        match blob.content {
+            Content::Unchanged => return RealDisk.read(path, u64::MAX),
+            Content::Missing => {
+                let commit = &self.commit;
+                return Err(io::Error::other(format!("the partial clone lacks it; `git diff {commit}` downloads it")));
+            }
+            Content::Filtered(_) => {
+                let name = path.strip_prefix(&blob.repository).expect("a file is in its repository").display();
+                let arguments = ["cat-file", "--filters", &format!("--path={name}"), &blob.id];
+                contents.insert(path.to_owned(), run_git(&blob.repository, &arguments, &[]).map_err(io::Error::other)?);
+            }
+            Content::Stored(_) => self.read_ahead(path, blob, &mut contents)?,
+        }
+        Ok(contents[path].clone())
+    }
+
+    fn read_ahead(&self, path: &Path, first: &Blob, contents: &mut BTreeMap<PathBuf, Vec<u8>>) -> io::Result<()> {
+        let later = self.changed.range::<Path, _>((Included(path), Unbounded)).take(READ_AHEAD);
+        let describe = |next: &'_ PathBuf| {
+            let blob = self.blobs.get(next).filter(|blob| blob.repository == first.repository)?;
+            let Content::Stored(size) = blob.content else { return None };
+            (next == path || size < LARGE && !contents.contains_key(next)).then(|| (next.clone(), &blob.id, size))
+        };
+        let wanted = Vec::from_iter(later.filter_map(describe));
+        let ids: String = wanted.iter().map(|(_, id, _)| format!("{id}\n")).collect();
+
+        // With an empty format, each content stands between two line ends.
+        let output = run_git(&first.repository, &["cat-file", "--batch="], ids.as_bytes()).map_err(io::Error::other)?;
+        let mut rest = &output[..];
+        for (path, _, size) in wanted {
+            let (framed, after) = rest.split_at_checked(size as usize + 2).ok_or(ErrorKind::UnexpectedEof)?;
+            contents.insert(path, framed[1..=size as usize].to_vec());
+            rest = after;
+        }
+        Ok(())
+    }
+
+    fn is_unchanged(&self, path: &Path) -> bool {
+        self.is_real(path) || self.blobs.get(path).is_some_and(|blob| blob.content == Content::Unchanged)
+    }
+
+    fn read_link(&self, path: &Path) -> io::Result<PathBuf> {
+        if self.is_unchanged(path) && path.is_symlink() {
+            return path.read_link();
+        }
+        Ok(String::from_utf8_lossy(&self.content(path)?).into_owned().into())
     }
 
     fn follow(&self, path: &Path, links: &mut usize) -> io::Result<PathBuf> {
@@ -183,7 +312,7 @@ impl Revision {
                 (Component::ParentDir, _) => real.parent().unwrap_or(&real).to_owned(),
                 (_, Some(blob)) if blob.is_link => {
                     *links = links.checked_sub(1).ok_or_else(|| io::Error::other("too many links"))?;
-                    self.follow(&real.join(&*String::from_utf8_lossy(&self.content(&next)?)), links)?
+                    self.follow(&real.join(self.read_link(&next)?), links)?
                 }
                 (_, blob) if blob.is_some() || self.folders.contains_key(&next) => next,
                 _ if self.is_real(&next) => next.canonicalize()?,
@@ -197,7 +326,7 @@ impl Revision {
 impl Disk for Revision {
     fn read(&self, path: &Path, maximum: u64) -> io::Result<Vec<u8>> {
         let path = self.resolve(path)?;
-        if self.is_real(&path) {
+        if self.is_unchanged(&path) {
             return RealDisk.read(&path, maximum);
         }
         let mut content = self.content(&path)?;
@@ -230,7 +359,13 @@ impl Disk for Revision {
         };
         match self.blobs.get(&path) {
             Some(blob) if blob.is_link => Some(Entry::Other),
-            Some(blob) => Some(Entry::File { bytes: blob.size?, executable: false }),
+            Some(Blob { content, is_executable, .. }) => match *content {
+                Content::Unchanged => RealDisk.entry(&path, links),
+                Content::Missing => Some(Entry::File { bytes: 0, executable: *is_executable }),
+                Content::Stored(bytes) | Content::Filtered(bytes) => {
+                    Some(Entry::File { bytes, executable: *is_executable })
+                }
+            },
             None if self.is_real(&path) => RealDisk.entry(&path, links),
             None => self.folders.contains_key(&path).then_some(Entry::Folder),
         }
@@ -269,13 +404,22 @@ impl Disk for Revision {
     }
 }
 
-fn git(folder: &Path, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, ProgramError> {
-    let mut command = Program::Git.command()?;
-    // A hook gets these, relative to another folder, or for an index that is not the working tree's.
-    command.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE").env_remove("GIT_INDEX_FILE");
+pub(crate) fn run_git(folder: &Path, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, ProgramError> {
+    let mut command = Program::Git.prepare_offline_command()?;
     Program::Git.output(command.arg("-C").arg(folder).args(arguments), input, TIME_LIMIT)
 }
 
 fn line(folder: &Path, arguments: &[&str]) -> Result<String, ProgramError> {
-    Ok(String::from_utf8_lossy(&git(folder, arguments, &[])?).trim_end_matches('\n').to_owned())
+    Ok(String::from_utf8_lossy(&run_git(folder, arguments, &[])?).trim_end_matches('\n').to_owned())
+}
+
+/// The output of a command with `-z`.
+fn list(folder: &Path, arguments: &[&str]) -> Result<Vec<String>, ProgramError> {
+    Ok(line(folder, arguments)?.split_terminator('\0').map(str::to_owned).collect())
+}
+
+/// The output of a command that prints a line for each line of its input.
+fn ask_for_each(folder: &Path, arguments: &[&str], lines: &[&String]) -> Result<Vec<String>, ProgramError> {
+    let input: String = lines.iter().map(|line| format!("{line}\n")).collect();
+    Ok(String::from_utf8_lossy(&run_git(folder, arguments, input.as_bytes())?).lines().map(str::to_owned).collect())
 }
