@@ -113,6 +113,7 @@ impl ClusterOptions {
         paths: &[PathBuf],
         meter: &Arc<Meter>,
     ) -> Result<Cluster, CommandError> {
+        rendered.expect_usual_sizes()?;
         let saved = if paths.is_empty() || !rendered.unrendered.is_empty() {
             rendered.saved()?
         } else {

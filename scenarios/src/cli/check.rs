@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use artifacts::{Output, Place, Source, Written, writer};
 use change::Proposal;
@@ -16,7 +17,8 @@ use check::review::Review;
 use check::survey::CheckError;
 use clap::{Args, ValueEnum};
 use inputs::files::{PROJECT_FILE, UserFiles};
-use inputs::render::Rendered;
+use inputs::render::{Commands, Rendered, hide_credentials};
+use simulation::duration::{self, Nanos};
 use simulation::number::counted;
 use simulation::project::ProjectFile;
 use sweep::seeds::SeedList;
@@ -52,6 +54,7 @@ as remedy.yaml.
 
 Examples:
   wavetank check --base origin/main --fail-on degraded
+  wavetank check --base origin/main --render 'helmfile -e prod template'
   wavetank check deploy/ --accept \"known issue, fix planned\"
   wavetank check cluster.yaml
   wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/fixed
@@ -87,6 +90,16 @@ pub(super) struct CheckArgs {
     /// worse counts. Also fails if nothing could be evaluated, or a changed object could not
     #[arg(long, value_name = "VERDICT", value_parser = asking::harmful)]
     fail_on: Option<Level>,
+    /// Whether what could not be evaluated fails --fail-on [default: from wavetank.toml, or fail]
+    #[arg(long, value_name = "RULE")]
+    not_judged: Option<NotJudged>,
+    /// Take the manifests from the output of this shell command, which runs in a copy of your repository; with --base,
+    /// also in a copy of the base. May be repeated, as for several environments
+    #[arg(long, value_name = "COMMAND", conflicts_with = "filename")]
+    render: Vec<String>,
+    /// Time limit of each run of that command
+    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = duration::parse, requires = "render")]
+    render_timeout: Nanos,
     /// Accept the findings as a baseline: add an exception with this reason for each to wavetank.toml
     #[arg(long, value_name = "REASON", value_parser = reason, conflicts_with_all = ["fail_on", "strict"])]
     accept: Option<String>,
@@ -130,6 +143,14 @@ enum Added {
     Pass,
     /// Count them
     Fail,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum NotJudged {
+    /// Exit with code 1
+    Fail,
+    /// Only report it
+    Warn,
 }
 
 fn reason(text: &str) -> Result<String, &'static str> {
@@ -259,6 +280,7 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> CommandResult {
         base: &args.base,
         deleted: &args.deletions().0,
         namespace: args.namespace.as_deref(),
+        commands: Commands { lines: &args.render, limit: Duration::from_nanos(args.render_timeout) },
     })?;
     let mut out = match &args.out {
         Some(named) => named.clone(),
@@ -298,6 +320,7 @@ fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Rev
         Some(seeds) => asking::chosen_seeds(args.seed, seeds),
         None => vec![args.seed.or(inputs.project.seed()).unwrap_or(1)],
     };
+    let project_warns = inputs.project.warns_of_not_judged()?;
     let mut tasks = Vec::new();
     for environment in &inputs.environments {
         let mut cluster = args.cluster.cluster(inputs, environment, meter)?;
@@ -315,7 +338,12 @@ fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Rev
         }
     }
     let before = inputs.base_project.as_ref().map(ProjectFile::policy);
-    Ok(Review::of(checks, inputs.revision.clone(), inputs.project.policy(), before))
+    let mut review = Review::of(checks, inputs.revision.clone(), inputs.project.policy(), before);
+    review.warns_of_not_judged = args.not_judged.map_or(project_warns, |rule| rule == NotJudged::Warn);
+    if project_warns && inputs.base_project.as_ref().is_some_and(|old| old.warns_of_not_judged() != Ok(true)) {
+        review.added_exceptions.push(format!("what is not judged no longer fails the check ({PROJECT_FILE})"));
+    }
+    Ok(review)
 }
 
 fn write(
@@ -336,7 +364,7 @@ fn write(
     ];
     let mut output = Output::open(&Place::folder(out.to_owned()), FILES)?;
     for (name, content) in FILES.files.iter().zip(contents).filter(|(_, content)| !content.is_empty()) {
-        output.add(name, |out| out.write_all(content.as_bytes()));
+        output.add(name, |out| out.write_all(hide_credentials(&content).as_bytes()));
     }
     Ok(output.finish())
 }

@@ -1,11 +1,14 @@
 //! Printing: results go to standard output, errors and progress to standard error.
 
+use std::borrow::Cow;
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
+use inputs::render::hide_credentials;
 use script::{Run, Watcher};
 use simulation::duration;
 use simulation::number::with_commas;
@@ -17,9 +20,15 @@ use super::error::{CommandError, ErrorKind};
 
 /// The first error while writing to standard output.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
+static HIDES_CREDENTIALS: AtomicBool = AtomicBool::new(false);
 
 /// Prints to standard output.
 pub(super) fn print(text: &str) {
+    print_verbatim(&filter(text));
+}
+
+/// The same without the filter for credentials, for a script that is to be run.
+pub(super) fn print_verbatim(text: &str) {
     let mut out = io::stdout().lock();
     note_failure(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
 }
@@ -45,7 +54,16 @@ pub(super) fn unwritten() -> Option<&'static str> {
 
 /// Prints an error, a warning or a note to standard error, as whole lines.
 pub(super) fn write_stderr(text: &str) {
-    let _ = writeln!(io::stderr().lock(), "{}", text.trim_end_matches('\n'));
+    let _ = writeln!(io::stderr().lock(), "{}", filter(text).trim_end_matches('\n'));
+}
+
+/// From now on, all that is printed passes the filter for credentials.
+pub(super) fn start_hiding_credentials() {
+    HIDES_CREDENTIALS.store(true, Ordering::Relaxed);
+}
+
+fn filter(text: &str) -> Cow<'_, str> {
+    if HIDES_CREDENTIALS.load(Ordering::Relaxed) { hide_credentials(text).into() } else { text.into() }
 }
 
 /// Prints notes and errors about written files to standard error; returns the exit code.

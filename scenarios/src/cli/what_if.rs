@@ -224,7 +224,7 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
                 "warning: the script's folder is outside of the project, so its verdict ignores wavetank.toml",
             );
         }
-        print(&text);
+        super::terminal::print_verbatim(&text);
         return Ok(FINE);
     }
 

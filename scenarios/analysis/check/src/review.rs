@@ -27,6 +27,8 @@ pub struct Review {
     /// Exceptions and statements about workloads that come with the change, in words.
     pub added_exceptions: Vec<String>,
     pub unused_exceptions: Vec<Exception>,
+    /// Whether what is not judged passes the gate.
+    pub warns_of_not_judged: bool,
 }
 
 impl Review {
@@ -52,7 +54,15 @@ impl Review {
         unused_exceptions.retain(|_| checks[0].interrupted.is_none());
         keep_common_warnings(&mut checks, &unused_exceptions);
 
-        Review { worst: checks.remove(0), other_environments: checks, base, added_exceptions, unused_exceptions }
+        let worst = checks.remove(0);
+        Review {
+            worst,
+            other_environments: checks,
+            base,
+            added_exceptions,
+            unused_exceptions,
+            warns_of_not_judged: false,
+        }
     }
 
     pub fn checks(&self) -> impl Iterator<Item = &Check> {
@@ -61,15 +71,24 @@ impl Review {
 
     /// Whether it fails a gate at this level.
     pub fn fails(&self, limit: Level) -> bool {
-        self.checks().any(|check| check.level >= limit) || self.lacks_coverage()
+        self.checks().any(|check| check.level >= limit)
+            || self.has_objections()
+            || self.has_gaps() && !self.warns_of_not_judged
     }
 
-    /// Whether nothing was judged, or a changed object was not, and the team has not accepted that.
+    /// Whether some of the change was not tried as its author meant it, and the team has not accepted that.
     pub fn lacks_coverage(&self) -> bool {
-        // An object that was refused, or has lost a field, was not tried as its author meant it.
-        let has_objections = self.checks().flat_map(|check| &check.change).any(|it| it.has_objections());
-        has_objections
-            || self.checks().all(|check| check.coverage.fails_gate() && !check.is_untouched())
+        self.has_objections() || self.has_gaps()
+    }
+
+    /// Whether an object was refused, or has lost a field.
+    fn has_objections(&self) -> bool {
+        self.checks().flat_map(|check| &check.change).any(|it| it.has_objections())
+    }
+
+    /// Whether nothing was judged, or a changed object was not.
+    pub(crate) fn has_gaps(&self) -> bool {
+        self.checks().all(|check| check.coverage.fails_gate() && !check.is_untouched())
             || self.checks().any(Check::misses_change)
     }
 

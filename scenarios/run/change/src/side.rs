@@ -129,6 +129,6 @@ pub fn describe_unrendered(missing: &Unrendered) -> Unjudged {
     let who = Subject { kind: kind.to_owned(), namespace: namespace.to_owned(), name };
     let add = missing.command.as_ref().map_or_else(String::new, |command| format!("run `{command}`"));
     let mut unjudged = Unjudged::new(who, &missing.why, add);
-    unjudged.is_workload = true;
+    unjudged.is_workload = missing.may_have_pods;
     unjudged
 }

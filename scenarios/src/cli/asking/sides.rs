@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use host_files::revision::Revision;
 use inputs::files::UserFiles;
-use inputs::render::{self, Base, Compared, Rendered};
+use inputs::render::{self, AtRevision, Base, Commands, Compared, Rendered};
 use simulation::project::ProjectFile;
 use simulation::saved_cluster::is_standard_input;
 use what_if::cluster::Cluster;
@@ -27,6 +27,8 @@ pub(in crate::cli) struct Named<'a> {
     pub base: &'a [PathBuf],
     pub deleted: &'a [PathBuf],
     pub namespace: Option<&'a str>,
+    /// If there are any, they print the change. Without a cluster and a base, they print the cluster.
+    pub commands: Commands<'a>,
 }
 
 pub(in crate::cli) struct Inputs {
@@ -67,20 +69,29 @@ impl ClusterOptions {
     fn without_base(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
         let files = UserFiles::real();
         mix_ups::expect_manifests(named.change)?;
-        let origin = self.origin(&[named.paths, named.cluster].concat())?;
+        let paths = [named.paths, named.cluster].concat();
+        let has_commands = !named.commands.lines.is_empty();
+        let origin =
+            if has_commands && paths.is_empty() { self.origin_in(Path::new("."), &[]) } else { self.origin(&paths) }?;
         let options = self.charts.options(&[&origin.paths, named.change, named.deleted].concat(), named.namespace)?;
 
-        let environments = if named.change.is_empty() && origin.is_named {
-            let alone = |(name, cluster)| Environment { name, cluster, before: None, after: None };
+        let alone = |(name, cluster)| Environment { name, cluster, before: None, after: None };
+        let environments = if has_commands && !origin.is_named {
+            named.commands.render(&files, &options)?.into_iter().map(alone).collect()
+        } else if named.change.is_empty() && !has_commands && origin.is_named {
             render::all(&files, &origin.paths, &options)?.into_iter().map(alone).collect()
         } else {
             let cluster = origin.render(&options, named.change)?;
             let upgrading = options.upgrading(&cluster);
             let with_cluster = |(name, after)| {
-                let after = Some(after).filter(|_| !named.change.is_empty());
+                let after = Some(after).filter(|_| has_commands || !named.change.is_empty());
                 Environment { name, cluster: cluster.clone(), before: None, after }
             };
-            render::all(&files, named.change, &upgrading)?.into_iter().map(with_cluster).collect()
+            let changes = match has_commands {
+                true => named.commands.render(&files, &upgrading)?,
+                false => render::all(&files, named.change, &upgrading)?,
+            };
+            changes.into_iter().map(with_cluster).collect()
         };
         Ok(Inputs { environments, ..origin.inputs(&options) })
     }
@@ -91,6 +102,11 @@ impl ClusterOptions {
         let (cluster, manifests): (Vec<PathBuf>, Vec<PathBuf>) = named.paths.iter().cloned().partition(is_cluster);
         let cluster = [&cluster, named.cluster].concat();
         let mut manifests = [&manifests, named.change].concat();
+        let has_commands = !named.commands.lines.is_empty();
+        if let Some(path) = manifests.iter().find(|path| has_commands && *path != Path::new(".")) {
+            let why = format!("{} is no saved cluster, and the manifests come from --render", path.display());
+            return Err(CommandError::user(why).with_hint("name the path in the command of --render instead"));
+        }
 
         // The project is that of a saved cluster, if it has one.
         let mut folders = cluster.iter().chain(&manifests).map(|path| nearest_folder(&files, path));
@@ -99,7 +115,7 @@ impl ClusterOptions {
         // A project that names manifests describes what is changed, not a cluster.
         if !origin.is_named && !origin.paths.iter().any(is_cluster) {
             let listed = std::mem::take(&mut origin.paths);
-            if manifests.is_empty() && listed.iter().all(|path| origin.project.is_like_named(path)) {
+            if manifests.is_empty() && !has_commands && listed.iter().all(|path| origin.project.is_like_named(path)) {
                 manifests = listed;
             }
         }
@@ -113,18 +129,18 @@ impl ClusterOptions {
         let saved = cluster.as_ref().filter(|cluster| cluster.has_saved_cluster());
         let options = saved.map_or_else(|| options.clone(), |saved| options.upgrading(saved));
         let compared = match revision(&files, named, &manifests[0])? {
+            None if has_commands => return Err(CommandError::user("with --render, --base must be a git revision")),
             None => render::compare(&files, &manifests, &Base::Paths(named.base), &options)?,
             Some(revision) => {
                 inputs.revision = Some(format!("{} ({})", named.base[0].display(), &revision.commit[..SHORT_COMMIT]));
-                let unversioned = revision.unversioned.clone();
+                let (unversioned, changed) = (revision.unversioned.clone(), revision.changed.clone());
                 let old = UserFiles::on(revision);
                 inputs.base_project = Some(base_project(&old, &files.resolved(&folder)));
-                render::compare(
-                    &files,
-                    &manifests,
-                    &Base::Revision { files: &old, unversioned: &unversioned },
-                    &options,
-                )?
+                let base = AtRevision { files: &old, unversioned: &unversioned, changed: &changed };
+                match has_commands {
+                    true => named.commands.compare(&files, &base, &options)?,
+                    false => render::compare(&files, &manifests, &Base::Revision(base), &options)?,
+                }
             }
         };
 

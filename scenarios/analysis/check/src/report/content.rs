@@ -161,7 +161,9 @@ fn gaps(review: &Review, check: &Check, maximum: usize) -> Vec<Block> {
         ("Exceptions that match nothing in these failures", once(unused.collect())),
         ("Warnings", short_of_pods(check).into_iter().chain(check.warnings.iter().cloned()).collect()),
     ];
-    sections.into_iter().flat_map(|(heading, lines)| section(heading, list(lines, maximum))).collect()
+    // No part of a change that is not judged may be left to "and 3 more".
+    let of_change = check.coverage.not_judged.iter().filter(|one| one.is_changed).count().min(FOLDED_ROWS);
+    sections.into_iter().flat_map(|(heading, lines)| section(heading, list(lines, maximum.max(of_change)))).collect()
 }
 
 fn short_of_pods(check: &Check) -> Option<String> {

@@ -23,7 +23,9 @@ pub(super) fn headline(review: &Review, check: &Check) -> String {
         None => of_failures(check),
     };
     let environment = (!review.other_environments.is_empty()).then(|| environment(check));
-    let parts = [check.interrupted.clone(), Some(verdict), Some(check.coverage.line()), environment];
+    let is_warning = review.warns_of_not_judged && review.has_gaps() && check.coverage.fails_gate();
+    let warning = is_warning.then(|| "Warning: what is not judged does not fail this check, so review it.".to_owned());
+    let parts = [check.interrupted.clone(), Some(verdict), Some(check.coverage.line()), warning, environment];
     Vec::from_iter(parts.into_iter().flatten()).join(" ")
 }
 

@@ -47,6 +47,7 @@ impl ChangeReader {
 
     /// The same for files that are rendered already.
     pub fn to_side(&self, rendered: &Rendered) -> Result<Side, QuestionError> {
+        rendered.expect_usual_sizes().map_err(|why| QuestionError::Unreadable(why.to_string()))?;
         let saved = rendered.saved().map_err(QuestionError::Unreadable)?;
         let namespace = self.rendering.namespace.as_deref().or(self.usual_namespace.as_deref());
         Ok(Side::with_hidden_secrets(rendered, &saved, namespace))

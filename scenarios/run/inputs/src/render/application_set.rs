@@ -1,13 +1,13 @@
 //! The Applications that an ApplicationSet of Argo CD makes from lists, and from the folders and files of a repository.
 //!
-//! Models: Argo CD's operator manual: the generators List, Git and Matrix.
-//! Left out, with an error: generators that ask a cluster or a server, selectors, and functions in templates.
+//! Models: Argo CD's operator manual: the generators List, Git, Matrix, and Clusters for the local cluster.
+//! Left out, with an error: generators that ask a server, selectors, and functions in templates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use api::json::{list, namespace, scalar, text};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::argo::glob;
 use super::delivery::{Following, Repository};
@@ -43,7 +43,7 @@ pub(super) fn applications(following: &mut Following<'_>) -> Result<Rendered, Re
 }
 
 fn unknown(what: &str) -> RenderError {
-    RenderError::Unsupported(format!("wavetank cannot evaluate {what}; save the output of `argocd appset generate`"))
+    RenderError::Unsupported(format!("wavetank cannot evaluate {what}; use --render, as with `argocd appset generate`"))
 }
 
 fn generate(following: &mut Following<'_>, generator: &Value) -> Result<Vec<Parameters>, RenderError> {
@@ -55,6 +55,13 @@ fn generate(following: &mut Following<'_>, generator: &Value) -> Result<Vec<Para
 
     match (&fields[..], list(generator, "/matrix/generators")) {
         (["list"], _) => Ok(list(generator, "/list/elements").iter().map(|element| flat(element, "")).collect()),
+        (["clusters"], _) if generator["clusters"]["selector"].is_null() => {
+            following.found.note("the generator clusters is assumed to find only the cluster of Argo CD".to_owned());
+            let server = "https://kubernetes.default.svc";
+            let mut local = flat(&json!({"name": "in-cluster", "nameNormalized": "in-cluster", "server": server}), "");
+            local.extend(flat(&filled(&generator["clusters"]["values"], &local)?, "values"));
+            Ok(vec![local])
+        }
         (["git"], _) => git(following, &generator["git"]),
         (["matrix"], [first, second]) => {
             let mut all = Vec::new();

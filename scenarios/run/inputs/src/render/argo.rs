@@ -1,24 +1,31 @@
 //! What an Application of Argo CD deploys.
 //!
-//! Models: Argo CD's user guide: Helm, Kustomize, Directory, Multiple Sources.
-//! Left out, with an error: plugins, Jsonnet, `fileParameters`, `.argocd-source.yaml`.
+//! Models: Argo CD's user guide: Helm, Kustomize, Directory, Multiple Sources, Build Environment.
+//! Left out, with an error: plugins that do more than decrypt, Jsonnet, `fileParameters`, `.argocd-source.yaml`.
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use api::json::{list, name, scalar_at, strings, text};
-use regex::Regex;
+use regex::{Captures, Regex};
 use serde_json::{Value, json};
 
 use super::charts::{self, Wanted, is_chart};
 use super::delivery::{Following, Repository, without_schedule};
 use super::error::RenderError;
-use super::helm::{HelmCall, Values};
+use super::helm::{HelmCall, KUBERNETES, Values};
 use super::kustomize;
-use super::layers::kustomization_in;
+use super::layers::{describe_skipped_plugin, is_decrypting, kustomization_in};
 use super::plain::{MANIFESTS, manifests};
 use super::rendered::{Rendered, Unrendered, or};
-use super::tree::{Tree, digest, has_extension, join, relative, with_slashes};
+use super::tree::{Digest, Tree, digest, has_extension, join, relative, with_slashes};
 use crate::files::Role;
+
+/// Stands for the commit that is deployed. It is the same before and after a change.
+const REVISION: &str = "abcdef0123456789abcdef0123456789abcdef01";
+const SKIP: &str = "+argocd:skip-file-rendering";
+
+static VARIABLE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\$(\$|\w+|\{\w+\})").expect("it is valid"));
 
 pub(super) fn application(following: &mut Following<'_>) -> Result<Rendered, RenderError> {
     let spec = &following.object.value["spec"];
@@ -42,7 +49,7 @@ pub(super) fn application(following: &mut Following<'_>) -> Result<Rendered, Ren
     }
     rendered.fill_namespace(text(spec, "/destination/namespace"));
 
-    if let Some(error) = errors.into_iter().reduce(RenderError::and) {
+    if let Some(error) = errors.into_iter().next() {
         if rendered.objects.is_empty() {
             return Err(error);
         }
@@ -69,14 +76,43 @@ fn of_source(following: &mut Following<'_>, source: &Value) -> Result<Rendered, 
     }
 
     if source["plugin"].is_object() {
-        unsupported(following.tree, &folder, "a plugin")
-    } else if is_chart(&following.tree.files, &folder) && source["kustomize"].is_null() {
+        // Its parameters may be values for helm.
+        let plugin = text(source, "/plugin/name");
+        if !is_decrypting(plugin) || source["plugin"].as_object().is_some_and(|fields| fields.len() > 1) {
+            return unsupported(following.tree, &folder, "a plugin");
+        }
+        following.found.note(describe_skipped_plugin(plugin));
+    }
+
+    let has_kustomization = kustomization_in(following.tree, &folder).is_some();
+    let prefers_chart = source["helm"].is_object() || !has_kustomization && source["kustomize"].is_null();
+    if prefers_chart && is_chart(&following.tree.files, &folder) {
         release(following, source, Some(&folder))?.render(following.tree, &folder)
-    } else if kustomization_in(following.tree, &folder).is_some() {
-        kustomize::build(following.tree, &folder, &edits(&source["kustomize"]))
+    } else if has_kustomization {
+        let edits = edits(&source["kustomize"], &|text| fill_variables(text, &following.object.value, source));
+        kustomize::build(following.tree, &folder, &edits)
     } else {
         directory(following.tree, &folder, &source["directory"])
     }
+}
+
+/// Argo CD's build environment. Any other variable is empty.
+fn fill_variables(written: &str, application: &Value, source: &Value) -> String {
+    let evaluate = |found: &Captures<'_>| match found[1].trim_matches(['{', '}']) {
+        "$" => "$".to_owned(),
+        "KUBE_VERSION" => KUBERNETES.to_owned(),
+        "ARGOCD_APP_NAME" => name(application).to_owned(),
+        "ARGOCD_APP_NAMESPACE" => scalar_at(application, "/spec/destination/namespace"),
+        "ARGOCD_APP_PROJECT_NAME" => scalar_at(application, "/spec/project"),
+        "ARGOCD_APP_REVISION" => REVISION.to_owned(),
+        "ARGOCD_APP_REVISION_SHORT" => REVISION[..7].to_owned(),
+        "ARGOCD_APP_REVISION_SHORT_8" => REVISION[..8].to_owned(),
+        "ARGOCD_APP_SOURCE_PATH" => scalar_at(source, "/path"),
+        "ARGOCD_APP_SOURCE_REPO_URL" => scalar_at(source, "/repoURL"),
+        "ARGOCD_APP_SOURCE_TARGET_REVISION" => scalar_at(source, "/targetRevision"),
+        _ => String::new(),
+    };
+    VARIABLE.replace_all(written, evaluate).into_owned()
 }
 
 fn locate(following: &mut Following<'_>, source: &Value, path: &str) -> Result<PathBuf, RenderError> {
@@ -89,7 +125,7 @@ fn unsupported(tree: &mut Tree, folder: &Path, what: &str) -> Result<Rendered, R
     for file in tree.below(folder, &|_| true)?.iter().filter(|file| !has_extension(file, &["md"])) {
         tree.bytes(file, Role::Argument)?;
     }
-    Err(RenderError::Unsupported(format!("it uses {what}; render it yourself, and name the result")))
+    Err(RenderError::Unsupported(format!("it uses {what}; name a command that renders it with --render")))
 }
 
 /// `folder` is that of a chart in a git repository.
@@ -103,9 +139,20 @@ fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>)
     }
 
     let is_optional = helm["ignoreMissingValueFiles"] == true;
-    for file in strings(helm, "/valueFiles") {
+    let fill = |text: &str| fill_variables(text, &object.value, source);
+    for written in strings(helm, "/valueFiles") {
+        // The first part may name another source.
+        let (start, rest) = written.split_at(written.find('/').filter(|_| written.starts_with('$')).unwrap_or(0));
+        let file = &if start.contains("ARGOCD_") { fill(written) } else { format!("{start}{}", fill(rest)) };
+        if let Some(encrypted) = file.strip_prefix("secrets").and_then(|rest| rest.rsplit(['?', ':']).next())
+            && file.contains("://")
+        {
+            following.found.note(describe_skipped_plugin("helm-secrets"));
+            following.tree.log.extend(folder.map(|folder| (join(folder, encrypted), Digest::default())));
+            continue;
+        }
         match values_file(following, source, folder, file) {
-            Ok(None) => release.values.push(Values::InChart { name: file.to_owned(), is_optional }),
+            Ok(None) => release.values.push(Values::InChart { name: file.clone(), is_optional }),
             Ok(Some(path)) if is_optional && !following.tree.files.has(&path) => {}
             Ok(Some(path)) => release.add_file(following.tree, &path)?,
             Err(error) if is_optional => following.found.note(format!("{}: {error}", object.title())),
@@ -119,7 +166,7 @@ fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>)
     }
     for parameter in list(helm, "/parameters") {
         let flag = if parameter["forceString"] == true { "--set-string" } else { "--set" };
-        let value = scalar_at(parameter, "/value");
+        let value = fill(&scalar_at(parameter, "/value"));
         let value = if value.starts_with('{') { value } else { value.replace("\\,", ",").replace(',', "\\,") };
         release.flags.push(format!("{flag}={}={value}", text(parameter, "/name")));
     }
@@ -127,6 +174,7 @@ fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>)
         release.remedy_file = Some(object.origin.file.clone());
     }
     release.flags.extend(strings(helm, "/apiVersions").iter().map(|it| format!("--api-versions={it}")));
+    release.flags.extend(helm["kubeVersion"].as_str().map(|version| format!("--kube-version={version}")));
     Ok(release)
 }
 
@@ -137,7 +185,7 @@ fn values_file(
     folder: Option<&Path>,
     file: &str,
 ) -> Result<Option<PathBuf>, RenderError> {
-    let missing = || RenderError::NotOnDisk { what: format!("the file {file}"), command: None };
+    let missing = || RenderError::NotOnDisk { what: format!("the file {file}"), is_remote: false };
     if file.contains("://") {
         return Err(missing());
     }
@@ -150,7 +198,7 @@ fn values_file(
         .transpose()
 }
 
-fn edits(options: &Value) -> Value {
+fn edits(options: &Value, fill: &dyn Fn(&str) -> String) -> Value {
     let same = ["namePrefix", "nameSuffix", "namespace", "commonAnnotations", "patches", "components"];
     let mut edits: Value = same.into_iter().map(|field| (field, options[field].clone())).collect();
 
@@ -159,9 +207,10 @@ fn edits(options: &Value) -> Value {
         json!({"name": it["name"], "count": count.parse::<i64>().map_or(json!(count), Value::from)})
     };
     edits["replicas"] = list(options, "/replicas").iter().map(replicas).collect();
-    edits["images"] = strings(options, "/images").into_iter().map(image).collect();
+    edits["images"] = strings(options, "/images").into_iter().map(|it| image(&fill(it))).collect();
+    let labels = options["commonLabels"].as_object().into_iter().flatten();
     edits["labels"] = json!([{
-        "pairs": options["commonLabels"],
+        "pairs": Value::from_iter(labels.map(|(key, value)| (key.clone(), fill(text(value, ""))))),
         "includeSelectors": options["labelWithoutSelector"] != true,
         "includeTemplates": options["labelIncludeTemplates"] == true,
     }]);
@@ -189,7 +238,10 @@ fn directory(tree: &mut Tree, folder: &Path, options: &Value) -> Result<Rendered
         } else if has_extension(&file, &["jsonnet"]) {
             return unsupported(tree, folder, "Jsonnet");
         } else if has_extension(&file, &MANIFESTS) {
-            rendered.append(manifests(&tree.text(&file, Role::SavedCluster)?, &tree.shown(&file))?);
+            let content = tree.text(&file, Role::SavedCluster)?;
+            if !content.contains(SKIP) {
+                rendered.append(manifests(&content, &tree.shown(&file))?);
+            }
         }
     }
     Ok(rendered)

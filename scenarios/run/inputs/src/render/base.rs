@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::accounting::{ChangedFile, Side, add_unread, compare_folders, is_silent};
 use super::discovery::{Candidate, Discovery, Reading, into_units};
 use super::environments::{self, Compared};
 use super::error::RenderError;
@@ -16,12 +17,34 @@ const FEW_CHARTS: usize = 8;
 /// Where the manifests are as they were before a change.
 pub enum Base<'a> {
     Paths(&'a [PathBuf]),
-    /// At the same paths of other files. `unversioned` is what both have from the working tree.
-    Revision {
-        files: &'a UserFiles,
-        unversioned: &'a BTreeSet<PathBuf>,
-    },
+    Revision(AtRevision<'a>),
 }
+
+/// The manifests are at the same paths of other files.
+pub struct AtRevision<'a> {
+    pub files: &'a UserFiles,
+    /// What both sides have from the working tree.
+    pub unversioned: &'a BTreeSet<PathBuf>,
+    /// The paths that git calls changed.
+    pub changed: &'a BTreeSet<PathBuf>,
+}
+
+impl AtRevision<'_> {
+    pub(super) fn open_tree(&self, new: &mut Tree, paths: &[PathBuf]) -> Tree {
+        new.unversioned.clone_from(self.unversioned);
+        let mut old = Tree::named(self.files, paths);
+        old.unversioned.clone_from(self.unversioned);
+        old.open(&new.root);
+        old
+    }
+
+    pub(super) fn list_changed(&self) -> Vec<ChangedFile> {
+        self.changed.iter().map(|path| [path.clone(), path.clone()]).collect()
+    }
+}
+
+/// A chart with a file of values that the change leaves as it is, before and after the change.
+type Spare = (Option<Candidate>, Candidate);
 
 /// The environments that the change touches; at least one.
 pub fn compare(
@@ -34,11 +57,8 @@ pub fn compare(
     let absolute: Vec<PathBuf> = paths.iter().map(|path| new.absolute(path)).collect();
     let (mut old, earlier, reading) = match base {
         Base::Paths(earlier) => (Tree::named(files, earlier), earlier.to_vec(), Reading::Manifests),
-        Base::Revision { files, unversioned } => {
-            new.unversioned.clone_from(unversioned);
-            let mut old = Tree::named(files, &absolute);
-            old.unversioned.clone_from(unversioned);
-            old.open(&new.root);
+        Base::Revision(revision) => {
+            let old = revision.open_tree(&mut new, &absolute);
             let earlier = absolute.iter().map(|path| earlier_path(&old, &new, path)).collect::<Result<_, _>>()?;
             (old, earlier, Reading::Repository)
         }
@@ -50,66 +70,126 @@ pub fn compare(
     let moves: Vec<_> =
         absolute.iter().zip(&earlier).map(|(now, before)| (now.clone(), old.absolute(before))).collect();
     let (old_options, mut notes) = earlier_options(&old, &new, options, &moves);
+    let is_folder_pair = |(now, before): &&(PathBuf, PathBuf)| files.has_folder(now) && files.has_folder(before);
+    let changed = match base {
+        Base::Revision(revision) => revision.list_changed(),
+        Base::Paths(_) => {
+            let pairs = moves.iter().filter(is_folder_pair).filter(|_| paths.len() == earlier.len());
+            pairs.flat_map(|(now, before)| compare_folders([&old, &new], [before, now])).collect()
+        }
+    };
     let is_revision = reading == Reading::Repository;
     let present = |tree: &Tree, paths: &[PathBuf]| {
         Vec::from_iter(paths.iter().filter(|it| !is_revision || tree.files.has(it)).cloned())
     };
 
-    let mut after = Discovery { tree: &mut new, options, reading, is_base: false };
-    let mut before = Discovery { tree: &mut old, options: &old_options, reading, is_base: true };
+    let mut after = Discovery { tree: &mut new, options, reading, is_lenient: false };
+    let mut before = Discovery { tree: &mut old, options: &old_options, reading, is_lenient: true };
     let mut new_candidates = after.candidates(&present(after.tree, paths))?;
     before.tree.outputs.clone_from(&after.tree.outputs);
     let mut old_candidates = before.candidates(&present(before.tree, &earlier))?;
     // Such a gate would pass every change.
     if is_revision && new_candidates.is_empty() && old_candidates.is_empty() {
-        let why = "it has no manifests, neither now nor at the base\nhelp: a hidden folder counts only if you name it";
+        let why = "it has no manifests, neither now nor at the base\n\
+            help: a hidden folder counts only if you name it, and --render names a command that prints manifests";
         return Err(after.tree.error(&absolute[0], why));
     }
 
     after.remove_unlisted(&mut new_candidates, &old_candidates);
-    if new_candidates.iter().filter(|it| it.is_chart()).count() > FEW_CHARTS {
-        let known = old_candidates.iter().filter_map(|it| before.chart_digest(it)).collect();
-        let unchanged = remove_charts(&mut after, &mut new_candidates, &known);
-        remove_charts(&mut before, &mut old_candidates, &unchanged);
-    }
+    let spare = add_changed_variants([&before, &after], [&mut old_candidates, &mut new_candidates]);
+    let unchanged = remove_unchanged_charts([&mut before, &mut after], [&mut old_candidates, &mut new_candidates]);
+    after.tree.installed = options.installed.clone();
+    let mut sides = render_sides([&mut before, &mut after], [old_candidates, new_candidates])?;
 
-    // A change of `values-prod.yaml` is one of the chart, although nothing names that file.
-    let mut old_variants = before.variants(&old_candidates);
-    let known: BTreeSet<Digest> = old_variants.values().map(|(content, _)| *content).collect();
-    for (key, (content, variant)) in after.variants(&new_candidates) {
-        let old = old_variants.remove(&key);
-        if old.as_ref().map_or(!known.contains(&content), |(earlier, _)| *earlier != content) {
-            new_candidates.push(variant);
-            old_candidates.extend(old.map(|(_, variant)| variant));
+    // A changed template that is switched off by default may be switched on by one of the chart's files of values.
+    let usages = sides.each_ref().map(|candidates| Candidate::sum_usage(candidates));
+    let silent = Vec::from_iter(changed.iter().filter(|file| is_silent(file, usages.each_ref())));
+    let is_needed =
+        |(_, new): &Spare| new.chart_path().is_some_and(|it| silent.iter().any(|file| file[1].starts_with(it)));
+    for (old, new) in spare.into_iter().filter(is_needed) {
+        let more = render_sides([&mut before, &mut after], [old.into_iter().collect(), vec![new]])?;
+        let usages = more.each_ref().map(|candidates| Candidate::sum_usage(candidates));
+        if silent.iter().any(|file| file.iter().zip(&usages).any(|(path, usage)| usage.printing.contains(path))) {
+            sides.iter_mut().zip(more).for_each(|(candidates, more)| candidates.extend(more));
         }
     }
 
-    // The base comes first, because it tells which charts are upgrades.
-    let old_candidates = before.render(old_candidates)?;
-    after.tree.outputs.append(&mut before.tree.outputs);
-    after.tree.installed = options.installed.clone();
-    old_candidates.iter().for_each(|candidate| after.tree.installed.add(candidate.rendered()));
-    let mut new_candidates = after.render(new_candidates)?;
+    let mut usages = sides.each_ref().map(|candidates| Candidate::sum_usage(candidates));
+    usages.iter_mut().for_each(|usage| usage.read.extend(unchanged.iter().cloned()));
+    let [old_candidates, mut new_candidates] = sides;
     notes.extend(after.remove_undelivered(&mut new_candidates, &old_candidates));
 
     let mut environments = environments::changed(into_units(old_candidates), into_units(new_candidates));
     environments.iter_mut().for_each(|it| it.after.notes.extend(notes.iter().cloned()));
+    // `import` reads a saved cluster itself, and has no log.
+    if !environments.iter().any(|it| it.before.has_saved_cluster() || it.after.has_saved_cluster()) {
+        let scope = if new.has_unknown_generator { vec![new.root.clone()] } else { absolute };
+        let sides = [Side { tree: &old, usage: &usages[0] }, Side { tree: &new, usage: &usages[1] }];
+        add_unread(&changed, &sides, &scope, &mut environments[0]);
+    }
     Ok(environments)
 }
 
-/// Removes the charts with these digests, and returns those that it has found.
-fn remove_charts(
-    side: &mut Discovery<'_>,
-    candidates: &mut Vec<Candidate>,
-    digests: &BTreeSet<Digest>,
-) -> BTreeSet<Digest> {
-    let mut removed = BTreeSet::new();
-    candidates.retain(|candidate| {
-        let found = side.chart_digest(candidate).filter(|digest| digests.contains(digest));
-        removed.extend(found);
-        found.is_none()
-    });
-    removed
+/// The base comes first, because it tells which charts are upgrades.
+fn render_sides(
+    [before, after]: [&mut Discovery<'_>; 2],
+    [old, new]: [Vec<Candidate>; 2],
+) -> Result<[Vec<Candidate>; 2], RenderError> {
+    let old = before.render(old)?;
+    after.tree.outputs.append(&mut before.tree.outputs);
+    old.iter().for_each(|candidate| after.tree.installed.add(candidate.rendered()));
+    Ok([old, after.render(new)?])
+}
+
+/// Does nothing for a few charts. Returns the files of those that it has removed, which may have moved.
+fn remove_unchanged_charts(
+    [before, after]: [&mut Discovery<'_>; 2],
+    [old, new]: [&mut Vec<Candidate>; 2],
+) -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
+    if new.iter().filter(|it| it.chart_path().is_some()).count() <= FEW_CHARTS {
+        return files;
+    }
+
+    let describe = |side: &mut Discovery<'_>, candidate: &Candidate| {
+        let mark = side.tree.log.len();
+        Some((side.chart_digest(candidate)?, side.tree.used_since(mark)))
+    };
+    let old_charts = Vec::from_iter(old.iter().map(|candidate| describe(before, candidate)));
+    let new_charts = Vec::from_iter(new.iter().map(|candidate| describe(after, candidate)));
+    let [known, present] =
+        [&old_charts, &new_charts].map(|all| BTreeSet::from_iter(all.iter().flatten().map(|it| it.0)));
+
+    for (candidates, charts) in [(old, old_charts), (new, new_charts)] {
+        let mut charts = charts.into_iter();
+        candidates.retain(|candidate| {
+            let chart = charts.next().flatten().filter(|(it, _)| known.contains(it) && present.contains(it));
+            // An app of apps has the values of the charts that have changed.
+            let stays = chart.is_none() || candidate.may_deploy_others && known != present;
+            files.extend(chart.filter(|_| !stays).into_iter().flat_map(|(_, files)| files));
+            stays
+        });
+    }
+    files
+}
+
+/// A change of `values-prod.yaml` is one of the chart, although nothing names that file.
+fn add_changed_variants([before, after]: [&Discovery<'_>; 2], [old, new]: [&mut Vec<Candidate>; 2]) -> Vec<Spare> {
+    let mut old_variants = before.variants(old);
+    let known: BTreeSet<Digest> = old_variants.values().map(|(content, _)| *content).collect();
+    let mut spare = Vec::new();
+    for (key, (content, variant)) in after.variants(new) {
+        let earlier = old_variants.remove(&key);
+        let has_changed = earlier.as_ref().map_or(!known.contains(&content), |(earlier, _)| *earlier != content);
+        let earlier = earlier.map(|(_, variant)| variant);
+        if has_changed {
+            old.extend(earlier);
+            new.push(variant);
+        } else {
+            spare.push((earlier, variant));
+        }
+    }
+    spare
 }
 
 /// Where a file or folder was at the base. For a new one, that is a path without anything.

@@ -11,10 +11,11 @@ use import::text::decode_marked;
 use semver::{Version, VersionReq};
 use serde_json::Value;
 
-use super::delivery::without_credentials;
-use super::error::{RenderError, quote};
+use super::error::RenderError;
+use super::plain::{YAML, has_values};
+use super::remote::Remote;
 use super::rendered::or;
-use super::tree::{Bundle, Tree, has_extension, is_hidden, join, parent};
+use super::tree::{Bundle, Tree, digest, has_extension, is_hidden, join, parent};
 use crate::files::{Role, UserFiles};
 
 pub(super) const CHART: &str = "Chart.yaml";
@@ -46,6 +47,8 @@ pub(super) struct Chart {
     /// The content of `Chart.yaml`.
     pub about: Value,
     pub files: Bundle,
+    /// The templates that are files on disk, each with a name that helm prints for it: `charts/db/templates/a.yaml`.
+    pub templates: Vec<(PathBuf, PathBuf)>,
 }
 
 /// Whether a path is the folder of a chart, its `Chart.yaml`, or its archive.
@@ -83,12 +86,19 @@ impl Loader<'_> {
         for file in self.tree.below(path, &|_| true)? {
             let is_large = self.tree.files.size(&file) > Some(MAX_FILE) && !has_extension(&file, &["tgz"]);
             let is_manual = has_extension(&file, &["md"]) && parent(&file) == path;
-            if is_large || is_manual || is_hidden(&file) && parent(&file) == path && !file.ends_with(".helmignore") {
+            // A hidden link is often one of an editor or a build tool, and leads out of the repository.
+            let is_foreign = is_hidden(&file) && self.tree.peek(&file, Role::File).is_err();
+            if is_large || is_manual || is_foreign {
                 continue;
             }
-            let content = self.tree.bytes(&file, Role::File)?;
+            let content = self.tree.peek(&file, Role::File)?;
             spend(&mut self.room, content.len() as u64).map_err(|why| self.tree.error(path, why))?;
             files.insert(file.strip_prefix(path).expect("it is below").to_owned(), content);
+        }
+
+        let reads_files = files.values().any(|content| content.windows(6).any(|word| word == b".Files"));
+        for (name, content) in files.iter().filter(|(name, _)| !may_be_unused(name, reads_files)) {
+            self.tree.log.push((path.join(name), digest([content])));
         }
         self.complete(files, path, depth)
     }
@@ -117,14 +127,21 @@ impl Loader<'_> {
                     Err(error) => errors.push(error),
                 }
             }
-            errors.into_iter().reduce(RenderError::and).map_or(Ok(()), Err)?;
+            errors.into_iter().next().map_or(Ok(()), Err)?;
         }
 
+        let on_disk = files.keys().filter(|name| is_template(name) && self.tree.files.has_file(&path.join(name)));
+        let mut templates = Vec::from_iter(on_disk.map(|name| (path.join(name), name.clone())));
         for (number, (_, chart)) in inner.into_iter().enumerate() {
+            let own = text(&chart.about, "/name");
+            let aliases = declared.iter().filter(|it| it["name"] == own).filter_map(|it| it["alias"].as_str());
+            for folder in aliases.chain([own]).map(|name| Path::new("charts").join(name)) {
+                templates.extend(chart.templates.iter().map(|(file, name)| (file.clone(), folder.join(name))));
+            }
             let folder = Path::new("charts").join(number.to_string());
             files.extend(chart.files.into_iter().map(|(file, content)| (folder.join(file), content)));
         }
-        Ok(Chart { about, files })
+        Ok(Chart { about, files, templates })
     }
 
     fn subcharts(&mut self, files: Bundle, path: &Path, depth: usize) -> Result<Vec<(PathBuf, Chart)>, RenderError> {
@@ -171,15 +188,35 @@ impl Loader<'_> {
         let range = scalar_at(dependency, "/version");
         let locked = list(lock, "/dependencies").iter().filter(|it| it["name"] == dependency["name"]);
         let locked = locked.map(|it| scalar_at(it, "/version")).find(|version| fits(version, &range));
-        let mut find = |version: String| {
-            let [name, repository] = ["/name", "/repository"].map(|field| text(dependency, field).to_owned());
-            find(self.tree, &Wanted { name, version, repository }, Some(path), self.notes)
-        };
-        match locked {
-            Some(version) => find(version).or_else(|missing| find(range).or(Err(missing))),
-            None => find(range),
-        }
+        let [name, repository] = ["/name", "/repository"].map(|field| text(dependency, field).to_owned());
+        let wanted = Wanted { name, version: locked.unwrap_or_else(|| range.clone()), repository };
+        find(self.tree, &wanted, Some(path), self.notes).or_else(|missing| {
+            find_stored(self.tree, &Wanted { version: range, ..wanted }, Some(path), self.notes).ok_or(missing)
+        })
     }
+}
+
+/// Whether helm may well do nothing with a file of a chart, as with `values-prod.yaml` unless it is passed as values.
+fn may_be_unused(name: &Path, reads_files: bool) -> bool {
+    let is_of_helm = [CHART, "values.yaml", "requirements.yaml", "templates", "crds", "charts", "ci", "tests"];
+    let is_extra = has_extension(name, &YAML) || is_hidden(name) && !name.ends_with(".helmignore");
+    is_extra && !is_of_helm.iter().any(|it| name.starts_with(it)) && (has_values(name) || !reads_files)
+}
+
+/// Whether a file is meant to print objects that are deployed.
+fn is_template(name: &Path) -> bool {
+    let is_other = |part: &std::ffi::OsStr| ["_", ".", "test"].iter().any(|it| part.to_string_lossy().starts_with(it));
+    name.starts_with("templates") && !name.iter().any(is_other) && !has_extension(name, &["txt", "md"])
+}
+
+/// Whether a chart makes objects of Flux or Argo CD, as an app of apps does.
+pub(super) fn may_deploy_others(tree: &Tree, chart: &Path) -> bool {
+    let is_kind = |line: &str| {
+        let kind = line.strip_prefix("kind:").map(|kind| kind.trim().trim_matches(['"', '\'']));
+        matches!(kind, Some("Application" | "ApplicationSet" | "HelmRelease" | "Kustomization"))
+    };
+    let mut templates = tree.below(&chart.join("templates"), &|_| true).into_iter().flatten();
+    templates.any(|file| tree.peek_text(&file, Role::File).is_ok_and(|text| text.lines().any(is_kind)))
 }
 
 fn local_path(dependency: &Value, chart: &Path) -> Option<PathBuf> {
@@ -200,34 +237,40 @@ pub(super) fn find(
     needed_by: Option<&Path>,
     notes: &mut Vec<String>,
 ) -> Result<PathBuf, RenderError> {
+    find_stored(tree, wanted, needed_by, notes).ok_or_else(|| {
+        let Wanted { name, version, repository } = wanted;
+        if repository.is_empty() {
+            return RenderError::NotOnDisk { what: wanted.describe(), is_remote: false };
+        }
+        let repository = repository.strip_prefix("alias:").map_or(repository.clone(), |alias| format!("@{alias}"));
+        tree.ask_to_fetch(wanted.describe(), Remote::Chart { name: name.clone(), version: version.clone(), repository })
+    })
+}
+
+fn find_stored(tree: &mut Tree, wanted: &Wanted, needed_by: Option<&Path>, notes: &mut Vec<String>) -> Option<PathBuf> {
     if tree.charts.is_none() {
         tree.open(&tree.root.clone());
         tree.charts = Some(stored(tree));
     }
-    let name = wanted.name.rsplit('/').next().unwrap_or_default();
-    let named = tree.charts.iter().flatten().filter(|it| it.name == name && Some(&*it.path) != needed_by);
+    let named = tree.charts.iter().flatten().filter(|it| it.name == wanted.last_name() && Some(&*it.path) != needed_by);
     let fitting = named.filter(|it| fits(&it.version, &wanted.version));
-    let what = format!("the chart {name} {}", wanted.version).trim_end().to_owned();
+    let found = fitting.max_by_key(|it| (has_extension(&it.path, &["tgz"]), version(&it.version)))?;
 
-    let Some(found) = fitting.max_by_key(|it| (has_extension(&it.path, &["tgz"]), version(&it.version))) else {
-        return Err(RenderError::NotOnDisk { what, command: Some(pull_command(tree, wanted)) });
-    };
     if found.version != wanted.version || !has_extension(&found.path, &["tgz"]) {
-        notes.push(format!("{what} is {}, with version {}", tree.shown(&found.path).display(), found.version));
+        let place = tree.shown(&found.path);
+        notes.push(format!("{} is {}, with version {}", wanted.describe(), place.display(), found.version));
     }
-    Ok(found.path.clone())
+    Some(found.path.clone())
 }
 
-fn pull_command(tree: &Tree, Wanted { name, version, repository }: &Wanted) -> String {
-    let folder = quote(&tree.shown(&tree.root.join(FETCHED).join("charts")).to_string_lossy());
-    let name = name.trim_start_matches('-');
-    let alias = repository.strip_prefix('@').or(repository.strip_prefix("alias:"));
-    let chart = match alias.or(repository.starts_with("oci://").then_some(repository)) {
-        Some(prefix) => quote(&format!("{}/{name}", prefix.trim_start_matches('-').trim_end_matches('/'))),
-        None => format!("{} --repo {}", quote(name), quote(&without_credentials(or(repository, "URL")))),
-    };
-    let version = if version.is_empty() { String::new() } else { format!(" --version {}", quote(version)) };
-    format!("mkdir -p {folder} && helm pull {chart}{version} -d {folder}")
+impl Wanted {
+    fn last_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or_default()
+    }
+
+    fn describe(&self) -> String {
+        format!("the chart {} {}", self.last_name(), self.version).trim_end().to_owned()
+    }
 }
 
 /// An archive is known by its name, `redis-1.2.3.tgz`, as helm writes it.

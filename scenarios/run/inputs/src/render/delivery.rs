@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use host_files::revision::FETCHED;
 use serde_json::{Value, json};
 
-use super::error::{RenderError, quote};
+use super::error::RenderError;
 use super::release::Release;
+use super::remote::Remote;
 use super::rendered::{Delivery, Object, Rendered, Unrendered};
 use super::tree::{Tree, digest, join};
 use super::{application_set, argo, flux};
@@ -106,8 +107,10 @@ fn deployed_by(tree: &mut Tree, object: &Object, known: [&[Object]; 2]) -> Resul
         Ok(deployed) => deployed,
         Err(error) if error.is_fatal() => return Err(RenderError::unreadable(&object.origin.file, error)),
         Err(error) => {
+            let obstacles = following.found.obstacles;
+            tree.has_unknown_generator |= object.kind() == "ApplicationSet";
             let unrendered = vec![Unrendered::of(object, &error, tree.digest_since(mark))];
-            return Ok(Rendered { unrendered, ..Rendered::default() });
+            return Ok(Rendered { unrendered, obstacles, ..Rendered::default() });
         }
     };
     deployed.append(following.found);
@@ -130,26 +133,40 @@ pub(super) fn without_schedule(spec: &Value) -> Value {
 }
 
 impl Following<'_> {
-    /// The root of a repository that has `path`: a clone that the user has fetched, or the one around the object.
+    /// Notes what may keep the tool from deploying the object. `why` must not name the object itself.
+    pub fn add_obstacle(&mut self, why: String) {
+        let obstacle = Unrendered::of(self.object, &RenderError::Unsupported(why.clone()), digest([why]));
+        self.found.obstacles.push(Unrendered { may_have_pods: false, ..obstacle });
+    }
+
+    /// The root of a repository that has `path`: one that was downloaded, or the one around the object.
     pub fn root_of(&mut self, repository: &Repository<'_>, path: &str) -> Result<PathBuf, RenderError> {
         let tree = &mut *self.tree;
-        let url = without_credentials(repository.url);
-        let name = repository_name(&url);
-        let clone = tree.root.join(FETCHED).join("repositories").join(&name);
+        let Repository { url, revision, is_own } = *repository;
+        let name = repository_name(url);
         let remotes = remotes(tree);
-        let may_be_own = repository.is_own || name.is_empty() || remotes.is_empty() || remotes.contains(&name);
+        let is_other = !name.is_empty() && !is_own && !remotes.contains(&name);
+        let has_path =
+            |tree: &Tree, root: &Path| join(root, path).starts_with(root) && tree.files.has(&join(root, path));
+
+        let remote = select_revision(revision).map(|revision| Remote::repository(url, &revision)).filter(|_| is_other);
+        if let Some(root) = remote.as_ref().and_then(|remote| remote.find_fetched(tree)) {
+            let missing = || RenderError::Unsupported(format!("{url} has no path {path}"));
+            return has_path(tree, &root).then_some(root).ok_or_else(missing);
+        }
 
         // Without its history, or within another one, the repository may begin in any folder above the object.
         let file = tree.unshown(&self.object.origin.file);
+        let may_be_own = !is_other || remotes.is_empty();
         let mut roots: Vec<&Path> =
             file.ancestors().skip(1).filter(|it| it.starts_with(&tree.root) && may_be_own).collect();
+        let clone = tree.root.join(FETCHED).join("repositories").join(&name);
         roots.extend((!name.is_empty()).then_some(&*clone));
-        let has_path = |root: &&Path| join(root, path).starts_with(root) && tree.files.has(&join(root, path));
-        let Some(root) = roots.into_iter().rfind(has_path) else {
-            let is_other = !name.is_empty() && !repository.is_own && !remotes.contains(&name);
-            let folder = quote(&tree.shown(&clone).to_string_lossy());
-            let command = is_other.then(|| format!("git clone -- {} {folder}", quote(&url)));
-            return Err(RenderError::NotOnDisk { what: format!("its path {path}"), command });
+        let Some(root) = roots.into_iter().rfind(|root| has_path(tree, root)) else {
+            return Err(match remote {
+                Some(remote) => tree.ask_to_fetch(format!("the repository {remote}"), remote),
+                None => RenderError::NotOnDisk { what: format!("its path {path}"), is_remote: false },
+            });
         };
         tree.open(&tree.root.clone());
 
@@ -159,13 +176,20 @@ impl Following<'_> {
         }
         let why =
             RenderError::Unsupported("it asks for another revision, and only the files on disk are read".to_owned());
-        self.found.unused.push(Unrendered::of(
-            self.object,
-            &why,
-            digest([self.object.title(), pinned_revision(repository.revision)]),
-        ));
+        let input = digest([self.object.title(), pinned_revision(revision)]);
+        self.found.unused.push(Unrendered::of(self.object, &why, input));
         Ok(root.to_owned())
     }
+}
+
+/// The name by which git fetches a revision of Argo CD, or the `ref` of Flux. `None` for a range of versions.
+fn select_revision(revision: &Value) -> Option<String> {
+    let name = match revision.as_object() {
+        Some(fields) if fields.contains_key("semver") && !fields.contains_key("commit") => return None,
+        Some(fields) => ["commit", "name", "tag", "branch"].iter().find_map(|field| fields.get(*field)),
+        None => Some(revision).filter(|name| !name.is_null()),
+    };
+    Some(name.map_or(String::new(), api::json::scalar)).filter(|name| !name.contains(['*', '^', '~', '<', '>', ' ']))
 }
 
 /// Empty for the main branch, however it is written.
@@ -173,13 +197,6 @@ fn pinned_revision(revision: &Value) -> String {
     let parts = revision.as_object().map_or(vec![revision], |reference| reference.values().collect());
     let names = parts.into_iter().filter(|part| !part.is_null()).map(api::json::scalar);
     names.filter(|name| !["HEAD", "main", "master"].contains(&name.as_str())).collect()
-}
-
-/// With HTTP, even the user's name may be a token.
-pub(super) fn without_credentials(url: &str) -> String {
-    let Some((scheme @ ("http" | "https"), rest)) = url.split_once("://") else { return url.to_owned() };
-    let host = rest.split('/').next().and_then(|authority| authority.rfind('@')).map_or(0, |at| at + 1);
-    format!("{scheme}://{}", &rest[host..])
 }
 
 /// The last part of a URL, which a fork has too.

@@ -3,17 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use api::json::namespace;
 use import::text::decode_marked;
 use kubectl::KUSTOMIZATIONS;
 use serde_json::Value;
 
+use super::accounting::Usage;
 use super::charts::{self, CHART, is_chart};
 use super::environments::Unit;
 use super::error::RenderError;
 use super::helm::HelmCall;
+use super::instructions::Instruction;
 use super::layers::{kustomization_in, read_kustomization};
 use super::options::Options;
-use super::plain::{MANIFESTS, MAX_MANIFEST, has_values, is_dump, is_stored, manifests, small_text};
+use super::plain::{MANIFESTS, MAX_MANIFEST, has_values, is_dump, is_encrypted, is_stored, manifests, small_text};
+use super::relevance::is_source_code;
 use super::rendered::{Object, Rendered, Unrendered};
 use super::sources::{Unread, is_standard_input};
 use super::tree::{Digest, Tree, digest, has_extension, is_hidden, parent, relative};
@@ -44,6 +48,8 @@ pub(super) struct Candidate {
     delivered: BTreeSet<PathBuf>,
     /// One that is still to be rendered.
     chart: Option<(PathBuf, Options)>,
+    /// Whether that chart has templates for objects of Flux or Argo CD.
+    pub may_deploy_others: bool,
     is_plain: bool,
     /// Whether the user has named just this, so that a failure is an error.
     is_named: bool,
@@ -53,8 +59,8 @@ pub(super) struct Discovery<'a> {
     pub tree: &'a mut Tree,
     pub options: &'a Options,
     pub reading: Reading,
-    /// A base may be broken, and the change may mend it.
-    pub is_base: bool,
+    /// Whether a named path may fail to render, as a base that the change mends.
+    pub is_lenient: bool,
 }
 
 pub(super) fn units(
@@ -64,7 +70,7 @@ pub(super) fn units(
     reading: Reading,
 ) -> Result<Vec<Unit>, RenderError> {
     tree.installed = options.installed.clone();
-    let mut discovery = Discovery { tree, options, reading, is_base: false };
+    let mut discovery = Discovery { tree, options, reading, is_lenient: false };
     let candidates = discovery.candidates(paths)?;
     discovery.render(candidates).map(into_units)
 }
@@ -127,7 +133,9 @@ impl Discovery<'_> {
         if self.reading == Reading::Repository {
             let objects =
                 self.tree.text(path, Role::SavedCluster).and_then(|text| manifests(&text, &self.tree.shown(path)));
-            return self.or_unrendered(objects, "File", path, !self.is_base, Digest::default());
+            let mut rendered = self.or_unrendered(objects, "File", path, !self.is_lenient, Digest::default())?;
+            rendered.usage.read.extend((!rendered.is_empty()).then(|| path.to_owned()));
+            return Ok(rendered);
         }
         let unread = Unread::new(self.tree, given)?;
         let content = match &unread.piped {
@@ -192,11 +200,11 @@ impl Discovery<'_> {
         }
         let mut all = Rendered::default();
         let mut has_others = false;
-        for file in files.iter().filter(|file| import::may_have_objects(&file.to_string_lossy())) {
+        for file in files.iter().filter(|it| import::may_have_objects(&it.to_string_lossy()) && !is_source_code(it)) {
             let is_usual = has_extension(file, &MANIFESTS);
             let Some(content) = (is_plain || is_usual).then(|| small_text(self.tree, file)).flatten() else {
-                has_others |=
-                    is_usual || has_extension(file, &["gz", "tar", "tgz"]) && !is_chart(&self.tree.files, file);
+                has_others |= is_usual && !is_encrypted(self.tree, file)
+                    || has_extension(file, &["gz", "tar", "tgz"]) && !is_chart(&self.tree.files, file);
                 continue;
             };
             if is_dump(&content) {
@@ -204,13 +212,20 @@ impl Discovery<'_> {
             }
             if is_plain && self.is_wanted(&content) {
                 let found = manifests(&content, &self.tree.shown(file));
-                has_others |= found.as_ref().map_or(is_usual, |found| !is_usual && !found.is_empty());
+                let is_template = content.contains("{{");
+                has_others |= found.as_ref().map_or(is_usual && !is_template, |found| !is_usual && !found.is_empty());
                 all.append(found.unwrap_or_default());
             }
         }
 
         let has_delivery = all.objects.iter().any(|object| delivery::rank(object).is_some());
-        (is_plain && (has_others && !has_delivery || self.is_for_import(&all))).then_some(all)
+        // Teams often commit a few objects as `kubectl get` has printed them.
+        let stored = Vec::from_iter(all.objects.iter().filter(|object| is_stored(object)));
+        let has_few_stored = self.reading == Reading::Manifests
+            && !stored.is_empty()
+            && 2 * stored.len() <= all.objects.len()
+            && stored.iter().all(|object| !matches!(object.kind(), "Node" | "Pod"));
+        (is_plain && (has_others && !has_delivery || self.is_for_import(&all) && !has_few_stored)).then_some(all)
     }
 
     /// A candidate for each folder.
@@ -228,6 +243,9 @@ impl Discovery<'_> {
 
     /// `None` for a file that deploys nothing.
     fn plain_file(&self, file: &Path) -> Result<Option<Rendered>, RenderError> {
+        if is_encrypted(self.tree, file) {
+            return Ok(None);
+        }
         let content = self.tree.peek_text(file, Role::SavedCluster);
         let input = digest(&content);
         let unsupported = |why: &str| Err(RenderError::Unsupported(why.to_owned()));
@@ -235,16 +253,12 @@ impl Discovery<'_> {
             Ok(content) if is_dump(&content) => return Ok(None),
             Ok(content) if has_extension(file, &MANIFESTS) => manifests(&content, &self.tree.shown(file)),
             Ok(content) if !content.contains("apiVersion") => return Ok(None),
-            Ok(_) => unsupported("it is Jsonnet; render it yourself, and name the result"),
+            Ok(_) => unsupported("it is Jsonnet; name a command that renders it with --render"),
             Err(error) => Err(error),
         };
 
         let rendered = |objects| self.or_unrendered(objects, "File", file, false, input);
         match &objects {
-            Ok(none) if none.is_empty() && has_values(file) => {
-                let unused = unsupported("no chart has these values; list them below [[charts]] in wavetank.toml");
-                Ok(Some(Rendered { unused: rendered(unused)?.unrendered, ..Rendered::default() }))
-            }
             Ok(found) if found.is_empty() || found.objects.iter().any(|it| it.kind() == "Node" && is_stored(it)) => {
                 Ok(None)
             }
@@ -257,7 +271,7 @@ impl Discovery<'_> {
         let mark = self.tree.log.len();
         let built = kustomize::build(self.tree, parent(file), &Value::Null);
 
-        let is_strict = candidate.is_named && !self.is_base;
+        let is_strict = candidate.is_named && !self.is_lenient;
         candidate.unit.rendered =
             self.or_unrendered(built, "Kustomization", file, is_strict, self.tree.digest_since(mark))?;
         candidate.used = self.tree.used_since(mark);
@@ -270,15 +284,26 @@ impl Discovery<'_> {
     fn charts(&mut self, chart: &Path, top: &Path) -> Result<Vec<Candidate>, RenderError> {
         let releases = self.options.for_chart(self.tree, chart)?;
         let has_several = releases.len() > 1;
+        let may_deploy_others = charts::may_deploy_others(self.tree, chart);
         let candidate = |options: Options| {
             let mut candidate = self.candidate(chart, top);
             if let Some(values) = options.values.last().filter(|_| has_several) {
                 candidate.unit.name += &format!(" with {}", self.tree.shown(values).display());
                 candidate.unit.key += &format!(" {}", relative(chart, values).display());
             }
-            Candidate { own: [chart.join(CHART)].into(), chart: Some((chart.to_owned(), options)), ..candidate }
+            let own = [chart.join(CHART)].into();
+            Candidate { own, chart: Some((chart.to_owned(), options)), may_deploy_others, ..candidate }
         };
-        Ok(releases.into_iter().map(candidate).collect())
+        let candidates = Vec::from_iter(releases.into_iter().map(candidate));
+
+        // An app of apps lists its applications in a file of values for each environment.
+        if may_deploy_others && chart != top {
+            let variants = Vec::from_iter(self.variants(&candidates).into_values().map(|(_, variant)| variant));
+            if !variants.is_empty() {
+                return Ok(variants);
+            }
+        }
+        Ok(candidates)
     }
 
     /// For charts that were given no values: a candidate for each file such as `values-prod.yaml`, by its key, with the
@@ -307,7 +332,8 @@ impl Discovery<'_> {
                 let content = digest(self.tree.peek(&file, Role::File));
 
                 let mut variant = Candidate::new(Unit { name, key: key.clone(), ..Unit::default() }, false);
-                variant.own.clone_from(&candidate.own);
+                variant.own = candidate.own.iter().chain([&file]).cloned().collect();
+                variant.may_deploy_others = candidate.may_deploy_others;
                 variant.chart = Some((chart.clone(), Options { values: vec![file], ..options.clone() }));
                 variants.insert(key, (content, variant));
             }
@@ -394,8 +420,10 @@ impl Discovery<'_> {
         let others: Vec<Object> = all().filter(is_referred).cloned().collect();
 
         // What may deploy others comes first, so that they need not be rendered twice.
-        let rank =
-            |it: &Candidate| it.unit.rendered.objects.iter().filter_map(delivery::rank).min().unwrap_or(usize::MAX);
+        let rank = |it: &Candidate| {
+            let first = it.unit.rendered.objects.iter().filter_map(delivery::rank).min();
+            first.unwrap_or(usize::MAX - usize::from(it.may_deploy_others))
+        };
         open.sort_by_cached_key(rank);
         let mut deployed = BTreeSet::new();
         let mut done = Vec::new();
@@ -431,10 +459,11 @@ impl Discovery<'_> {
         let mark = self.tree.log.len();
         let rendered = &mut candidate.unit.rendered;
         if let Some((path, options)) = &candidate.chart {
-            candidate.used.extend(options.values.iter().cloned());
+            candidate.used.extend(options.values.iter().filter(|file| !candidate.own.contains(*file)).cloned());
             let result = HelmCall::with(self.tree, options).and_then(|release| release.render(self.tree, path));
-            let is_strict = candidate.is_named && !self.is_base;
+            let is_strict = candidate.is_named && !self.is_lenient;
             *rendered = self.or_unrendered(result, "Chart", path, is_strict, self.tree.digest_since(mark))?;
+            rendered.usage.read.extend(self.tree.used_since(mark));
         }
 
         // A chart that another one depends on may be switched off there, so it also counts on its own.
@@ -443,9 +472,14 @@ impl Discovery<'_> {
         rendered.fill_namespace(namespace);
         delivery::follow(self.tree, rendered, others)?;
         rendered.fill_namespace(namespace);
+        if candidate.may_deploy_others && namespace.is_empty() {
+            join_applications(rendered, &candidate.unit.name);
+        }
         candidate.delivered = self.tree.used_since(mark);
         candidate.used.extend(candidate.delivered.difference(&candidate.own).cloned());
 
+        let instructions = rendered.objects.iter().filter(|it| !it.is_unread && delivery::is_instruction(it));
+        rendered.instructions.extend(instructions.map(Instruction::of));
         rendered.objects.retain(|it| it.is_unread || self.reading == Reading::Import || !delivery::is_instruction(it));
         for object in rendered.objects.iter_mut().filter(|object| !object.is_unread) {
             let fields = object.value.as_object_mut().expect("it has a name");
@@ -457,8 +491,24 @@ impl Discovery<'_> {
     }
 }
 
+/// An app of apps often has shared ConfigMaps, and nothing in the files says into which namespace it is installed.
+fn join_applications(rendered: &mut Rendered, chart: &str) {
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for object in rendered.objects.iter().filter(|it| it.origin.delivery.is_some() && it.has_pods()) {
+        *counts.entry(namespace(&object.value)).or_default() += 1;
+    }
+    let Some(usual) = counts.into_iter().max_by_key(|(_, count)| *count).map(|(it, _)| it.to_owned()) else { return };
+
+    let count_unplaced = |all: &Rendered| all.objects.iter().filter(|it| namespace(&it.value).is_empty()).count();
+    let unplaced = count_unplaced(rendered);
+    rendered.fill_namespace(&usual);
+    if count_unplaced(rendered) < unplaced {
+        rendered.note(format!("{chart} is assumed to be in the namespace {usual}, as most of what it deploys"));
+    }
+}
+
 impl Candidate {
-    fn new(unit: Unit, is_named: bool) -> Candidate {
+    pub fn new(unit: Unit, is_named: bool) -> Candidate {
         Candidate { unit, is_named, ..Candidate::default() }
     }
 
@@ -466,8 +516,19 @@ impl Candidate {
         &self.unit.rendered
     }
 
-    pub fn is_chart(&self) -> bool {
-        self.chart.is_some()
+    /// The folder or archive, if it is a chart.
+    pub fn chart_path(&self) -> Option<&Path> {
+        self.chart.as_ref().map(|(path, _)| path.as_path())
+    }
+
+    /// The files from which these were rendered.
+    pub fn sum_usage(rendered: &[Candidate]) -> Usage {
+        let mut usage = Usage::default();
+        for candidate in rendered {
+            usage.append(candidate.unit.rendered.usage.clone());
+            usage.read.extend(candidate.own.iter().chain(&candidate.used).cloned());
+        }
+        usage
     }
 
     /// Takes out the files that others use; false if nothing is left.
@@ -475,7 +536,6 @@ impl Candidate {
         if self.is_plain {
             let stays = |shown: &Path| !self.own.contains(&tree.unshown(shown)) || !is_used(&tree.unshown(shown));
             self.unit.rendered.objects.retain(|object| stays(&object.origin.file));
-            self.unit.rendered.unused.retain(|unused| stays(&unused.file));
             self.unit.rendered.unrendered.retain(|missing| stays(&missing.file));
         }
         self.is_named || !self.own.iter().all(|file| is_used(file))

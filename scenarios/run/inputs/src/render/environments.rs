@@ -7,6 +7,7 @@ use api::resources::Resource;
 use serde_json::Value;
 
 use super::error::RenderError;
+use super::instructions::list_uninterpreted;
 use super::rendered::{Object, Rendered, Unrendered, or};
 use super::tree::digest;
 
@@ -79,7 +80,7 @@ pub(super) fn changed(before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
         same.retain(is_near(&Vec::from_iter(&changed)));
     }
     // A budget or a quota on its own matters in each environment that it fits.
-    if changed.iter().any(|unit| objects(unit).next().is_some() && !objects(unit).any(has_pods)) {
+    if changed.iter().any(|unit| objects(unit).next().is_some() && !objects(unit).any(Object::has_pods)) {
         changed.append(&mut same);
     }
 
@@ -93,10 +94,6 @@ pub(super) fn changed(before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
 
 fn objects(unit: &Compared) -> impl Iterator<Item = &Object> {
     unit.before.objects.iter().chain(&unit.after.objects)
-}
-
-fn has_pods(object: &Object) -> bool {
-    ["template", "jobTemplate", "containers"].iter().any(|field| !object.value["spec"][field].is_null())
 }
 
 fn namespaces(unit: &Compared) -> BTreeSet<String> {
@@ -227,20 +224,20 @@ fn mark_changes(Compared { before, after, .. }: &mut Compared) {
         }
     }
 
+    let uninterpreted = list_uninterpreted(before, after);
+    after.unrendered.extend(uninterpreted);
+
     let known = definitions(before);
-    let has_new_objects = definitions(after).keys().any(|identity| !known.contains_key(identity));
+    let has_new_workloads = after.objects.iter().any(|it| it.has_pods() && !known.contains_key(&it.identity()));
     for old in &mut before.unrendered {
         old.is_changed = false;
-        if after.unrendered.iter().any(|new| new.input == old.input || new.what == old.what) {
+        if after.unrendered.iter().any(|new| new.input == old.input || new.what == old.what && new.may_have_pods) {
             continue;
         }
-        // After the update of a chart, its workloads would pass for new ones. A broken base, though, must be mendable.
-        if old.command.is_some() && has_new_objects {
-            after.unrendered.push(Unrendered {
-                why: format!("for the base, {}", old.why),
-                is_changed: true,
-                ..old.clone()
-            });
+        // The base may have had these workloads, and then their weak points must not pass as those of new ones.
+        if has_new_workloads && old.may_have_pods {
+            let why = format!("for the base, {}", old.why);
+            after.unrendered.push(Unrendered { why, is_changed: true, may_have_pods: false, ..old.clone() });
         } else {
             after.note(format!("before the change, {old}"));
         }

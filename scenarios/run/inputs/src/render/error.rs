@@ -20,10 +20,10 @@ pub enum RenderError {
     },
     Refused(String),
     Unsupported(String),
-    /// `command` fetches it.
     NotOnDisk {
         what: String,
-        command: Option<String>,
+        /// Whether `wavetank fetch` can download it.
+        is_remote: bool,
     },
     #[error(transparent)]
     Program(#[from] ProgramError),
@@ -47,32 +47,8 @@ impl RenderError {
         RenderError::Unreadable { path: path.to_owned(), why: why.to_string() }
     }
 
-    /// Both in one, so that one command fetches all that is missing.
-    pub(super) fn and(self, other: RenderError) -> RenderError {
-        use RenderError::NotOnDisk;
-        match (self, other) {
-            (NotOnDisk { what, command: Some(first) }, NotOnDisk { command: Some(second), .. }) => {
-                // Any later `&&` may be within quotes.
-                let step = match second.split_once(" && ") {
-                    Some((start, rest)) if !start.contains('\'') && first.starts_with(start) => rest,
-                    _ => second.as_str(),
-                };
-                NotOnDisk {
-                    what,
-                    command: Some(if first.contains(step) { first } else { format!("{first} && {step}") }),
-                }
-            }
-            (first, _) => first,
-        }
-    }
-
     /// Whether it is about this machine and not about the files, so that no report should go on without them.
     pub(super) fn is_fatal(&self) -> bool {
         matches!(self, RenderError::Program(error) if !matches!(error, ProgramError::NotAllowed(_) | ProgramError::Failed(..)))
     }
-}
-
-/// A word of a command that the user is to run.
-pub(super) fn quote(word: &str) -> String {
-    go::shellescape::quote_unless(word, |c| c.is_ascii_alphanumeric() || "-_./:@+".contains(c))
 }

@@ -1,30 +1,30 @@
 //! What a Kustomization and a HelmRelease of Flux deploy.
 //!
-//! Models: github.com/fluxcd/pkg kustomize/{kustomize_generator,kustomize_varsub}.go, chartutil/values.go.
-//! Left out, with an error: functions of variables other than a default.
+//! Models: github.com/fluxcd/pkg kustomize/kustomize_generator.go, chartutil/values.go; helm-controller
+//! internal/release/name.go.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use api::json::{list, name, namespace, scalar, scalar_at, strings, text};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use host_files::program::ProgramError;
-use regex::{Captures, Regex};
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 
 use super::charts::{self, CHART, Wanted};
-use super::delivery::{Following, Repository, without_schedule};
+use super::credentials::{note_confidential, note_confidential_values};
+use super::delivery::{Following, Repository, rank, without_schedule};
 use super::error::RenderError;
 use super::helm::{HelmCall, Values};
 use super::kustomize;
 use super::layers::kustomization_in;
 use super::plain::{YAML, manifests};
 use super::rendered::{Object, Rendered, or};
-use super::tree::{Tree, has_extension, is_hidden, join, relative, with_slashes};
+use super::tree::{Tree, has_extension, is_hidden, join, relative, to_hex, with_slashes};
+use super::variables::substitute;
 use crate::files::Role;
 
-const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 /// The name that `flux bootstrap` gives to the repository and to the Kustomization of a cluster.
 const BOOTSTRAP: &str = "flux-system";
 
@@ -39,23 +39,57 @@ pub(super) fn urgency(object: &Object) -> (bool, usize) {
 
 pub(super) fn kustomization(following: &mut Following<'_>) -> Result<Rendered, RenderError> {
     let spec = &following.object.value["spec"];
+    look_for_dependencies(following);
     let (_, folder) = locate(following, &spec["sourceRef"], or(text(spec, "/path"), "."))?;
 
     let mut edits = edits(spec);
     edits["namespace"] = spec["targetNamespace"].clone();
+    if let Some(components) = edits["components"].as_array_mut().filter(|_| spec["ignoreMissingComponents"] == true) {
+        components.retain(|name| following.tree.files.has(&join(&folder, text(name, ""))));
+    }
     if kustomization_in(following.tree, &folder).is_none() {
         edits["resources"] = resources(following.tree, &folder)?.into_iter().collect();
     }
     let mut rendered = kustomize::build(following.tree, &folder, &edits)?;
 
-    substitute(following, &mut rendered.objects)?;
+    substitute(following, &mut rendered.objects);
+    add_common_metadata(spec, &mut rendered.objects);
     Ok(rendered)
+}
+
+/// Flux waits for ever for a dependency that does not exist.
+fn look_for_dependencies(following: &mut Following<'_>) {
+    let kind = following.object.kind();
+    for dependency in list(&following.object.value, "/spec/dependsOn") {
+        let reference = json!({"kind": kind, "name": dependency["name"], "namespace": dependency["namespace"]});
+        if find_object(following, &reference).is_none() {
+            following.add_obstacle(format!("it waits for the {kind} {}, which no file has", text(dependency, "/name")));
+        }
+    }
+}
+
+fn add_common_metadata(spec: &Value, objects: &mut [Object]) {
+    for field in ["labels", "annotations"] {
+        let Some(common) = spec["commonMetadata"][field].as_object() else { continue };
+        for own in objects.iter_mut().map(|object| &mut object.value["metadata"][field]) {
+            *own = own.as_object().cloned().into_iter().flatten().chain(common.clone()).collect();
+        }
+    }
 }
 
 /// The fields that a Kustomization or a post-renderer shares with a kustomization.
 fn edits(spec: &Value) -> Value {
     let same = ["namePrefix", "nameSuffix", "patches", "images", "components"];
     let mut edits: Value = same.into_iter().map(|field| (field, spec[field].clone())).collect();
+
+    // Tag and digest are one setting: either of them replaces both in the folder's own kustomization.
+    for image in edits["images"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
+        if image.contains_key("newTag") || image.contains_key("digest") {
+            for field in ["newTag", "digest"] {
+                image.entry(field).or_insert(json!(""));
+            }
+        }
+    }
 
     let as_text = |patch: &Value| json!({"target": patch["target"], "patch": patch["patch"].to_string()});
     edits["patchesJson6902"] = list(spec, "/patchesJson6902").iter().map(as_text).collect();
@@ -85,21 +119,30 @@ pub(super) fn release(following: &mut Following<'_>) -> Result<Rendered, RenderE
     let target = text(spec, "/targetNamespace");
     let usual =
         if target.is_empty() { name(&object.value).to_owned() } else { format!("{target}-{}", name(&object.value)) };
-    let mut release =
-        HelmCall::of(object, or(text(spec, "/releaseName"), &usual), or(target, namespace(&object.value)));
+    let release_name = shorten_name(or(text(spec, "/releaseName"), &usual));
+    let mut release = HelmCall::of(object, &release_name, or(target, namespace(&object.value)));
+    look_for_dependencies(following);
 
     // They are read first, so that a change of them is noticed although the chart is missing.
-    let referenced: Vec<_> = list(spec, "/valuesFrom").iter().map(|from| (from, data(following, from))).collect();
+    let referenced: Vec<_> = list(spec, "/valuesFrom").iter().map(|from| (from, read_data(following, from))).collect();
     let has_secret = referenced.iter().any(|(from, data)| from["kind"] == "Secret" && data.is_some());
     let chart = chart(following, &mut release)?;
     for (from, data) in referenced {
         let content = data.and_then(|mut data| data.remove(or(text(from, "/valuesKey"), "values.yaml")));
         match (content, text(from, "/targetPath")) {
-            (Some(content), "") => release.values.push(Values::Text(content)),
-            (Some(content), path) if content.starts_with(['"', '\'']) => {
-                release.flags.push(format!("--set-string={path}={}", content.trim_matches(['"', '\''])));
+            (Some(content), "") => {
+                api::yaml_document(&content)
+                    .iter()
+                    .filter(|_| from["kind"] == "Secret")
+                    .for_each(note_confidential_values);
+                release.values.push(Values::Text(content));
             }
-            (Some(content), path) => release.flags.push(format!("--set={path}={content}")),
+            (Some(content), path) => {
+                if from["kind"] == "Secret" {
+                    note_confidential(&content);
+                }
+                set_value(&mut release, path, &content, from["literal"] == true);
+            }
             (None, path) => lacks_values(following, from, path, &mut release)?,
         }
     }
@@ -115,7 +158,38 @@ pub(super) fn release(following: &mut Following<'_>) -> Result<Rendered, RenderE
     for renderer in list(spec, "/postRenderers") {
         rendered.objects = kustomize::post_render(following.tree, &rendered.objects, &edits(&renderer["kustomize"]))?;
     }
+    add_common_metadata(spec, &mut rendered.objects);
     Ok(rendered)
+}
+
+fn shorten_name(name: &str) -> String {
+    const LONGEST: usize = 53;
+    const OF_HASH: usize = 12;
+    match name.get(..LONGEST - OF_HASH - 1).filter(|_| name.len() > LONGEST) {
+        Some(start) => format!("{start}-{}", &to_hex(&Sha256::digest(name))[..OF_HASH]),
+        None => name.to_owned(),
+    }
+}
+
+/// `targetPath`. Later values win over it, so it becomes a flag of helm only where helm's own syntax is needed.
+fn set_value(release: &mut HelmCall, path: &str, content: &str, is_literal: bool) {
+    let is_quoted = !is_literal && ['"', '\''].iter().any(|it| content.starts_with(*it) && content.ends_with(*it));
+    let content = if is_quoted { content.trim_matches(['"', '\'']) } else { content };
+    if path.contains(['[', '\\']) || !is_literal && content.contains([',', '{', '\\']) {
+        let flag = if is_literal {
+            "--set-literal"
+        } else if is_quoted {
+            "--set-string"
+        } else {
+            "--set"
+        };
+        return release.flags.push(format!("{flag}={path}={content}"));
+    }
+
+    let is_typed =
+        |value: &Value| !is_literal && !is_quoted && (value.is_boolean() || value.is_i64() || value.is_null());
+    let value = serde_json::from_str(content).ok().filter(is_typed).unwrap_or_else(|| content.into());
+    release.add_inline(&path.rsplit('.').fold(value, |inner, key| json!({key: inner})));
 }
 
 /// A Secret is taken to have passwords. A ConfigMap may well have the number of replicas.
@@ -128,9 +202,11 @@ fn lacks_values(
     let source = format!("{} {}", text(from, "/kind"), text(from, "/name"));
     if from["optional"] != true {
         if from["kind"] != "Secret" {
-            return Err(RenderError::NotOnDisk { what: format!("the {source} with its values"), command: None });
+            return Err(RenderError::NotOnDisk { what: format!("the {source} with its values"), is_remote: false });
         }
-        release.flags.extend((!path.is_empty()).then(|| format!("--set-string={path}=unknown")));
+        if !path.is_empty() {
+            set_value(release, path, "unknown", false);
+        }
     }
     following.found.note(format!("{} is rendered without the values in the {source}", following.object.title()));
     Ok(())
@@ -146,10 +222,11 @@ fn chart(following: &mut Following<'_>, release: &mut HelmCall) -> Result<PathBu
     let spec = if reference.is_null() { own["chart"]["spec"].clone() } else { source(following, reference) };
     if spec.is_null() {
         let what = format!("its {} {}", or(text(reference, "/kind"), "chart"), text(reference, "/name"));
-        return Err(RenderError::NotOnDisk { what, command: None });
+        return Err(RenderError::NotOnDisk { what, is_remote: false });
     }
     let files = strings(&spec, "/valuesFiles");
     let is_optional = spec["ignoreMissingValuesFiles"] == true;
+    release.replaces_defaults = !files.is_empty();
 
     let wanted = if reference["kind"] == "OCIRepository" {
         let (repository, name) = text(&spec, "/url").rsplit_once('/').unwrap_or_default();
@@ -183,7 +260,7 @@ fn locate(following: &mut Following<'_>, reference: &Value, path: &str) -> Resul
     // Any repository has a root, so only a longer path shows that an artifact was made from this one.
     if !is_git && !is_own && kubectl::clean_path(&path) == "." {
         let what = format!("its {} {}", text(&reference, "/kind"), text(&reference, "/name"));
-        return Err(RenderError::NotOnDisk { what, command: None });
+        return Err(RenderError::NotOnDisk { what, is_remote: false });
     }
 
     let repository = Repository { url: text(&spec, "/url"), revision: &spec["ref"], is_own: is_own || !is_git };
@@ -213,33 +290,39 @@ fn referred<'a>(objects: &'a [Object], reference: &Value, from: &Object) -> Opti
     })
 }
 
-/// The spec of a source, also of one outside of the folders that the user has named; null if there is none.
+/// The spec of a source; null if there is none.
 fn source(following: &mut Following<'_>, reference: &Value) -> Value {
-    let Following { tree, object, known, .. } = following;
-    let near = known.iter().find_map(|objects| referred(objects, reference, object));
-    if near.is_none() && tree.flux_sources.is_none() {
-        tree.open(&tree.root.clone());
-        tree.flux_sources = Some(all_sources(tree));
+    let spec = find_object(following, reference).map(|source| without_schedule(&source["spec"])).unwrap_or_default();
+    if spec.is_null() && reference["name"] != BOOTSTRAP {
+        let (kind, name) = (text(reference, "/kind"), text(reference, "/name"));
+        following.add_obstacle(format!("its source is the {kind} {name}, which no file has"));
     }
-
-    let found = near.or_else(|| referred(tree.flux_sources.as_ref()?, reference, object));
-    let spec = found.map(|source| without_schedule(&source["spec"])).unwrap_or_default();
-    tree.depend_on(&spec);
+    following.tree.depend_on(&spec);
     spec
 }
 
-fn all_sources(tree: &Tree) -> Vec<Object> {
+/// An object of Flux, also one outside of the folders that the user has named.
+fn find_object<'a>(following: &'a mut Following<'_>, reference: &Value) -> Option<&'a Value> {
+    let Following { tree, object, known, .. } = following;
+    let near = known.iter().find_map(|objects| referred(objects, reference, object));
+    if near.is_none() && tree.flux_objects.is_none() {
+        tree.open(&tree.root.clone());
+        tree.flux_objects = Some(list_all_objects(tree));
+    }
+    near.or_else(|| referred(tree.flux_objects.as_ref()?, reference, object))
+}
+
+fn list_all_objects(tree: &Tree) -> Vec<Object> {
     let files = tree.below(&tree.root, &|folder| !tree.unversioned.contains(folder)).unwrap_or_default();
     let objects = files.iter().filter(|file| has_extension(file, &YAML)).filter_map(|file| {
-        let text =
-            tree.peek_text(file, Role::Argument).ok().filter(|text| text.contains("source.toolkit.fluxcd.io/"))?;
+        let text = tree.peek_text(file, Role::Argument).ok().filter(|text| text.contains(".toolkit.fluxcd.io/"))?;
         manifests(&text, file).ok()
     });
-    objects.flat_map(|found| found.objects).filter(is_source).collect()
+    objects.flat_map(|found| found.objects).filter(|it| is_source(it) || rank(it).is_some()).collect()
 }
 
 /// The content of a ConfigMap or Secret; `None` if it is missing or encrypted.
-fn data(following: &mut Following<'_>, reference: &Value) -> Option<BTreeMap<String, String>> {
+pub(super) fn read_data(following: &mut Following<'_>, reference: &Value) -> Option<BTreeMap<String, String>> {
     let found = following.known.into_iter().find_map(|objects| referred(objects, reference, following.object))?;
     if found.get("sops").is_some() {
         return None;
@@ -253,87 +336,4 @@ fn data(following: &mut Following<'_>, reference: &Value) -> Option<BTreeMap<Str
     }
     data.extend(pairs("stringData"));
     Some(data)
-}
-
-static VARIABLE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$\$|\$\{(\w+)(:?[-=])?((?:\$\{\w+\}|[^}])*)\}").expect("it is valid"));
-
-#[derive(Default)]
-struct Variables {
-    values: BTreeMap<String, String>,
-    /// Whether the cluster has more, so that an unknown one is not empty.
-    is_partial: bool,
-    unknown: BTreeSet<String>,
-}
-
-/// `postBuild`
-fn substitute(following: &mut Following<'_>, objects: &mut [Object]) -> Result<(), RenderError> {
-    let spec = &following.object.value["spec"]["postBuild"];
-    let mut variables = Variables::default();
-    for from in list(spec, "/substituteFrom") {
-        match data(following, from) {
-            Some(data) => variables.values.extend(data),
-            None => variables.is_partial = true,
-        }
-    }
-    variables
-        .values
-        .extend(spec["substitute"].as_object().into_iter().flatten().map(|(key, it)| (key.clone(), scalar(it))));
-    if variables.values.is_empty() && !variables.is_partial {
-        return Ok(());
-    }
-
-    for object in objects {
-        let is_disabled =
-            ["labels", "annotations"].iter().any(|it| object.value["metadata"][it][SUBSTITUTE] == "disabled");
-        let text = api::yaml_text(&object.value);
-        if !is_disabled && text.contains("${") {
-            let has_unknown = |found: Captures<'_>| found.get(1).is_some_and(|name| variables.lacks(name.as_str()));
-            object.origin.has_unknown_values |= VARIABLE.captures_iter(&text).any(has_unknown);
-            let value = api::yaml_document(&variables.fill(&text)?).ok().filter(|value| !name(value).is_empty());
-            let invalid = || RenderError::Unsupported(format!("{} is invalid with its variables", object.title()));
-            object.value = value.ok_or_else(invalid)?;
-        }
-    }
-    for name in variables.unknown {
-        following.found.note(format!("Flux's variable {name} is not in the files; it has its default or its own name"));
-    }
-    Ok(())
-}
-
-impl Variables {
-    /// Whether only the cluster may have a value for a variable.
-    fn lacks(&self, name: &str) -> bool {
-        self.is_partial && !self.values.contains_key(name)
-    }
-
-    fn fill(&mut self, text: &str) -> Result<String, RenderError> {
-        let mut filled = String::new();
-        let mut end = 0;
-        for found in VARIABLE.captures_iter(text) {
-            let whole = found.get(0).expect("it has matched");
-            filled.push_str(&text[end..whole.start()]);
-            filled.push_str(&self.value(&found)?);
-            end = whole.end();
-        }
-        Ok(filled + &text[end..])
-    }
-
-    fn value(&mut self, found: &Captures<'_>) -> Result<String, RenderError> {
-        let Some(name) = found.get(1).map(|name| name.as_str()) else { return Ok("$".to_owned()) };
-        let has_default = found.get(2).is_some();
-        if !has_default && !found[3].is_empty() {
-            // The rest may be a part of a password.
-            let why = format!("wavetank knows only defaults of variables, not ${{{name}…}}");
-            return Err(RenderError::Unsupported(why));
-        }
-
-        let is_unknown = self.lacks(name);
-        self.unknown.extend(is_unknown.then(|| name.to_owned()));
-        match self.values.get(name).filter(|value| !value.is_empty()) {
-            Some(value) => Ok(value.replace('\n', "")),
-            None if is_unknown && !has_default => Ok(name.to_lowercase().replace('_', "-")),
-            None => self.fill(&found[3]),
-        }
-    }
 }

@@ -1,5 +1,6 @@
 //! Renders a chart with `helm template`.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use api::json::text;
@@ -8,17 +9,18 @@ use import::text::decode_marked;
 use objects::Kind;
 use serde_json::Value;
 
+use super::accounting::Usage;
 use super::charts::{self, CHART, Chart};
 use super::error::RenderError;
 use super::options::Options;
 use super::pinning::Pins;
 use super::release::HelmRun;
 use super::rendered::{Object, Rendered, Tool, or};
-use super::tree::{Bundle, Tree, digest_call, has_extension, join};
+use super::tree::{Bundle, Tree, digest, digest_call, has_extension, join};
 use crate::files::Role;
 
 /// That of the simulated cluster.
-const KUBERNETES: &str = "1.36.2";
+pub(super) const KUBERNETES: &str = "1.36.2";
 const SOURCE: &str = "# Source: ";
 /// `helm template` has no flag for the revision, so a template sets it for the others. helm renders the deepest path
 /// first.
@@ -40,6 +42,8 @@ pub(super) struct HelmCall {
     pub installed_at: Option<(PathBuf, usize)>,
     /// Whether Helm installs and upgrades the chart. For Argo CD and kustomize it is always a first installation.
     pub has_revisions: bool,
+    /// Whether `values` take the place of the chart's own `values.yaml`, as `valuesFiles` do for Flux.
+    pub replaces_defaults: bool,
 }
 
 pub(super) enum Values {
@@ -101,13 +105,19 @@ impl HelmCall {
             let content = match values {
                 Values::Text(text) => pins.pin(text).into_bytes(),
                 Values::InChart { name, is_optional } => match files.get(&join(Path::new("chart"), name)) {
-                    Some(content) => content.clone(),
+                    Some(content) => {
+                        tree.log.push((join(path, name), digest([content])));
+                        content.clone()
+                    }
                     None if *is_optional => continue,
                     None => return Err(tree.error(&path.join(name), kubectl::MISSING)),
                 },
             };
             files.insert(format!("values-{number}.yaml").into(), content);
             arguments.push(format!("--values=values-{number}.yaml"));
+        }
+        if self.replaces_defaults {
+            files.remove(Path::new("chart/values.yaml"));
         }
         let usual = text(&chart.about, "/name").to_lowercase().replace('_', "-");
         let name = or(&self.name, &usual);
@@ -150,12 +160,14 @@ impl HelmCall {
         let own = |name: &str| tree.shown(&if is_folder { path.join(name) } else { path.to_owned() });
         let mut rendered = Rendered::default();
         let mut template = "";
+        let mut printing = BTreeSet::new();
         for (_, part) in api::yaml::parts(output) {
             let source = part.lines().find_map(|line| line.strip_prefix(SOURCE)?.split_once('/'));
             template = source.map_or(template, |(_, within)| within);
             let documents = import::documents(part).map_err(|(_, why)| tree.error(&path.join(template), why))?;
 
             for (_, value) in documents {
+                printing.insert(Path::new(template));
                 let (file, line) = if tree.files.has_file(&join(path, template)) {
                     (own(template), line_of_kind(chart, template, text(&value, "/kind")).unwrap_or(1))
                 } else {
@@ -165,6 +177,10 @@ impl HelmCall {
             }
         }
 
+        for (file, name) in &chart.templates {
+            let Usage { printing: with_output, silent, .. } = &mut rendered.usage;
+            if printing.contains(&**name) { with_output } else { silent }.insert(file.clone());
+        }
         for object in &mut rendered.objects {
             object.origin.tool = Tool::Helm;
             object.origin.remedy_file = self.remedy_file.clone().unwrap_or_else(|| own("values.yaml"));

@@ -19,7 +19,6 @@ const COPY: &str = "wavetank-copy";
 
 /// `edits` are fields that Flux or Argo CD add to the kustomization. A folder without one has only those.
 pub(super) fn build(tree: &mut Tree, folder: &Path, edits: &Value) -> Result<Rendered, RenderError> {
-    let mark = tree.log.len();
     let own = kustomization_in(tree, folder);
     let mut kustomization = own.as_ref().map_or(Ok(json!({})), |file| read_kustomization(tree, file))?;
     edit(&mut kustomization, edits);
@@ -27,20 +26,14 @@ pub(super) fn build(tree: &mut Tree, folder: &Path, edits: &Value) -> Result<Ren
 
     let mut layers = Layers::new(tree);
     layers.add(folder, kustomization)?;
-    let built = match with_either(&mut layers, folder) {
-        // Its patches may be for what is missing.
-        Err(error) if !error.is_fatal() && !layers.found.unrendered.is_empty() => Vec::new(),
-        built => built?,
-    };
+    let built = build_with_either(&mut layers, folder)?;
 
     for broken in built.iter().filter(|it| text(&it.object, "/apiVersion").is_empty()) {
         let file = layers.tree.shown(&layers.path(&broken.file));
         layers.found.add(broken.object.clone(), file, broken.line);
     }
     let objects = built.into_iter().filter_map(|built| object(&layers, built, own.as_deref())).collect();
-    let mut rendered = Rendered { objects, ..layers.found };
-    rendered.unrendered.iter_mut().for_each(|missing| missing.input = tree.digest_since(mark));
-    Ok(rendered)
+    Ok(Rendered { objects, ..layers.found })
 }
 
 /// Applies the fields of a kustomization to the objects of a chart.
@@ -54,16 +47,20 @@ pub(super) fn post_render(tree: &mut Tree, objects: &[Object], edits: &Value) ->
     layers.files.insert(folder.join(OF_CHARTS), documents.join("---\n").into_bytes());
     layers.found.objects = objects.to_vec();
     layers.add(&folder, kustomization)?;
-    Ok(with_either(&mut layers, &folder)?.into_iter().filter_map(|built| object(&layers, built, None)).collect())
+    Ok(build_with_either(&mut layers, &folder)?.into_iter().filter_map(|built| object(&layers, built, None)).collect())
 }
 
-/// Texts are replaced, maps are merged, and lists grow. An element with a name replaces that of the same name.
+/// Texts are replaced, maps are merged, and lists grow. An element with a name is merged into that of the same name.
 fn edit(kustomization: &mut Value, edits: &Value) {
     for (field, new) in edits.as_object().into_iter().flatten().filter(|(_, new)| !new.is_null() && *new != "") {
         match (&mut kustomization[field], new) {
             (Value::Array(old), Value::Array(new)) => {
-                old.retain(|old| !new.iter().any(|new| new["name"].is_string() && new["name"] == old["name"]));
-                old.extend(new.iter().cloned());
+                for new in new {
+                    match old.iter_mut().find(|old| new["name"].is_string() && new["name"] == old["name"]) {
+                        Some(Value::Object(old)) => old.extend(new.as_object().cloned().into_iter().flatten()),
+                        _ => old.push(new.clone()),
+                    }
+                }
             }
             (Value::Object(old), Value::Object(new)) => old.extend(new.clone()),
             (old, new) => *old = new.clone(),
@@ -71,7 +68,7 @@ fn edit(kustomization: &mut Value, edits: &Value) {
     }
 }
 
-fn with_either(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, RenderError> {
+pub(super) fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, RenderError> {
     layers.build(folder).or_else(|refusal| match with_real(layers, folder) {
         Err(ProgramError::NotAllowed(_)) => Err(RenderError::Refused(layers.tree.shortened(discreet(&refusal)))),
         Err(ProgramError::Failed(program, why)) => {
@@ -134,7 +131,7 @@ fn may_become(source: &Value, built: &Value) -> bool {
 
 fn object(layers: &Layers<'_>, built: Kustomized, kustomization: Option<&Path>) -> Option<Object> {
     let file = layers.path(&built.file);
-    let mut object = Object::new(built.object, layers.tree.shown(&file), built.line)?;
+    let mut object = Object::new(built.object, layers.tree.shown(layers.find_original(&file)), built.line)?;
     let of_charts =
         layers.found.objects.iter().filter(|it| file.ends_with(OF_CHARTS) && may_become(&it.value, &object.value));
     if let Some(source) = of_charts.max_by_key(|it| name(&it.value).len()) {

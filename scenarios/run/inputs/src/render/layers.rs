@@ -1,21 +1,25 @@
 //! Copies a kustomization and all that it names. The copy names nothing else, so that kustomize has nothing to fetch.
 //!
-//! Remote resources are taken out, and `helmCharts` are rendered here, because kustomize would pull them.
+//! Remote resources are read from `.wavetank`, and `helmCharts` are rendered here, because kustomize would pull them.
 //! Models: sigs.k8s.io/kustomize v5.8.1 api/types/{kustomization,helmchartargs}.go.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::json::{list, scalar_at, strings, text};
 use import::text::decode_marked;
 use kubectl::{FROM_HELM, KUSTOMIZATIONS, is_remote_resource};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::charts::{self, Wanted, is_chart};
-use super::error::{RenderError, quote};
+use super::credentials::note_stray_lines;
+use super::error::RenderError;
 use super::helm::HelmCall;
+use super::kustomize::build_with_either;
+use super::plain::is_encrypted;
+use super::remote::Remote;
 use super::rendered::{Rendered, Unrendered, or};
-use super::tree::{Bundle, Digest, Tree, join, with_slashes};
+use super::tree::{Bundle, Digest, Tree, digest, join, relative, with_slashes};
 use crate::files::Role;
 
 /// Maximum number of kustomizations within each other.
@@ -25,6 +29,8 @@ pub(super) const OF_CHARTS: &str = ".rendered-charts.yaml";
 
 /// Fields with paths, in a kustomization or in the configuration of a built-in transformer. kustomize ignores case.
 const LAYERS: [&str; 3] = ["resources", "bases", "components"];
+const RESOURCES: [&str; 2] = ["resources", "bases"];
+const PATCHES: [&str; 3] = ["patches", "patchesStrategicMerge", "patchesJson6902"];
 const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
 const FILES: [&str; 8] =
     ["path", "paths", "env", "envs", "crds", "configurations", "patchesstrategicmerge", "targetfilepath"];
@@ -40,6 +46,17 @@ pub(super) struct Layers<'a> {
     /// The namespaces of the kustomizations that are being copied, the outermost first.
     open: Vec<String>,
     entered: BTreeSet<PathBuf>,
+    /// The downloads that are among `files` under another path.
+    copies: BTreeMap<PathBuf, PathBuf>,
+}
+
+/// Whether the name of a plugin of kustomize or Argo CD says that it only fills in the values of Secrets.
+pub(super) fn is_decrypting(plugin: &str) -> bool {
+    ["sops", "vault", "avp", "helm-secrets"].iter().any(|word| plugin.to_lowercase().contains(word))
+}
+
+pub(super) fn describe_skipped_plugin(name: &str) -> String {
+    format!("the plugin {name} is not run; it is assumed to provide only the values of Secrets")
 }
 
 /// The file of a folder's kustomization. Dumps have files of such names for the kind of Flux.
@@ -59,7 +76,8 @@ pub(super) fn read_kustomization(tree: &mut Tree, file: &Path) -> Result<Value, 
 
 impl<'a> Layers<'a> {
     pub fn new(tree: &'a mut Tree) -> Self {
-        Layers { tree, files: Bundle::new(), found: Rendered::default(), open: Vec::new(), entered: BTreeSet::new() }
+        let (files, found) = (Bundle::new(), Rendered::default());
+        Layers { tree, files, found, open: Vec::new(), entered: BTreeSet::new(), copies: BTreeMap::new() }
     }
 
     pub fn add(&mut self, folder: &Path, mut kustomization: Value) -> Result<(), RenderError> {
@@ -70,29 +88,122 @@ impl<'a> Layers<'a> {
         self.entered.insert(folder.to_owned());
         self.open.push(text(&kustomization, "/namespace").to_owned());
 
-        self.take_out_remote(&mut kustomization, folder, &file);
-        let named = self.named_files(&kustomization, folder);
+        let (start, first_gap) = (self.tree.log.len(), self.found.unrendered.len());
+        self.replace_remote(&mut kustomization, folder, &file);
+        self.leave_out_decryption(&mut kustomization, folder);
+
+        let fields = kustomization.as_object().expect("it was read as a map").clone().into_iter();
+        let (resources, settings): (Map<_, _>, Map<_, _>) =
+            fields.partition(|(field, _)| RESOURCES.contains(&&**field));
+        let settings = Value::from(settings);
+        let of_resources = self.named_files(&resources.into(), folder);
+        let after_resources = self.tree.log.len();
+        let of_settings = self.named_files(&settings, folder);
         let charts = self.render_charts(&mut kustomization, folder, &file);
         self.open.pop();
 
         // It only adds annotations.
         kustomization.as_object_mut().expect("it was read as a map").remove("buildMetadata");
-        self.files.insert(file, api::yaml_text(&kustomization).into_bytes());
-        named.and(charts)
-    }
+        self.files.insert(file.clone(), api::yaml_text(&kustomization).into_bytes());
+        of_resources.and(of_settings).and(charts)?;
 
-    fn take_out_remote(&mut self, kustomization: &mut Value, folder: &Path, file: &Path) {
-        for field in LAYERS {
-            let Some(entries) = kustomization.get_mut(field).and_then(Value::as_array_mut) else { continue };
-            for remote in entries.extract_if(.., |entry| entry.as_str().is_some_and(is_remote_resource)) {
-                let [target, scope] = [folder, &self.tree.root].map(|it| quote(&self.tree.shown(it).to_string_lossy()));
-                let command = Some(format!("kustomize localize {target} --scope {scope}"));
-                self.lacks(
-                    file,
-                    &RenderError::NotOnDisk { what: format!("the resource {}", text(&remote, "")), command },
-                );
+        // What is missing depends on the settings of the layers around it, but not on their other resources.
+        if self.found.unrendered.len() > first_gap {
+            let is_kept = kustomization["kind"] == "Component" || self.keep_what_builds(folder, &file, kustomization);
+            let files = self.tree.digest_since(if is_kept { after_resources } else { start });
+            for missing in &mut self.found.unrendered[first_gap..] {
+                missing.input = digest([&missing.input[..], &files, settings.to_string().as_bytes()]);
             }
         }
+        Ok(())
+    }
+
+    /// For a layer that lacks resources: leaves out the patches for those. If that does not help, leaves out the whole
+    /// layer, and returns false.
+    fn keep_what_builds(&mut self, folder: &Path, file: &Path, whole: Value) -> bool {
+        let mut builds = |kustomization: &Value| {
+            self.files.insert(file.to_owned(), api::yaml_text(kustomization).into_bytes());
+            build_with_either(self, folder).is_ok()
+        };
+        if builds(&whole) {
+            return true;
+        }
+
+        let mut kept = whole.clone();
+        PATCHES.iter().for_each(|field| kept[field] = json!([]));
+        if !builds(&kept) {
+            // kustomize refuses a kustomization without any setting.
+            builds(&json!({"namePrefix": "none-", "resources": []}));
+            return false;
+        }
+        for field in PATCHES {
+            for patch in list(&whole[field], "") {
+                let mut more = kept.clone();
+                more[field].as_array_mut().expect("it was set to a list").push(patch.clone());
+                if builds(&more) {
+                    kept = more;
+                }
+            }
+        }
+        builds(&kept)
+    }
+
+    /// A remote resource gets the path of its download, or is taken out.
+    fn replace_remote(&mut self, kustomization: &mut Value, folder: &Path, file: &Path) {
+        for field in LAYERS {
+            let Some(entries) = kustomization.get_mut(field).and_then(Value::as_array_mut) else { continue };
+            entries.retain_mut(|entry| {
+                let Some(url) = entry.as_str().filter(|entry| is_remote_resource(entry)) else { return true };
+                let found = self.find_download(url, folder).inspect_err(|error| self.lacks(file, error));
+                found.map(|path| *entry = with_slashes(&relative(folder, &path)).into()).is_ok()
+            });
+        }
+    }
+
+    fn find_download(&mut self, url: &str, folder: &Path) -> Result<PathBuf, RenderError> {
+        let (remote, within) = Remote::of_resource(url);
+        let Some(top) = remote.find_fetched(self.tree) else {
+            return Err(self.tree.ask_to_fetch(format!("the resource {url}"), remote));
+        };
+        let path = join(&top, &within);
+        if !path.starts_with(&top) || !self.tree.files.has(&path) {
+            return Err(RenderError::Unsupported(format!("{remote} has no path {within}")));
+        }
+        if self.tree.files.has_folder(&path) {
+            return Ok(path);
+        }
+
+        // kustomize reads single files only below the kustomization.
+        let copy = folder.join(format!(".remote-{}.yaml", self.copies.len()));
+        self.files.insert(copy.clone(), self.tree.text(&path, Role::Kustomization)?.into_bytes());
+        self.copies.insert(copy.clone(), path);
+        Ok(copy)
+    }
+
+    /// The workloads get assumed Secrets in place of those that such a plugin would decrypt.
+    fn leave_out_decryption(&mut self, kustomization: &mut Value, folder: &Path) {
+        for field in PLUGINS {
+            let Some(entries) = kustomization.get_mut(field).and_then(Value::as_array_mut) else { continue };
+            entries.retain(|entry| entry.as_str().is_none_or(|entry| !self.skip_if_decrypting(entry, folder)));
+        }
+    }
+
+    fn skip_if_decrypting(&mut self, entry: &str, folder: &Path) -> bool {
+        let file = self.local(folder, entry).ok().filter(|path| self.tree.files.has_file(path));
+        let content = file.map_or(Ok(entry.to_owned()), |file| self.tree.text(&file, Role::Kustomization));
+        let Ok(Ok(plugins)) = content.map(|content| api::yaml_documents(&content)) else { return false };
+        if plugins.is_empty() || !plugins.iter().all(|plugin| is_decrypting(text(plugin, "/kind"))) {
+            return false;
+        }
+
+        for plugin in &plugins {
+            self.found.note(describe_skipped_plugin(text(plugin, "/kind")));
+            let sources = list(plugin, "/secretFrom").iter().chain([plugin]);
+            let names = sources.flat_map(|it| ["/files", "/binaryFiles", "/envs"].map(|field| strings(it, field)));
+            let paths = names.flatten().map(|name| join(folder, name.split_once('=').map_or(name, |(_, path)| path)));
+            self.tree.log.extend(paths.map(|path| (path, Digest::default())));
+        }
+        true
     }
 
     fn lacks(&mut self, file: &Path, error: &RenderError) {
@@ -101,7 +212,7 @@ impl<'a> Layers<'a> {
             format!("Kustomization {}", file.display()),
             file,
             error,
-            Digest::default(),
+            digest([error.to_string()]),
         ));
     }
 
@@ -135,7 +246,11 @@ impl<'a> Layers<'a> {
             let unknown = || self.tree.error(folder, format!("cannot tell which files its {field} read"));
             plugins.ok_or_else(unknown)?.iter().try_for_each(|plugin| self.plugin(plugin, folder))?;
         } else if LAYERS.contains(&field) || FILES.contains(&field) && !is_inline() {
-            self.copy(&self.local(folder, entry)?)?;
+            let path = self.local(folder, entry)?;
+            self.copy(&path)?;
+            if let Some(content) = self.files.get(&path).filter(|_| field.starts_with("env")) {
+                note_stray_lines(&String::from_utf8_lossy(content));
+            }
         }
         Ok(())
     }
@@ -143,7 +258,9 @@ impl<'a> Layers<'a> {
     fn local(&self, folder: &Path, entry: &str) -> Result<PathBuf, RenderError> {
         let climbs = Path::new(&kubectl::clean_path(entry)).iter().filter(|part| *part == "..").count();
         if entry.contains(":/") || entry.starts_with(['/', '\\']) || climbs >= folder.iter().count() {
-            return Err(self.tree.error(folder, format!("{entry} is no relative path, and wavetank fetches nothing")));
+            return Err(self
+                .tree
+                .error(folder, format!("{entry} is no relative path, and wavetank fetches nothing for this field")));
         }
         Ok(join(folder, entry))
     }
@@ -153,12 +270,22 @@ impl<'a> Layers<'a> {
             return Ok(());
         }
         if let Some(file) = kustomization_in(self.tree, path) {
-            self.tree.open(path);
+            // The root of a repository is open already, and a pull request must not read beyond it.
+            if self.tree.files.repository(&self.tree.root).is_none() {
+                self.tree.open(path);
+            }
             let kustomization = read_kustomization(self.tree, &file)?;
             return self.add(path, kustomization);
         }
         if self.tree.files.has_folder(path) {
             return Err(self.tree.error(path, "the folder has no kustomization.yaml"));
+        }
+        // It stays out of the log, so that a change of it is not taken as read.
+        if is_encrypted(self.tree, path) {
+            self.found
+                .note(format!("{} is encrypted; it is assumed to have only Secrets", self.tree.shown(path).display()));
+            self.files.insert(path.to_owned(), Vec::new());
+            return Ok(());
         }
         let content = self.tree.text(path, Role::Kustomization)?;
         self.files.insert(path.to_owned(), content.into_bytes());
@@ -177,9 +304,10 @@ impl<'a> Layers<'a> {
 
     fn plugin(&mut self, plugin: &Value, folder: &Path) -> Result<(), RenderError> {
         if plugin["apiVersion"] != "builtin" {
-            return Err(self
-                .tree
-                .error(folder, format!("it needs the plugin {}, and none is run", text(plugin, "/kind"))));
+            return Err(self.tree.error(
+                folder,
+                format!("it needs the plugin {}, and none is run; build it with --render", text(plugin, "/kind")),
+            ));
         }
         let mut settings = plugin.as_object().cloned().unwrap_or_default();
         // A transformer has none of its own, and one that names itself would never end.
@@ -240,6 +368,11 @@ impl<'a> Layers<'a> {
     /// With the built-in kustomize.
     pub fn build(&self, folder: &Path) -> Result<Vec<kubectl::Kustomized>, String> {
         kubectl::kustomized_with_origins(self, &format!("/{}", with_slashes(folder)))
+    }
+
+    /// The file on disk that has the content of one of `files`.
+    pub fn find_original<'p>(&'p self, path: &'p Path) -> &'p Path {
+        self.copies.get(path).map_or(path, PathBuf::as_path)
     }
 
     /// The file that kustomize means by a path.

@@ -4,35 +4,46 @@
 //!
 //! * `tree` – the files that may be read; `discovery`, with `plain` – what is deployed on its own.
 //! * `kustomize`, with `layers`; `helm`, with `charts` and `pinning` – the two tools. They work on copies in memory.
-//! * `delivery`, with `flux`, `argo` and `application_set` – replaces their objects by what they deploy.
+//! * `command` – any other tool, which the user names; `remote` – what `wavetank fetch` has to download.
+//! * `delivery`, with `flux`, `variables`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
-//! * `rendered` – the result, with the `release` of each object.
+//! * `accounting`, with `relevance` – the changed files that nothing has read; `instructions` – the same for fields.
+//! * `rendered` – the result, with the `release` of each object; `credentials` – what no report may show.
 //! * `sources` – passes it, and saved clusters, to `import`.
 
+mod accounting;
 mod application_set;
 mod argo;
 mod base;
 mod charts;
+mod command;
+mod credentials;
 mod delivery;
 mod discovery;
 mod environments;
 mod error;
 mod flux;
 mod helm;
+mod instructions;
 mod kustomize;
 mod layers;
 mod options;
 mod pinning;
 mod plain;
 mod release;
+mod relevance;
+mod remote;
 mod rendered;
 pub mod sources;
 mod tree;
+mod variables;
 
 use std::path::{Path, PathBuf};
 
-pub use self::base::{Base, compare};
+pub use self::base::{AtRevision, Base, compare};
 pub use self::charts::is_chart;
+pub use self::command::Commands;
+pub use self::credentials::hide_credentials;
 pub use self::delivery::deploys_others;
 use self::discovery::Reading;
 pub use self::environments::Compared;
@@ -40,6 +51,7 @@ pub use self::error::RenderError;
 pub use self::options::Options;
 pub use self::plain::is_saved_cluster;
 pub use self::release::{Deployer, InstalledReleases, Release};
+pub use self::remote::{Remote, RemoteSearch, find_cache};
 pub use self::rendered::{Delivery, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook};
 use self::tree::Tree;
 use crate::files::{Folder, UserFiles};

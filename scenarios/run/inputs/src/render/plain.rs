@@ -88,6 +88,12 @@ pub(super) fn has_values(file: &Path) -> bool {
     has_extension(file, &YAML) && !name.contains("schema") && (has_word || parent(file).ends_with("values"))
 }
 
+/// Whether git-crypt has encrypted a file, and the clone is locked.
+pub(super) fn is_encrypted(tree: &Tree, file: &Path) -> bool {
+    const START: &[u8] = b"\0GITCRYPT";
+    tree.files.has_file(file) && tree.files.disk().read(file, START.len() as u64).is_ok_and(|start| start == START)
+}
+
 pub(super) fn is_stored(object: &Object) -> bool {
     !text(&object.value, "/metadata/uid").is_empty()
 }

@@ -8,7 +8,10 @@ use api::json::{name, namespace, text};
 use api::resources::Resource;
 use serde_json::{Value, json};
 
+use super::accounting::Usage;
+use super::credentials::hide_in_urls;
 use super::error::RenderError;
+use super::instructions::Instruction;
 use super::release::{HelmRun, Release};
 use super::sources::Unread;
 use super::tree::{Digest, digest};
@@ -18,6 +21,8 @@ pub const UNRENDERED: &str = "unrendered";
 pub const NOTE: &str = "rendering";
 
 const REQUIRED: [&str; 3] = ["/apiVersion", "/kind", "/metadata/name"];
+/// Maximum number of pods of one workload. A derived cluster has no room for more, and a check would take hours.
+const MAX_REPLICAS: u64 = 20_000;
 
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -28,6 +33,11 @@ pub struct Rendered {
     pub notes: Vec<String>,
     /// Inputs without effect on the objects, such as the branch of a source. Each is unrendered if a change alters it.
     pub(super) unused: Vec<Unrendered>,
+    /// The objects of Flux and Argo CD, with the fields that are not interpreted.
+    pub(super) instructions: Vec<Instruction>,
+    /// What may keep Flux or Argo CD from deploying, such as an unknown dependency. Each is unrendered if it is new.
+    pub(super) obstacles: Vec<Unrendered>,
+    pub(super) usage: Usage,
     /// Saved clusters and archives, which `import` reads itself.
     pub(super) unread: Vec<Unread>,
 }
@@ -91,6 +101,8 @@ pub struct Unrendered {
     pub command: Option<String>,
     /// False if a base has the same.
     pub is_changed: bool,
+    /// False if it stands for no workload of its own, as a file of values.
+    pub may_have_pods: bool,
     /// Of all that it would be rendered from.
     pub(super) input: Digest,
 }
@@ -109,10 +121,24 @@ impl Rendered {
     /// Whether both have the same objects, and lack the same.
     pub fn equals(&self, other: &Rendered) -> bool {
         let content = |side: &Rendered| {
-            let lacking = side.unrendered.iter().chain(&side.unused).map(|it| it.input);
+            let lacking = side.unrendered.iter().chain(&side.unused).chain(&side.obstacles).map(|it| it.input);
+            let lacking = lacking.chain(side.instructions.iter().map(Instruction::summarize));
             (BTreeSet::from_iter(side.objects.iter().map(|it| it.value.to_string())), BTreeSet::from_iter(lacking))
         };
         !self.has_saved_cluster() && !other.has_saved_cluster() && content(self) == content(other)
+    }
+
+    /// Refuses manifests with a number of replicas that is most likely a typing error.
+    pub fn expect_usual_sizes(&self) -> Result<(), RenderError> {
+        for object in self.objects.iter().filter(|it| it.value["metadata"]["uid"].is_null()) {
+            let fields = ["replicas", "minReplicas", "parallelism", "instances"];
+            let counts = fields.iter().filter_map(|field| Some((field, object.value["spec"][field].as_u64()?)));
+            if let Some((field, count)) = counts.filter(|(_, count)| *count > MAX_REPLICAS).max_by_key(|it| it.1) {
+                let why = format!("{} has {field}: {count}, and the limit is {MAX_REPLICAS}", object.title());
+                return Err(RenderError::Syntax { path: object.origin.file.clone(), line: object.origin.line, why });
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn of(objects: Vec<Object>) -> Rendered {
@@ -146,6 +172,9 @@ impl Rendered {
         self.objects.extend(other.objects);
         self.unread.extend(other.unread);
         self.unused.extend(other.unused);
+        self.instructions.extend(other.instructions);
+        self.obstacles.extend(other.obstacles);
+        self.usage.append(other.usage);
         other.notes.into_iter().for_each(|note| self.note(note));
         for missing in other.unrendered {
             if !self.unrendered.contains(&missing) {
@@ -155,6 +184,7 @@ impl Rendered {
     }
 
     pub(super) fn note(&mut self, note: String) {
+        let note = hide_in_urls(&note);
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }
@@ -220,6 +250,10 @@ impl Object {
         text(&self.value, "/kind")
     }
 
+    pub(super) fn has_pods(&self) -> bool {
+        ["template", "jobTemplate", "containers"].iter().any(|field| !self.value["spec"][field].is_null())
+    }
+
     pub(super) fn api_group(&self) -> &str {
         text(&self.value, "/apiVersion").split_once('/').map_or("", |(group, _)| group)
     }
@@ -238,10 +272,11 @@ impl Object {
 
 impl Unrendered {
     pub(super) fn new(what: String, file: PathBuf, error: &RenderError, input: Digest) -> Unrendered {
-        let command = if let RenderError::NotOnDisk { command, .. } = error { command.clone() } else { None };
+        let is_remote = matches!(error, RenderError::NotOnDisk { is_remote: true, .. });
+        let command = is_remote.then(|| "wavetank fetch".to_owned());
         let line = if let RenderError::Syntax { line, .. } = error { *line } else { 1 };
-        let why = error.to_string().replace("\nhelp: ", "; ").replace('\n', " ");
-        Unrendered { what, file, line, why, command, is_changed: true, input }
+        let why = hide_in_urls(&error.to_string()).replace("\nhelp: ", "; ").replace('\n', " ");
+        Unrendered { what, file, line, why, command, is_changed: true, may_have_pods: true, input }
     }
 
     pub(super) fn of(object: &Object, error: &RenderError, input: Digest) -> Unrendered {

@@ -14,6 +14,7 @@ use super::discovery::{self, Reading};
 use super::environments;
 use super::error::RenderError;
 use super::options::Options;
+use super::relevance::is_source_code;
 use super::rendered::{NOTE, Rendered, UNRENDERED};
 use super::tree::Tree;
 use crate::files::{Folder, Refusal, Role, UserFiles, outputs};
@@ -194,7 +195,11 @@ impl import::Files for Sources<'_> {
         let mut outputs = self.outputs.borrow_mut();
         outputs.extend(outputs::listed(folder, all.iter().map(PathBuf::as_path)).iter().map(|it| folder.path.join(it)));
         let paths = all.iter().filter_map(|it| Some(path.join(it.file_name()?)));
-        Some(paths.filter(|path| !outputs.contains(path)).collect())
+        Some(
+            paths
+                .filter(|path| !outputs.contains(path) && !(is_source_code(path) && folder.files.has_file(path)))
+                .collect(),
+        )
     }
 
     fn size(&self, path: &Path) -> Option<u64> {

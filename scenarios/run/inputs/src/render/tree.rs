@@ -13,6 +13,7 @@ use sha2::{Digest as _, Sha256};
 use super::charts::{Stored, is_chart};
 use super::error::RenderError;
 use super::release::InstalledReleases;
+use super::remote::Remote;
 use super::rendered::Object;
 use crate::files::{Folder, MAX_FILE, REPOSITORIES, Refusal, Role, UserFiles, outputs, without_dots};
 
@@ -40,9 +41,13 @@ pub(super) struct Tree {
     pub log: Vec<(PathBuf, Digest)>,
     /// What programs have printed, by their input. Most of it is the same before and after a change.
     pub outputs: BTreeMap<Digest, Result<Vec<u8>, ProgramError>>,
-    /// The charts and the sources of Flux below `root`, once they were needed.
+    /// The charts and the objects of Flux below `root`, once they were needed.
     pub charts: Option<Vec<Stored>>,
-    pub flux_sources: Option<Vec<Object>>,
+    pub flux_objects: Option<Vec<Object>>,
+    /// What rendering has needed from other machines, and has not found on disk.
+    pub missing: BTreeSet<Remote>,
+    /// Whether an ApplicationSet was not followed, and so may deploy any file.
+    pub has_unknown_generator: bool,
 }
 
 impl Tree {
@@ -92,7 +97,9 @@ impl Tree {
             log: Vec::new(),
             outputs: BTreeMap::new(),
             charts: None,
-            flux_sources: None,
+            flux_objects: None,
+            missing: BTreeSet::new(),
+            has_unknown_generator: false,
         }
     }
 
@@ -131,6 +138,12 @@ impl Tree {
 
     pub fn error(&self, path: &Path, why: impl ToString) -> RenderError {
         RenderError::unreadable(&self.shown(path), why)
+    }
+
+    /// The error for something that `wavetank fetch` can download.
+    pub fn ask_to_fetch(&mut self, what: String, remote: Remote) -> RenderError {
+        self.missing.insert(remote);
+        RenderError::NotOnDisk { what, is_remote: true }
     }
 
     /// The folder through which a path is read, and the path within it.
@@ -228,6 +241,10 @@ pub(super) fn digest_call(arguments: &[String], files: &Bundle) -> Digest {
 pub(super) fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Digest {
     let add = |hash: Sha256, part: &[u8]| hash.chain_update((part.len() as u64).to_le_bytes()).chain_update(part);
     parts.into_iter().fold(Sha256::new(), |hash, part| add(hash, part.as_ref())).finalize().into()
+}
+
+pub(super) fn to_hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 pub(super) fn parent(path: &Path) -> &Path {

@@ -31,6 +31,7 @@ const TOP: &[Key] = &[
     cluster::OPERATORS,
     key("cluster", "#{ nodes: 5 }", "the cluster, with the keys of `cluster(…)` in a script"),
     key("charts", "[#{ path: \"charts/web\" }]", "the values with which your Helm charts are [rendered](rendering.md)"),
+    key("check", "#{ not_judged: \"warn\" }", "defaults for `wavetank check`"),
     key("course", "#{ chapters: [\"labs/*.md\"] }", "how the pages of a [course](course.md) are run"),
     key("test", "#{ timeout: \"1m\" }", "defaults for `wavetank test`"),
     key("theme", "#{ font: \"fonts/Lato.ttf\" }", "[colours, typeface and words](../guides/theme.md) of all pictures"),
@@ -49,6 +50,12 @@ const CHARTS: &[Key] = &[
     key("release", "\"shop\"", "the name of the release (default: that of the chart)"),
     key("namespace", "\"shop\"", "its namespace (default `default`)"),
 ];
+
+const CHECK: &[Key] = &[key(
+    "not_judged",
+    "\"warn\"",
+    "whether what could not be evaluated fails `--fail-on`: `fail` (default) or `warn`, as `--not-judged`",
+)];
 
 const COURSE: &[Key] = &[
     key("title", "\"Kubernetes at work\"", "the title of the site, as `--title`"),
@@ -173,6 +180,7 @@ pub(super) const TABLES: &[Table] = &[
     table("images.*", &[cluster::IMAGE_PROGRAM]),
     table("operators.*", &[cluster::OPERATOR]),
     list("charts", &[CHARTS]),
+    table("check", &[CHECK]),
     table("course", &[COURSE]),
     list("course.rules", &[COURSE_RULES]),
     table("test", &[TEST]),
@@ -226,6 +234,8 @@ const TYPES: &[(&str, Type)] = &[
     ("charts.values", Type::Paths),
     ("charts.release", Type::Text),
     ("charts.namespace", Type::Text),
+    ("check", Type::Table),
+    ("check.not_judged", Type::Text),
     ("course", Type::Table),
     ("course.title", Type::Text),
     ("course.chapters", Type::Paths),

@@ -98,6 +98,20 @@ impl ProjectFile {
         self.cluster.get("seed")?.as_u64()
     }
 
+    /// `not_judged` of `[check]`.
+    #[doc(hidden)]
+    pub fn warns_of_not_judged(&self) -> Result<bool, ProjectError> {
+        const KEY: &str = "check.not_judged";
+        match self.document.values.get("check").and_then(|table| table["not_judged"].as_str()) {
+            None | Some("fail") => Ok(false),
+            Some("warn") => Ok(true),
+            Some(_) => {
+                let cause = Cause::Type { key: KEY.to_owned(), expected: "\"fail\" or \"warn\"" };
+                Err(self.error(self.document.line(KEY), cause))
+            }
+        }
+    }
+
     fn path(&self) -> PathBuf {
         self.root.path.join(PROJECT_FILE)
     }

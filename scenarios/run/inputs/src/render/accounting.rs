@@ -1,0 +1,134 @@
+//! Accounts for every changed file: a renderer has read it, it is plainly irrelevant, or it is listed as not rendered.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::environments::Compared;
+use super::error::RenderError;
+use super::plain::{has_values, is_dump, manifests, small_text};
+use super::relevance::{has_ending, is_irrelevant};
+use super::rendered::Unrendered;
+use super::tree::{Tree, digest, parent, relative};
+use crate::files::{Role, outputs};
+
+/// The files from which one side of a change was rendered.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Usage {
+    pub read: BTreeSet<PathBuf>,
+    /// The templates of charts that have printed an object.
+    pub printing: BTreeSet<PathBuf>,
+    /// The templates that have printed none, for some values at least.
+    pub silent: BTreeSet<PathBuf>,
+}
+
+/// A file that differs, by its paths before and after the change. One of the two may not exist.
+pub(super) type ChangedFile = [PathBuf; 2];
+
+/// One side of a change.
+pub(super) struct Side<'a> {
+    pub tree: &'a Tree,
+    pub usage: &'a Usage,
+}
+
+impl Usage {
+    pub fn append(&mut self, other: Usage) {
+        self.read.extend(other.read);
+        self.printing.extend(other.printing);
+        self.silent.extend(other.silent);
+    }
+}
+
+/// Whether a changed file is a template that prints nothing on either side.
+pub(super) fn is_silent(file: &ChangedFile, usages: [&Usage; 2]) -> bool {
+    let sides = || file.iter().zip(usages);
+    sides().any(|(path, it)| it.silent.contains(path)) && !sides().any(|(path, it)| it.printing.contains(path))
+}
+
+/// Adds the changed files that nothing accounts for. Those outside of `scope` may well belong to another cluster, and
+/// only get a note.
+pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: &[PathBuf], to: &mut Compared) {
+    const MAX_NAMED: usize = 5;
+
+    // The log has the path by which a file was read, and git has the file behind a link.
+    let read = sides.each_ref().map(|Side { tree, usage }| {
+        BTreeSet::from_iter(usage.read.iter().flat_map(|path| [path.clone(), tree.files.resolved(path)]))
+    });
+    let new = sides[1].tree;
+    let names = Vec::from_iter(changed.iter().map(|[_, path]| relative(&new.root, path)));
+    let written = outputs::listed(&new.files.folder(&new.root), names.iter().map(PathBuf::as_path));
+
+    let mut outside = Vec::new();
+    for (file, name) in changed.iter().zip(&names).filter(|(_, name)| !written.contains(*name)) {
+        let why = if is_silent(file, sides.each_ref().map(|side| side.usage)) {
+            "the template prints nothing with the values that its chart gets; list others below [[charts]] in wavetank.toml"
+        } else if file.iter().zip(&read).any(|(path, read)| read.contains(path)) || has_no_effect(file, name, sides) {
+            continue;
+        } else {
+            explain_unread(new, &file[1])
+        };
+
+        let shown = new.shown(&file[1]);
+        // Flux leaves out the files that this one names, wherever they are.
+        if scope.iter().any(|top| file[1].starts_with(top) || top.starts_with(&file[1]))
+            || name.ends_with(".sourceignore")
+        {
+            let what = format!("File {}", shown.display());
+            let unread =
+                Unrendered::new(what.clone(), shown, &RenderError::Unsupported(why.to_owned()), digest([what]));
+            to.after.unrendered.push(Unrendered { may_have_pods: false, ..unread });
+        } else {
+            outside.push(shown.display().to_string());
+        }
+    }
+
+    if !outside.is_empty() {
+        let more = outside.split_off(MAX_NAMED.min(outside.len())).len();
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let names = outside.join(", ");
+        to.after
+            .note(format!("changed files outside of the checked paths, which nothing in them reads: {names}{more}"));
+    }
+}
+
+fn has_no_effect(file: &ChangedFile, name: &Path, sides: &[Side<'_>; 2]) -> bool {
+    let trees = || sides.iter().map(|side| side.tree).zip(file);
+    let is_readable = |(tree, path): (&Tree, &PathBuf)| has_ending(path, "yaml yml json") && tree.files.has_file(path);
+    let texts = Vec::from_iter(trees().filter(|side| is_readable(*side)).map(|(tree, path)| small_text(tree, path)));
+    if is_irrelevant(name) {
+        let has_objects = |text: &String| manifests(text, name).is_ok_and(|found| !found.is_empty());
+        return !texts.iter().flatten().any(has_objects);
+    }
+
+    // The shell creates the empty file of `> report.json` before wavetank starts. A saved cluster is no change either.
+    let is_empty = |(tree, path): (&Tree, &PathBuf)| !tree.files.has(path) || tree.files.size(path) == Some(0);
+    let is_link_to_used = |(side, path): (&Side<'_>, &PathBuf)| {
+        side.tree.files.resolved(path) != *path && side.usage.read.iter().any(|read| read.starts_with(path))
+    };
+    trees().all(is_empty) && trees().any(|(tree, path)| tree.files.has(path))
+        || !texts.is_empty() && texts.iter().all(|text| text.as_deref().is_some_and(is_dump))
+        || sides.iter().zip(file).any(is_link_to_used)
+}
+
+fn explain_unread(tree: &Tree, path: &Path) -> &'static str {
+    let is_in_kustomization = || super::layers::kustomization_in(tree, parent(path)).is_some();
+    if tree.files.has_folder(path) {
+        "it is a submodule, and the clone lacks its files at one of the two commits; fetch it with its history"
+    } else if has_values(path) {
+        "no chart has these values; list them below [[charts]] in wavetank.toml, or name your renderer with --render"
+    } else if has_ending(path, "yaml yml") && is_in_kustomization() {
+        "no kustomization that is built lists it"
+    } else {
+        "no renderer reads it; if it affects the cluster, use [[charts]] in wavetank.toml or --render"
+    }
+}
+
+/// The files that differ between two folders.
+pub(super) fn compare_folders(trees: [&Tree; 2], folders: [&Path; 2]) -> Vec<ChangedFile> {
+    let list = |(tree, folder): (&Tree, &Path)| {
+        Vec::from_iter(tree.below(folder, &|_| true).into_iter().flatten().map(|file| relative(folder, &file)))
+    };
+    let names = BTreeSet::from_iter(trees.into_iter().zip(folders).flat_map(list));
+    let read = |tree: &Tree, path: &Path| tree.peek(path, Role::Argument).ok();
+    let pairs = names.iter().map(|name| folders.map(|folder| folder.join(name)));
+    pairs.filter(|[old, new]| read(trees[0], old) != read(trees[1], new)).collect()
+}

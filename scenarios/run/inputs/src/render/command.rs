@@ -1,0 +1,139 @@
+//! Manifests from the user's own renderer: a command that prints them, such as `helmfile template`.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use host_files::own_command::{Call, Workspace};
+use host_files::program::ProgramError;
+use import::text::decode_marked;
+use serde_json::Value;
+
+use super::accounting::{Side, Usage, add_unread};
+use super::base::AtRevision;
+use super::discovery::{Candidate, Discovery, Reading, into_units};
+use super::environments::{self, Compared, Unit};
+use super::error::RenderError;
+use super::options::Options;
+use super::rendered::{Rendered, Unrendered};
+use super::tree::{Tree, digest};
+use crate::files::UserFiles;
+
+/// The file that the objects are said to be in.
+const OUTPUT: &str = "--render";
+
+/// Lines for the shell, from the command line. Each is a unit, and so may be an environment.
+pub struct Commands<'a> {
+    pub lines: &'a [String],
+    /// For each run of one of them.
+    pub limit: Duration,
+}
+
+/// The units of one side, and the files that the commands have read, if that is known.
+struct Printed {
+    units: Vec<Unit>,
+    usage: Option<Usage>,
+}
+
+impl Commands<'_> {
+    /// The environments that the commands print in the working directory; at least one.
+    pub fn render(&self, files: &UserFiles, options: &Options) -> Result<Vec<(String, Rendered)>, RenderError> {
+        let mut tree = Tree::named(files, &[".".into()]);
+        Ok(environments::all(self.run(&Workspace::create()?, &mut tree, options, false)?.units))
+    }
+
+    /// The environments that a change touches; at least one.
+    pub fn compare(
+        &self,
+        files: &UserFiles,
+        base: &AtRevision<'_>,
+        options: &Options,
+    ) -> Result<Vec<Compared>, RenderError> {
+        let mut new = Tree::named(files, &[".".into()]);
+        let here = [new.absolute(Path::new("."))];
+        let mut old = base.open_tree(&mut new, &here);
+        old.show_like(&new);
+
+        let workspace = Workspace::create()?;
+        let after = self.run(&workspace, &mut new, options, false)?;
+        let before = self.run(&workspace, &mut old, options, true)?;
+        drop(workspace);
+        let mut environments = environments::changed(before.units, after.units);
+
+        // If it is not known what the commands have read, only a difference shows that they have seen the change.
+        let usages = before.usage.zip(after.usage);
+        if usages.is_some() || environments.iter().all(|it| it.before.equals(&it.after)) {
+            let (old_usage, new_usage) = usages.unwrap_or_else(|| (Usage::default(), Usage::default()));
+            let sides = [Side { tree: &old, usage: &old_usage }, Side { tree: &new, usage: &new_usage }];
+            add_unread(&base.list_changed(), &sides, &here, &mut environments[0]);
+        }
+        Ok(environments)
+    }
+
+    fn run(
+        &self,
+        workspace: &Workspace,
+        tree: &mut Tree,
+        options: &Options,
+        is_base: bool,
+    ) -> Result<Printed, RenderError> {
+        let folder = tree.unshown(Path::new("."));
+        let mut candidates = Vec::new();
+        let mut read = Some(BTreeSet::<PathBuf>::new());
+        for line in self.lines {
+            let call = Call { line, disk: tree.files.disk(), root: &tree.root, folder: &folder, limit: self.limit };
+            let rendered = match workspace.run(&call) {
+                Ok(output) => {
+                    read = read.zip(output.read).map(|(earlier, more)| &earlier | &more);
+                    read_output(output.printed, is_base)
+                }
+                Err(error @ ProgramError::Interrupted(_)) => return Err(error.into()),
+                Err(error) => Err(error.into()),
+            };
+
+            let rendered = match rendered {
+                // The change may add the command's files, or mend them.
+                Err(error) if is_base => {
+                    let missing = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
+                    Rendered { unrendered: vec![missing], ..Rendered::default() }
+                }
+                other => other?,
+            };
+            candidates.push(Candidate::new(Unit { name: line.clone(), key: line.clone(), rendered }, true));
+        }
+
+        let mut discovery = Discovery { tree, options, reading: Reading::Repository, is_lenient: is_base };
+        let candidates = discovery.render(candidates)?;
+        let usage = read.map(|read| {
+            let mut usage = Candidate::sum_usage(&candidates);
+            usage.read.extend(read);
+            usage
+        });
+        Ok(Printed { units: into_units(candidates), usage })
+    }
+}
+
+fn read_output(printed: Vec<u8>, may_be_empty: bool) -> Result<Rendered, RenderError> {
+    let describe = |why: String| RenderError::Unsupported(format!("the output of --render {why}"));
+    let text = decode_marked(printed).map_err(|why| describe(format!("is no text: {why}")))?;
+    let documents =
+        import::documents(&text).map_err(|(line, why)| describe(format!("is wrong in line {line}: {why}")))?;
+
+    let mut rendered = Rendered::default();
+    documents.into_iter().for_each(|(line, document)| add_objects(document, line, &mut rendered));
+    if rendered.is_empty() && !may_be_empty {
+        return Err(describe("has no Kubernetes objects; the command must print them, as YAML or JSON".to_owned()));
+    }
+    Ok(rendered)
+}
+
+/// Jsonnet and CUE print their objects within maps and lists.
+fn add_objects(value: Value, line: usize, to: &mut Rendered) {
+    let is_object = ["apiVersion", "kind"].iter().any(|field| value[field].is_string()) && !value["items"].is_array();
+    match value {
+        _ if is_object => to.add(value, OUTPUT.into(), line),
+        Value::Array(items) => items.into_iter().for_each(|item| add_objects(item, line, to)),
+        Value::Object(fields) => fields.into_iter().for_each(|(_, field)| add_objects(field, line, to)),
+        _ => {}
+    }
+}

@@ -1,0 +1,43 @@
+//! Which files plainly have no effect on a cluster, as long as no renderer reads them.
+
+use std::path::Path;
+
+const DOCUMENTS: &str = "adoc asciidoc csv drawio excalidraw gif ico jpeg jpg markdown md mdx mmd mp4 otf pdf png po \
+    puml rst svg ttf webp woff woff2";
+const PROGRAMS: &str = "bash bat c cc cjs clj cpp cs csproj css dart erb erl ex exs go gradle graphql groovy h hpp htm \
+    html ipynb java js jsx kt kts less lua mjs mk php pl proto ps1 py pyi r rb rego rhai rs scala scss sh sln sql \
+    svelte swift ts tsx vue zsh";
+/// Texts that are not manifests by themselves, although a tool may make manifests of them.
+const TEMPLATES: &str = "cue gotmpl j2 jinja jsonnet libsonnet tf tmpl tpl";
+/// Those that programs write, and the recordings and snapshots of wavetank.
+const OUTPUTS: &str = "lock log mod recording snap snapshot sum txt xml";
+/// The beginnings of names, in lower case, of documents and of the settings of tools that deploy nothing.
+const NAMES: &str = "authors azure-pipelines brewfile cargo.toml catalog-info changelog codecov codeowners compose. \
+    composer.json containerfile copying ct.yaml ct.yml docker-compose dockerfile gemfile jenkinsfile justfile licence \
+    license maintainers makefile mise.toml mkdocs notice owners package-lock.json package.json pnpm- procfile \
+    pyproject.toml rakefile readme renovate setup.cfg taskfile tox.ini tsconfig wavetank.toml";
+const FOLDERS: &str = ".changeset .circleci .devcontainer .forgejo .gitea .github .gitlab .husky .idea .renovate \
+    .taskfiles .vscode _urls doc docs";
+/// The beginnings of the hidden files that decide what is deployed. All others configure tools for developers.
+const HIDDEN_WITH_EFFECT: &str = ".argocd-source .env .flux.yaml .helmignore .sourceignore";
+
+/// `path` begins at the root of the repository.
+pub(super) fn is_irrelevant(path: &Path) -> bool {
+    let name = path.file_name().map_or(String::new(), |name| name.to_string_lossy().to_lowercase());
+    let begins_with_one_of = |words: &str| words.split(' ').any(|word| name.starts_with(word));
+    let is_in = |folder: &str| path.parent().is_some_and(|above| above.iter().any(|part| part == folder));
+
+    [DOCUMENTS, PROGRAMS, OUTPUTS].iter().any(|list| has_ending(path, list))
+        || begins_with_one_of(NAMES)
+        || FOLDERS.split(' ').any(is_in)
+        || name.starts_with('.') && !begins_with_one_of(HIDDEN_WITH_EFFECT)
+}
+
+/// Whether a file is a program or a template. Manifests in its text are a part of that, and no objects.
+pub(super) fn is_source_code(path: &Path) -> bool {
+    has_ending(path, PROGRAMS) || has_ending(path, TEMPLATES)
+}
+
+pub(super) fn has_ending(path: &Path, endings: &str) -> bool {
+    path.extension().is_some_and(|own| endings.split(' ').any(|ending| own.eq_ignore_ascii_case(ending)))
+}
