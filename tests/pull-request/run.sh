@@ -57,7 +57,7 @@ action() {
 github_job() { action check "$(sed -n 's/^ *args: //p' .github/workflows/wavetank.yml)"; }
 
 gitlab_job() {
-    CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD^) bash -c "$(grep -o 'wavetank check --.*' .gitlab-ci.yml)"
+    CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD^) bash -c "$(grep -o 'wavetank [a-z]* --.*' .gitlab-ci.yml)"
 }
 
 git init --quiet
@@ -77,6 +77,8 @@ commit change
 for job in gitlab_job github_job; do
     rm -rf out
     ends_with 1 $job
+    has printed 'All that the manifests name is on disk'
+    has out/check/check.md 'does not fail this check'
     for name in single-replica unknown-field not-judged; do
         has out/check/check.sarif "\"ruleId\": \"$name\""
     done
@@ -91,6 +93,11 @@ ends_with 2 action check "missing.yaml \$(touch ran)"
 ends_with 2 action check "'deploy"
 has printed 'not closed'
 ends_with 2 action run ''
+
+mv out elsewhere && ln -s elsewhere out
+ends_with 2 action check deploy
+has printed 'behind a symlink'
+rm out
 
 wavetank new 'my lab' > /dev/null
 ends_with 1 action test "'my lab.rhai'"

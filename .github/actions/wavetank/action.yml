@@ -7,6 +7,12 @@ inputs:
   args:
     description: The arguments of the command. Quotes keep words together; variables and patterns are not expanded
     default: ""
+  fetch:
+    description: Whether check first downloads the charts and remote bases that the manifests name
+    default: "true"
+  fetch-args:
+    description: More arguments for `wavetank fetch`, such as paths or --allow-host. It gets the --base of args
+    default: ""
   wheel:
     description: The path or URL of a wheel of wavetank. Without it, wavetank must be on the PATH
     default: ""
@@ -34,6 +40,8 @@ runs:
       env:
         INPUT_COMMAND: ${{ inputs.command }}
         INPUT_ARGS: ${{ inputs.args }}
+        INPUT_FETCH: ${{ inputs.fetch }}
+        INPUT_FETCH_ARGS: ${{ inputs.fetch-args }}
         INPUT_WHEEL: ${{ inputs.wheel }}
         INPUT_OUT: ${{ inputs.out }}
       run: bash "$GITHUB_ACTION_PATH/run.sh"

@@ -20,11 +20,25 @@ case $INPUT_COMMAND in
   *) fail "The input 'command' must be check or test." ;;
 esac
 
-# xargs reads quotes as a shell does, but runs nothing that is in them.
-words=$(xargs printf '%s\n' <<< "${INPUT_ARGS:-}") || fail "The input 'args' has a quote that is not closed."
-if [ -n "$words" ]; then
-  while IFS= read -r word; do command+=("$word"); done <<< "$words"
-fi
+# Sets `words`. xargs reads quotes as a shell does, but runs nothing that is in them.
+split_words() {
+  local lines word
+  lines=$(xargs printf '%s\n' <<< "$2") || fail "The input '$1' has a quote that is not closed."
+  words=()
+  [ -z "$lines" ] || while IFS= read -r word; do words+=("$word"); done <<< "$lines"
+}
+
+split_words args "${INPUT_ARGS:-}"
+command+=(${words[@]+"${words[@]}"})
+split_words fetch-args "${INPUT_FETCH_ARGS:-}"
+fetch=(fetch ${words[@]+"${words[@]}"})
+for place in "${!command[@]}"; do
+  case ${command[place]} in
+    --base) base=${command[place + 1]:-} ;;
+    --base=*) base=${command[place]#*=} ;;
+  esac
+done
+[ -z "${base:-}" ] || fetch+=("--base=$base")
 
 if [ -n "${INPUT_WHEEL:-}" ]; then
   export PIPX_HOME=$RUNNER_TEMP/wavetank
@@ -38,6 +52,16 @@ if [ -n "${INPUT_WHEEL:-}" ]; then
   echo "$PIPX_BIN_DIR" >> "$GITHUB_PATH"
 fi
 command -v wavetank > /dev/null || fail "wavetank is not on the PATH. Set the input 'wheel' to the path or URL of its wheel."
+
+# A pull request may have put a symlink in the place of the default folder.
+if [ -z "${INPUT_OUT:-}" ] && { [ -L out ] || [ -L "$out" ]; }; then
+  fail "The folder $out is behind a symlink. Remove that, or set the input 'out'."
+fi
+
+# What cannot be downloaded is not judged, and the report says so.
+if [ "$INPUT_COMMAND" = check ] && [ "${INPUT_FETCH:-true}" = true ]; then
+  wavetank "${fetch[@]}" || echo "::warning title=wavetank::Some charts or remote bases could not be downloaded."
+fi
 
 # The report of an earlier step must not stand for a run that ends with an error.
 mkdir -p "$out"

@@ -20,6 +20,7 @@ mod error;
 mod explain;
 mod explore;
 mod export;
+mod fetch;
 mod figure;
 mod folder;
 mod help;
@@ -118,6 +119,8 @@ enum Command {
     Book(book::BookArgs),
     /// List or download the URLs that lessons read, as in `kubectl apply -f URL`
     Urls(urls::UrlsArgs),
+    /// Download the charts and remote bases that your manifests name, for `check`
+    Fetch(fetch::FetchArgs),
     /// Show what a saved cluster contains, or write a script that starts from it
     Import(import::ImportArgs),
     /// Simulate a drain, an outage, an upgrade or another change on a saved cluster
@@ -217,6 +220,13 @@ fn run_and_report(command: Command) -> u8 {
 }
 
 fn run_command(command: Command) -> CommandResult {
+    // The transcripts of lessons stay as their authors have written them.
+    if matches!(
+        command,
+        Command::Check(_) | Command::WhatIf(_) | Command::Import(_) | Command::Fetch(_) | Command::New(_)
+    ) {
+        terminal::start_hiding_credentials();
+    }
     match command {
         Command::Run(args) => run::run(&args),
         Command::Shell(args) => shell::shell(&args),
@@ -226,6 +236,7 @@ fn run_command(command: Command) -> CommandResult {
         Command::Export(args) => export::export(&args),
         Command::Book(args) => book::book(&args),
         Command::Urls(args) => urls::urls(&args),
+        Command::Fetch(args) => fetch::fetch(&args),
         Command::Import(args) => import::import(&args),
         Command::WhatIf(args) => what_if::what_if(&args),
         Command::Check(args) => check::check(&args),

@@ -6,7 +6,7 @@ use clap::Command;
 
 /// The headings with their commands. Commands that are not named follow under [`OTHER`], so none can be missing.
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Check a cluster", &["check", "what-if", "import"]),
+    ("Check a cluster", &["check", "what-if", "import", "fetch"]),
     ("Run and test", &["new", "run", "shell", "test", "serve", "ctl"]),
     ("Publish", &["chart", "export", "book", "urls"]),
     ("Understand a run", &["why", "explain", "diff"]),

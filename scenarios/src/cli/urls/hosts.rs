@@ -10,7 +10,7 @@ const LOCAL: [&str; 8] = [".default", ".internal", ".lan", ".local", ".localhost
 const OF_FILES: [&str; 10] = ["conf", "env", "gz", "json", "properties", "sh", "tgz", "txt", "yaml", "yml"];
 
 /// The host of a URL or of `HOST:PORT`.
-pub(super) fn host(url: &str) -> &str {
+pub(in crate::cli) fn host(url: &str) -> &str {
     let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
     let authority = rest.split(['/', '?']).next().unwrap_or(rest);
     let host = authority.rsplit('@').next().unwrap_or(authority);

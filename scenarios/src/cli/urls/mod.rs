@@ -1,10 +1,10 @@
-//! `wavetank urls`: lists the URLs that pages read, and saves them. No other command uses the network.
+//! `wavetank urls`: lists the URLs that pages read, and saves them. Only it and `fetch` use the network.
 //!
 //! * `named` – the URLs of the pages; `state` – what a run has for each; `hosts` – which hosts are public.
 //! * `download` – gets one; `save` – writes it with its checksum.
 
-mod download;
-mod hosts;
+pub(super) mod download;
+pub(super) mod hosts;
 mod named;
 mod save;
 mod state;
@@ -15,10 +15,8 @@ use std::path::PathBuf;
 use clap::Args;
 use go::humanize::counted;
 use serde_json::json;
-use simulation::duration;
-use simulation::session::Nanos;
 
-use self::download::Client;
+use self::download::{Client, DownloadOptions};
 use self::named::Named;
 use self::save::Saver;
 use self::state::{State, Status};
@@ -58,21 +56,22 @@ pub(super) struct UrlsArgs {
     /// List or download only this URL, even if it is that of a simulated add-on; may be repeated
     #[arg(long, value_name = "URL")]
     url: Vec<String>,
-    /// Download from this host although it is local or in a private network; may be repeated
-    #[arg(long, value_name = "HOST")]
-    allow_host: Vec<String>,
-    /// Timeout for each download
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration::parse)]
-    timeout: Nanos,
+    #[command(flatten)]
+    download: DownloadOptions,
     /// Print the list as JSON
     #[arg(long)]
     json: bool,
 }
 
+/// `wavetank urls PATHS --fetch`
+pub(super) fn fetch_for_pages(paths: Vec<PathBuf>, update: bool, download: DownloadOptions) -> CommandResult {
+    urls(&UrlsArgs { paths, fetch: true, update, check: false, url: Vec::new(), download, json: false })
+}
+
 pub(super) fn urls(args: &UrlsArgs) -> CommandResult {
     let (named, errors) = named::find(&args.paths, &args.url);
     let code = errors.iter().map(CommandError::report).fold(FINE, u8::max);
-    let mut states: Vec<State> = named.iter().map(|named| State::of(named, &args.allow_host)).collect();
+    let mut states: Vec<State> = named.iter().map(|named| State::of(named, &args.download.allow_host)).collect();
 
     let is_wanted = |state: &State| args.fetch && (state.status == Status::Missing || args.update && state.is_fetched);
     let wanted = states.iter().filter(|state| is_wanted(state)).count();
@@ -82,7 +81,7 @@ pub(super) fn urls(args: &UrlsArgs) -> CommandResult {
         )));
     }
 
-    let mut saver = Saver::new(Client::new(&args.allow_host, args.timeout), args.update, &named);
+    let mut saver = Saver::new(Client::new(&args.download), args.update, &named);
     for (named, state) in named.iter().zip(&mut states) {
         if is_wanted(state) {
             saver.fetch(named, state);
