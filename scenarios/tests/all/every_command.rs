@@ -23,6 +23,7 @@ const LINES: &[&str] = &[
     "export --as audit",
     "book lab.md --live --browser-files browser",
     "urls lab.md --fetch",
+    "fetch cache.yaml",
     "import dump.json -o imported.rhai",
     "what-if --cluster dump.json --seed 1 drain n0 --no-remedies -o named.svg",
     "check dump.json --only drain --no-remedies",

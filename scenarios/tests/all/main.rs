@@ -79,4 +79,5 @@ mod urls;
 mod verdicts;
 mod volume_expansion;
 mod volumes;
+mod web_server;
 mod workloads;

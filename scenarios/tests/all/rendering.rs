@@ -1,5 +1,11 @@
 //! Charts, Flux, Argo CD and git revisions as input. Tests with `with_real_` in their names need helm and kubectl.
 
+mod accounting;
+mod delivery;
+mod fetch;
+mod leaks;
+mod own_command;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::TcpListener;
@@ -44,6 +50,13 @@ fn commit(folder: &Folder) {
     for line in ["init -b main", "add .", "commit -m change"] {
         git(folder, line);
     }
+}
+
+/// A repository with these files in its only commit.
+fn with_commit(files: &[(&str, &str)]) -> Folder {
+    let folder = with_files(files);
+    commit(&folder);
+    folder
 }
 
 fn gate(folder: &Folder, arguments: &str) -> Outcome {
@@ -101,7 +114,7 @@ fn kustomize_is_not_started_for_what_it_would_fetch_or_run() {
     }
 
     folder.write("k/kustomization.yaml", "resources: ['https://a.invalid/base']");
-    with_own_programs(&folder, &format!("check k --allow-run kustomize {GATE}")).ends(1).says("kustomize localize k");
+    with_own_programs(&folder, &format!("check k --allow-run kustomize {GATE}")).ends(1).says("run `wavetank fetch`");
     assert!(!folder.0.join("bin/kustomize.log").exists());
 }
 
@@ -207,7 +220,7 @@ fn a_missing_chart_fails_the_gate_only_if_its_release_changes() {
     folder.write("apps/cart.yaml", &deployment("cart", "4"));
     gate(&folder, "--base main").ends(0);
     folder.write("cluster/apps.yaml", &FLUX.replace('5', "1"));
-    gate(&folder, "--base main").ends(1).says("helm pull web --repo https://a.invalid --version 1.x");
+    gate(&folder, "--base main").ends(1).says("the chart web 1.x is not on disk; run `wavetank fetch`");
 }
 
 #[test]
@@ -309,7 +322,7 @@ fn with_real_helm_charts_on_disk_are_found() {
     folder.write("argo.yaml", &application.replace("1.2.0", "1.1.0"));
     commit(&folder);
     folder.write("argo.yaml", application);
-    gate(&folder, "--base main argo.yaml --allow-run helm").ends(1).says("--version 1.1.0");
+    gate(&folder, "--base main argo.yaml --allow-run helm").ends(1).says("for the base, the chart web 1.1.0");
 }
 
 #[test]
@@ -447,13 +460,6 @@ fn with_real_helm_an_error_quotes_no_secret() {
     folder.write("release.yaml", release);
     folder.write("secret.yaml", SECRET);
     assert!(!gate(&folder, ". --allow-run helm").says("helm fails").stdout.contains("HUNTER22"));
-}
-
-#[test]
-fn commands_for_several_charts_keep_their_quotes() {
-    let chart = "{apiVersion: v2, name: web, version: 1.0.0, dependencies: [\
-        {name: a, version: '>=1 && <2', repository: '@r'}, {name: b, version: '>=1 && <2', repository: '@r'}]}";
-    gate(&with_files(&[("web/Chart.yaml", chart)]), ".").says("helm pull r/b --version '>=1 && <2' -d");
 }
 
 #[test]

@@ -1,70 +1,25 @@
 //! URLs in lessons. All downloads are from a server that the test starts on loopback.
 
-use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
-use std::sync::{Arc, Mutex};
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 
 use crate::folder::{Folder, Outcome};
+use crate::web_server::{Server, without_proxy};
 
 const MANIFEST: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: first}\n";
 const FETCH: &str = "--fetch --allow-host 127.0.0.1";
 const SAVED: &str = "_urls/127.0.0.1/a.yaml";
 
-#[derive(Clone)]
-struct Server {
-    url: String,
-    /// By path. A request for another path gets no answer.
-    responses: Arc<Mutex<BTreeMap<String, String>>>,
-    requests: Arc<Mutex<Vec<String>>>,
+fn start_server() -> Server {
+    let server = Server::start();
+    server.file("/a.yaml", MANIFEST);
+    server
 }
 
 impl Server {
-    #[expect(clippy::disallowed_methods, reason = "a real server runs beside the program")]
-    fn start() -> Server {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let server = Server { url, responses: Arc::default(), requests: Arc::default() };
-        server.file("/a.yaml", MANIFEST);
-
-        let own = server.clone();
-        std::thread::spawn(move || own.serve(&listener));
-        server
-    }
-
-    fn serve(&self, listener: &TcpListener) {
-        let mut unanswered = Vec::new();
-        for mut stream in listener.incoming().flatten() {
-            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            let Some(path) = head.first().and_then(|line| line.split(' ').nth(1)) else { continue };
-            self.requests.lock().unwrap().push(path.to_owned());
-
-            match self.responses.lock().unwrap().get(path) {
-                Some(response) => drop(stream.write_all(response.as_bytes())),
-                None => unanswered.push(stream),
-            }
-        }
-    }
-
-    fn answer(&self, path: &str, head: &str, body: &str) {
-        let response = format!("HTTP/1.1 {head}\r\nConnection: close\r\n\r\n{body}");
-        self.responses.lock().unwrap().insert(path.to_owned(), response);
-    }
-
-    fn file(&self, path: &str, body: &str) {
-        self.answer(path, &format!("200 OK\r\nContent-Length: {}", body.len()), body);
-    }
-
-    fn redirect(&self, path: &str, to: &str) {
-        self.answer(path, &format!("302 Found\r\nContent-Length: 0\r\nLocation: {to}"), "");
-    }
-
-    fn requests(&self) -> Vec<String> {
-        self.requests.lock().unwrap().clone()
-    }
-
     fn lesson(&self, commands: &str) -> Folder {
         lesson(&commands.replace("URL", &self.url))
     }
@@ -87,7 +42,7 @@ fn run(folder: &Folder) -> Outcome {
 
 #[test]
 fn a_url_is_fetched_once_and_only_when_asked() {
-    let server = Server::start();
+    let server = start_server();
     server.redirect("/latest.txt", "/a.yaml");
     let folder = server.lesson("kubectl apply -f URL/a.yaml\ncurl -sL URL/latest.txt\ncurl -d a URL/orders.json");
 
@@ -108,7 +63,7 @@ fn a_url_is_fetched_once_and_only_when_asked() {
 
 #[test]
 fn a_changed_file_is_noticed_and_kept() {
-    let server = Server::start();
+    let server = start_server();
     let folder = server.lesson("kubectl apply -f URL/a.yaml");
     urls(&folder, FETCH).ends(0);
 
@@ -130,7 +85,7 @@ fn a_changed_file_is_noticed_and_kept() {
 
 #[test]
 fn new_content_at_the_server_needs_update() {
-    let server = Server::start();
+    let server = start_server();
     let folder = server.lesson("kubectl apply -f URL/a.yaml");
     urls(&folder, FETCH).ends(0);
 
@@ -147,7 +102,7 @@ fn new_content_at_the_server_needs_update() {
 
 #[test]
 fn a_download_that_fails_leaves_no_file_and_stops_no_other() {
-    let server = Server::start();
+    let server = start_server();
     server.answer("/absent", "404 Not Found", "");
     server.answer("/cut", "200 OK\r\nContent-Length: 99", "a");
     server.answer("/chunk", "200 OK\r\nTransfer-Encoding: chunked", "1\r\na\r\n");
@@ -180,7 +135,7 @@ fn a_download_that_fails_leaves_no_file_and_stops_no_other() {
 #[cfg(unix)]
 #[test]
 fn nothing_is_written_through_a_link() {
-    let folder = Server::start().lesson("kubectl apply -f URL/a.yaml");
+    let folder = start_server().lesson("kubectl apply -f URL/a.yaml");
     let other = Folder::outside_of_repositories();
     std::os::unix::fs::symlink(&other.0, folder.0.join("_urls")).unwrap();
 
@@ -233,4 +188,17 @@ fn scripts_of_the_setup_and_of_other_scripts_are_read() {
     folder.write("tools/c.sh", "kubectl apply -f http://127.0.0.1/c.yaml || bash ../tools/a.sh\n");
 
     urls(&folder, "--check").ends(1).says("tools/c.sh:1").says("1 missing");
+}
+
+#[test]
+fn a_compressed_answer_is_saved_as_text_and_http_takes_no_proxy_for_https() {
+    let (server, proxy) = (start_server(), Server::start());
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(MANIFEST.as_bytes()).unwrap();
+    server.answer("/a.yaml", "200 OK\r\nContent-Encoding: gzip", encoder.finish().unwrap());
+
+    let folder = server.lesson("kubectl apply -f URL/a.yaml");
+    let words = ["fetch", "lab.md", "--allow-host", "127.0.0.1", "--timeout", "5s"];
+    folder.run_with(&words, |command| without_proxy(command).env("HTTPS_PROXY", &proxy.url)).ends(0);
+    assert_eq!(folder.read(SAVED), MANIFEST);
 }

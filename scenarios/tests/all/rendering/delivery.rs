@@ -1,0 +1,140 @@
+//! What Flux and Argo CD deploy, and what is still rendered if a part is missing.
+
+use super::{CHART, FLUX, application, commit, deployment, gate, render, with_chart, with_commit, with_files};
+
+#[test]
+fn a_plugin_that_decrypts_and_an_encrypted_file_are_left_out() {
+    let folder = with_commit(&[
+        ("k/kustomization.yaml", "{resources: [web.yaml, locked.yaml], generators: [ksops.yaml]}"),
+        ("k/web.yaml", &deployment("web", "3")),
+        ("k/ksops.yaml", "{apiVersion: viaduct.ai/v1, kind: ksops, metadata: {name: a}, files: [db.enc.yaml]}"),
+        ("k/db.enc.yaml", "sops: 1"),
+        ("k/locked.yaml", "\0GITCRYPT\0abc"),
+    ]);
+    folder.write("k/db.enc.yaml", "sops: 2");
+    gate(&folder, "--base main").ends(0).says("Judged 1 of 1").says("the plugin ksops is not run").says("is encrypted");
+}
+
+#[test]
+fn a_missing_resource_spoils_only_its_own_layer() {
+    let patch = "{patch: '{apiVersion: apps/v1, kind: Deployment, metadata: {name: NAME}, spec: {replicas: 5}}'}";
+    let layer = format!("{{resources: [cart.yaml, 'https://a.invalid/db.yaml'], patches: [{patch}]}}");
+    let folder = with_commit(&[
+        ("all/kustomization.yaml", "resources: [db, web.yaml]"),
+        ("all/web.yaml", &deployment("web", "3")),
+        ("all/db/kustomization.yaml", &layer.replace("NAME", "db")),
+        ("all/db/cart.yaml", &deployment("cart", "3")),
+    ]);
+    folder.write("all/web.yaml", &deployment("web", "4"));
+    gate(&folder, "--base main").ends(0).says("Judged 2 of 3");
+    folder.write("all/db/kustomization.yaml", &layer.replace("NAME", "db").replace('5', "1"));
+    gate(&folder, "--base main").ends(1).says("Not judged: the change of");
+}
+
+#[test]
+fn a_variable_spoils_only_its_own_object() {
+    let folder = with_commit(&[
+        ("cluster/apps.yaml", FLUX),
+        ("apps/web.yaml", &deployment("web", "${COUNT}")),
+        ("apps/cart.yaml", &deployment("cart", "${COUNT:0:1}")),
+    ]);
+    gate(&folder, "cluster").ends(0).says("Judged 1 of 2").says("deployment/cart (shop): wavetank knows only defaults");
+    folder.write("apps/web.yaml", &deployment("web", "${CUONT}3"));
+    gate(&folder, "--base main").ends(1).says("the variable CUONT, which is not set");
+}
+
+#[test]
+fn stray_files_and_labels_for_nodes_do_not_end_a_check() {
+    let exported = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, uid: b}}";
+    let folder = with_files(&[
+        ("web.yaml", &deployment("web", "3")),
+        ("node.yaml", "{apiVersion: v1, kind: Node, metadata: {name: big, labels: {a: b}}}"),
+        ("job.yaml", "apiVersion: v1\nkind: {{ kind }}\n  x: {% y %}"),
+    ]);
+    folder.run("check . --only upgrade --no-remedies").ends(0).says("these manifests are left out").says("job.yaml");
+
+    let program = "\"Text\" x\napiVersion: v1\nkind: Pod";
+    gate(&with_files(&[("a.yaml", exported), ("web.yaml", &deployment("web", "3")), ("make.py", program)]), ".")
+        .ends(0);
+}
+
+#[test]
+fn flux_edits_a_kustomization_as_its_controller_does() {
+    let fields = "  commonMetadata: {labels: {team: shop}}\n  images: [{name: nginx, newTag: '2'}]\n  \
+        components: [missing]\n  ignoreMissingComponents: true";
+    let folder = with_files(&[
+        ("cluster/apps.yaml", &format!("{FLUX}{fields}")),
+        ("apps/web.yaml", &deployment("web", "3")),
+        (
+            "apps/kustomization.yaml",
+            "{resources: [web.yaml], images: [{name: nginx, newName: mirror/nginx, digest: 'sha256:a'}]}",
+        ),
+    ]);
+    render(&folder, "\"cluster\"", "").ends(0).says("image: mirror/nginx:2\n").says("team: shop");
+}
+
+#[test]
+fn argo_cd_prefers_a_kustomization_and_fills_in_its_variables() {
+    let sources =
+        "sources: [{path: web, kustomize: {images: ['nginx:$ARGOCD_APP_NAME']}}, {path: plain}, {path: both}]";
+    let folder = with_files(&[
+        ("shop.yaml", &application(sources)),
+        ("web/kustomization.yaml", "resources: [web.yaml]"),
+        ("web/web.yaml", &deployment("web", "3")),
+        ("plain/skipped.yaml", &format!("# +argocd:skip-file-rendering\n{}", deployment("skipped", "1"))),
+        ("both/Chart.yaml", CHART),
+        ("both/kustomization.yaml", "configMapGenerator: [{name: built}]"),
+    ]);
+    assert!(!render(&folder, "\"shop.yaml\"", "").ends(0).says("nginx:shop").says("built-").stdout.contains("skipped"));
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn with_real_helm_releases_get_the_values_that_their_tools_give_them() {
+    let shown = "{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}'}, \
+        data: {all: '{{ toJson .Values }} {{ .Capabilities.KubeVersion.Minor }} {{ .Files.Get \".note\" }}'}}";
+    let release = format!(
+        "{{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {{name: {}}}, spec: {{\
+         chart: {{spec: {{chart: web, valuesFiles: [web/prod.yaml], sourceRef: {{kind: GitRepository, name: flux-system}}}}}}, \
+         valuesFrom: [{{kind: ConfigMap, name: v, valuesKey: one, targetPath: a}}, {{kind: ConfigMap, name: v}}, \
+         {{kind: ConfigMap, name: v, valuesKey: list, targetPath: b, literal: true}}]}}}}\n---\n\
+         {{apiVersion: v1, kind: ConfigMap, metadata: {{name: v}}, data: {{one: '1', values.yaml: 'a: 2', list: 'x,y'}}}}",
+        "n".repeat(60)
+    );
+    let folder = with_files(&[
+        ("web/Chart.yaml", CHART),
+        ("web/.note", "hidden"),
+        ("web/values.yaml", "default: true"),
+        ("web/prod.yaml", "prod: true"),
+        ("web/templates/shown.yaml", shown),
+        ("flux.yaml", &release),
+        (
+            "argo.yaml",
+            &application(
+                "source: {path: web, helm: {kubeVersion: 1.31.0, parameters: [{name: a, value: $ARGOCD_APP_NAME}]}}",
+            ),
+        ),
+    ]);
+    let of_flux = render(&folder, "\"flux.yaml\"", "--allow-run helm").ends(0);
+    of_flux.says(r#"{"a":2,"b":"x,y","prod":true} 36 hidden"#).says(&format!("name: {}-", "n".repeat(40)));
+    render(&folder, "\"argo.yaml\"", "--allow-run helm").ends(0).says(r#"{"a":"shop","default":true} 31"#);
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn with_real_helm_an_app_of_apps_gives_the_values() {
+    let folder = with_chart();
+    let app = "{{ range .Values.apps }}\n---\napiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: {{ .name }} }\n\
+        spec: {source: {path: web, helm: {valuesObject: {extra: {{ .extra }} } } } }\n{{ end }}";
+    let optional = |replicas| format!("{{{{ if .Values.extra }}}}\n{}{{{{ end }}}}", deployment("extra", replicas));
+    folder.write("all/Chart.yaml", &CHART.replace("web", "all"));
+    folder.write("all/templates/apps.yaml", app);
+    folder.write("all/values-prod.yaml", "apps: [{name: shop, extra: true}]");
+    folder.write("web/templates/extra.yaml", &optional("3"));
+    // So many charts that only the changed ones would be rendered.
+    (0..8).for_each(|number| folder.write(&format!("other-{number}/Chart.yaml"), CHART));
+    commit(&folder);
+
+    folder.write("web/templates/extra.yaml", &optional("1"));
+    gate(&folder, "--base main --allow-run helm").ends(1).says("deployment/extra, was fine");
+}

@@ -1,0 +1,93 @@
+//! Nothing leaks, and nothing is left behind.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::process::ExitStatusExt;
+use std::process::Command;
+
+use super::{FLUX, deployment, gate, git, with_chart, with_commit, with_files};
+
+const TOKEN: &str = "Tulip9Harbour";
+
+#[test]
+fn no_report_has_a_credential() {
+    let flux = FLUX.replace("substitute: {COUNT: '5'}", "substituteFrom: [{kind: Secret, name: vars}]");
+    let secret =
+        format!("{{apiVersion: v1, kind: Secret, metadata: {{name: vars}}, stringData: {{A: '{TOKEN} <1>'}}}}");
+    let labelled = deployment("web", "3").replace("metadata:\n  name", "metadata:\n  labels: {a: 'x${A}'}\n  name");
+    let remote = format!("resources: ['https://ci:{TOKEN}@a.invalid/org/base.git?ref=v1&token={TOKEN}']");
+    let stray = format!("A=b\n{TOKEN}/+x==");
+    for (files, cause) in [
+        (vec![("apps/web.yaml", &*labelled)], "Invalid value"),
+        (vec![("k/kustomization.yaml", &*remote)], "a.invalid/org/base.git"),
+        (
+            vec![("k/kustomization.yaml", "configMapGenerator: [{name: a, envs: [a.env]}]"), ("k/a.env", &*stray)],
+            "REDACTED",
+        ),
+    ] {
+        let web = deployment("web", "3");
+        let folder =
+            with_commit(&[("cluster/apps.yaml", &flux), ("cluster/vars.yaml", &secret), ("apps/web.yaml", &web)]);
+        files.iter().for_each(|(name, text)| folder.write(name, text));
+
+        let outcome = gate(&folder, "--base main --details").ends(1).says(cause);
+        let reports = folder.files().into_iter().filter(|name| name.starts_with("out/")).map(|name| folder.read(&name));
+        for report in reports.chain([outcome.stdout, outcome.stderr]) {
+            assert!(!report.contains(TOKEN), "{report}");
+        }
+        serde_json::from_str::<serde_json::Value>(&folder.read("out/check/check.sarif")).unwrap();
+    }
+}
+
+#[test]
+fn a_default_output_folder_may_not_lead_outside() {
+    let outside = with_files(&[]);
+    let folder = with_files(&[("web.yaml", &deployment("web", "3")), ("lab.md", "```sh\nkubectl get pods\n```")]);
+    for name in ["out", "site"] {
+        symlink(&outside.0, folder.0.join(name)).unwrap();
+    }
+    for line in ["check web.yaml", "run lab.md", "book lab.md"] {
+        folder.run(line).ends(2).prints_error("is a symlink that leads outside");
+    }
+    assert_eq!(outside.files(), [""; 0]);
+    gate(&folder, "web.yaml --out out/named").ends(0);
+}
+
+#[test]
+fn a_base_outside_of_the_repository_is_not_read() {
+    let folder = with_files(&[
+        ("base/kustomization.yaml", "resources: [web.yaml]"),
+        ("base/web.yaml", &deployment("web", "3")),
+        ("clone/prod/kustomization.yaml", "resources: [../../base]"),
+    ]);
+    git(&folder, "init clone");
+    gate(&folder, "clone/prod").ends(2).prints_error("--allow-read");
+    gate(&folder, "clone/prod --allow-read base").ends(0);
+}
+
+#[test]
+fn a_signal_ends_helm_and_removes_its_files() {
+    let folder = with_chart();
+    folder.write("bin/helm", "#!/bin/sh\necho $$ > \"$0.pid\"\nkill -TERM $PPID\nexec /bin/sleep 600");
+    fs::set_permissions(folder.0.join("bin/helm"), fs::Permissions::from_mode(0o755)).unwrap();
+    let temporary = with_files(&[]);
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_wavetank"));
+    command.args(["check", "web"]).current_dir(&folder.0).env("PATH", folder.0.join("bin")).env("TMPDIR", &temporary.0);
+    assert_eq!(command.status().unwrap().signal(), Some(15));
+    assert_eq!(fs::read_dir(&temporary.0).unwrap().count(), 0);
+    let helm = rustix::process::Pid::from_raw(folder.read("bin/helm.pid").trim().parse().unwrap()).unwrap();
+    assert!(rustix::process::test_kill_process(helm).is_err());
+}
+
+#[test]
+fn input_beyond_a_limit_is_refused_by_its_cause() {
+    let folder = with_commit(&[("web.yaml", &deployment("web", "3"))]);
+    folder.write("web.yaml", &deployment("web", "300000"));
+    for line in ["check web.yaml", "check --base main", "what-if web.yaml drain worker-1"] {
+        folder.run(line).ends(2).prints_error("has replicas: 300000, and the limit is 20000");
+    }
+    folder
+        .write("deep.yaml", &format!("apiVersion: v1\nkind: ConfigMap\ndata: {}{}", "[".repeat(900), "]".repeat(900)));
+    folder.run("check deep.yaml").ends(2).prints_error("nested too deeply");
+}

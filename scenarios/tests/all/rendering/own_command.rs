@@ -1,0 +1,50 @@
+//! `check --render COMMAND`
+
+use super::{deployment, with_commit};
+use crate::folder::{Folder, Outcome};
+
+const SCRIPT: &str = "touch left-behind; sed \"s/COUNT/$(cat envs/prod)/\" web.in";
+
+fn with_renderer() -> Folder {
+    with_commit(&[
+        ("render.sh", SCRIPT),
+        ("web.in", &deployment("web", "COUNT")),
+        ("envs/prod", "3"),
+        ("envs/dev", "1"),
+    ])
+}
+
+fn gate(folder: &Folder, command: &str, more: &str) -> Outcome {
+    let words = ["check", "--render", command].into_iter().chain(super::GATE.split(' '));
+    folder.run_words(&Vec::from_iter(words.chain(more.split_whitespace())))
+}
+
+#[test]
+fn a_command_renders_both_sides_in_a_copy() {
+    let folder = with_renderer();
+    gate(&folder, "sh render.sh", "").ends(0).says("Judged 1 of 1");
+    gate(&folder, "sh render.sh", "--base main").ends(0).says("alters nothing");
+
+    folder.write("envs/dev", "2");
+    gate(&folder, "sh render.sh", "--base main").ends(1).says("envs/dev: no renderer reads it");
+    folder.write("envs/prod", "1");
+    gate(&folder, "sh render.sh", "--base main").ends(1).says("deployment/web, was fine");
+    assert!(!folder.0.join("left-behind").exists());
+}
+
+#[test]
+fn objects_may_be_within_json() {
+    let pod = r#"{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"a","image":"nginx"}]}}"#;
+    gate(&with_renderer(), &format!("echo '{{\"shop\": {{\"pods\": [{pod}]}}}}'"), "").says("Judged 1 of 1");
+}
+
+#[test]
+fn a_command_that_does_not_work_passes_no_gate() {
+    let folder = with_renderer();
+    gate(&folder, "echo no such file >&2; exit 3", "--base main").ends(2).prints_error("--render fails: no such file");
+    gate(&folder, "true", "--base main").ends(2).prints_error("has no Kubernetes objects");
+    gate(&folder, "sleep 600", "--render-timeout 100ms").ends(2).prints_error("--render-timeout");
+
+    folder.write("new.sh", SCRIPT);
+    gate(&folder, "sh new.sh", "--base main").ends(1).says("for the base, the command of --render fails");
+}
