@@ -179,8 +179,7 @@ fn download(remote: &Remote, tools: &Tools, cache: &mut Cache) -> Result<PathBuf
         Remote::Repository { url, revision } => tools.clone_repository(url, revision, &path)?,
         Remote::File { .. } => artifacts::writer::write(&path, content)?,
     }
-    let of_chart = || format!("charts/{}", path.file_name().expect("helm has written a file").display());
-    cache.add(&remote.choose_place().unwrap_or_else(of_chart), &path)
+    cache.add(&remote.choose_place(), &path)
 }
 
 fn print_entry(status: &str, what: &str, detail: &str) {

@@ -174,6 +174,16 @@ fn an_unreadable_base_makes_no_workload_new() {
 }
 
 #[test]
+fn what_can_no_longer_be_rendered_is_not_called_deleted() {
+    let folder =
+        with_commit(&[("k/kustomization.yaml", "resources: [web.yaml]"), ("k/web.yaml", &deployment("web", "3"))]);
+    folder.write("k/kustomization.yaml", "resources: [web.yaml, missing.yaml]");
+    folder.write("deploy.sh", "kubectl apply -k k");
+    let report = gate(&folder, "--base main").ends(1).says("Not judged").says("to deploy nothing: deploy.sh");
+    assert!(!report.stdout.contains("deletes"));
+}
+
+#[test]
 fn a_field_that_is_not_interpreted_is_not_judged() {
     let argo = application("source: {path: apps}, destination: {namespace: shop}");
     for (before, after, why) in [

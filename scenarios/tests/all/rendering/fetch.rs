@@ -140,6 +140,25 @@ fn with_real_helm_charts_and_dependencies_are_fetched_for_both_revisions() {
 
 #[test]
 #[ignore = "needs helm"]
+fn with_real_helm_a_chart_is_that_of_its_own_repository() {
+    let (server, fork) = (Server::start(), Server::start());
+    serve_charts(&server);
+    let smaller = serve_charts(&fork);
+    fork.file("/web-1.2.0.tgz", smaller);
+    let parent = |url: &str| {
+        format!(
+            "{{apiVersion: v2, name: all, version: 1.0.0, dependencies: [{{name: web, version: 1.2.0, repository: '{url}'}}]}}"
+        )
+    };
+    let folder = with_commit(&[("all/Chart.yaml", &parent(&server.url)), ("example/Chart.yaml", CHART)]);
+    folder.write("all/Chart.yaml", &parent(&fork.url));
+
+    fetch(&folder, &format!("--base main {ALLOWED}")).ends(0).says("2 fetched");
+    gate(&folder, "--base main --allow-run helm").ends(1).says("Worse");
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn with_real_helm_a_failed_download_leaves_nothing() {
     const PATH: &str = "/web-2.0.0.tgz";
     let (server, other) = (Server::start(), Server::start());

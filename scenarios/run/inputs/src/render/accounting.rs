@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use super::environments::Compared;
 use super::error::RenderError;
+use super::layers::kustomization_in;
 use super::plain::{has_values, is_dump, manifests, small_text};
-use super::relevance::{has_ending, is_irrelevant};
+use super::relevance::{has_ending, is_document, is_irrelevant};
 use super::rendered::Unrendered;
 use super::tree::{Tree, digest, parent, relative};
-use crate::files::{Role, outputs};
+use crate::files::{PROJECT_FILE, Role, outputs};
 
 /// The files from which one side of a change was rendered.
 #[derive(Clone, Debug, Default)]
@@ -47,8 +48,6 @@ pub(super) fn is_silent(file: &ChangedFile, usages: [&Usage; 2]) -> bool {
 /// Adds the changed files that nothing accounts for. Those outside of `scope` may well belong to another cluster, and
 /// only get a note.
 pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: &[PathBuf], to: &mut Compared) {
-    const MAX_NAMED: usize = 5;
-
     // The log has the path by which a file was read, and git has the file behind a link.
     let read = sides.each_ref().map(|Side { tree, usage }| {
         BTreeSet::from_iter(usage.read.iter().flat_map(|path| [path.clone(), tree.files.resolved(path)]))
@@ -57,14 +56,19 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
     let names = Vec::from_iter(changed.iter().map(|[_, path]| relative(&new.root, path)));
     let written = outputs::listed(&new.files.folder(&new.root), names.iter().map(PathBuf::as_path));
 
-    let mut outside = Vec::new();
+    let (mut outside, mut irrelevant) = (Vec::new(), Vec::new());
     for (file, name) in changed.iter().zip(&names).filter(|(_, name)| !written.contains(*name)) {
         let why = if is_silent(file, sides.each_ref().map(|side| side.usage)) {
             "the template prints nothing with the values that its chart gets; list others below [[charts]] in wavetank.toml"
-        } else if file.iter().zip(&read).any(|(path, read)| read.contains(path)) || has_no_effect(file, name, sides) {
+        } else if file.iter().zip(&read).any(|(path, read)| read.contains(path)) {
+            continue;
+        } else if has_no_effect(file, name, sides) {
+            // A script may deploy something, which only the reviewer can tell.
+            let is_named = is_irrelevant(name) && !is_document(name) && !name.ends_with(PROJECT_FILE);
+            irrelevant.extend(is_named.then(|| new.shown(&file[1]).display().to_string()));
             continue;
         } else {
-            explain_unread(new, &file[1])
+            explain_unread(sides.each_ref().map(|side| side.tree), file)
         };
 
         let shown = new.shown(&file[1]);
@@ -81,12 +85,17 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
         }
     }
 
-    if !outside.is_empty() {
-        let more = outside.split_off(MAX_NAMED.min(outside.len())).len();
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        let names = outside.join(", ");
-        to.after
-            .note(format!("changed files outside of the checked paths, which nothing in them reads: {names}{more}"));
+    note_files("changed files outside of the checked paths, which nothing in them reads", outside, to);
+    note_files("changed files that are taken to deploy nothing", irrelevant, to);
+}
+
+fn note_files(heading: &str, mut files: Vec<String>, to: &mut Compared) {
+    const MAX_NAMED: usize = 5;
+
+    let more = files.split_off(MAX_NAMED.min(files.len())).len();
+    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+    if !files.is_empty() {
+        to.after.note(format!("{heading}: {}{more}", files.join(", ")));
     }
 }
 
@@ -109,10 +118,12 @@ fn has_no_effect(file: &ChangedFile, name: &Path, sides: &[Side<'_>; 2]) -> bool
         || sides.iter().zip(file).any(is_link_to_used)
 }
 
-fn explain_unread(tree: &Tree, path: &Path) -> &'static str {
-    let is_in_kustomization = || super::layers::kustomization_in(tree, parent(path)).is_some();
+fn explain_unread([old, tree]: [&Tree; 2], [earlier, path]: &ChangedFile) -> &'static str {
+    let is_in_kustomization = || kustomization_in(tree, parent(path)).is_some();
     if tree.files.has_folder(path) {
-        "it is a submodule, and the clone lacks its files at one of the two commits; fetch it with its history"
+        "it is a submodule, and the clone lacks one of its two commits; run `git submodule update --init`, without --depth"
+    } else if !tree.files.has(path) && !old.files.has(earlier) {
+        "the sparse checkout leaves it out"
     } else if has_values(path) {
         "no chart has these values; list them below [[charts]] in wavetank.toml, or name your renderer with --render"
     } else if has_ending(path, "yaml yml") && is_in_kustomization() {

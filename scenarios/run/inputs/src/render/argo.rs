@@ -1,7 +1,7 @@
 //! What an Application of Argo CD deploys.
 //!
 //! Models: Argo CD's user guide: Helm, Kustomize, Directory, Multiple Sources, Build Environment.
-//! Left out, with an error: plugins that do more than decrypt, Jsonnet, `fileParameters`, `.argocd-source.yaml`.
+//! Left out, with an error: most plugins, Jsonnet, `fileParameters`, `.argocd-source.yaml`.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -75,16 +75,19 @@ fn of_source(following: &mut Following<'_>, source: &Value) -> Result<Rendered, 
         return unsupported(following.tree, &folder, file);
     }
 
+    let has_kustomization = kustomization_in(following.tree, &folder).is_some();
     if source["plugin"].is_object() {
         // Its parameters may be values for helm.
         let plugin = text(source, "/plugin/name");
-        if !is_decrypting(plugin) || source["plugin"].as_object().is_some_and(|fields| fields.len() > 1) {
-            return unsupported(following.tree, &folder, "a plugin");
-        }
-        following.found.note(describe_skipped_plugin(plugin));
+        let is_kustomize =
+            plugin.contains("kustomize") && has_kustomization && !is_chart(&following.tree.files, &folder);
+        following.found.note(match source["plugin"].as_object().is_some_and(|fields| fields.len() == 1) {
+            true if is_decrypting(plugin) => describe_skipped_plugin(plugin),
+            true if is_kustomize => format!("the plugin {plugin} is not run; it is assumed to only run kustomize"),
+            _ => return unsupported(following.tree, &folder, "a plugin"),
+        });
     }
 
-    let has_kustomization = kustomization_in(following.tree, &folder).is_some();
     let prefers_chart = source["helm"].is_object() || !has_kustomization && source["kustomize"].is_null();
     if prefers_chart && is_chart(&following.tree.files, &folder) {
         release(following, source, Some(&folder))?.render(following.tree, &folder)

@@ -230,21 +230,31 @@ fn satisfies(chart: &Chart, dependency: &Value) -> bool {
         && (is_local || fits(&scalar_at(&chart.about, "/version"), &scalar_at(dependency, "/version")))
 }
 
-/// The newest fitting chart in the repository, other than the one that it is `needed_by`. Archives come first.
+/// The download of a chart. Without that, the newest fitting chart in the repository, other than the one that it is
+/// `needed_by`. Archives come first.
 pub(super) fn find(
     tree: &mut Tree,
     wanted: &Wanted,
     needed_by: Option<&Path>,
     notes: &mut Vec<String>,
 ) -> Result<PathBuf, RenderError> {
-    find_stored(tree, wanted, needed_by, notes).ok_or_else(|| {
-        let Wanted { name, version, repository } = wanted;
-        if repository.is_empty() {
-            return RenderError::NotOnDisk { what: wanted.describe(), is_remote: false };
+    let Wanted { name, version, repository } = wanted;
+    let repository = repository.strip_prefix("alias:").map_or(repository.clone(), |alias| format!("@{alias}"));
+    let remote =
+        (!repository.is_empty()).then(|| Remote::Chart { name: name.clone(), version: version.clone(), repository });
+    if let Some(download) = remote.as_ref().and_then(|remote| remote.find_fetched(tree)) {
+        return Ok(download);
+    }
+
+    match (find_stored(tree, wanted, needed_by, notes), remote) {
+        // A folder of that name may be another chart than the published one.
+        (Some(path), remote) => {
+            tree.missing.extend(remote.filter(|_| !has_extension(&path, &["tgz"])));
+            Ok(path)
         }
-        let repository = repository.strip_prefix("alias:").map_or(repository.clone(), |alias| format!("@{alias}"));
-        tree.ask_to_fetch(wanted.describe(), Remote::Chart { name: name.clone(), version: version.clone(), repository })
-    })
+        (None, Some(remote)) => Err(tree.ask_to_fetch(wanted.describe(), remote)),
+        (None, None) => Err(RenderError::NotOnDisk { what: wanted.describe(), is_remote: false }),
+    }
 }
 
 fn find_stored(tree: &mut Tree, wanted: &Wanted, needed_by: Option<&Path>, notes: &mut Vec<String>) -> Option<PathBuf> {

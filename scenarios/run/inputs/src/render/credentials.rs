@@ -21,8 +21,11 @@ const SIGNS: &str = r"(?:&#?[0-9a-zA-Z]+;|\\[nrt]|\\u[0-9a-f]{4}|[^0-9a-zA-Z\n])
 /// Like the record of the files that were read, this belongs to the process. No run reads it.
 static NOTED: Mutex<Noted> = Mutex::new(Noted { patterns: BTreeSet::new(), compiled: None });
 
-static USER: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"(?<scheme>[a-z]+\\?://)(?<user>[^/\s"<>]+)@"#).expect("it is valid"));
+static USER: LazyLock<Regex> = LazyLock::new(|| {
+    // A password may have a slash. A port has only digits.
+    let user = r#"[^/\s"<>]+|[^/\s"<>:]+:\d*[^\d/\s"<>@][^\s"<>@]*"#;
+    Regex::new(&format!(r"(?<scheme>[a-z]+\\?://)(?<user>{user})@")).expect("it is valid")
+});
 static PARAMETER: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)(?<name>(?:\?|&|&amp;)[a-z_\\-]*(?:token|key|password|secret|sig|signature)=)[\w%.~+=-]+";
     Regex::new(pattern).expect("it is valid")
@@ -113,6 +116,7 @@ mod tests {
     fn urls_lose_users_and_tokens() {
         let text = "https://ci:p@ss@a.example/b?ref=v1&private_token=abc1 and ssh://git@a.example/b";
         assert_eq!(hide_in_urls(text), "https://a.example/b?ref=v1&private_token=REDACTED and ssh://git@a.example/b");
+        assert_eq!(hide_in_urls("http://ci:p/q@a.example http://a:80/b@v1"), "http://a.example http://a:80/b@v1");
     }
 
     #[test]

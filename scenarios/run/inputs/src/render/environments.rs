@@ -76,6 +76,7 @@ pub(super) fn first(units: Vec<Unit>) -> Rendered {
 pub(super) fn changed(before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
     let (mut same, mut changed): (Vec<_>, Vec<_>) =
         paired(before, after).into_iter().partition(|it| it.before.equals(&it.after));
+    changed.iter_mut().for_each(keep_unrendered_objects);
     if !changed.is_empty() {
         same.retain(is_near(&Vec::from_iter(&changed)));
     }
@@ -90,6 +91,19 @@ pub(super) fn changed(before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
     environments.retain(|it| !it.before.equals(&it.after));
     environments.insert(0, first);
     environments
+}
+
+/// What can no longer be rendered is not judged. Its objects stay as they were, or else they would count as deleted.
+fn keep_unrendered_objects(Compared { before, after, .. }: &mut Compared) {
+    let is_new = |new: &&Unrendered| before.unrendered.iter().all(|old| old.input != new.input);
+    let failed = BTreeSet::from_iter(after.unrendered.iter().filter(is_new).map(|new| new.what.as_str()));
+    let present = definitions(after);
+    let has_failed = |old: &&Object| {
+        let is_named = [&old.group, &old.title()].iter().any(|name| failed.contains(name.as_str()));
+        !present.contains_key(&old.identity()) && (is_named || after.objects.is_empty() && !failed.is_empty())
+    };
+    let kept = Vec::from_iter(before.objects.iter().filter(has_failed).cloned());
+    after.objects.splice(..0, kept);
 }
 
 fn objects(unit: &Compared) -> impl Iterator<Item = &Object> {

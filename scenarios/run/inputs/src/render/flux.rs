@@ -20,8 +20,8 @@ use super::helm::{HelmCall, Values};
 use super::kustomize;
 use super::layers::kustomization_in;
 use super::plain::{YAML, manifests};
-use super::rendered::{Object, Rendered, or};
-use super::tree::{Tree, has_extension, is_hidden, join, relative, to_hex, with_slashes};
+use super::rendered::{Object, Rendered, Unrendered, or};
+use super::tree::{Tree, digest, has_extension, is_hidden, join, relative, to_hex, with_slashes};
 use super::variables::substitute;
 use crate::files::Role;
 
@@ -207,6 +207,12 @@ fn lacks_values(
         if !path.is_empty() {
             set_value(release, path, "unknown", false);
         }
+    }
+    // A whole file of values may have more than passwords.
+    let encrypted = following.known.into_iter().find_map(|objects| referred(objects, from, following.object));
+    if let Some(encrypted) = encrypted.filter(|_| path.is_empty()) {
+        let why = RenderError::Unsupported(format!("its values in the {source} have changed, and are encrypted"));
+        following.found.unused.push(Unrendered::of(following.object, &why, digest([encrypted.to_string()])));
     }
     following.found.note(format!("{} is rendered without the values in the {source}", following.object.title()));
     Ok(())

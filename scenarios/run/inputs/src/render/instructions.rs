@@ -29,7 +29,7 @@ const FIELDS: [(&str, &str, &str); 8] = [
         "chart.spec.chart chart.spec.ignoreMissingValuesFiles chart.spec.interval chart.spec.sourceRef \
          chart.spec.valuesFiles chart.spec.version chartRef commonMetadata dependsOn.name dependsOn.namespace \
          install.remediation install.timeout maxHistory postRenderers releaseName targetNamespace test \
-         upgrade.disableHooks upgrade.force upgrade.timeout values valuesFrom",
+         upgrade.disableHooks upgrade.force upgrade.remediation upgrade.timeout values valuesFrom",
         "driftDetection healthCheckExprs kubeConfig persistentClient postRenderStrategy rollback serviceAccountName \
          storageNamespace suspend uninstall waitStrategy",
     ),

@@ -78,9 +78,16 @@ pub(super) fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Resul
     })
 }
 
-/// kustomize quotes the literals of a generator, which may be passwords.
+/// kustomize quotes the literals of a generator and the text of a patch, which may have passwords.
 fn discreet(message: &str) -> &str {
-    if message.contains("literal source") { "invalid literal source, expected key=value" } else { message }
+    let has = |words: &[&str]| words.iter().any(|word| message.contains(word));
+    if has(&["literal source"]) {
+        "invalid literal source, expected key=value"
+    } else if has(&["Secret", "stringData"]) && has(&["unable to parse", "with config"]) {
+        "a patch or generator of a Secret is invalid; `kustomize build` shows it"
+    } else {
+        message
+    }
 }
 
 fn with_real(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, ProgramError> {

@@ -148,14 +148,17 @@ impl<'a> Layers<'a> {
         builds(&kept)
     }
 
-    /// A remote resource gets the path of its download, or is taken out.
+    /// A remote resource or patch gets the path of its download, or is taken out.
     fn replace_remote(&mut self, kustomization: &mut Value, folder: &Path, file: &Path) {
-        for field in LAYERS {
+        for field in LAYERS.into_iter().chain(PATCHES) {
             let Some(entries) = kustomization.get_mut(field).and_then(Value::as_array_mut) else { continue };
+            let is_url = |name: &str| ["http://", "https://"].iter().any(|scheme| name.starts_with(scheme));
+            let is_remote = |name: &&str| if LAYERS.contains(&field) { is_remote_resource(name) } else { is_url(name) };
             entries.retain_mut(|entry| {
-                let Some(url) = entry.as_str().filter(|entry| is_remote_resource(entry)) else { return true };
+                let name = if entry["path"].is_string() { &mut entry["path"] } else { entry };
+                let Some(url) = name.as_str().filter(is_remote) else { return true };
                 let found = self.find_download(url, folder).inspect_err(|error| self.lacks(file, error));
-                found.map(|path| *entry = with_slashes(&relative(folder, &path)).into()).is_ok()
+                found.map(|path| *name = with_slashes(&relative(folder, &path)).into()).is_ok()
             });
         }
     }

@@ -14,10 +14,10 @@ const OUTPUTS: &str = "lock log mod recording snap snapshot sum txt xml";
 /// The beginnings of names, in lower case, of documents and of the settings of tools that deploy nothing.
 const NAMES: &str = "authors azure-pipelines brewfile cargo.toml catalog-info changelog codecov codeowners compose. \
     composer.json containerfile copying ct.yaml ct.yml docker-compose dockerfile gemfile jenkinsfile justfile licence \
-    license maintainers makefile mise.toml mkdocs notice owners package-lock.json package.json pnpm- procfile \
-    pyproject.toml rakefile readme renovate setup.cfg taskfile tox.ini tsconfig wavetank.toml";
+    license maintainers makefile mise.toml mkdocs notice openapi owners package-lock.json package.json pnpm- \
+    procfile pyproject.toml rakefile readme renovate setup.cfg swagger taskfile tox.ini tsconfig wavetank.toml";
 const FOLDERS: &str = ".changeset .circleci .devcontainer .forgejo .gitea .github .gitlab .husky .idea .renovate \
-    .taskfiles .vscode _urls doc docs";
+    .taskfiles .vscode _urls doc docs fixtures i18n locales testdata";
 /// The beginnings of the hidden files that decide what is deployed. All others configure tools for developers.
 const HIDDEN_WITH_EFFECT: &str = ".argocd-source .env .flux.yaml .helmignore .sourceignore";
 
@@ -31,6 +31,10 @@ pub(super) fn is_irrelevant(path: &Path) -> bool {
         || begins_with_one_of(NAMES)
         || FOLDERS.split(' ').any(is_in)
         || name.starts_with('.') && !begins_with_one_of(HIDDEN_WITH_EFFECT)
+}
+
+pub(super) fn is_document(path: &Path) -> bool {
+    has_ending(path, DOCUMENTS)
 }
 
 /// Whether a file is a program or a template. Manifests in its text are a part of that, and no objects.

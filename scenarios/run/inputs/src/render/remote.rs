@@ -82,24 +82,26 @@ impl Remote {
         (Remote::repository(&format!("{host}{repository}"), &revision), within.trim_matches('/').to_owned())
     }
 
-    /// Its path below `.wavetank`. `None` for a chart, whose archive gets its name from helm.
-    pub fn choose_place(&self) -> Option<String> {
-        let (folder, url, revision) = match self {
-            Remote::Chart { .. } => return None,
-            Remote::Repository { url, revision } => ("repositories", url, revision.as_str()),
-            Remote::File { url } => ("files", url, ""),
+    /// Its path below `.wavetank`. Two repositories may have different charts of one name and version.
+    pub fn choose_place(&self) -> String {
+        let (folder, url, revision, ending) = match self {
+            Remote::Chart { name, version, repository } => {
+                ("charts", &format!("{}/{name}", repository.trim_end_matches('/')), version.as_str(), ".tgz")
+            }
+            Remote::Repository { url, revision } => ("repositories", url, revision.as_str(), ""),
+            Remote::File { url } => ("files", url, "", ""),
         };
         // A new token must not change the place.
         let url = hide_in_urls(url);
         let url = url.trim_end_matches('/').trim_end_matches(".git");
         let last = url.split('?').next().and_then(|address| address.rsplit(['/', ':']).next()).unwrap_or("");
         let name: String = last.chars().filter(|c| c.is_ascii_alphanumeric() || "-_.".contains(*c)).take(60).collect();
-        Some(format!("{folder}/{}-{name}", &to_hex(&digest([url, revision]))[..12]))
+        format!("{folder}/{}_{name}{ending}", &to_hex(&digest([url, revision]))[..12])
     }
 
-    /// Where a repository or a file is on disk, if it was fetched.
+    /// Where it is on disk, if it was fetched.
     pub(super) fn find_fetched(&self, tree: &mut Tree) -> Option<PathBuf> {
-        let path = tree.root.join(FETCHED).join(self.choose_place()?);
+        let path = tree.root.join(FETCHED).join(self.choose_place());
         tree.open(&tree.root.join(FETCHED));
         tree.files.has(&path).then_some(path)
     }
