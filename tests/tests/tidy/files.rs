@@ -7,7 +7,7 @@ use super::{assert_none, sources};
 const WRITER: &str = "scenarios/run/artifacts/src/writer/";
 
 /// Who may write, and why.
-const WRITERS: [(&str, &str); 12] = [
+const WRITERS: [(&str, &str); 15] = [
     (WRITER, "the writer"),
     ("reports/src/output.rs", "its atomic replacement of one file"),
     ("reports/src/lib.rs", "exports that"),
@@ -16,6 +16,9 @@ const WRITERS: [(&str, &str); 12] = [
     ("scenarios/run/artifacts/src/snapshot/version_1/mod.rs", "removes the snapshots that `--update` converts"),
     ("scenarios/run/host-files/src/real.rs", "temporary"),
     ("scenarios/run/host-files/src/program.rs", "temporary"),
+    ("scenarios/run/host-files/src/own_command.rs", "temporary"),
+    ("scenarios/src/cli/fetch/tools.rs", "temporary"),
+    ("scenarios/src/cli/fetch/cache.rs", "moves whole folders into its own cache"),
     ("scenarios/analysis/sweep/src/jobs/packed.rs", "temporary"),
     ("scenarios/serve/real-time/src/programs/scratch.rs", "temporary"),
     ("scenarios/src/cli/bench/questions.rs", "temporary"),
@@ -51,7 +54,7 @@ fn files_are_read_by_the_reader() {
 }
 
 #[test]
-fn only_one_command_downloads() {
+fn only_one_client_downloads() {
     assert_only(&[("scenarios/src/cli/urls/download.rs", "--fetch")], r"\bureq::", "a file in _urls");
 }
 

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use crate::program::{Program, ProgramError};
 use crate::revision::run_git;
 use crate::signals::Deferral;
-use crate::{Disk, Entry, Links};
+use crate::{Disk, Entry, Links, RealDisk};
 
 /// Maximum size of a copy, in which each file counts as a block at least. [bytes]
 const MAX_BYTES: u64 = 2 << 30;
@@ -73,7 +73,8 @@ impl Workspace {
 
     fn notes_reading(&self) -> bool {
         let sample = self.folder.path().join(".sample");
-        write_unread(&sample, b"sample", false).and_then(|()| fs::read(&sample)).is_ok() && was_read(&sample)
+        write_unread(&sample, b"sample", false).and_then(|()| RealDisk.read(&sample, BLOCK)).is_ok()
+            && was_read(&sample)
     }
 }
 

@@ -25,6 +25,9 @@ const KINDS: [Kind; 10] = [
     Kind::ClusterRoleBinding,
 ];
 
+/// A namespace, a key and a value.
+type Label<'a> = (&'a str, &'a str, &'a str);
+
 pub type Objects = BTreeMap<(Kind, Key), Arc<Object>>;
 
 /// The kinds that paths depend on, besides pods.
@@ -44,8 +47,8 @@ pub struct Cluster<'a> {
     pub(crate) objects: &'a Objects,
     /// The newest pod of each workload.
     pub(crate) pods: BTreeMap<&'a Subject, &'a Pod>,
-    /// The pods that stand for their workloads, by namespace, label and value.
-    by_label: BTreeMap<(&'a str, &'a str, &'a str), Vec<(&'a Subject, &'a Pod)>>,
+    /// The pods that stand for their workloads, by each of their labels.
+    by_label: BTreeMap<Label<'a>, Vec<(&'a Subject, &'a Pod)>>,
     pub(crate) enforces_policies: bool,
 }
 

@@ -12,9 +12,8 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
-use ureq::http::Uri;
-
 use crate::cli::urls::download::{Client, DownloadError};
+use crate::cli::urls::hosts::host;
 
 /// Maximum size of the head of a request. [bytes]
 const MAX_HEAD: u64 = 64 << 10;
@@ -69,8 +68,9 @@ impl Gateway {
             return stream.write_all(&body);
         }
 
-        let uri: Uri = target.parse().map_err(io::Error::other)?;
-        let mut server = &self.connect(&uri).map_err(|why| self.refuse(stream, why))?;
+        let address = target.trim_start_matches("http://");
+        let (authority, path) = address.split_at(address.find('/').unwrap_or(address.len()));
+        let mut server = &self.connect(authority).map_err(|why| self.refuse(stream, why))?;
         if method == "CONNECT" {
             stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
         } else {
@@ -78,7 +78,6 @@ impl Gateway {
             let is_kept =
                 |line: &&String| !["connection:", "proxy-"].iter().any(|it| line.to_lowercase().starts_with(it));
             let fields: String = head[1..].iter().filter(is_kept).map(|line| format!("{line}\r\n")).collect();
-            let path = uri.path_and_query().map_or("/", |path| path.as_str());
             server.write_all(format!("{method} {path} {version}\r\n{fields}Connection: close\r\n\r\n").as_bytes())?;
         }
 
@@ -88,8 +87,9 @@ impl Gateway {
         })
     }
 
-    fn connect(&self, uri: &Uri) -> Result<TcpStream, DownloadError> {
-        let addresses = self.client.resolve(uri.host().unwrap_or(""), uri.port_u16().unwrap_or(80))?;
+    fn connect(&self, authority: &str) -> Result<TcpStream, DownloadError> {
+        let port = authority.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+        let addresses = self.client.resolve(host(authority), port.unwrap_or(80))?;
         TcpStream::connect(&*addresses).map_err(|why| DownloadError::Other(why.into()))
     }
 

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use super::plain::has_values;
+
 const DOCUMENTS: &str = "adoc asciidoc csv drawio excalidraw gif ico jpeg jpg markdown md mdx mmd mp4 otf pdf png po \
     puml rst svg ttf webp woff woff2";
 const PROGRAMS: &str = "bash bat c cc cjs clj cpp cs csproj css dart erb erl ex exs go gradle graphql groovy h hpp htm \
@@ -28,7 +30,7 @@ pub(super) fn is_irrelevant(path: &Path) -> bool {
     let is_in = |folder: &str| path.parent().is_some_and(|above| above.iter().any(|part| part == folder));
 
     [DOCUMENTS, PROGRAMS, OUTPUTS].iter().any(|list| has_ending(path, list))
-        || begins_with_one_of(NAMES)
+        || begins_with_one_of(NAMES) && !has_values(path)
         || FOLDERS.split(' ').any(is_in)
         || name.starts_with('.') && !begins_with_one_of(HIDDEN_WITH_EFFECT)
 }

@@ -197,7 +197,7 @@ impl import::Files for Sources<'_> {
         let paths = all.iter().filter_map(|it| Some(path.join(it.file_name()?)));
         Some(
             paths
-                .filter(|path| !outputs.contains(path) && !(is_source_code(path) && folder.files.has_file(path)))
+                .filter(|path| !(outputs.contains(path) || is_source_code(path) && folder.files.has_file(path)))
                 .collect(),
         )
     }

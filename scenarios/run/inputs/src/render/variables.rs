@@ -1,7 +1,8 @@
 //! Fills in the variables of a Kustomization of Flux. A variable that cannot be filled in spoils only its own object.
 //!
 //! Models: github.com/fluxcd/pkg kustomize/kustomize_varsub.go, envsubst/template.go; kustomize-controller
-//! internal/features (StrictPostBuildSubstitutions). Left out: functions of variables other than a default.
+//! internal/features (StrictPostBuildSubstitutions).
+//! Left out, with an error: functions of variables other than a default.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
