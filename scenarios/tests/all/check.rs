@@ -35,7 +35,9 @@ fn all_failures_are_ranked_with_the_answers_of_what_if_and_their_remedies_hold_t
     let report = folder.run("check shop.yaml --json --fail-on outage").ends(1).json();
     let questions = each(&report["failures"], "/question");
     assert_eq!((questions.len(), &questions[..2]), (12, &["lose zone/a", "lose worker-1"][..]));
-    assert_eq!(each(&report["causes"], "/cause"), ["only one replica", "a disruption budget allows no eviction"]);
+    let causes =
+        ["only one replica", "a disruption budget allows no eviction", "pods stop while requests still reach them"];
+    assert_eq!(each(&report["causes"], "/cause"), causes);
     assert_eq!(each(&report["causes"][0]["workloads"], "/name"), ["db", "cart"]);
     for tried in [&report["failures"][0], &report["failures"][4], &report["failures"][11]] {
         let question = tried["question"].as_str().unwrap();
@@ -49,7 +51,7 @@ fn all_failures_are_ranked_with_the_answers_of_what_if_and_their_remedies_hold_t
     assert!(first[2].contains("| lose zone/a | 1 |") && first[3].contains(&first[4]), "{}", first[2]);
 
     let mended = folder.run("check shop.yaml --patch out/check/remedy.yaml --fail-on degraded").ends(0);
-    mended.says("Better: the change helps 2 workloads").says("After: Degraded in 12 of 12");
+    mended.says("Better: the change helps 3 workloads").says("After: Degraded in 12 of 12");
     assert!(folder.read("out/check/remedy.yaml").contains("replicas: 2"), "an input stays");
 }
 

@@ -69,6 +69,8 @@ pub enum RevisionError {
         why: String,
     },
     Unknown(String),
+    /// It is never returned: only a file that is read must be in a partial clone.
+    Partial(String),
     #[error(transparent)]
     Git(#[from] ProgramError),
 }
@@ -84,6 +86,7 @@ impl RevisionError {
                 Diagnostic::new(format!("{name}: no such file or directory, and git knows no such revision"))
                     .with_hint("a clone in CI often has one commit only; fetch the base branch with its history")
             }
+            RevisionError::Partial(name) => Diagnostic::new(format!("the clone lacks files of {name}")),
             RevisionError::Git(error) => error.diagnostic(),
         }
     }

@@ -114,7 +114,7 @@ impl Serialize for Verdicts {
 /// The exceptions that have matched nothing in any of these answers.
 pub fn unused<'a>(answers: impl IntoIterator<Item = &'a Verdicts>) -> Vec<Exception> {
     let all = distinct(answers.into_iter().flat_map(|answer| &answer.exceptions));
-    all.into_iter().filter(|exception| !exception.is_used).collect()
+    all.into_iter().filter(Exception::is_idle).collect()
 }
 
 /// Each exception once; it is used if it was in any run.

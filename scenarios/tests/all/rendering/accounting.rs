@@ -100,6 +100,11 @@ fn the_team_can_make_not_judged_a_warning() {
         .says("does not fail this check")
         .says("envs/prod");
 
+    folder
+        .write("wavetank.toml", "[[accept]]\nobject = \"file/envs/*\"\nfinding = \"not-judged\"\nreason = \"unused\"");
+    folder.write("downloaded-program", "\0");
+    assert!(!gate(&folder, "--base main").ends(0).stdout.contains("nothing in th"));
+
     folder.write("wavetank.toml", "[check]\nnot_judged = \"warn\"");
     gate(&folder, "--base main").ends(0).says("what is not judged no longer fails the check");
     gate(&folder, "--base main --not-judged fail").ends(1);

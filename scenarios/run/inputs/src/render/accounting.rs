@@ -113,7 +113,11 @@ fn has_no_effect(file: &ChangedFile, name: &Path, sides: &[Side<'_>; 2]) -> bool
     let is_link_to_used = |(side, path): (&Side<'_>, &PathBuf)| {
         side.tree.files.resolved(path) != *path && side.usage.read.iter().any(|read| read.starts_with(path))
     };
-    trees().all(is_empty) && trees().any(|(tree, path)| tree.files.has(path))
+    // A job in CI downloads programs and large dumps into its working directory.
+    let [(old, earlier), (new, path)] = [0, 1].map(|side| (sides[side].tree, &file[side]));
+    let is_download = !old.files.has(earlier) && new.files.has_file(path) && small_text(new, path).is_none();
+    is_download
+        || trees().all(is_empty) && trees().any(|(tree, path)| tree.files.has(path))
         || !texts.is_empty() && texts.iter().all(|text| text.as_deref().is_some_and(is_dump))
         || sides.iter().zip(file).any(is_link_to_used)
 }

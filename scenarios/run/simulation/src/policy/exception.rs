@@ -43,6 +43,12 @@ impl Exception {
         Exception { level: Some(finding.level), ..Exception::about(&finding.who, finding.name, reason.as_ref()) }
     }
 
+    /// Whether a report should point out that it matches nothing. One for files matches only if a change edits them.
+    #[doc(hidden)]
+    pub fn is_idle(&self) -> bool {
+        !self.is_used && !self.object.starts_with("file/")
+    }
+
     pub fn of_unjudged(unjudged: &Unjudged, reason: impl AsRef<str>) -> Self {
         Exception::about(&unjudged.who, FindingName::NotJudged, reason.as_ref())
     }

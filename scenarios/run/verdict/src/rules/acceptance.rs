@@ -69,7 +69,7 @@ impl<'a> Acceptance<'a> {
     /// One question cannot tell that an exception is unused, but it can tell that its object does not exist.
     pub fn warnings(&self) -> Vec<String> {
         let rules = self.inventory.session.judging().policy.rules.iter().map(|rule| (rule.line, &rule.name));
-        let unused = self.exceptions.iter().filter(|one| !one.is_used).map(|one| (one.line, &one.object));
+        let unused = self.exceptions.iter().filter(|one| one.is_idle()).map(|one| (one.line, &one.object));
         let entries = Vec::from_iter(rules.chain(unused).filter_map(|(line, object)| Some((line?, object))));
 
         let names = if entries.is_empty() { BTreeSet::new() } else { self.all_names() };
