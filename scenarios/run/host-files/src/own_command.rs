@@ -60,7 +60,7 @@ impl Workspace {
             let named = |error| ProgramError::System(Program::Shell, format!("{}: {error}", path.display()));
             copy_entry(call, path, *entry, &place).map_err(named)?;
         }
-        // Scripts ask git for the root of their repository. Without git, they do not.
+        // Scripts often ask git for the root of their repository. On a machine without git, this step may fail.
         let _ = run_git(&copy, &["init", "--quiet"], &[]);
 
         let mut command = Program::Shell.prepare_command()?;

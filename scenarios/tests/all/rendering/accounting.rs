@@ -115,6 +115,15 @@ fn the_team_can_make_not_judged_a_warning() {
 }
 
 #[test]
+fn a_name_that_only_begins_like_that_of_a_document_is_relevant() {
+    let folder = with_commit(&[("web.yaml", &deployment("web", "3"))]);
+    folder.write("compose.yaml", "services: {}");
+    gate(&folder, "--base main").ends(0);
+    folder.write("license-server.yaml", "replicas: 1");
+    gate(&folder, "--base main").ends(1).says("license-server.yaml: no renderer reads it");
+}
+
+#[test]
 fn two_folders_are_accounted_for_too() {
     let web = deployment("web", "3");
     let folder = with_files(&[("old/web.yaml", &web), ("new/web.yaml", &web), ("new/prod.yaml", "replicas: 1")]);
@@ -210,9 +219,9 @@ fn a_field_that_is_not_interpreted_is_not_judged() {
 fn with_real_helm_a_template_that_prints_nothing_is_not_judged() {
     let optional = |replicas| format!("{{{{ if .Values.cart }}}}\n{}{{{{ end }}}}", deployment("cart", replicas));
     let folder = with_chart();
-    folder.write("web/templates/cart.yaml", &optional("3"));
+    folder.write("web/templates/testimonials.yaml", &optional("3"));
     commit(&folder);
-    folder.write("web/templates/cart.yaml", &optional("1"));
+    folder.write("web/templates/testimonials.yaml", &optional("1"));
     gate(&folder, "--base main --allow-run helm").ends(1).says("the template prints nothing");
 
     folder.write("web/values-prod.yaml", "cart: true");

@@ -18,7 +18,7 @@ use super::kustomize;
 use super::layers::{describe_skipped_plugin, is_decrypting, kustomization_in};
 use super::plain::{MANIFESTS, manifests};
 use super::rendered::{Rendered, Unrendered, or};
-use super::tree::{Digest, Tree, digest, has_extension, join, relative, with_slashes};
+use super::tree::{Tree, digest, has_extension, join, relative, with_slashes};
 use crate::files::Role;
 
 /// Stands for the commit that is deployed. It is the same before and after a change.
@@ -147,11 +147,9 @@ fn release(following: &mut Following<'_>, source: &Value, folder: Option<&Path>)
         // The first part may name another source.
         let (start, rest) = written.split_at(written.find('/').filter(|_| written.starts_with('$')).unwrap_or(0));
         let file = &if start.contains("ARGOCD_") { fill(written) } else { format!("{start}{}", fill(rest)) };
-        if let Some(encrypted) = file.strip_prefix("secrets").and_then(|rest| rest.rsplit(['?', ':']).next())
-            && file.contains("://")
-        {
+        // The encrypted file stays unread, so that a change of its values is not judged.
+        if file.starts_with("secrets") && file.contains("://") {
             following.found.note(describe_skipped_plugin("helm-secrets"));
-            following.tree.log.extend(folder.map(|folder| (join(folder, encrypted), Digest::default())));
             continue;
         }
         match values_file(following, source, folder, file) {

@@ -205,7 +205,10 @@ fn may_be_unused(name: &Path, reads_files: bool) -> bool {
 
 /// Whether a file is meant to print objects that are deployed.
 fn is_template(name: &Path) -> bool {
-    let is_other = |part: &std::ffi::OsStr| ["_", ".", "test"].iter().any(|it| part.to_string_lossy().starts_with(it));
+    let is_other = |part: &std::ffi::OsStr| {
+        let part = part.to_string_lossy();
+        part.starts_with(['_', '.']) || matches!(part.split(['-', '_', '.']).next(), Some("test" | "tests"))
+    };
     name.starts_with("templates") && !name.iter().any(is_other) && !has_extension(name, &["txt", "md"])
 }
 

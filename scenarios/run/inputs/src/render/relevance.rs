@@ -26,13 +26,16 @@ const HIDDEN_WITH_EFFECT: &str = ".argocd-source .env .flux.yaml .helmignore .so
 /// `path` begins at the root of the repository.
 pub(super) fn is_irrelevant(path: &Path) -> bool {
     let name = path.file_name().map_or(String::new(), |name| name.to_string_lossy().to_lowercase());
-    let begins_with_one_of = |words: &str| words.split(' ').any(|word| name.starts_with(word));
+    // `license-server.yaml` may well have the values of a chart.
+    let is_whole = |word: &str, rest: &str| rest.is_empty() || rest.starts_with('.') || word.ends_with(['.', '-']);
+    let has_name =
+        |word: &str| name.strip_prefix(word).is_some_and(|rest| is_whole(word, rest) || !has_ending(path, "yaml yml"));
     let is_in = |folder: &str| path.parent().is_some_and(|above| above.iter().any(|part| part == folder));
 
     [DOCUMENTS, PROGRAMS, OUTPUTS].iter().any(|list| has_ending(path, list))
-        || begins_with_one_of(NAMES) && !has_values(path)
+        || NAMES.split(' ').any(has_name) && !has_values(path)
         || FOLDERS.split(' ').any(is_in)
-        || name.starts_with('.') && !begins_with_one_of(HIDDEN_WITH_EFFECT)
+        || name.starts_with('.') && !HIDDEN_WITH_EFFECT.split(' ').any(|word| name.starts_with(word))
 }
 
 pub(super) fn is_document(path: &Path) -> bool {
