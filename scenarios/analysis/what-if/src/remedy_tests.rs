@@ -207,12 +207,15 @@ fn data_and_singletons_get_advice_unless_the_team_allows_a_replica() {
     let mut made = single("made");
     made["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "shop-operator"});
 
+    let mut ledger = single("ledger");
+    ledger["spec"]["template"]["spec"]["volumes"] = json!([{"name": "books", "hostPath": {"path": "/books"}}]);
+    let mut proxy = with("db-proxy", "ports", json!([{"containerPort": 5432}]));
+    proxy["spec"]["template"]["spec"]["containers"][0]["image"] = "example.com/vault-k8s:1".into();
+
     let advised = [
-        (with("sessions", "image", json!("example.com:5000/redis:7")), "hold data"),
-        (with("orders", "ports", json!([{"containerPort": 5432}])), "hold data"),
-        (with("notes", "env", json!([{"name": "URL", "value": "sqlite:///notes"}])), "hold data"),
-        (with("keys", "image", json!("vaultwarden/server:1")), "hold data"),
-        (workload("StatefulSet", "ledger", 1, pod_spec("10m")), "hold data"),
+        (with("sessions", "image", json!("example.com:5000/redis:7")), "holds data"),
+        (with("keys", "image", json!("vaultwarden/server:1")), "holds data"),
+        (ledger, "holds data"),
         (single("mail-scheduler"), "singleton"),
         (with("unelected", "env", json!([{"name": "LEADER_ELECTION", "value": "false"}])), "singleton"),
         (alone, "singleton"),
@@ -221,12 +224,13 @@ fn data_and_singletons_get_advice_unless_the_team_allows_a_replica() {
     ];
     let patched = [
         with("mail-operator", "env", json!([{"name": "LEADER_ELECTION", "value": "true"}])),
-        annotated(single("page-cache"), "scalable", "true"),
+        annotated(single("page-scheduler"), "scalable", "true"),
+        proxy,
     ];
     let objects: Vec<Value> = advised.iter().map(|(object, _)| object.clone()).chain(patched).collect();
     let found = remedies(&cluster(&objects, &ON_WEST, &[]), "drain west");
 
-    best(&found, &["mail-operator: 2 replicas", "page-cache: 2 replicas"], Level::Outage);
+    best(&found, &["db-proxy: 2 replicas", "mail-operator: 2 replicas", "page-scheduler: 2 replicas"], Level::Outage);
     for (object, part) in &advised {
         advises(&found, object["metadata"]["name"].as_str().unwrap(), part);
     }

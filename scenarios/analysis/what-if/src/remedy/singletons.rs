@@ -18,9 +18,6 @@ static PROGRAMS: LazyLock<Programs> = LazyLock::new(|| {
 #[derive(Deserialize)]
 struct Programs {
     data: Vec<String>,
-    ports: Vec<u64>,
-    volumes: Vec<String>,
-    embedded: Vec<String>,
     singletons: Vec<String>,
 }
 
@@ -44,7 +41,7 @@ impl Display for Objection {
                 f.write_str("only one node can mount its volume; a second pod needs shared storage, or replication")
             }
             Objection::HoldsData => {
-                write!(f, "seems to hold data, so another replica helps only with replication. If it has that, {allow}")
+                write!(f, "holds data, so another replica helps only with replication. If it has that, {allow}")
             }
             Objection::Singleton => {
                 write!(f, "looks like a singleton, so a second replica may do its work twice. If two can run, {allow}")
@@ -63,10 +60,11 @@ pub(super) fn objection(who: &Subject, object: &Value, facts: &Facts) -> Option<
         Some(false) => Some(Objection::Stated),
         _ if has_exclusive_claim(who, pod, facts) => Some(Objection::OneDisk),
         Some(true) => None,
-        None if who.kind == "StatefulSet" || runs_data_store(&who.name, pod) => Some(Objection::HoldsData),
-        None if runs_twice => None,
-        None if looks_like_singleton(who, object, facts) => Some(Objection::Singleton),
-        None => (writes_data(pod) || has_embedded_store(pod)).then_some(Objection::HoldsData),
+        None if runs_data_store(pod) => Some(Objection::HoldsData),
+        // The replicas of a Deployment share their volumes already.
+        None if runs_twice && who.kind != "StatefulSet" => None,
+        None if writes_to_lasting_volume(object) => Some(Objection::HoldsData),
+        None => (!runs_twice && looks_like_singleton(who, object, facts)).then_some(Objection::Singleton),
     }
 }
 
@@ -78,37 +76,28 @@ fn has_exclusive_claim(who: &Subject, pod: &Value, facts: &Facts) -> bool {
     !items(&pod["volumes"]).filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()).all(is_shared)
 }
 
-fn runs_data_store(name: &str, pod: &Value) -> bool {
-    // `redis-exporter` is no Redis.
-    let is_store = |name: &str| has_any(name, &PROGRAMS.data) && !has_any(name, &PROGRAMS.singletons);
-    let mut ports = items(&pod["containers"][0]["ports"]).filter_map(|port| port["containerPort"].as_u64());
-
-    is_store(name)
-        || items(&pod["containers"]).map(program).any(is_store)
-        || items(&pod["containers"]).filter_map(|it| it["command"][0].as_str()?.rsplit('/').next()).any(is_store)
-        || ports.any(|port| PROGRAMS.ports.contains(&port))
+/// Only the end of an image's name counts: `cp-kafka` is Kafka, and `vault-k8s` is no Vault.
+fn runs_data_store(pod: &Value) -> bool {
+    let name = format!("-{}", program(&pod["containers"][0]).trim_end_matches("-server"));
+    PROGRAMS.data.iter().any(|store| name.ends_with(&format!("-{store}")))
 }
 
-fn has_embedded_store(pod: &Value) -> bool {
-    let settings =
-        items(&pod["containers"]).flat_map(|container| ["command", "args", "env"].map(|key| &container[key]));
-    let text = String::from_iter(settings.map(Value::to_string)).to_lowercase();
-    PROGRAMS.embedded.iter().any(|sign| text.contains(sign))
-}
-
-fn writes_data(pod: &Value) -> bool {
+/// Whether a container may write to a volume that outlives its pod.
+fn writes_to_lasting_volume(workload: &Value) -> bool {
+    let pod = &workload["spec"]["template"]["spec"];
     let mounts = || items(&pod["containers"]).flat_map(|container| items(&container["volumeMounts"]));
-    let is_read_only = |volume: &Value| {
-        let mut own = mounts().filter(|mount| mount["name"] == volume["name"]).peekable();
+    let is_read_only = |name: &Value| {
+        let mut own = mounts().filter(|mount| mount["name"] == *name).peekable();
         own.peek().is_some() && own.all(|mount| mount["readOnly"] == true)
     };
-    let keeps_data = |volume: &Value| {
-        let is_lasting = |source: &&str| volume[*source].is_object() && volume[*source]["readOnly"] != true;
-        let is_named_so = has_any(volume["name"].as_str().unwrap_or_default(), &PROGRAMS.volumes);
-        ["persistentVolumeClaim", "hostPath", "nfs", "iscsi"].iter().any(is_lasting)
-            || volume["emptyDir"].is_object() && is_named_so
+    let is_lasting = |volume: &&Value| {
+        let is_writable = |source: &&str| volume[*source].is_object() && volume[*source]["readOnly"] != true;
+        ["persistentVolumeClaim", "hostPath", "nfs", "iscsi"].iter().any(is_writable)
     };
-    items(&pod["volumes"]).any(|volume| keeps_data(volume) && !is_read_only(volume))
+
+    let own_claims = items(&workload["spec"]["volumeClaimTemplates"]).map(|claim| &claim["metadata"]["name"]);
+    let shared = items(&pod["volumes"]).filter(is_lasting).map(|volume| &volume["name"]);
+    own_claims.chain(shared).any(|name| !is_read_only(name))
 }
 
 fn looks_like_singleton(who: &Subject, object: &Value, facts: &Facts) -> bool {
