@@ -7,6 +7,7 @@ use objects::{Kind, json};
 use serde_json::Value;
 use wavetank_engine::World;
 use wavetank_engine::kernel::Duration;
+use wavetank_engine::kernel::sort::SharedSort;
 
 use super::CommandReport;
 use super::creation::{StartError, run_until};
@@ -20,6 +21,11 @@ const LONGEST: u64 = 4 * 3_600;
 const LOOK: u64 = 5;
 /// A look reads all pods, so a large cluster gets fewer: the pause is one second per this many ready pods.
 const PODS_PER_SECOND: u64 = 200;
+/// The workloads of a derived cluster start one after the other. Together, their pods would reach the scheduler in an
+/// order that depends on milliseconds, and so would land on other nodes in a run for outcomes only.
+const TURN: Duration = Duration::from_millis(500);
+/// Many workloads share turns, so that the first do not wait long for those that they call.
+const MAX_TURNS: usize = 60;
 /// Length at which the API server's message is cut; it may repeat the whole object. [characters]
 const MESSAGE: usize = 240;
 
@@ -80,9 +86,15 @@ impl Session {
 
     /// Applies the others, and waits for their pods.
     pub(super) fn install_derived(&mut self, manifests: &[Value]) -> Result<(), StartError> {
-        let (callbacks, rest): (Vec<&Value>, Vec<&Value>) =
+        let (callbacks, mut rest): (Vec<&Value>, Vec<&Value>) =
             manifests.iter().partition(|it| stage(it) == Stage::Callbacks);
-        self.apply_by_stage(&rest)?;
+        // A daemon must not find its node full.
+        rest.shared_sort_by_key(|it| it["kind"] != "DaemonSet");
+        for items in rest.chunks(rest.len().div_ceil(MAX_TURNS).max(1)) {
+            self.apply_or_note(items)?;
+            let until = self.world.now() + TURN;
+            run_until(&mut self.world, until, &mut self.watchdog)?;
+        }
 
         let workloads = manifests.iter().filter(|it| stage(it) == Stage::Workloads);
         self.wait_for_pods(PATIENCE + workloads.map(stated_delay).max().unwrap_or(0))?;
