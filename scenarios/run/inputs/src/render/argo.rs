@@ -16,7 +16,7 @@ use super::error::RenderError;
 use super::helm::{HelmCall, KUBERNETES, Values};
 use super::kustomize;
 use super::layers::{describe_skipped_plugin, is_decrypting, kustomization_in};
-use super::plain::{MANIFESTS, manifests};
+use super::plain::MANIFESTS;
 use super::rendered::{Rendered, Unrendered, or};
 use super::tree::{Tree, digest, has_extension, join, relative, with_slashes};
 use crate::files::Role;
@@ -241,7 +241,7 @@ fn directory(tree: &mut Tree, folder: &Path, options: &Value) -> Result<Rendered
         } else if has_extension(&file, &MANIFESTS) {
             let content = tree.text(&file, Role::SavedCluster)?;
             if !content.contains(SKIP) {
-                rendered.append(manifests(&content, &tree.shown(&file))?);
+                rendered.append(tree.read_manifests(&content, &file)?);
             }
         }
     }

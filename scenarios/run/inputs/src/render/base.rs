@@ -64,6 +64,7 @@ pub fn compare(
         }
     };
     old.show_like(&new);
+    old.parsed = new.parsed.clone();
     old.names_chart |= new.names_chart;
     new.names_chart = old.names_chart;
 

@@ -132,7 +132,7 @@ impl Discovery<'_> {
     fn named_file(&mut self, given: &Path, path: &Path) -> Result<Rendered, RenderError> {
         if self.reading == Reading::Repository {
             let objects =
-                self.tree.text(path, Role::SavedCluster).and_then(|text| manifests(&text, &self.tree.shown(path)));
+                self.tree.text(path, Role::SavedCluster).and_then(|text| self.tree.read_manifests(&text, path));
             let mut rendered = self.or_unrendered(objects, "File", path, !self.is_lenient, Digest::default())?;
             rendered.usage.read.extend((!rendered.is_empty()).then(|| path.to_owned()));
             return Ok(rendered);
@@ -211,7 +211,7 @@ impl Discovery<'_> {
                 return Some(Rendered::default());
             }
             if is_plain && self.is_wanted(&content) {
-                let found = manifests(&content, &self.tree.shown(file));
+                let found = self.tree.read_manifests(&content, file);
                 let is_template = content.contains("{{");
                 has_others |= found.as_ref().map_or(is_usual && !is_template, |found| !is_usual && !found.is_empty());
                 all.append(found.unwrap_or_default());
@@ -251,7 +251,7 @@ impl Discovery<'_> {
         let unsupported = |why: &str| Err(RenderError::Unsupported(why.to_owned()));
         let objects = match content {
             Ok(content) if is_dump(&content) => return Ok(None),
-            Ok(content) if has_extension(file, &MANIFESTS) => manifests(&content, &self.tree.shown(file)),
+            Ok(content) if has_extension(file, &MANIFESTS) => self.tree.read_manifests(&content, file),
             Ok(content) if !content.contains("apiVersion") => return Ok(None),
             Ok(_) => unsupported("it is Jsonnet; name a command that renders it with --render"),
             Err(error) => Err(error),

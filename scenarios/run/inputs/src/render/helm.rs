@@ -164,7 +164,7 @@ impl HelmCall {
         for (_, part) in api::yaml::parts(output) {
             let source = part.lines().find_map(|line| line.strip_prefix(SOURCE)?.split_once('/'));
             template = source.map_or(template, |(_, within)| within);
-            let documents = import::documents(part).map_err(|(_, why)| tree.error(&path.join(template), why))?;
+            let documents = tree.parsed.parse(part).map_err(|(_, why)| tree.error(&path.join(template), why))?;
 
             for (_, value) in documents {
                 printing.insert(Path::new(template));

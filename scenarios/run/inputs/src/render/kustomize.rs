@@ -110,7 +110,7 @@ fn with_real(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, 
         let file = join(folder, or(text(&origin, "/path"), text(&origin, "/configuredIn")));
         let documents = sources.entry(file.clone()).or_insert_with(|| {
             let content = layers.files.get(&file).map(|content| String::from_utf8_lossy(content));
-            content.and_then(|content| import::documents(&content).ok()).unwrap_or_default()
+            content.and_then(|content| layers.tree.parsed.parse(&content).ok()).unwrap_or_default()
         });
 
         let source = documents.iter().filter(|(_, it)| may_become(it, &object)).max_by_key(|(_, it)| name(it).len());

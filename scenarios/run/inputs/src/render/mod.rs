@@ -28,6 +28,7 @@ mod instructions;
 mod kustomize;
 mod layers;
 mod options;
+mod parsed;
 mod pinning;
 mod plain;
 mod release;

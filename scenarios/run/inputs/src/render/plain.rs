@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::charts::{CHART, is_chart};
 use super::error::RenderError;
+use super::parsed::Documents;
 use super::rendered::{Object, Rendered};
 use super::tree::{Tree, has_extension, parent};
 use crate::files::{Role, UserFiles};
@@ -22,12 +23,23 @@ const OF_TOOLS: &str = "backstage.io builtin chainsaw.kyverno.io cli.kyverno.io 
 
 /// The objects in a file, which may be any YAML. Only one that looks like a manifest must be valid.
 pub(super) fn manifests(content: &str, shown: &Path) -> Result<Rendered, RenderError> {
+    read_manifests(content, shown, import::documents)
+}
+
+impl Tree {
+    /// The [`manifests`] of one of its files. A text that was parsed before is not parsed again.
+    pub(super) fn read_manifests(&self, content: &str, file: &Path) -> Result<Rendered, RenderError> {
+        read_manifests(content, &self.shown(file), |text| self.parsed.parse(text))
+    }
+}
+
+fn read_manifests(content: &str, shown: &Path, parse: impl Fn(&str) -> Documents) -> Result<Rendered, RenderError> {
     let mut rendered = Rendered::default();
     if !content.contains("apiVersion") && !content.contains("kind") {
         return Ok(rendered);
     }
     let begins = |start: &str| content.lines().any(|line| line.starts_with(start));
-    let documents = match import::documents(content) {
+    let documents = match parse(content) {
         Ok(documents) => documents,
         Err(_) if !begins("apiVersion") && !begins("{apiVersion") && !content.contains("\"apiVersion\":") => Vec::new(),
         Err((line, why)) => return Err(RenderError::Syntax { path: shown.to_owned(), line, why }),

@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::charts::{Stored, is_chart};
 use super::error::RenderError;
+use super::parsed::Parsed;
 use super::release::InstalledReleases;
 use super::remote::Remote;
 use super::rendered::Object;
@@ -41,6 +42,7 @@ pub(super) struct Tree {
     pub log: Vec<(PathBuf, Digest)>,
     /// What programs have printed, by their input. Most of it is the same before and after a change.
     pub outputs: BTreeMap<Digest, Result<Vec<u8>, ProgramError>>,
+    pub parsed: Parsed,
     /// The charts and the objects of Flux below `root`, once they were needed.
     pub charts: Option<Vec<Stored>>,
     pub flux_objects: Option<Vec<Object>>,
@@ -96,6 +98,7 @@ impl Tree {
             installed: InstalledReleases::default(),
             log: Vec::new(),
             outputs: BTreeMap::new(),
+            parsed: Parsed::default(),
             charts: None,
             flux_objects: None,
             missing: BTreeSet::new(),
