@@ -101,13 +101,13 @@ impl ClusterOptions {
         check_standard_input(&all)?;
 
         let options = self.charts.options(&all, namespace)?;
-        self.cluster_of(&origin.render(&options, others)?, &options, &origin.project, &origin.paths, meter)
+        self.cluster_of(&Arc::new(origin.render(&options, others)?), &options, &origin.project, &origin.paths, meter)
     }
 
     /// Without `paths`, it is the base of a change, which may have no objects.
     fn cluster_of(
         &self,
-        rendered: &Rendered,
+        rendered: &Arc<Rendered>,
         options: &render::Options,
         project: &ProjectFile,
         paths: &[PathBuf],

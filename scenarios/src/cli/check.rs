@@ -76,9 +76,12 @@ pub(super) struct CheckArgs {
     /// Try only these failures: zone, node, drain, upgrade
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = kind)]
     only: Vec<Kind>,
-    /// Test every node; by default, above 24 nodes, those with the same risks as others are skipped
+    /// Test every node; by default, in a large cluster, those with the same risks as others are skipped
     #[arg(long)]
     every_node: bool,
+    /// With a change to manifests, also simulate the workloads that it cannot affect
+    #[arg(long)]
+    every_workload: bool,
     #[command(flatten)]
     upgrade: UpgradeOptions,
     #[command(flatten)]
@@ -176,7 +179,11 @@ impl CheckArgs {
 
         let mut places = Places::default();
         // The lines of a base are not those of today's files.
-        if files.before.as_ref().is_none_or(|before| !before.equals(&files.cluster)) {
+        if files
+            .before
+            .as_ref()
+            .is_none_or(|before| !Arc::ptr_eq(before, &files.cluster) && !before.equals(&files.cluster))
+        {
             places.add(&files.cluster);
         }
         files.after.iter().for_each(|rendered| places.add(rendered));
@@ -247,23 +254,24 @@ impl CheckArgs {
 
     /// The place for findings about what is in no file.
     fn first_file(&self, inputs: &Inputs) -> places::Place {
-        let rendered = inputs.environments.iter().flat_map(|files| files.after.iter().chain([&files.cluster]));
+        let rendered = inputs.environments.iter().flat_map(|files| files.after.iter().chain([&*files.cluster]));
         let files = rendered.flat_map(|it| &it.objects).map(|object| &object.origin.file);
         let mut all = self.from.iter().chain(&self.named).chain(files);
         places::Place::new(all.find(|path| UserFiles::real().has_file(path)).unwrap_or(&PROJECT_FILE.into()), 1)
     }
 
     fn scope(&self) -> Scope {
-        Scope { kinds: self.only.clone(), every_node: self.every_node, upgrade: self.upgrade.words() }
+        let CheckArgs { every_node, every_workload, .. } = *self;
+        Scope { kinds: self.only.clone(), every_node, every_workload, upgrade: self.upgrade.words() }
     }
 }
 
 /// A chart that only the base could not render is no gap in what is judged.
 fn forget_rendered(files: &Environment, cluster: &mut Cluster) {
-    let lacks = |side: &Option<Rendered>, who: &Subject| {
+    let lacks = |side: Option<&Rendered>, who: &Subject| {
         side.iter().flat_map(|it| &it.unrendered).any(|missing| change::describe_unrendered(missing).who == *who)
     };
-    cluster.unjudged.retain(|one| !lacks(&files.before, &one.who) || lacks(&files.after, &one.who));
+    cluster.unjudged.retain(|one| !lacks(files.before.as_deref(), &one.who) || lacks(files.after.as_ref(), &one.who));
 }
 
 /// Runs the command.
@@ -330,9 +338,10 @@ fn reviewed(args: &CheckArgs, inputs: &Inputs, meter: &Arc<Meter>) -> Result<Rev
     meter.catch_signals()?;
     let mut checks = Vec::<Check>::new();
     for (options, cluster) in tasks {
-        match (Check::of(&cluster, &options), checks.last_mut()) {
+        let environment = options.environment.clone();
+        match (Check::of(cluster, options), checks.last_mut()) {
             (Err(CheckError::Answer(AnswerError::Interrupted)), Some(last)) => {
-                last.interrupted.get_or_insert(format!("Interrupted before {}.", options.environment));
+                last.interrupted.get_or_insert(format!("Interrupted before {environment}."));
             }
             (check, _) => checks.push(check?),
         }

@@ -315,7 +315,7 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
     let budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: cart}, \
         spec: {minAvailable: 1, selector: {matchLabels: {app: cart}}}}";
     folder.write("budget/cart.yaml", budget);
-    check("-f budget -n shop --fail-on blocked").ends(1).says("blocked   deployment/cart (shop), was outage: drain");
+    check("-f budget -n shop --fail-on blocked").ends(1).says("blocked   deployment/cart (shop), worse in: drain");
     folder.write("empty/README.md", "All is gone.");
     check("-f empty").ends(2).prints_error("empty: no Kubernetes objects found");
     check("-f empty --base budget").ends(0).says("the saved cluster lacks them: poddisruptionbudget/cart");
@@ -355,7 +355,8 @@ fn empty_nodes_are_named_and_the_worst_is_drawn_and_ranked_first() {
         answer.says("the chosen nodes had no pod");
         assert!(folder.read(&format!("{node}.svg")).contains("deployment/web"));
     }
-    folder.run("check all.json --only node,upgrade").says("The worst is lose ");
+    folder.run("check all.json --only node,upgrade");
+    assert!(folder.read("out/check/check.txt").contains("WORST\nlose "), "a loss does more harm than the upgrade");
 }
 
 #[test]

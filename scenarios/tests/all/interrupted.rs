@@ -29,14 +29,14 @@ impl Progress for Impatient {
     }
 }
 
-fn with_cluster<T: Send>(runs: usize, ask: impl FnOnce(&Cluster) -> T + Send) -> T {
+fn with_cluster<T: Send>(runs: usize, ask: impl FnOnce(Cluster) -> T + Send) -> T {
     let folder = Folder::outside_of_repositories();
     folder.run("new cluster --template sample-cluster").ends(0);
     let paths = [folder.0.join("cluster.yaml")];
     let saved = wavetank::saved_cluster::read(&paths).unwrap();
     let progress = Arc::new(Impatient(Interrupt::default(), runs.into()));
     let cluster = Cluster::new(saved, &paths, Settings::default(), progress).unwrap();
-    rayon::ThreadPoolBuilder::new().num_threads(1).stack_size(64 << 20).build().unwrap().install(|| ask(&cluster))
+    rayon::ThreadPoolBuilder::new().num_threads(1).stack_size(64 << 20).build().unwrap().install(|| ask(cluster))
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn an_answer_has_the_seeds_that_were_done() {
 fn a_check_has_the_failures_that_were_done_and_compares_nothing() {
     let change = Some(BothSides::default());
     let options = Options { seeds: vec![1], remedies: true, change, ..Options::default() };
-    let check = with_cluster(1, |cluster| Check::of(cluster, &options).unwrap());
+    let check = with_cluster(1, |cluster| Check::of(cluster, options).unwrap());
 
     let text = report::text(&Review::of(vec![check.clone()], None, &Default::default(), None), Length::Screen);
     assert!(text.starts_with("Interrupted after 1 of") && text.contains("without the change"), "{text}");
@@ -66,8 +66,8 @@ fn a_check_that_compares_nothing_does_not_count_the_comparisons_that_it_has_save
         "metadata": {"name": "unused", "namespace": "default"}}));
     let scope = Scope { kinds: vec![Kind::Drain], ..Scope::default() };
     let options = Options { seeds: vec![1], scope, change: Some(change), ..Options::default() };
-    let check = with_cluster(2, |cluster| Check::of(cluster, &options).unwrap());
+    let check = with_cluster(2, |cluster| Check::of(cluster, options).unwrap());
 
     assert!(check.interrupted.unwrap().contains("with the change"));
-    assert!(!check.assumed.concat().contains("tried only with"), "{:?}", check.assumed);
+    assert!(check.assumed.of_short_cuts.is_empty(), "{:?}", check.assumed);
 }

@@ -177,7 +177,7 @@ fn harmful_commits_fail_with_their_line() {
     folder.run("check --base HEAD --only drain --strict").ends(5).says("Not judged: the change of database/db");
 
     folder.write("web.yaml", &with(&web, "strategy: {type: Recreate}"));
-    folder.run(&format!("{GATE} --no-remedies")).ends(1).says("deployment/web, was fine: rollout");
+    folder.run(&format!("{GATE} --no-remedies")).ends(1).says("deployment/web, worse in: rollout");
 }
 
 #[test]
@@ -214,9 +214,9 @@ fn the_remedy_works_in_the_place_that_the_reports_name() {
     assert_eq!(sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"], place);
     let comment = folder.read("out/check/check.md");
     let (open, folded) = comment.split_once("<details>").unwrap();
-    assert!(open.lines().count() < 20 && folded.contains("```yaml") && folded.contains("Assumed"), "{comment}");
+    assert!(open.lines().count() < 35 && open.contains("```yaml") && folded.contains("Assumed"), "{comment}");
     let page = folder.read("out/check/check.html");
-    assert!(page.contains("<td class=\"outage\">") && page.contains("The worst finding over time"));
+    assert!(page.contains("<span class=\"moment\">") && page.contains("The first finding over time"));
 
     folder.write("prod/fix.yaml", fix["yaml"].as_str().unwrap());
     folder.write("prod/kustomization.yaml", &format!("{overlay}patches: [{{path: fix.yaml}}]\n"));

@@ -56,7 +56,7 @@ type Workloads<'a> = BTreeMap<&'a Subject, BTreeMap<&'a Name, Vec<&'a Pod>>>;
 type Risks<'a> = BTreeMap<&'a Name, BTreeSet<Risk<'a>>>;
 
 /// The nodes to try in any case. Adds to `singles` what is no reason for that.
-pub(crate) fn representatives(session: &Session, singles: &mut SingleReplicas) -> BTreeSet<String> {
+pub(crate) fn representatives(session: &Session, has_room: bool, singles: &mut SingleReplicas) -> BTreeSet<String> {
     let objects = session.world().objects(Kind::Node);
     let nodes: Vec<&Node> = objects.iter().filter_map(|object| object.as_node()).filter(|it| it.ready()).collect();
     let mut workloads = Workloads::new();
@@ -68,7 +68,7 @@ pub(crate) fn representatives(session: &Session, singles: &mut SingleReplicas) -
     let mut risks = of_workloads(session, &workloads, &nodes, singles);
     add_held(session, &workloads, &mut risks);
     add_shortages(session, &workloads, &mut risks);
-    add_extremes(&workloads, &nodes, &mut risks);
+    add_extremes(&workloads, &nodes, has_room, &mut risks);
     for node in nodes.iter().filter(|node| clouds::is_control_plane(&node.meta.labels)) {
         risks.entry(&node.meta.name).or_default().insert(Risk::Unique(&node.meta.name));
     }
@@ -155,8 +155,8 @@ fn add_shortages<'a>(session: &Session, workloads: &Workloads<'a>, risks: &mut R
     }
 }
 
-/// Marks the nodes whose loss leaves the least room.
-fn add_extremes<'a>(workloads: &Workloads<'a>, nodes: &[&'a Node], risks: &mut Risks<'a>) {
+/// Marks the nodes whose loss leaves the least room. If there is room for all, the fullest of each pool is an example.
+fn add_extremes<'a>(workloads: &Workloads<'a>, nodes: &[&'a Node], has_room: bool, risks: &mut Risks<'a>) {
     let mut pods = BTreeMap::<&Name, Vec<&Pod>>::new();
     for (node, here) in workloads.iter().filter(|(who, _)| !who.is_per_node()).flat_map(|(_, places)| places) {
         pods.entry(node).or_default().extend(here);
@@ -170,13 +170,13 @@ fn add_extremes<'a>(workloads: &Workloads<'a>, nodes: &[&'a Node], risks: &mut R
         let taints = node.taints.iter().map(|it| (&it.key, (&*it.effect != "PreferNoSchedule").then_some(&it.value)));
         let class = (
             clouds::pool(labels),
-            clouds::zone(labels),
+            clouds::zone(labels).filter(|_| !has_room),
             labels.get(clouds::INSTANCE_TYPE),
             node.status.capacity.iter().find(|(resource, _)| &**resource == "cpu"),
             Vec::from_iter(taints),
             node.unschedulable,
         );
-        let maximum = extremes.entry(class).or_insert([(i64::MIN, name); 7]);
+        let maximum = extremes.entry(class).or_insert_with(|| vec![(i64::MIN, name); if has_room { 1 } else { 7 }]);
         for (maximum, amount) in maximum.iter_mut().zip(load(pods.get(name).map_or(&[], Vec::as_slice))) {
             if amount > maximum.0 {
                 *maximum = (amount, name);

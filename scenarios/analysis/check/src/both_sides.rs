@@ -107,7 +107,7 @@ fn without_change(
     let count = all.iter().filter(|it| shortcuts.known.contains_key(&*it.question)).count();
     // An interrupted check compares nothing.
     if count > 0 && after.not_reached + before.not_reached == 0 {
-        after.plan.assumed.push(format!(
+        after.plan.short_cuts.push(format!(
             "tried only with the change: {count} of {} failures, which hit no pod that it concerns",
             all.len()
         ));

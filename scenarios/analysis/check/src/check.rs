@@ -4,19 +4,20 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
-use simulation::number::counted;
 use verdict::coverage::Coverage;
 use verdict::seeds::Recurring;
 use verdict::{Level, Subject};
 use wavetank_reports::series::Chart;
-use what_if::answer::hits_only_empty_nodes;
 use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::patch::Patch;
 
+use crate::affected::{Affected, select_affected};
+use crate::assumed::Assumed;
 use crate::both_sides::BothSides;
 use crate::causes::{self, Cause};
 use crate::comparison::Comparison;
+use crate::edits::Edits;
 use crate::entries::{self, Entry, Status};
 use crate::notes::{self, NoteEntry};
 use crate::places::Places;
@@ -61,10 +62,13 @@ pub struct Check {
     pub change: Option<Comparison>,
     /// Settings and objects that have no effect.
     pub warnings: BTreeSet<String>,
-    /// The line of `assumed` about a cluster that was derived from manifests.
+    /// Whether the cluster was derived from manifests, so that the names of its nodes mean nothing.
     #[serde(skip)]
-    pub derived: Option<String>,
-    pub assumed: Vec<String>,
+    pub(crate) is_derived: bool,
+    /// The labels that its nodes have only for the sake of the change.
+    #[serde(skip)]
+    pub(crate) new_labels: Vec<String>,
+    pub assumed: Assumed,
     pub assumptions: Assumptions,
     #[serde(skip)]
     pub workloads: BTreeSet<Subject>,
@@ -78,13 +82,34 @@ pub struct Check {
 
 impl Check {
     /// Runs on the threads of the current pool.
-    pub fn of(cluster: &Cluster, options: &Options) -> Result<Self, CheckError> {
+    pub fn of(cluster: Cluster, mut options: Options) -> Result<Self, CheckError> {
+        // A new node gives any pod another place.
+        let sides = options.change.as_mut().filter(|it| !options.scope.every_workload && it.node_steps.is_empty());
+        let Some((affected, sides)) = sides.and_then(|it| Some((select_affected(&cluster, &it.change)?, it))) else {
+            return Check::run(&cluster, &options, 0);
+        };
+
+        let Affected { cluster: part, change, unaffected } = affected;
+        sides.change = change;
+        drop(cluster);
+        Check::run(&part, &options, unaffected)
+    }
+
+    /// `unaffected` workloads are left out of the cluster.
+    fn run(cluster: &Cluster, options: &Options, unaffected: usize) -> Result<Self, CheckError> {
         let (mut survey, mut change, side) = surveyed(cluster, options)?;
-        let coverage = coverage(&survey, change.as_ref());
+        let mut coverage = coverage(&survey, change.as_ref());
+        coverage.unaffected = unaffected;
         let of_all = survey.all().map(|tried| tried.verdict.level).max();
         let level = change.as_ref().map_or(of_all.unwrap_or(Level::Safe), Comparison::level);
 
         let mut findings = entries::of(&survey, change.as_ref(), &coverage, &options.places);
+        if let Some((sides, comparison)) = options.change.as_ref().zip(change.as_ref()) {
+            let edits = Edits::of(&sides.change, &comparison.objects);
+            for entry in findings.iter_mut().filter(|entry| entry.status <= Status::Added) {
+                entry.edits.extend(entry.worst.iter().flat_map(|(worst, _)| edits.list_for(worst, &options.places)));
+            }
+        }
         let timeline = timeline(&survey, &findings)?;
         let mut causes = causes::of(&survey);
         if options.remedies {
@@ -97,11 +122,7 @@ impl Check {
         let of_remedies = causes.iter().flat_map(|cause| &cause.remedies).map(|tried| &tried.found.assumptions);
         let of_runs = survey.all().map(|tried| &tried.assumptions).chain(of_remedies);
         assumptions.extend(of_runs.flat_map(|own| own.all().iter().cloned()));
-        let mut assumed = Vec::from_iter(options.change.iter().flat_map(|change| change.assumed.clone()));
-        assumed.extend(survey.plan.assumed.iter().cloned().chain(of_questions(&survey)).chain(cluster.assumed()));
-        assumed.extend(of_empty_nodes(&survey));
-        let mut seen = BTreeSet::new();
-        assumed.retain(|line| seen.insert(line.clone()));
+        let assumed = Assumed::of(cluster, options.change.as_ref(), &survey, unaffected);
 
         let interrupted = cluster.progress.interrupt().signal().map(|_| {
             let all = survey.plan.failures.len();
@@ -126,7 +147,8 @@ impl Check {
             survey,
             causes,
             change,
-            derived: cluster.derived().map(str::to_owned),
+            is_derived: cluster.derived().is_some(),
+            new_labels: cluster.list_new_labels(),
             assumed,
             assumptions,
             workloads,
@@ -148,6 +170,13 @@ impl Check {
     /// Whether the change touches no manifest, as one of a README. That needs no running pod as its evidence.
     pub(crate) fn is_untouched(&self) -> bool {
         self.change.as_ref().is_some_and(|change| change.is_empty && change.has_base) && !self.misses_change()
+    }
+
+    /// The findings that count, without those about controllers that have one replica.
+    pub(crate) fn list_noticed(&self) -> Vec<&Entry> {
+        let lone = self.judged(Status::Open).filter(|entry| entry.is_lone_controller());
+        let lone = BTreeSet::from_iter(lone.map(|entry| &entry.who));
+        self.judged(Status::Open).filter(|entry| !lone.contains(&entry.who)).collect()
     }
 
     /// The findings with this status about what was judged.
@@ -215,27 +244,4 @@ fn timeline(survey: &Survey, findings: &[Entry]) -> Result<Option<Chart>, Answer
     };
     let hit = first.map(|entry| &entry.who).into_iter().chain(tried.findings().map(|one| &one.worst.who));
     Ok(survey::timeline(&tried.failure, hit, &after))
-}
-
-/// Says how many failures are safe only because of where the pods happen to be.
-fn of_empty_nodes(survey: &Survey) -> Option<String> {
-    let safe = survey.failures.iter().filter(|tried| tried.verdict.level == Level::Safe);
-    let count = safe.filter(|tried| tried.forks.iter().all(|fork| hits_only_empty_nodes(&tried.asked, fork))).count();
-    (count > 0).then(|| format!("in {}, the nodes had no pod that would have to move", counted(count, "safe failure")))
-}
-
-/// What the questions assume, once for each kind.
-fn of_questions(survey: &Survey) -> Vec<String> {
-    let has = |kind: Kind| survey.all().find(|tried| tried.failure.kind == kind);
-    let loss = has(Kind::Zone).or(has(Kind::Node)).map(|_| "a lost zone or node is back after 10 minutes".to_owned());
-    let own = |kind: Kind, start: &'static str| {
-        let lines = has(kind).into_iter().flat_map(|tried| &tried.asked.question.assumed);
-        lines.map(move |line| format!("{start}{line}"))
-    };
-    let of_trials = Kind::TRIALS.into_iter().flat_map(|kind| own(kind, ""));
-    loss.into_iter()
-        .chain(own(Kind::Drain, ""))
-        .chain(own(Kind::Upgrade, "in the upgrade, "))
-        .chain(of_trials)
-        .collect()
 }

@@ -182,7 +182,9 @@ impl Comparison {
                 true => after.weak_ports.contains_key(who) && after.lacks(who, &one.worst, is, kind),
                 false => after.lacks(who, &one.worst, is, kind) && backwards.explains(who, &one.worst, kind),
             };
-            if let Some(found) = was.iter().find(is_relieved).filter(|_| !is_worse) {
+            // A workload that is scaled to zero is no better for having no pods to lose.
+            let is_stopped = after.placement.images(who).is_none() && before.placement.images(old_name).is_some();
+            if let Some(found) = was.iter().find(is_relieved).filter(|_| !is_worse && !is_stopped) {
                 add(&mut self.better, difference(found, worst_level(&select_comparable(is, &found.1.worst, kind))));
             }
         }

@@ -1,5 +1,6 @@
 //! Each finding once, whatever the number of failures that show it: with a stable name, its place and its remedy.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::manifest::split_field;
@@ -8,13 +9,14 @@ use simulation::policy::{Exception, pattern};
 use verdict::coverage::{Coverage, Unjudged};
 use verdict::seeds::Recurring;
 use verdict::text::{brief, what};
-use verdict::{Effect, Finding, FindingName, Level, Reason, Subject};
+use verdict::{Audience, Effect, Exposure, Finding, FindingName, Level, Reason, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::BrokenLink;
 use what_if::patch::Change;
 
 use crate::causes::{Cause, budgets, concerns};
 use crate::comparison::Comparison;
+use crate::edits::Edit;
 use crate::places::{Fix, Place, Places};
 use crate::plan::Kind;
 use crate::survey::Survey;
@@ -38,6 +40,10 @@ pub struct Entry {
     pub kinds: BTreeSet<Kind>,
     #[serde(flatten)]
     pub place: Option<Place>,
+    /// Who would notice it.
+    pub audience: Audience,
+    /// With a change, the edits that are most likely its cause.
+    pub edits: Vec<Edit>,
     pub remedy: Vec<Fix>,
     /// What may help, and was not tried.
     pub advice: Vec<String>,
@@ -49,6 +55,9 @@ pub struct Entry {
     /// The rank of its worst failure in the survey, and the seed.
     #[serde(skip)]
     pub run: Option<(usize, u64)>,
+    /// Its worst finding, and the kind of failure that has it.
+    #[serde(skip)]
+    pub(crate) worst: Option<(Finding, Kind)>,
 }
 
 /// What a finding means for the gate.
@@ -66,8 +75,16 @@ pub enum Status {
     Accepted,
 }
 
-/// All findings of a check: first those that count, and within each status the most harmful first.
+/// All findings of a check: first those that count, and within each status first what users would notice most.
 pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Coverage, places: &Places) -> Vec<Entry> {
+    let mut audiences = survey.find_audiences();
+    // Those who reached a workload before the change notice that they no longer do.
+    for (who, before) in change.iter().flat_map(|change| change.before.find_audiences()) {
+        if audiences.get(&who).is_none_or(|after| before.exposure < after.exposure) {
+            audiences.insert(who, before);
+        }
+    }
+
     let differences = change.map(differences).unwrap_or_default();
     let mut found = BTreeMap::<_, Vec<(Status, usize, &Recurring)>>::new();
     for (rank, tried) in survey.all().enumerate() {
@@ -85,17 +102,19 @@ pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Covera
     }
     groups.shared_sort_by(|a, b| a[0].2.worst.by_harm(&b[0].2.worst));
 
-    // What was not applied explains the other findings, so it comes first.
-    groups.shared_sort_by_key(|group| !group[0].2.worst.effect.is_objection());
-
     let mut entries = Vec::new();
     for group in groups {
         let (status, rank, worst) = group[0];
         let kinds = group.iter().filter(|one| one.0 == status).map(|one| survey.at(one.1).failure.kind).collect();
         let run = (!worst.worst.effect.is_objection()).then_some((rank, worst.seed));
-        entries.push(Entry { status, kinds, run, ..Entry::of_finding(worst, places) });
+        let audience = audiences.get(&worst.worst.who).cloned().unwrap_or_default();
+        let entry = Entry::of_finding(worst, places);
+        let worst = Some((worst.worst.clone(), survey.at(rank).failure.kind));
+        entries.push(Entry { status, kinds, run, audience, worst, ..entry });
     }
-    let needs_all = coverage.judged == 0 && !change.is_some_and(|change| change.is_empty && change.has_base);
+    entries.shared_sort_by_key(Entry::rank_by_notice);
+
+    let needs_all = coverage.is_blank() && !change.is_some_and(|change| change.is_empty && change.has_base);
     entries.extend(coverage.not_judged.iter().map(|one| Entry::of_unjudged(one, needs_all, places)));
     entries.shared_sort_by_key(|entry| entry.status);
     entries
@@ -160,6 +179,26 @@ impl Entry {
     /// The name of its level.
     pub fn word(&self) -> &'static str {
         self.level.map_or("not judged", Level::name)
+    }
+
+    /// Whether it is the one replica of a controller. Most repositories have many, and users notice none of them.
+    pub(crate) fn is_lone_controller(&self) -> bool {
+        self.audience.exposure == Exposure::Controller && self.name == FindingName::SingleReplica.as_str()
+    }
+
+    /// Whether only the trials show it that assume the worst: all nodes drain at once, or all pods share one.
+    fn needs_bad_luck(&self) -> bool {
+        self.kinds.iter().all(|kind| matches!(kind, Kind::MassDrain | Kind::Crowding))
+    }
+
+    /// Lower for what comes first: what was not applied, as that explains the other findings; then the outages of what
+    /// answers requests, the nearest to users first; and among equals the longest.
+    fn rank_by_notice(&self) -> impl Ord + use<> {
+        let (finding, _) = self.worst.as_ref().expect("only what was judged is ranked");
+        let exposure = self.audience.exposure;
+        let stops_requests = finding.level == Level::Outage && exposure <= Exposure::Internal;
+        let harm = (finding.level, finding.until_end, (finding.seconds / 60.0).round() as u64);
+        (!finding.effect.is_objection(), !stops_requests, self.needs_bad_luck(), exposure, Reverse(harm))
     }
 
     fn new(name: FindingName, who: &Subject) -> Self {

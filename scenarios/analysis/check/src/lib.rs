@@ -2,21 +2,26 @@
 //!
 //! Each failure is a question of `what-if`, and has the same answer there. Modules in reading order:
 //!
+//! * `affected` – the part of a cluster of manifests that a change can affect; only that is simulated.
 //! * [`plan`] – the failures to try; `alike` – the nodes that stand for the others in a large cluster.
 //! * [`survey`] – asks them all, and ranks them by harm.
 //! * [`causes`] – groups the findings, and tries remedies.
 //! * [`both_sides`] – tries the failures before and after a change; `reach` – the failures that it can alter.
 //! * [`comparison`] – what it makes worse or better; `placement` – what is only chance.
 //! * [`entries`] – each finding once, for a reviewer; [`places`] – its file and line, and those of its remedy.
-//! * [`notes`] – the protections that a change weakens, and what is not simulated.
+//! * [`edits`] – the fields of a change that have caused a finding.
+//! * [`notes`] – the protections that a change weakens, and what is not simulated; [`assumed`] – all assumptions.
 //! * [`check`] – all of this in turn; [`review`] – the checks of all environments, the gate and the exceptions.
 //! * [`report`] – the result as text, Markdown, SARIF and a page.
 
+mod affected;
 mod alike;
+pub mod assumed;
 pub mod both_sides;
 pub mod causes;
 pub mod check;
 pub mod comparison;
+pub mod edits;
 pub mod entries;
 pub mod notes;
 mod placement;

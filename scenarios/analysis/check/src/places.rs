@@ -31,6 +31,9 @@ pub struct Place {
 pub struct Fix {
     /// `deployment/web: 2 replicas instead of 1`
     pub description: String,
+    /// The same without its object.
+    #[serde(skip)]
+    pub(crate) summary: String,
     /// `None` for more nodes.
     pub yaml: Option<String>,
     /// What to do with the YAML: `merge it into web.yaml:1`.
@@ -107,6 +110,14 @@ impl Places {
         Some(Place::new(&origin.file, field.unwrap_or(origin.line)))
     }
 
+    /// The line of a field; if the file lacks it, that of the nearest field around it.
+    pub(crate) fn of_nearest(&self, who: &Subject, keys: &[&str]) -> Option<Place> {
+        let origin = self.origin(who)?;
+        let text = text_of(&origin.file);
+        let line = (1..=keys.len()).rev().find_map(|depth| line_of(text.as_ref()?, origin.line, &keys[..depth]));
+        Some(Place::new(&origin.file, line.unwrap_or(origin.line)))
+    }
+
     /// The first line with this word, from the field with these keys on.
     pub(crate) fn of_word(&self, who: &Subject, keys: &[&str], word: &str) -> Option<Place> {
         let origin = self.origin(who)?;
@@ -148,7 +159,9 @@ impl Places {
             None => "merge it into the manifest of that object".to_owned(),
             Some(origin) => belongs(&change.action, origin),
         };
-        Fix { description: change.description(), yaml, belongs, command: change.command().filter(|_| origin.is_none()) }
+        let command = change.command().filter(|_| origin.is_none());
+        let summary = if is_new { "a disruption budget".to_owned() } else { change.notes.join(", ") };
+        Fix { description: change.description(), summary, yaml, belongs, command }
     }
 
     fn origin(&self, who: &Subject) -> Option<&Origin> {

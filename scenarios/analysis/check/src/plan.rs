@@ -17,6 +17,8 @@ use crate::alike::{self, SingleReplicas};
 
 /// In a cluster with up to so many nodes, each is tried.
 const SMALL: usize = 24;
+/// The same for nodes that were made to fit manifests, which differ only in the pods that have landed on them.
+const SMALL_IF_FITTED: usize = 12;
 /// In a larger one, so many nodes are tried just for their single replicas, whatever the other failures show.
 const EXAMPLES: usize = 6;
 
@@ -86,6 +88,8 @@ pub struct Scope {
     pub kinds: Vec<Kind>,
     /// Also the nodes that others stand for.
     pub every_node: bool,
+    /// Also the workloads that a change cannot affect.
+    pub every_workload: bool,
     /// Options for the question `upgrade`, with their values. Without any, it goes as the cloud's would.
     pub upgrade: Vec<String>,
 }
@@ -111,14 +115,18 @@ pub struct Plan {
     untouched: BTreeMap<Subject, BTreeSet<String>>,
     /// Workloads that have pods only on those nodes.
     pub only_on_alike: BTreeSet<Subject>,
-    /// What is left out, or tried in a particular way.
+    /// What cannot be tried, or is tried in a particular way.
     #[serde(skip)]
     pub assumed: Vec<String>,
+    /// What is left out because it would show nothing new.
+    #[serde(skip)]
+    pub(crate) short_cuts: Vec<String>,
 }
 
 impl Plan {
     /// The failures of a cluster that has these nodes, and the same pods in all `forks`, or others in each.
-    pub fn of(nodes: &Nodes, forks: &[Fork], scope: &Scope) -> Self {
+    /// `has_room`: whether the nodes were made to fit the pods.
+    pub fn of(nodes: &Nodes, forks: &[Fork], scope: &Scope, has_room: bool) -> Self {
         let mut plan = Plan::default();
         let mut add = |kind, question| plan.failures.extend(scope.has(kind).then_some(Failure { kind, question }));
 
@@ -134,11 +142,11 @@ impl Plan {
 
         if scope.has(Kind::Node) || scope.has(Kind::Drain) {
             plan.alike = plan.ready_nodes(nodes, forks);
-            let chosen = if scope.every_node || nodes.0.len() <= SMALL {
+            let chosen = if scope.every_node || nodes.0.len() <= if has_room { SMALL_IF_FITTED } else { SMALL } {
                 plan.alike.iter().cloned().collect()
             } else {
                 plan.note_workloads(forks);
-                plan.representatives(forks)
+                plan.representatives(forks, has_room)
             };
             plan.add_nodes(&chosen, nodes, scope);
         }
@@ -206,9 +214,8 @@ impl Plan {
             0 => String::new(),
             count => format!(", but for {} whose outage the upgrade shows", counted(count, "single replica")),
         };
-        self.assumed.push(format!(
-            "{} of {} nodes are not tried alone: their pods have no risk that those of the others lack{singles}; \
-             --every-node tries them",
+        self.short_cuts.push(format!(
+            "{} of {} nodes are not tried alone: their pods have no risk that those of the others lack{singles}",
             self.alike.len(),
             nodes.0.len()
         ));
@@ -225,8 +232,8 @@ impl Plan {
     }
 
     /// The nodes of a large cluster that are tried first.
-    fn representatives(&mut self, forks: &[Fork]) -> BTreeSet<String> {
-        let of_fork = |fork: &Fork| alike::representatives(&fork.session(), &mut self.singles);
+    fn representatives(&mut self, forks: &[Fork], has_room: bool) -> BTreeSet<String> {
+        let of_fork = |fork: &Fork| alike::representatives(&fork.session(), has_room, &mut self.singles);
         let at_minimum = forks.iter().filter_map(Fork::at_minimum);
         let mut chosen: BTreeSet<String> = forks.iter().chain(at_minimum).flat_map(of_fork).collect();
 

@@ -9,7 +9,7 @@ use simulation::assumptions::Assumptions;
 use simulation::session::Session;
 use verdict::outcome::chart;
 use verdict::seeds::{Recurring, Verdicts};
-use verdict::{Finding, FindingName, Importance, Level, Reason, Subject, Verdict};
+use verdict::{Audience, Finding, FindingName, Importance, Level, Reason, Subject, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{self, Key};
 use wavetank_reports::series::Chart;
@@ -107,7 +107,7 @@ impl Survey {
     ) -> Result<Self, CheckError> {
         let nodes = still_there(&cluster.nodes, forks);
         let prepared = forks.iter().map(Fork::for_many_questions).collect::<Result<Vec<_>, _>>()?;
-        let mut plan = Plan::of(&nodes, &prepared, scope);
+        let mut plan = Plan::of(&nodes, &prepared, scope, cluster.has_fitted_nodes());
         if plan.failures.is_empty() {
             return Err(CheckError::NothingToTry(plan.assumed));
         }
@@ -222,6 +222,11 @@ impl Survey {
     /// One of [`Survey::all`].
     pub fn at(&self, rank: usize) -> &Tried {
         self.all().nth(rank).expect("a rank is that of a failure or a trial")
+    }
+
+    /// Who would notice a finding about each object.
+    pub(crate) fn find_audiences(&self) -> BTreeMap<Subject, Audience> {
+        self.failures.first().map(|tried| verdict::find_audiences(&tried.forks[0].session())).unwrap_or_default()
     }
 
     /// Frees the copies of the cluster, once nothing more is asked.

@@ -1,8 +1,7 @@
-//! A saved cluster that was started once, and copies of it in which statements run.
+//! The cluster that questions are about: its objects, the changes that it gets, and its start.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use change::{Change, Proposal, Side};
 use import::Saved;
@@ -10,23 +9,21 @@ use import::derive::{self, Prepared};
 use inputs::files::UserFiles;
 use inputs::render;
 use rayon::prelude::*;
-use script::{Interrupt, Options, Script, Typed, Watcher};
 use serde_json::{Map, Value, json};
-use simulation::assumptions::Assumptions;
 use simulation::duration::Nanos;
 use simulation::number::counted;
 use simulation::policy::Policy;
 use simulation::saved_cluster;
-use simulation::session::{CommonStart, Overrides, Session, Start, StartError};
-use simulation::transcript::Line;
+use simulation::session::{CommonStart, Overrides, Session, StartError};
+use verdict::Level;
 use verdict::coverage::Unjudged;
-use verdict::text::{describe_objection, names};
-use verdict::{Level, Subject, Verdict};
-use wavetank_engine::objects::Kind;
+use verdict::text::names;
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 
 use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
+pub use crate::fork::{Fork, Progress, Quiet, Ran};
+use crate::fork::{check_interrupt, contained, start};
 use crate::nodes::Nodes;
 use crate::paths::{common_folder, names_from};
 use crate::provisioning::autoscaler;
@@ -35,12 +32,8 @@ use crate::question::changes::{ChangeReader, describe_absent};
 use crate::question::{Asked, Reading};
 use crate::{judging, text};
 
-/// Limit on the virtual time of a question's script: more than an upgrade of 20,000 nodes whose drains all fail.
-const HORIZON: Nanos = 365 * 24 * 3_600_000_000_000;
 /// Time for which a copy of a saved cluster is left alone, as long as most questions last.
 const UNTOUCHED: Nanos = 600_000_000_000;
-/// Maximum number of lines of a failed command that an error quotes.
-const MAX_LINES: usize = 20;
 
 /// What the files of a cluster do not say.
 #[derive(Clone, Debug, Default)]
@@ -54,36 +47,6 @@ pub struct Settings {
     pub policy: Policy,
     /// What the files have, and nothing here acts on.
     pub unjudged: Vec<Unjudged>,
-}
-
-/// Follows the runs; they are on several threads.
-pub trait Progress: Send + Sync {
-    /// So many runs begin; `what` they are, in the plural.
-    fn begin(&self, _what: &'static str, _runs: usize) {}
-    /// A run has come this far in virtual time.
-    fn time(&self, _now: Nanos) {}
-    /// One of the runs of `begin` is over.
-    fn end(&self) {}
-    /// What stops the runs early.
-    #[doc(hidden)]
-    fn interrupt(&self) -> Interrupt {
-        Interrupt::default()
-    }
-}
-
-/// Shows no progress.
-pub struct Quiet;
-
-impl Progress for Quiet {}
-
-struct Watching(Arc<dyn Progress>);
-
-impl Watcher for Watching {
-    fn line(&mut self, _line: &Line) {}
-
-    fn progress(&mut self, now: Nanos, _events: u64) {
-        self.0.time(now);
-    }
 }
 
 /// A cluster to ask questions about.
@@ -112,7 +75,7 @@ pub struct Cluster {
     pub rendering: render::Options,
     /// The manifests of a derived cluster as they are written, which are the base of a change that names none.
     #[doc(hidden)]
-    pub written: render::Rendered,
+    pub written: Arc<render::Rendered>,
     pub unjudged: Vec<Unjudged>,
     pub progress: Arc<dyn Progress>,
 }
@@ -144,7 +107,7 @@ impl Cluster {
             unjudged: settings.unjudged.into_iter().chain(inert).collect(),
             policy: settings.policy,
             rendering: render::Options::default(),
-            written: render::Rendered::default(),
+            written: Arc::default(),
             saved: Arc::new(saved),
             derivation,
             options,
@@ -194,7 +157,7 @@ impl Cluster {
         let (change, assumed) = self.prepare(proposal);
         if let Some(derivation) = &mut self.derivation {
             derivation
-                .fit(&[change.provided.as_slice(), &change.manifests].concat(), &mut self.spec)
+                .fit(&change.list_written(), &mut self.spec)
                 .expect("the project's keys are checked, and derived nodes are valid");
             self.read_nodes();
         }
@@ -203,7 +166,7 @@ impl Cluster {
 
     fn prepare(&self, proposal: Proposal) -> (Change, Vec<String>) {
         let derived = self.derivation.as_ref().map(|it| &it.derived);
-        let installed = Side::installed(&self.written, &self.saved, self.options.namespace.as_deref());
+        let installed = || Side::installed(&self.written, &self.saved, self.options.namespace.as_deref());
         let mut prepare = |base: &[Value], new: &[Value]| Prepared::of(&self.saved, derived, &self.options, base, new);
 
         let (change, mut assumed) = proposal.prepare(&installed, &mut prepare);
@@ -215,6 +178,64 @@ impl Cluster {
     #[doc(hidden)]
     pub fn derived(&self) -> Option<&str> {
         self.derivation.as_ref().map(|it| it.line.as_str())
+    }
+
+    /// For manifests: those that the cluster starts with, if no workload can take the room of another, before or after
+    /// the change. An autoscaler would remove the nodes of workloads that are left out.
+    #[doc(hidden)]
+    pub fn list_separable_manifests(&self, change: &Change) -> Option<&[Value]> {
+        let derivation = self.derivation.as_ref().filter(|_| self.spec["autoscaler"].is_null())?;
+        // A patch is only a part of a manifest, so what it demands is not known.
+        let is_known = change.patches.is_empty() && self.scheduler.is_none();
+        let has_room = is_known && derivation.has_room_to_spare(&change.list_written(), &self.spec);
+        has_room.then_some(&derivation.derived.manifests)
+    }
+
+    /// Whether its nodes were made to fit its manifests.
+    #[doc(hidden)]
+    pub fn has_fitted_nodes(&self) -> bool {
+        self.derivation.as_ref().is_some_and(|it| it.fitted_pools.is_some())
+    }
+
+    /// The labels that derived nodes have only for the sake of a change.
+    #[doc(hidden)]
+    pub fn list_new_labels(&self) -> Vec<String> {
+        self.derivation.iter().flat_map(|it| it.new_labels.iter().cloned()).collect()
+    }
+
+    /// What the project says about the programs of images.
+    #[doc(hidden)]
+    pub fn image_descriptions(&self) -> &Value {
+        &self.spec["images"]
+    }
+
+    /// The same cluster with only some of [its manifests](Cluster::list_separable_manifests), for a change to those.
+    #[doc(hidden)]
+    pub fn select(&self, is_wanted: &dyn Fn(&Value) -> bool, change: &Change) -> Cluster {
+        let whole = self.derivation.as_ref().expect("only manifests are separable");
+        let mut spec = self.spec.clone();
+        let derivation = whole.select(is_wanted, &change.list_written(), &mut spec);
+        let (manifests, left_out) = (derivation.derived.manifests.clone(), self.saved.left_out.clone());
+
+        Cluster {
+            saved: Arc::new(Saved { manifests, left_out, is_derived: true, ..Saved::default() }),
+            nodes: Nodes::of(&derivation.applied),
+            derivation: Some(derivation),
+            options: self.options.clone(),
+            observed: OnceLock::new(),
+            unknowns: OnceLock::new(),
+            autoscaler: self.autoscaler.clone(),
+            own_autoscaler: self.own_autoscaler.clone(),
+            spec,
+            scheduler: self.scheduler.clone(),
+            paths: self.paths.clone(),
+            karpenter: self.karpenter.clone(),
+            policy: self.policy.clone(),
+            rendering: self.rendering.clone(),
+            written: Arc::default(),
+            unjudged: self.unjudged.clone(),
+            progress: self.progress.clone(),
+        }
     }
 
     /// The objects that a question can name.
@@ -376,206 +397,4 @@ impl Cluster {
         let budgets = budgets.filter(|_| self.spec["stand_ins"] != false);
         saved_cluster::drift(untouched.world()).into_iter().chain(budgets).collect()
     }
-}
-
-fn start(spec: &Value, mut session: Session) -> Arc<Start> {
-    session.follow_anew();
-    Arc::new(Start { spec: spec.clone(), session: Mutex::new(session) })
-}
-
-/// A run that was cut short would have a verdict, but a wrong one.
-fn check_interrupt(progress: &dyn Progress) -> Result<(), AnswerError> {
-    progress.interrupt().signal().map_or(Ok(()), |_| Err(AnswerError::Interrupted))
-}
-
-fn contained<T>(seed: u64, work: impl FnOnce() -> Result<T, AnswerError>) -> Result<T, AnswerError> {
-    panics::contain(work).unwrap_or_else(|crash| Err(AnswerError::Crash { crash: crash.to_string(), seed }))
-}
-
-/// The cluster at one moment, with one seed. Each run is in a copy of it.
-#[derive(Clone)]
-pub struct Fork {
-    pub seed: u64,
-    start: Arc<Start>,
-    /// The same with its autoscalers at their minimum, if that was made once for many questions.
-    at_minimum: Option<Arc<Fork>>,
-    overrides: Overrides,
-    /// The statement that names the files of the question.
-    files: String,
-    progress: Arc<dyn Progress>,
-}
-
-/// What a run has shown.
-pub struct Ran {
-    pub seed: u64,
-    pub verdict: Verdict,
-    pub assumptions: Assumptions,
-    /// The line about custom resources that the change has, and the cluster does not serve.
-    pub left_out: Option<String>,
-}
-
-impl Fork {
-    /// The cluster before any question. Runs of this fork wait until it is given back.
-    pub fn session(&self) -> MutexGuard<'_, Session> {
-        self.start.session.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Whether the real cluster may have disruption budgets that were not saved.
-    #[doc(hidden)]
-    pub fn may_lack_budgets(&self) -> bool {
-        self.overrides.saved_cluster.as_deref().is_some_and(saved_cluster::may_lack_budgets)
-    }
-
-    /// The workloads that have pods, or should have.
-    pub fn workloads(&self) -> BTreeSet<Subject> {
-        let session = self.session();
-        let owners = session.followed_pods().filter(|(who, pod)| who.kind != "Job" && !pod.meta.deleting());
-        let kinds = [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet];
-        let stored = kinds.into_iter().flat_map(|kind| session.world().objects(kind)).map(|object| {
-            let (namespace, name) = (object.meta().namespace.to_string(), object.meta().name.to_string());
-            Subject { kind: object.kind().name().to_owned(), namespace, name }
-        });
-        stored.chain(owners.map(|(who, _)| who.clone())).collect()
-    }
-
-    /// Runs the statements of a question; also returns the cluster as they leave it.
-    pub fn ask(&self, asked: &Asked) -> Result<(Ran, Session), AnswerError> {
-        let scale_down = text::scale_down(&self.start.spec);
-        let Some(lowered) = self.at_minimum().filter(|_| asked.takes_pods()) else {
-            return self.run(&[&self.files, &asked.steps(), scale_down].concat());
-        };
-
-        // The same as `also_at_minimum` in the printed script.
-        let steps = [&*self.files, &asked.question.steps].concat();
-        let (trial, copy) = lowered.run(&steps)?;
-        let (mut ran, mut session) = self.run(&(steps + scale_down))?;
-        verdict::note_trial_at_minimum(&mut session, &copy);
-        ran.verdict = Verdict::of(&session).expect("the run has had a verdict");
-        ran.assumptions.extend(trial.assumptions.all().iter().cloned());
-        Ok((ran, session))
-    }
-
-    /// The same fork for many questions: its autoscalers scale down once, and not for each.
-    #[doc(hidden)]
-    pub fn for_many_questions(&self) -> Result<Fork, AnswerError> {
-        let copy = contained(self.seed, || {
-            let mut session = self.session();
-            // Each run sets its own seed, so this changes nothing for the other forks of this start.
-            session.world_mut().reseed(self.seed);
-            Ok(session.copy_at_minimum())
-        })?;
-        Ok(Fork { at_minimum: copy.map(|copy| Arc::new(self.at(copy))), ..self.clone() })
-    }
-
-    /// After [`Fork::for_many_questions`]: the copy at the minimum, if any autoscaler is above it.
-    #[doc(hidden)]
-    pub fn at_minimum(&self) -> Option<&Fork> {
-        self.at_minimum.as_deref().filter(|lowered| lowered.seed == self.seed)
-    }
-
-    /// The cluster after these statements, and the verdict on them.
-    pub fn after(&self, steps: &str) -> Result<(Ran, Fork), AnswerError> {
-        let (ran, session) = self.run(steps)?;
-        // These statements prepare a question, whose answer would be wrong without them.
-        if let Some(refused) = ran.verdict.findings.iter().find(|finding| finding.effect.is_objection()) {
-            let output = describe_objection(&refused.who, &refused.effect);
-            return Err(AnswerError::Command { line: "the change before the question".to_owned(), output });
-        }
-        Ok((ran, self.at(session)))
-    }
-
-    /// The verdict of [`Fork::ask`] on a change, and the cluster once that change has settled.
-    #[doc(hidden)]
-    pub fn make_change(&self, asked: &Asked) -> Result<(Ran, Fork), AnswerError> {
-        let (ran, mut session) = self.ask(asked)?;
-        // The cluster without the change is not given the time in which an autoscaler removes nodes either.
-        if !text::scale_down(&self.start.spec).is_empty() {
-            session = self.run(&asked.question.steps)?.1;
-        }
-        Ok((ran, self.at(session)))
-    }
-
-    /// The same fork at the end of one of its runs.
-    #[doc(hidden)]
-    pub fn at(&self, session: Session) -> Fork {
-        Fork { start: start(&self.start.spec, session), at_minimum: None, ..self.clone() }
-    }
-
-    /// The same for all forks. Those that have one cluster in common go on doing so, which saves its memory.
-    pub fn all_after(forks: &[Fork], steps: &str) -> Result<(Vec<Ran>, Vec<Fork>), AnswerError> {
-        Fork::all_changed(forks, |fork| fork.after(steps))
-    }
-
-    /// The same with a function that makes the change in one fork.
-    #[doc(hidden)]
-    pub fn all_changed(
-        forks: &[Fork],
-        mut change: impl FnMut(&Fork) -> Result<(Ran, Fork), AnswerError>,
-    ) -> Result<(Vec<Ran>, Vec<Fork>), AnswerError> {
-        let mut runs = Vec::new();
-        let mut changed = Vec::<Fork>::new();
-        for (place, fork) in forks.iter().enumerate() {
-            match changed.last().filter(|_| Arc::ptr_eq(&fork.start, &forks[place - 1].start)) {
-                Some(last) => changed.push(Fork { seed: fork.seed, ..last.clone() }),
-                None => {
-                    let (ran, after) = change(fork)?;
-                    runs.push(ran);
-                    changed.push(after);
-                }
-            }
-        }
-        Ok((runs, changed))
-    }
-
-    fn run(&self, steps: &str) -> Result<(Ran, Session), AnswerError> {
-        let (ran, session, commands) = self.attempt(steps)?;
-        commands.iter().find_map(refused_change).map_or(Ok((ran, session)), Err)
-    }
-
-    /// Runs statements whose commands may fail; also returns those commands.
-    #[doc(hidden)]
-    pub fn attempt(&self, steps: &str) -> Result<(Ran, Session, Vec<Typed>), AnswerError> {
-        let text = format!("cluster({});\n{steps}", text::in_rhai(&self.start.spec));
-        let script = Script { name: "what-if.rhai".to_owned(), folder: self.overrides.folder.clone(), text };
-        let overrides = Overrides { seed: Some(self.seed), start: Some(self.start.clone()), ..self.overrides.clone() };
-        let options = Options { overrides, until: HORIZON, interrupt: self.progress.interrupt(), ..Options::default() };
-        contained(self.seed, || {
-            check_interrupt(&*self.progress)?;
-            let run = script::run(&script, &options, Box::new(Watching(self.progress.clone())));
-            check_interrupt(&*self.progress)?;
-
-            if let Some(report) = run.reports.first() {
-                return Err(AnswerError::of_report(report));
-            }
-            let left_out = run.commands.iter().find_map(|command| saved_cluster::left_out_kinds(&command.report));
-            let judged = run.session.and_then(|session| Some((Verdict::of(&session)?, session)));
-            let (verdict, session) = judged.ok_or_else(|| AnswerError::Script("the run has no verdict".to_owned()))?;
-            Ok((
-                Ran { seed: self.seed, verdict, assumptions: run.notices.assumptions, left_out },
-                session,
-                run.commands,
-            ))
-        })
-    }
-}
-
-/// The error for a command that has not made its change. kubectl only warns of a misspelt field in a patch.
-fn refused_change(command: &Typed) -> Option<AnswerError> {
-    (is_refused_change(command) || command.report.dropped_fields().next().is_some()).then(|| {
-        let line = command.line.split(" <<").next().unwrap_or_default().to_owned();
-        AnswerError::Command { line, output: short_output(&command.output) }
-    })
-}
-
-/// The output of a failed command, with its long lines cut.
-fn short_output(output: &str) -> String {
-    Vec::from_iter(output.trim().lines().take(MAX_LINES).map(change::shorten_message)).join("\n")
-}
-
-/// A drain that fails or is cut short is an answer; other commands make the change itself.
-fn is_refused_change(command: &Typed) -> bool {
-    command.code.is_some_and(|code| code != 0)
-        && !command.report.is_interrupted
-        && command.report.undrained_nodes().next().is_none()
-        && saved_cluster::left_out_kinds(&command.report).is_none()
 }

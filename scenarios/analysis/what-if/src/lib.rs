@@ -4,7 +4,7 @@
 //!
 //! * [`question`] – reads a question and gives its statements; [`nodes`] – the nodes that its words mean.
 //! * `text` – statements as a whole script; `judging` – those for its verdict; `paths` – its folder.
-//! * [`cluster`] – runs statements in copies of the cluster; [`answer`] – the answer over all seeds, and its words.
+//! * [`cluster`] – starts the cluster; `fork` – runs statements in copies; [`answer`] – the answer over all seeds.
 //! * `provisioning` – what adds nodes there; `derivation` – the cluster for manifests.
 //! * [`patch`] – changes that are made before a question; [`remedy`] – searches for those that help.
 //! * [`error`] – the errors of this crate.
@@ -19,6 +19,7 @@ mod cloud_tests;
 pub mod cluster;
 mod derivation;
 pub mod error;
+mod fork;
 mod judging;
 pub mod nodes;
 pub mod patch;

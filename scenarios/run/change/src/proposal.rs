@@ -30,11 +30,11 @@ impl Proposal {
     /// about the manifests that are applied.
     pub fn prepare(
         self,
-        installed: &Side,
+        installed: &dyn Fn() -> Side,
         prepare: &mut dyn FnMut(&[Value], &[Value]) -> Prepared,
     ) -> (Change, Vec<String>) {
         // The manifests of a derived cluster are the base that the user need not name again.
-        let base = self.base.unwrap_or_else(|| installed.select_base_of(&self.manifests));
+        let base = self.base.unwrap_or_else(|| installed().select_base_of(&self.manifests));
         let has_deletions = !self.deleted.objects.is_empty();
         let removal = if has_deletions { prepare(&self.deleted.objects, &[]) } else { Prepared::default() };
         let prepared = prepare(&base.objects, &self.manifests.objects);

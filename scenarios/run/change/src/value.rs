@@ -37,6 +37,11 @@ pub struct Change {
 }
 
 impl Change {
+    /// The objects that exist after the change, as far as it knows them.
+    pub fn list_written(&self) -> Vec<&Value> {
+        self.provided.iter().chain(&self.manifests).collect()
+    }
+
     /// Leaves out the hooks that are Jobs or Pods. The other hooks stay, since workloads may need them.
     pub fn skip_hook_pods(&mut self) {
         for side in [&mut self.base, &mut self.manifests] {

@@ -65,6 +65,9 @@ pub struct Saved {
     pub objects: Vec<Value>,
     /// Objects without a uid, in the order of the files: they have never been in a cluster and can be applied.
     pub manifests: Vec<Value>,
+    /// Whether `manifests` are those of a [`derive::Derived`], so that nothing is derived from them again.
+    #[doc(hidden)]
+    pub is_derived: bool,
     /// Custom resources whose definition the files lack, saved ones and manifests.
     #[doc(hidden)]
     pub undefined: Vec<Value>,
@@ -139,6 +142,7 @@ fn completed(found: Collected) -> Saved {
         supposed: inferred,
         objects: order::ordered(cluster),
         manifests,
+        is_derived: false,
         undefined: custom.into_objects().chain(undefined).collect(),
         left_out: left_out.list(),
         name: facts.name,

@@ -106,7 +106,8 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     let derives = flag(map, "derive")?;
     let (from, manifests) = match saved(map, context)? {
         Some((saved, _)) if saved.objects.is_empty() && derives => {
-            let manifests = Derived::of(&saved, &options).manifests;
+            let derive = || Derived::of(&saved, &options).manifests;
+            let manifests = if saved.is_derived { saved.manifests.clone() } else { derive() };
             if setup.like.is_none() && size.is_empty() {
                 described.get_or_insert_with(|| Pools::of(&manifests, &[], None).nodes().into());
             }

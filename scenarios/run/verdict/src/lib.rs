@@ -17,5 +17,6 @@ pub use simulation::findings::{
 pub use wavetank_reports::account::{Reason, Subject};
 
 pub use self::rules::{
-    Verdict, WeakPorts, find_needed_pods, find_scalable, find_weak_ports, note_trial_at_minimum, try_templates,
+    Audience, Exposure, Verdict, WeakPorts, find_audiences, find_needed_pods, find_scalable, find_weak_ports,
+    note_trial_at_minimum, try_templates,
 };

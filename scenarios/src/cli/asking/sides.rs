@@ -46,8 +46,8 @@ pub(in crate::cli) struct Inputs {
 
 pub(in crate::cli) struct Environment {
     pub name: String,
-    pub cluster: Rendered,
-    pub before: Option<Rendered>,
+    pub cluster: Arc<Rendered>,
+    pub before: Option<Arc<Rendered>>,
     pub after: Option<Rendered>,
 }
 
@@ -75,13 +75,13 @@ impl ClusterOptions {
             if has_commands && paths.is_empty() { self.origin_in(Path::new("."), &[]) } else { self.origin(&paths) }?;
         let options = self.charts.options(&[&origin.paths, named.change, named.deleted].concat(), named.namespace)?;
 
-        let alone = |(name, cluster)| Environment { name, cluster, before: None, after: None };
+        let alone = |(name, cluster)| Environment { name, cluster: Arc::new(cluster), before: None, after: None };
         let environments = if has_commands && !origin.is_named {
             named.commands.render(&files, &options)?.into_iter().map(alone).collect()
         } else if named.change.is_empty() && !has_commands && origin.is_named {
             render::all(&files, &origin.paths, &options)?.into_iter().map(alone).collect()
         } else {
-            let cluster = origin.render(&options, named.change)?;
+            let cluster = Arc::new(origin.render(&options, named.change)?);
             let upgrading = options.upgrading(&cluster);
             let with_cluster = |(name, after)| {
                 let after = Some(after).filter(|_| has_commands || !named.change.is_empty());
@@ -125,7 +125,7 @@ impl ClusterOptions {
 
         let options = self.charts.options(&[&origin.paths, &manifests, named.base].concat(), named.namespace)?;
         let mut inputs = origin.inputs(&options);
-        let cluster = (!origin.paths.is_empty()).then(|| origin.render(&options, &[])).transpose()?;
+        let cluster = (!origin.paths.is_empty()).then(|| origin.render(&options, &[])).transpose()?.map(Arc::new);
         let saved = cluster.as_ref().filter(|cluster| cluster.has_saved_cluster());
         let options = saved.map_or_else(|| options.clone(), |saved| options.upgrading(saved));
         let compared = match revision(&files, named, &manifests[0])? {
@@ -145,6 +145,7 @@ impl ClusterOptions {
         };
 
         let environment = |Compared { name, before, after, .. }| {
+            let before = Arc::new(before);
             let cluster = cluster.clone().unwrap_or_else(|| before.clone());
             Environment { name, cluster, before: Some(before), after: Some(after) }
         };

@@ -136,5 +136,5 @@ fn with_real_helm_an_app_of_apps_gives_the_values() {
     commit(&folder);
 
     folder.write("web/templates/extra.yaml", &optional("1"));
-    gate(&folder, "--base main --allow-run helm").ends(1).says("deployment/extra, was fine");
+    gate(&folder, "--base main --allow-run helm").ends(1).says("deployment/extra, worse in");
 }

@@ -47,7 +47,7 @@ fn remote_bases_are_fetched_once_for_both_revisions() {
     fetch(&folder, &format!("--base main {ALLOWED}")).ends(0).says("3 downloads: 3 fetched");
     let requests = server.requests();
     fetch(&folder, &format!("--base main {ALLOWED}")).ends(0).says("is on disk");
-    gate(&folder, "--base main").ends(1).says("deployment/web, was fine").says("Judged 2 of 2");
+    gate(&folder, "--base main").ends(1).says("deployment/web, worse in").says("Judged 2 of 2");
     assert_eq!(server.requests(), requests);
 
     let file = list_downloads(&folder).into_iter().find(|name| name.ends_with("cart.yaml")).unwrap();
@@ -72,7 +72,7 @@ fn the_repository_of_an_application_is_fetched_at_its_revision() {
     let folder = with_commit(&[("shop.yaml", &app(short))]);
     folder.write("shop.yaml", &app("HEAD"));
     fetch(&folder, &format!("--base main {ALLOWED}")).ends(0);
-    gate(&folder, "--base main").ends(1).says("deployment/web, was fine");
+    gate(&folder, "--base main").ends(1).says("deployment/web, worse in");
 
     folder.write("shop.yaml", &app("v3"));
     fetch(&folder, ALLOWED).ends(2).says("v3").says("1 failed");

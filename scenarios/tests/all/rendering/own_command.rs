@@ -28,7 +28,7 @@ fn a_command_renders_both_sides_in_a_copy() {
     folder.write("envs/dev", "2");
     gate(&folder, "sh render.sh", "--base main").ends(1).says("envs/dev: no renderer reads it");
     folder.write("envs/prod", "1");
-    gate(&folder, "sh render.sh", "--base main").ends(1).says("deployment/web, was fine");
+    gate(&folder, "sh render.sh", "--base main").ends(1).says("deployment/web, worse in");
     assert!(!folder.0.join("left-behind").exists());
 }
 

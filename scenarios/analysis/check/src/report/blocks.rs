@@ -1,36 +1,195 @@
-//! The parts of a report, and how they look in a terminal.
+//! The model of a report, and how much of it each medium shows.
 
-use wavetank_reports::{Align, Table};
+use wavetank_reports::Align;
 
 use crate::places::Fix;
 
-/// Width of the column with the level of an item.
-const INDENT: usize = 10;
+/// Maximum number of entries in a fold of a comment.
+const MAX_FOLDED: usize = 30;
 
-pub(super) enum Block {
-    /// The verdict; it comes first.
-    Headline(String),
-    Heading(&'static str),
-    Text(String),
-    /// An SVG of wavetank's own; only a page shows it.
-    Chart(String),
-    Table {
-        columns: Vec<(&'static str, Align)>,
-        rows: Vec<Vec<String>>,
-    },
-    Item(Item),
-    List(Vec<String>),
-    /// What a reader has to open, with its title.
-    Fold(String, Vec<Block>),
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Medium {
+    /// A terminal, in which the report should fit one screen.
+    Screen,
+    /// A text without any limit.
+    WholeText,
+    Comment,
+    Page,
 }
 
-/// A cause, a finding or a difference.
+/// How soon a reader needs a section.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Urgency {
+    /// To know what is wrong and what to do. Each medium shows it.
+    Answer,
+    /// To know how far the answer holds. A comment and a page fold it.
+    Caveat,
+    /// A screen leaves it out, and a comment and a page fold it.
+    Detail,
+}
+
+pub(super) struct Section {
+    pub title: String,
+    pub urgency: Urgency,
+    /// Number of entries that a reader gets at first.
+    pub first: usize,
+    pub content: Content,
+}
+
+pub(super) enum Content {
+    Lines(Vec<String>),
+    Items(Vec<Item>),
+    Groups(Vec<Group>),
+    Table(Table),
+    /// An SVG of wavetank's own; only a page shows it.
+    Chart(String),
+}
+
+/// A cause, a finding or an improvement.
 pub(super) struct Item {
     /// The name of a verdict, or another short word.
     pub level: &'static str,
     pub title: String,
     pub lines: Vec<String>,
+    pub table: Option<Table>,
     pub fixes: Vec<Fix>,
+}
+
+/// Lines with one reason.
+pub(super) struct Group {
+    /// The reason, and the command or setting that mends it.
+    pub title: String,
+    pub lines: Vec<String>,
+    /// Whether the title is enough for a screen.
+    pub is_summed_up: bool,
+}
+
+#[derive(Clone)]
+pub(super) struct Table {
+    pub columns: Vec<(&'static str, Align)>,
+    pub rows: Vec<Vec<Cell>>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Cell {
+    pub text: String,
+    /// A second line, for which a terminal has no room.
+    pub detail: String,
+    pub shade: Option<Shade>,
+}
+
+/// The colour of a cell. For lost requests, it shows how long they are lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shade {
+    Fine,
+    UnderTenSeconds,
+    UnderOneMinute,
+    UnderFiveMinutes,
+    Longer,
+    Blocked,
+    Unknown,
+}
+
+/// What a writer gets.
+pub(super) enum Block {
+    /// The verdict, and what else the first line says.
+    Headline(String, String),
+    Heading(String),
+    Text(String),
+    Content(Content),
+    /// What a reader has to open, with its title.
+    Fold(String, Vec<Block>),
+}
+
+impl Section {
+    pub fn new(title: &str, urgency: Urgency, first: usize, content: Content) -> Self {
+        Section { title: title.to_owned(), urgency, first, content }
+    }
+
+    /// Nothing if there is no content.
+    pub fn lay_out(mut self, medium: Medium) -> Vec<Block> {
+        let count = self.content.count();
+        let is_hidden = match (&self.content, self.urgency) {
+            (Content::Chart(_), _) => medium != Medium::Page,
+            (_, urgency) => urgency == Urgency::Detail && medium == Medium::Screen,
+        };
+        if count == 0 || is_hidden {
+            return Vec::new();
+        }
+
+        let is_folded = self.urgency != Urgency::Answer && matches!(medium, Medium::Comment | Medium::Page);
+        let shown = match medium {
+            Medium::Comment if is_folded => MAX_FOLDED,
+            Medium::Page if is_folded => count,
+            Medium::WholeText => count,
+            _ => self.first,
+        };
+        if medium == Medium::Screen {
+            self.content.shorten();
+        }
+
+        let rest = self.content.split_off(shown.min(count));
+        let has_count = !matches!(self.content, Content::Chart(_) | Content::Groups(_));
+        let mut blocks = vec![Block::Content(self.content)];
+        match (rest.count(), medium) {
+            (0, _) => {}
+            (more, Medium::Page) => blocks.push(Block::Fold(format!("{more} more"), vec![Block::Content(rest)])),
+            (more, _) => blocks.push(Block::Text(format!("--details and check.html list {more} more."))),
+        }
+
+        if is_folded {
+            let count = if has_count { format!(" ({count})") } else { String::new() };
+            return vec![Block::Fold(self.title + count.as_str(), blocks)];
+        }
+        blocks.insert(0, Block::Heading(self.title));
+        blocks
+    }
+}
+
+impl Content {
+    fn count(&self) -> usize {
+        match self {
+            Content::Lines(all) => all.len(),
+            Content::Items(all) => all.len(),
+            Content::Groups(all) => all.len(),
+            Content::Table(table) => table.rows.len(),
+            Content::Chart(svg) => usize::from(!svg.is_empty()),
+        }
+    }
+
+    /// Leaves out what a screen has no room for: the lines that a title sums up, and each patch but the first.
+    fn shorten(&mut self) {
+        match self {
+            Content::Groups(all) => all.iter_mut().filter(|it| it.is_summed_up).for_each(|it| it.lines.clear()),
+            Content::Items(all) => all.iter_mut().flat_map(|it| &mut it.fixes).skip(1).for_each(|it| it.yaml = None),
+            _ => {}
+        }
+    }
+
+    /// Takes the entries from this index on.
+    fn split_off(&mut self, at: usize) -> Content {
+        match self {
+            Content::Lines(all) => Content::Lines(all.split_off(at)),
+            Content::Items(all) => Content::Items(all.split_off(at)),
+            Content::Groups(all) => Content::Groups(all.split_off(at)),
+            Content::Table(Table { columns, rows }) => {
+                Content::Table(Table { columns: columns.clone(), rows: rows.split_off(at) })
+            }
+            Content::Chart(_) => Content::Chart(String::new()),
+        }
+    }
+}
+
+impl From<String> for Cell {
+    fn from(text: String) -> Self {
+        Cell { text, ..Cell::default() }
+    }
+}
+
+impl Cell {
+    pub fn shaded(text: &str, shade: Shade) -> Self {
+        Cell { text: text.to_owned(), detail: String::new(), shade: Some(shade) }
+    }
 }
 
 /// Messages of the cluster may have line breaks and escape sequences.
@@ -41,39 +200,4 @@ pub(super) fn line(text: &str) -> String {
 /// What a change does, and where it belongs.
 pub(super) fn caption(fix: &Fix) -> String {
     format!("{}; {}", fix.description, fix.belongs)
-}
-
-pub(super) fn text(blocks: &[Block]) -> String {
-    let one = |block: &Block| match block {
-        Block::Headline(text) => format!("{}\n", line(text)),
-        Block::Heading(text) => format!("\n{text}:\n"),
-        Block::Text(text) => format!("\n{}\n", line(text)),
-        Block::Chart(_) => String::new(),
-        Block::Table { columns, rows } => {
-            let mut table = Table::new(columns.iter().map(|(name, align)| (name.to_uppercase(), *align)));
-            for row in rows {
-                table.row(row.iter().map(|cell| line(cell)));
-            }
-            table.to_string()
-        }
-        Block::Item(Item { level, title, lines, fixes }) => {
-            let fixes: Vec<String> = fixes.iter().flat_map(fix_lines).collect();
-            format!("{level:INDENT$}{}\n{}{}", line(title), indented(lines, INDENT + 2), indented(&fixes, INDENT + 4))
-        }
-        Block::List(lines) => indented(lines, 2),
-        Block::Fold(title, blocks) => format!("\n{}:\n{}", line(title), text(blocks)),
-    };
-    blocks.iter().map(one).collect()
-}
-
-fn fix_lines(fix: &Fix) -> Vec<String> {
-    if let Some(command) = &fix.command {
-        return vec![format!("# {}", fix.description), command.clone()];
-    }
-    let yaml = fix.yaml.iter().flat_map(|yaml| yaml.lines()).map(str::to_owned);
-    [format!("# {}", caption(fix))].into_iter().chain(yaml).collect()
-}
-
-fn indented(lines: &[String], width: usize) -> String {
-    lines.iter().map(|text| format!("{:width$}{}\n", "", line(text))).collect()
 }

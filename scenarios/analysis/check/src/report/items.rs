@@ -2,72 +2,89 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use simulation::number::counted;
 use verdict::Level;
-use verdict::text::{brief, names, what};
+use verdict::text::{names, what};
 
 use super::blocks::Item;
-use super::words;
+use super::harm::{Worst, describe_lost_requests};
+use super::{tables, words};
 use crate::causes::Cause;
 use crate::check::Check;
 use crate::comparison::Difference;
 use crate::entries::{Entry, Status};
 
-pub(super) fn finding(entry: &Entry, check: &Check) -> Item {
-    let mut differences = check.change.iter().flat_map(|change| change.worse.iter().chain(&change.added));
-    let difference = differences.find(|one| one.who == entry.who && one.finding.worst.name.as_str() == entry.name);
-    let was = difference.map(|one| format!(", {}", was(one))).unwrap_or_default();
-    let place = entry.place.as_ref().map(|place| format!("{place}: ")).unwrap_or_default();
-    let question = entry.run.map(|(rank, _)| format!("{}: ", check.survey.at(rank).failure.question));
+/// Each finding with this status: what breaks, the lines that have caused it, how it was before, and its remedy.
+pub(super) fn list_findings(check: &Check, status: Status) -> Vec<Item> {
+    let Some(change) = &check.change else { return Vec::new() };
+    let worst = [&change.before, &check.survey].map(Worst::of);
+    let differences = change.added.iter().rev().chain(change.worse.iter().rev());
+    let differences = BTreeMap::from_iter(differences.map(|one| ((&one.who, one.finding.worst.name.as_str()), one)));
 
-    let mut lines = vec![
-        format!("{place}{} [{}]", entry.meaning, entry.name),
-        format!("{}{}", question.unwrap_or_default(), entry.text),
-    ];
-    lines.extend(entry.advice.iter().map(|advice| format!("advice, not tried: {advice}")));
-    let title = format!("{}{was}: {}", entry.who, words::nouns(&entry.kinds));
-    Item { level: entry.word(), title, lines, fixes: entry.remedy.clone() }
-}
+    let describe = |entry: &Entry| {
+        let difference = differences.get(&(&entry.who, entry.name));
 
-/// Only what can be done about a finding; `None` if nothing is known.
-pub(super) fn remedy(entry: &Entry) -> Option<Item> {
-    let lines = Vec::from_iter(entry.advice.iter().map(|advice| format!("advice, not tried: {advice}")));
-    let has_any = !lines.is_empty() || !entry.remedy.is_empty();
-    has_any.then(|| Item { level: entry.name, title: entry.who.to_string(), lines, fixes: entry.remedy.clone() })
+        let mut lines = Vec::from_iter(describe_lost_requests(entry));
+        lines.push(match entry.run {
+            Some((rank, _)) => format!("{}: {}", check.survey.at(rank).failure.question, entry.text),
+            None => entry.text.clone(),
+        });
+        lines.push(format!("{}{} [{}]", words::locate(entry.place.as_ref()), entry.meaning, entry.name));
+        let edits = entry.edits.iter();
+        lines.extend(edits.map(|edit| format!("{}the change {}", words::locate(edit.place.as_ref()), edit.text)));
+        lines.extend(entry.advice.iter().map(|advice| format!("advice, not tried: {advice}")));
+
+        let kinds = words::nouns(&entry.kinds);
+        let title = match difference {
+            None => format!("{}: {kinds}", entry.who),
+            Some(one) if one.is_new => format!("{}, new: {kinds}", entry.who),
+            Some(_) => format!("{}, worse in: {kinds}", entry.who),
+        };
+        let table = difference.and_then(|one| tables::compare_sides(entry, &worst, one.is_new));
+        Item { level: entry.word(), title, lines, table, fixes: entry.remedy.clone() }
+    };
+    check.judged(status).map(describe).collect()
 }
 
 pub(super) fn improvement(one: &Difference) -> Item {
     Item {
         level: level_name(one.after),
-        title: format!("{}, {}: {}", one.who, was(one), words::nouns(&one.kinds)),
+        title: format!("{}, was {}: {}", one.who, level_name(one.before), words::nouns(&one.kinds)),
         lines: vec![format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding))],
+        table: None,
         fixes: Vec::new(),
     }
 }
 
-/// A cause, with the places and remedies of up to `maximum` of its workloads.
-pub(super) fn cause(cause: &Cause, check: &Check, maximum: usize) -> Item {
-    let (question, worst) = &cause.worst;
-    // What ends an outage is not its cause.
-    let why = worst.worst.deciding_reason().filter(|_| worst.worst.until_end || cause.level < Level::Outage);
-    let why = why.map(|reason| format!(": {}", brief(reason))).unwrap_or_default();
-    let failures = words::kinds(cause.hits.keys().map(|rank| check.survey.at(*rank)));
-    let mut lines =
-        vec![format!("in {failures} [{}]", cause.name.as_str()), format!("worst: {question}: {}{why}", what(worst))];
+/// The causes in the order of their first findings, each with the places and remedies of up to `maximum` workloads.
+pub(super) fn list_causes(check: &Check, maximum: usize) -> Vec<Item> {
+    let mut by_name = BTreeMap::<&str, Vec<&Entry>>::new();
+    check.judged(Status::Open).for_each(|entry| by_name.entry(entry.name).or_default().push(entry));
 
-    let workloads = BTreeSet::from_iter(&cause.workloads);
-    let is_own = |entry: &&Entry| entry.name == cause.name.as_str() && workloads.contains(&entry.who);
-    let entries = || check.judged(Status::Open).filter(is_own);
-    let title = format!("{}: {}", cause.cause, names(&cause.workloads));
-    lines.extend(entries().take(maximum).filter_map(|entry| match &entry.place {
-        Some(place) => Some(format!("{place}: {}", entry.who)),
-        None => (!title.contains(&entry.who.to_string())).then(|| format!("also {}", entry.who)),
-    }));
-    lines.extend(about_remedies(cause, maximum));
+    let describe = |own: Vec<&Entry>| {
+        let causes = Vec::from_iter(check.causes.iter().filter(|cause| cause.name.as_str() == own[0].name));
+        let (controllers, others): (Vec<&Entry>, Vec<&Entry>) = own.iter().partition(|it| it.is_lone_controller());
+        let shown = if others.is_empty() { &controllers } else { &others };
+        let words = if let [only] = &causes[..] { &only.cause } else { own[0].meaning };
+        let title = format!("{words}: {} [{}]", names(shown.iter().map(|entry| &entry.who)), own[0].name);
 
-    let mut seen = BTreeSet::new();
-    let fixes = entries().filter(|entry| !entry.remedy.is_empty()).take(maximum).flat_map(|entry| &entry.remedy);
-    let fixes = fixes.filter(|fix| seen.insert(&fix.description)).cloned().collect();
-    Item { level: cause.level.name(), title, lines, fixes }
+        let locate = |entry: &&Entry| format!("{}{}", words::locate(entry.place.as_ref()), entry.text);
+        let mut lines = Vec::from_iter(others.iter().take(maximum).map(locate));
+        lines.extend((!controllers.is_empty()).then(|| describe_lone_controllers(&controllers)));
+        lines.extend(causes.iter().flat_map(|cause| about_remedies(cause, maximum)));
+
+        let mut seen = BTreeSet::new();
+        let fixes = own.iter().filter(|entry| !entry.remedy.is_empty()).take(maximum).flat_map(|entry| &entry.remedy);
+        let fixes = fixes.filter(|fix| seen.insert(&fix.description)).cloned().collect();
+        let level = own.iter().filter_map(|entry| entry.level).max().expect("a judged entry has a level").name();
+        Item { level, title, lines, table: None, fixes }
+    };
+    check.judged(Status::Open).filter_map(|entry| by_name.remove(entry.name)).map(describe).collect()
+}
+
+fn describe_lone_controllers(all: &[&Entry]) -> String {
+    let who = names(all.iter().map(|entry| &entry.who));
+    format!("{} of the API server without a route, such as controllers: {who}", counted(all.len(), "client"))
 }
 
 fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
@@ -111,10 +128,6 @@ fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
     }
     lines.push(format!("{}:", parts.concat()));
     lines
-}
-
-fn was(one: &Difference) -> String {
-    if one.is_new { "new".to_owned() } else { format!("was {}", level_name(one.before)) }
 }
 
 /// Any workload lacks pods while they are replaced.

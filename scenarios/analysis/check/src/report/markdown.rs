@@ -5,7 +5,8 @@ use wavetank_reports::Align;
 use wavetank_reports::export::markdown::plain;
 use wavetank_reports::markup::escaped;
 
-use super::blocks::{Block, Item, caption, line};
+use super::blocks::{Block, Cell, Content, Group, Item, Table, caption, line};
+use crate::places::Fix;
 
 /// GitHub takes 65,536 characters; this leaves room for the last line, and for what a job adds. [bytes]
 const MAX_SIZE: usize = 60_000;
@@ -22,14 +23,17 @@ pub(super) fn of(blocks: &[Block]) -> String {
     out
 }
 
-/// Appends whole blocks while they fit; returns whether all did.
+/// Appends whole parts while they fit; returns whether all did.
 fn append(out: &mut String, blocks: &[Block]) -> bool {
     blocks.iter().all(|block| {
-        let text = opening(block);
-        if out.len() + text.len() > MAX_SIZE {
-            return false;
+        for text in write_parts(block) {
+            if out.len() + text.len() > MAX_SIZE {
+                return false;
+            }
+            // A list needs no empty line after the headline, which keeps a short comment short.
+            let follows_headline = out.lines().nth(1).is_none() && text.starts_with("\n- ");
+            out.push_str(&text[usize::from(follows_headline)..]);
         }
-        out.push_str(&text);
 
         let Block::Fold(_, inner) = block else { return true };
         let fits = append(out, inner);
@@ -39,29 +43,49 @@ fn append(out: &mut String, blocks: &[Block]) -> bool {
 }
 
 /// A block without the content of a fold.
-fn opening(block: &Block) -> String {
-    let list = |lines: &[String]| String::from_iter(lines.iter().map(|text| format!("- {}\n", inert(text))));
-    match block {
-        Block::Headline(text) => format!("**{}**\n", inert(text)),
-        Block::Heading(text) => format!("\n#### {text}\n"),
+fn write_parts(block: &Block) -> Vec<String> {
+    let text = match block {
+        Block::Headline(verdict, rest) => format!("**{}** {}\n", inert(verdict), inert(rest)),
+        Block::Heading(text) => format!("\n#### {}\n", inert(text)),
         Block::Text(text) => format!("\n{}\n", inert(text)),
-        Block::Chart(_) => String::new(),
-        Block::Table { columns, rows } => {
-            let rule = columns.iter().map(|(_, align)| if *align == Align::Right { "--:" } else { "---" }.to_owned());
-            let head: [Vec<_>; 2] = [columns.iter().map(|(name, _)| (*name).to_owned()).collect(), rule.collect()];
-            let rows = rows.iter().map(|row| row.iter().map(|cell| inert(cell)).collect());
-            let lines = head.into_iter().chain(rows).map(|cells| format!("| {} |\n", cells.join(" | ")));
-            format!("\n{}", String::from_iter(lines))
-        }
-        Block::Item(Item { level, title, lines, fixes }) => {
-            let fixes = fixes.iter().map(|fix| {
-                format!("\n{}\n{}", inert(&caption(fix)), fix.yaml.as_deref().map(fenced).unwrap_or_default())
-            });
-            format!("\n**{level}:** {}\n\n{}{}", inert(title), list(lines), String::from_iter(fixes))
-        }
-        Block::List(lines) => format!("\n{}", list(lines)),
-        Block::Fold(title, _) => format!("\n<details><summary>{}</summary>\n", escaped(title)),
-    }
+        Block::Content(Content::Lines(lines)) => write_list(lines),
+        Block::Content(Content::Items(items)) => return items.iter().map(write_item).collect(),
+        Block::Content(Content::Groups(groups)) => return groups.iter().map(write_group).collect(),
+        Block::Content(Content::Table(table)) => write_table(table),
+        Block::Content(Content::Chart(_)) => String::new(),
+        Block::Fold(title, _) => format!("\n<details><summary>{}</summary>\n", escaped(&line(title))),
+    };
+    vec![text]
+}
+
+fn write_list(lines: &[String]) -> String {
+    let list = String::from_iter(lines.iter().map(|text| format!("- {}\n", inert(text))));
+    if list.is_empty() { list } else { format!("\n{list}") }
+}
+
+fn write_item(Item { level, title, lines, table, fixes }: &Item) -> String {
+    let write_fix = |fix: &Fix| match &fix.yaml {
+        Some(yaml) => format!("\nRemedy for {}\n{}", inert(&caption(fix)), fenced(yaml)),
+        None => format!("\nRemedy for {}\n", inert(&caption(fix))),
+    };
+    let rest = String::from_iter(table.iter().map(write_table).chain(fixes.iter().map(write_fix)));
+    format!("\n**{level}:** {}\n{}{rest}", inert(title), write_list(lines))
+}
+
+fn write_group(group: &Group) -> String {
+    format!("\n{}\n{}", inert(&group.title), write_list(&group.lines))
+}
+
+fn write_table(Table { columns, rows }: &Table) -> String {
+    let write_cell = |cell: &Cell| match &*cell.detail {
+        "" => inert(&cell.text),
+        detail => format!("{}<br>{}", inert(&cell.text), inert(detail)),
+    };
+    let rule = columns.iter().map(|(_, align)| if *align == Align::Right { "--:" } else { "---" }.to_owned());
+    let head: [Vec<_>; 2] = [columns.iter().map(|(name, _)| (*name).to_owned()).collect(), rule.collect()];
+    let rows = rows.iter().map(|row| row.iter().map(write_cell).collect());
+    let lines = head.into_iter().chain(rows).map(|cells| format!("| {} |\n", cells.join(" | ")));
+    format!("\n{}", String::from_iter(lines))
 }
 
 pub(super) fn fenced(yaml: &str) -> String {

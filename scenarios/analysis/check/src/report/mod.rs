@@ -1,21 +1,26 @@
 //! The result of a check for people and for code scanners.
 //!
-//! `content` puts a report together from `words`, `items` and `tables`; `blocks`, `markdown` and `page` write it.
+//! `content` puts one report together from `words`, `harm`, `items`, `tables` and `caveats`. `blocks` is its model, and
+//! says how much of it each medium shows. `terminal`, `markdown` and `page` write that.
 
 mod blocks;
+mod caveats;
 mod content;
+mod harm;
 mod items;
 mod markdown;
 mod page;
 mod sarif;
 mod tables;
+mod terminal;
 mod words;
 
 use wavetank_reports::ranking::{Ranking, Row};
 use wavetank_reports::series::{self, Hue};
 use wavetank_reports::{ReportError, Theme, canvas};
 
-pub use self::content::Length;
+use self::blocks::Medium;
+use self::content::{Charts, compose};
 pub use self::sarif::sarif;
 use crate::check::Check;
 use crate::review::Review;
@@ -24,24 +29,33 @@ use crate::survey::Tried;
 /// Maximum number of failures in the chart.
 const BARS: usize = 15;
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Length {
+    /// The worst of each list.
+    Screen,
+    Whole,
+}
+
 /// For a terminal.
 pub fn text(review: &Review, length: Length) -> String {
-    Vec::from_iter(review.checks().map(|check| blocks::text(&content::terminal(review, check, length)))).join("\n")
+    let medium = if length == Length::Screen { Medium::Screen } else { Medium::WholeText };
+    terminal::write_blocks(&compose(review, medium, Vec::new()))
 }
 
 /// For a comment on a pull request.
 pub fn markdown(review: &Review) -> String {
-    markdown::of(&content::comment(review))
+    markdown::of(&compose(review, Medium::Comment, Vec::new()))
 }
 
 /// One HTML file that needs nothing else.
 pub fn page(review: &Review, theme: &Theme) -> Result<String, ReportError> {
-    let mut blocks = Vec::new();
-    for check in review.checks() {
+    let draw = |check: &Check| {
         let timeline = check.timeline.as_ref().map(|timeline| series::svg(timeline, theme)).transpose()?;
-        blocks.extend(content::page(review, check, timeline, chart(check, theme)?));
-    }
-    Ok(page::html(&blocks))
+        let ranking = (check.coverage.judged > 0).then(|| chart(check, theme)).transpose()?;
+        Ok(Charts { timeline: timeline.unwrap_or_default(), ranking: ranking.unwrap_or_default() })
+    };
+    let charts = review.checks().map(draw).collect::<Result<_, ReportError>>()?;
+    Ok(page::write_page(&compose(review, Medium::Page, charts)))
 }
 
 /// An SVG of the most harmful failures, with the numbers of the workloads that they hit.

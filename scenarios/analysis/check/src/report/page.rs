@@ -3,73 +3,115 @@
 use wavetank_reports::Align;
 use wavetank_reports::markup::escaped;
 
-use super::blocks::{Block, Item, caption};
+use super::blocks::{Block, Cell, Content, Group, Item, Shade, Table, caption};
 use crate::places::Fix;
 
 const STYLE: &str = include_str!("page.css");
-/// A cell that begins with one of these words has the class of that name.
-const CLASSES: [&str; 6] = ["outage", "blocked", "degraded", "accepted", "safe", "not judged"];
+/// The shades that need a key.
+const LEGEND: [(Shade, &str); 5] = [
+    (Shade::UnderTenSeconds, "under 10 s"),
+    (Shade::UnderOneMinute, "under 1 min"),
+    (Shade::UnderFiveMinutes, "under 5 min"),
+    (Shade::Longer, "longer"),
+    (Shade::Blocked, "other harm"),
+];
 
-pub(super) fn html(blocks: &[Block]) -> String {
+pub(super) fn write_page(blocks: &[Block]) -> String {
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <title>wavetank check</title>\n<style>\n{STYLE}</style>\n<main>\n{}</main>\n</html>\n",
-        String::from_iter(blocks.iter().map(block))
+        String::from_iter(blocks.iter().map(write_block))
     )
 }
 
-fn block(one: &Block) -> String {
-    match one {
-        Block::Headline(text) => {
-            let (verdict, rest) = text.split_at(text.find(". ").map_or(text.len(), |end| end + 1));
-            format!("<h1>{}</h1>\n<p>{}</p>\n", escaped(verdict), escaped(rest))
+fn write_block(block: &Block) -> String {
+    match block {
+        Block::Headline(verdict, rest) => {
+            format!("<h1>{}</h1>\n<p class=\"aside\">{}</p>\n", mark_code(verdict), mark_code(rest))
         }
-        Block::Heading(text) => format!("<h2>{text}</h2>\n"),
-        Block::Text(text) => format!("<p>{}</p>\n", escaped(text)),
-        Block::Chart(svg) => format!("<figure>{svg}</figure>\n"),
-        Block::Table { columns, rows } => {
-            let head: String = columns.iter().map(|(name, align)| cell("th", name, *align)).collect();
-            let row = |row: &Vec<String>| {
-                let cells = row.iter().zip(columns).map(|(text, (_, align))| cell("td", text, *align));
-                format!("<tr>{}</tr>\n", cells.collect::<String>())
-            };
-            let rows: String = rows.iter().map(row).collect();
-            format!("<div class=\"wide\"><table>\n<tr>{head}</tr>\n{rows}</table></div>\n")
-        }
-        Block::Item(Item { level, title, lines, fixes }) => {
-            let fixes: String = fixes.iter().map(fix).collect();
-            format!("<h3><span class=\"{level}\">{level}</span> {}</h3>\n{}{fixes}", escaped(title), list(lines))
-        }
-        Block::List(lines) => list(lines),
+        Block::Heading(text) => format!("<h2>{}</h2>\n", escaped(text)),
+        Block::Text(text) => format!("<p>{}</p>\n", mark_code(text)),
+        Block::Content(Content::Lines(lines)) => write_list(lines),
+        Block::Content(Content::Items(items)) => items.iter().map(write_item).collect(),
+        Block::Content(Content::Groups(groups)) => groups.iter().map(write_group).collect(),
+        Block::Content(Content::Table(table)) => write_table(table) + write_legend(table).as_str(),
+        Block::Content(Content::Chart(svg)) => format!("<figure>{svg}</figure>\n"),
         Block::Fold(title, blocks) => {
-            let content: String = blocks.iter().map(block).collect();
+            let content: String = blocks.iter().map(write_block).collect();
             format!("<details><summary>{}</summary>\n{content}</details>\n", escaped(title))
         }
     }
 }
 
-fn list(lines: &[String]) -> String {
-    format!("<ul>{}</ul>\n", String::from_iter(lines.iter().map(|line| format!("<li>{}</li>", with_code(line)))))
+fn write_list(lines: &[String]) -> String {
+    format!("<ul>{}</ul>\n", String::from_iter(lines.iter().map(|line| format!("<li>{}</li>", mark_code(line)))))
+}
+
+fn write_item(Item { level, title, lines, table, fixes }: &Item) -> String {
+    // One patch is part of the answer. Many would push the next finding off the screen.
+    let open = if fixes.len() == 1 { " open" } else { "" };
+    let write_fix = |fix: &Fix| {
+        let yaml = String::from_iter(fix.yaml.iter().map(|yaml| format!("<pre>{}</pre>", escaped(yaml))));
+        let caption = mark_code(&caption(fix));
+        format!("<details class=\"remedy\"{open}><summary>Remedy for {caption}</summary>{yaml}</details>\n")
+    };
+    let rest = String::from_iter(table.iter().map(write_table).chain(fixes.iter().map(write_fix)));
+    let heading = format!("<h3><span class=\"{level}\">{level}</span> {}</h3>", escaped(title));
+    format!("<section>{heading}\n{}{rest}</section>\n", write_list(lines))
+}
+
+fn write_group(Group { title, lines, is_summed_up }: &Group) -> String {
+    let open = if *is_summed_up { "" } else { " open" };
+    format!("<details class=\"group\"{open}><summary>{}</summary>{}</details>\n", mark_code(title), write_list(lines))
+}
+
+/// Each cell has the name of its column, which a narrow window shows in place of the head.
+fn write_table(Table { columns, rows }: &Table) -> String {
+    let write_cell = |(Cell { text, detail, shade }, (column, align)): (&Cell, &(&str, Align))| {
+        let (class, text) = match (shade, align) {
+            (Some(Shade::Fine), _) => ("fine", escaped(text)),
+            (Some(shade), _) => ("harm", format!("<span class=\"{}\">{}</span>", name_class(*shade), escaped(text))),
+            (None, Align::Right) => ("number", escaped(text)),
+            (None, _) => ("words", mark_code(text)),
+        };
+        let detail = if detail.is_empty() { String::new() } else { format!("<small>{}</small>", mark_code(detail)) };
+        format!("<td class=\"{class}\" data-column=\"{column}\">{text}{detail}</td>")
+    };
+    let head: String = columns.iter().map(|(name, _)| format!("<th>{name}</th>")).collect();
+    let write_row =
+        |row: &Vec<Cell>| format!("<tr>{}</tr>\n", String::from_iter(row.iter().zip(columns).map(write_cell)));
+    format!("<table>\n<thead><tr>{head}</tr></thead>\n{}</table>\n", String::from_iter(rows.iter().map(write_row)))
+}
+
+fn write_legend(table: &Table) -> String {
+    let needs_key = |cell: &Cell| LEGEND.iter().any(|(shade, _)| cell.shade == Some(*shade));
+    if !table.rows.iter().flatten().any(needs_key) {
+        return String::new();
+    }
+    let keys = LEGEND.map(|(shade, text)| format!("<span class=\"{}\">{text}</span>", name_class(shade))).join(" ");
+    format!(
+        "<p class=\"aside legend\">{keys} <b>down</b>: no request is answered. <b>errors</b>: some requests fail.</p>\n"
+    )
+}
+
+fn name_class(shade: Shade) -> &'static str {
+    match shade {
+        Shade::Fine => "fine",
+        Shade::UnderTenSeconds => "moment",
+        Shade::UnderOneMinute => "seconds",
+        Shade::UnderFiveMinutes => "minutes",
+        Shade::Longer => "long",
+        Shade::Blocked => "blocked",
+        Shade::Unknown => "unknown",
+    }
 }
 
 /// Text in which pairs of backticks mark code.
-fn with_code(text: &str) -> String {
+fn mark_code(text: &str) -> String {
     if text.matches('`').count() % 2 == 1 {
         return escaped(text);
     }
     let parts = text.split('`').map(escaped).enumerate();
     parts.map(|(place, part)| if place % 2 == 1 { format!("<code>{part}</code>") } else { part }).collect()
-}
-
-fn fix(fix: &Fix) -> String {
-    let yaml = fix.yaml.as_ref().map(|yaml| format!("<pre>{}</pre>", escaped(yaml))).unwrap_or_default();
-    format!("<details class=\"remedy\"><summary>Remedy for {}</summary>{yaml}</details>\n", with_code(&caption(fix)))
-}
-
-fn cell(tag: &str, text: &str, align: Align) -> String {
-    let verdict = CLASSES.into_iter().find(|word| text.split(',').next() == Some(word));
-    let class = verdict.or((align == Align::Right).then_some("number"));
-    let class = class.map(|name| format!(" class=\"{}\"", name.replace(' ', "-"))).unwrap_or_default();
-    format!("<{tag}{class}>{}</{tag}>", escaped(text))
 }

@@ -1,82 +1,130 @@
 //! The tables of a report.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use verdict::outcome::range::Range;
-use verdict::text::what;
-use verdict::{Finding, Subject};
+use verdict::text::{names, what};
+use verdict::{Exposure, Subject};
 use wavetank_reports::Align;
 
-use super::blocks::Block;
+use super::blocks::{Cell, Shade, Table};
+use super::harm::{Worst, describe_harm, name_address, name_callers};
 use super::words;
 use crate::check::Check;
-use crate::entries::Entry;
+use crate::entries::{Entry, Status};
 use crate::plan::Kind;
+use crate::review::Review;
 use crate::survey::Tried;
 
-/// The failures, with the numbers of the workloads that they hit.
-pub(super) fn failures(all: &[Tried], maximum: usize) -> Block {
+/// What loses requests, in which failure and for how long. The first entry about an object gives its row.
+pub(super) fn tabulate_harm(entries: &[&Entry], check: &Check) -> Table {
+    // The later trials would each take a column for one cause. The list of causes below the table has them.
+    let is_usual = |entry: &&Entry| entry.kinds.first() <= Some(&Kind::Rollout);
+    let has_usual = entries.iter().any(is_usual);
+    let entries = Vec::from_iter(entries.iter().copied().filter(|entry| !has_usual || is_usual(entry)));
+    let kinds = Vec::from_iter(words::every_kind().filter(|kind| entries.iter().any(|it| it.kinds.contains(kind))));
+    let worst = Worst::of(&check.survey);
+
+    let to_row = |first: &&Entry| {
+        let address = name_address(first);
+        let workload = Some(first.who.to_string()).filter(|workload| *workload != address);
+        let detail = Vec::from_iter(workload.into_iter().chain(name_callers(first))).join(", ");
+
+        let cells = kinds.iter().map(|kind| worst.to_cell(&first.who, *kind));
+        let reason = Cell { text: first.meaning.to_owned(), detail: summarize_remedy(first), shade: None };
+        [Cell { text: address, detail, shade: None }].into_iter().chain(cells).chain([reason]).collect()
+    };
+    let mut seen = BTreeSet::new();
+    let rows = entries.iter().filter(|entry| seen.insert(&entry.who)).map(to_row).collect();
+
+    let has_requests = entries.iter().any(|entry| entry.audience.exposure <= Exposure::Internal);
+    let first = if has_requests { "Requests to" } else { "Workload" };
+    to_table([first].into_iter().chain(kinds.iter().copied().map(name_column)).chain(["Why"]), rows)
+}
+
+/// `Remedy: 2 replicas instead of 1 (web.yaml:5)`
+fn summarize_remedy(entry: &Entry) -> String {
+    let remedy = match (&entry.remedy[..], entry.advice.first()) {
+        ([], None) => None,
+        ([], Some(advice)) => Some(format!("Advice: {}", advice.split(". ").next().unwrap_or(advice))),
+        (fixes, _) => Some(format!("Remedy: {}", names(fixes.iter().map(|fix| &fix.summary)))),
+    };
+    Vec::from_iter(remedy.into_iter().chain(entry.place.as_ref().map(|place| format!("`{place}`")))).join(". ")
+}
+
+/// The finding of an object without the change and with it. `worst` are the findings of these two sides.
+pub(super) fn compare_sides(entry: &Entry, worst: &[Worst<'_>; 2], is_new: bool) -> Option<Table> {
+    let kinds = Vec::from_iter(words::every_kind().filter(|kind| *kind != Kind::Change && entry.kinds.contains(kind)));
+    let to_row = |(name, side): (&str, &Worst<'_>)| {
+        let cells = kinds.iter().map(|kind| side.to_cell(&entry.who, *kind));
+        [Cell::from(name.to_owned())].into_iter().chain(cells).collect()
+    };
+    let rows = ["Before", "After"].into_iter().zip(worst).skip(usize::from(is_new)).map(to_row).collect();
+    (!kinds.is_empty()).then(|| to_table([""].into_iter().chain(kinds.iter().copied().map(name_column)), rows))
+}
+
+pub(super) fn tabulate_environments(review: &Review) -> Table {
+    let to_row = |check: &Check| {
+        let counting = Vec::from_iter(check.judged(Status::Open));
+        let worst = counting.first().map_or_else(|| "–".to_owned(), |entry| describe_harm(entry, &check.survey));
+        let judged = format!("{} of {}", check.coverage.judged, check.coverage.total());
+        let texts =
+            [words::name_environment(check), words::name_verdict(check), judged, counting.len().to_string(), worst];
+        texts.map(Cell::from).into()
+    };
+    let others = review.checks().filter(|_| !review.other_environments.is_empty());
+    let (left, right) = (Align::Left, Align::Right);
+    let columns =
+        [("Environment", left), ("Verdict", left), ("Judged", right), ("Findings", right), ("The worst", left)];
+    Table { columns: columns.into(), rows: others.map(to_row).collect() }
+}
+
+/// The failures, with the numbers of the workloads that they hit. None if no workload ran: each would be "safe".
+pub(super) fn tabulate_failures(check: &Check) -> Table {
     let numbers = ["Outage", "Blocked", "Degraded"].map(|name| (name, Align::Right));
     let columns = [("Failure", Align::Left)].into_iter().chain(numbers).chain([("Worst", Align::Left)]).collect();
-    let row = |tried: &Tried| {
+    let to_row = |tried: &Tried| {
         let counts = tried.counts().map(|count| if count == 0 { "–".to_owned() } else { count.to_string() });
         let otherwise = if tried.verdict.accepted.is_empty() { tried.verdict.word() } else { "accepted" };
         let worst = tried.verdict.findings.first().map_or(otherwise.to_owned(), what);
-        [tried.failure.question.clone()].into_iter().chain(counts).chain([worst]).collect()
+        [tried.failure.question.clone()].into_iter().chain(counts).chain([worst]).map(Cell::from).collect()
     };
-    Block::Table { columns, rows: all.iter().take(maximum).map(row).collect() }
-}
-
-pub(super) fn findings(all: &[&Entry], maximum: usize) -> Block {
-    let names = ["Verdict", "Finding", "At the worst", "In", "Where"];
-    let width = names.len() - usize::from(all.iter().all(|entry| entry.place.is_none()));
-    let row = |entry: &&Entry| {
-        let place = entry.place.as_ref().map(|place| format!("`{place}`")).unwrap_or_default();
-        let name = format!("`{}`", entry.name);
-        [entry.word().to_owned(), name, entry.text.clone(), words::nouns(&entry.kinds), place][..width].to_vec()
-    };
-    let columns = names[..width].iter().map(|name| (*name, Align::Left)).collect();
-    Block::Table { columns, rows: all.iter().take(maximum).map(row).collect() }
+    Table { columns, rows: check.survey.failures.iter().filter(|_| check.coverage.judged > 0).map(to_row).collect() }
 }
 
 /// Each workload with its worst finding in each kind of failure.
-pub(super) fn workloads(check: &Check) -> Block {
-    let mut worst = BTreeMap::<(&Subject, Kind), &Finding>::new();
-    for tried in check.survey.all() {
-        for finding in tried.findings().map(|one| &one.worst) {
-            let known = worst.entry((&finding.who, tried.failure.kind)).or_insert(finding);
-            let counts = |one: &Finding| one.accepted.is_none() && one.is_serious();
-            if counts(known).cmp(&counts(finding)).then(finding.by_harm(known)).is_lt() {
-                *known = finding;
-            }
-        }
-    }
-
+pub(super) fn tabulate_workloads(check: &Check) -> Table {
+    let worst = Worst::of(&check.survey);
     let unjudged = BTreeSet::from_iter(check.coverage.not_judged.iter().map(|one| &one.who));
-    let cell = |who: &Subject, kind: Kind| match worst.get(&(who, kind)) {
-        Some(finding) => verdict(finding),
-        None if unjudged.contains(who) => "not judged".to_owned(),
-        // The later trials look for one weak point each, and only workloads are hit by failures.
-        None if kind > Kind::Rollout || !check.workloads.contains(who) => "–".to_owned(),
-        None if kind == Kind::Rollout && !check.rolled_out.contains(who) => "not tried".to_owned(),
-        None if check.survey.unanswered.iter().any(|one| one.kind == kind) => "not judged".to_owned(),
-        None if matches!(kind, Kind::Node | Kind::Drain) && check.survey.plan.only_on_alike.contains(who) => {
-            "not tried".to_owned()
-        }
-        None => "safe".to_owned(),
+    let is_unanswered = |kind: Kind| check.survey.unanswered.iter().any(|one| one.kind == kind);
+    let is_untried = |who: &Subject, kind: Kind| match kind {
+        Kind::Rollout => !check.rolled_out.contains(who),
+        Kind::Node | Kind::Drain => check.survey.plan.only_on_alike.contains(who),
+        _ => false,
+    };
+    let to_cell = |who: &Subject, kind: Kind| match worst.find(who, kind) {
+        None if unjudged.contains(who) || is_unanswered(kind) => Cell::shaded("not judged", Shade::Unknown),
+        None if is_untried(who, kind) => Cell::shaded("not tried", Shade::Unknown),
+        // The later trials look for one weak point each.
+        None if kind > Kind::Rollout => Cell::shaded("–", Shade::Fine),
+        _ => worst.to_cell(who, kind),
     };
 
     let is_tried = |kind: &Kind| check.survey.all().any(|tried| tried.failure.kind == *kind);
-    let is_shown = |kind: &Kind| is_tried(kind) && (*kind <= Kind::Rollout || worst.keys().any(|(_, own)| own == kind));
-    let kinds = Vec::from_iter(words::every_kind().filter(is_shown));
-    let row = |who: &Subject| [who.to_string()].into_iter().chain(kinds.iter().map(|kind| cell(who, *kind))).collect();
-    let mut seen = BTreeSet::new();
-    let all = check.findings.iter().map(|entry| &entry.who).chain(&check.workloads).filter(|who| seen.insert(*who));
-    let names = ["Workload"].into_iter().chain(kinds.iter().copied().map(heading));
-    Block::Table { columns: names.map(|name| (name, Align::Left)).collect(), rows: all.map(row).collect() }
+    let has_finding = |kind: Kind| check.workloads.iter().any(|who| worst.find(who, kind).is_some());
+    let kinds = words::every_kind().filter(|kind| is_tried(kind) && (*kind <= Kind::Rollout || has_finding(*kind)));
+    let kinds = Vec::from_iter(kinds);
+    let to_row = |who: &Subject| {
+        [Cell::from(who.to_string())].into_iter().chain(kinds.iter().map(|kind| to_cell(who, *kind))).collect()
+    };
+    let rows = check.workloads.iter().map(to_row).collect();
+    to_table(["Workload"].into_iter().chain(kinds.iter().copied().map(name_column)), rows)
 }
 
-fn heading(kind: Kind) -> &'static str {
+fn to_table(columns: impl IntoIterator<Item = &'static str>, rows: Vec<Vec<Cell>>) -> Table {
+    Table { columns: columns.into_iter().map(|name| (name, Align::Left)).collect(), rows }
+}
+
+fn name_column(kind: Kind) -> &'static str {
     match kind {
         Kind::Change => "The change",
         Kind::Rollout => "Rollout",
@@ -87,17 +135,5 @@ fn heading(kind: Kind) -> &'static str {
         Kind::Node => "Lost node",
         Kind::Drain => "Drain",
         Kind::Upgrade => "Upgrade",
-    }
-}
-
-/// `outage, 5m2s`
-fn verdict(finding: &Finding) -> String {
-    let word = if finding.accepted.is_some() { "accepted" } else { finding.level.name() };
-    if finding.seconds == 0.0 {
-        word.to_owned()
-    } else if finding.until_end {
-        format!("{word}, lasts")
-    } else {
-        format!("{word}, {}", Range(finding.seconds, finding.seconds).duration())
     }
 }

@@ -6,37 +6,78 @@ use simulation::number::counted;
 use verdict::text::{names, what};
 use verdict::{Level, NoteKind};
 
+use super::blocks::Block;
+use super::harm::{describe_harm, describe_lost_requests};
 use crate::check::Check;
 use crate::comparison::{Comparison, Difference};
-use crate::entries::{Status, what_and_why};
+use crate::entries::{Entry, Status, what_and_why};
+use crate::places::Place;
 use crate::plan::Kind;
 use crate::review::Review;
 use crate::survey::{Survey, Tried};
 
 /// The first line: the verdict and the coverage.
-pub(super) fn headline(review: &Review, check: &Check) -> String {
+pub(super) fn headline(review: &Review, check: &Check) -> Block {
     let verdict = match &check.change {
-        _ if check.level == Level::Safe && check.coverage.lacks_evidence() && !check.is_untouched() => {
-            without_evidence(check)
-        }
+        _ if lacks_evidence(check) => without_evidence(check),
         Some(change) => of_change(check, change),
         None => of_failures(check),
     };
     let environment = (!review.other_environments.is_empty()).then(|| environment(check));
     let is_warning = review.warns_of_not_judged && review.has_gaps() && check.coverage.fails_gate();
     let warning = is_warning.then(|| "Warning: what is not judged does not fail this check, so review it.".to_owned());
-    let parts = [check.interrupted.clone(), Some(verdict), Some(check.coverage.line()), warning, environment];
-    Vec::from_iter(parts.into_iter().flatten()).join(" ")
+    let join = |parts: &[Option<String>]| Vec::from_iter(parts.iter().flatten().cloned()).join(" ");
+    let verdict = join(&[check.interrupted.clone(), Some(verdict)]);
+    Block::Headline(verdict, join(&[Some(check.coverage.line()), warning, environment]))
+}
+
+fn lacks_evidence(check: &Check) -> bool {
+    check.level == Level::Safe && check.coverage.lacks_evidence() && !check.is_untouched()
+}
+
+/// The verdict in a word, for a table of environments.
+pub(super) fn name_verdict(check: &Check) -> String {
+    match &check.change {
+        _ if lacks_evidence(check) => "not judged".to_owned(),
+        None => check.level.name().to_owned(),
+        Some(change) if goes_wrong(change) || !change.worse.is_empty() => format!("worse: {}", check.level.name()),
+        Some(change) if !change.accepted.is_empty() => "accepted".to_owned(),
+        Some(change) => if change.better.is_empty() { "same" } else { "better" }.to_owned(),
+    }
+}
+
+/// The two lines that follow the headline in the comment on a harmless change.
+pub(super) fn sum_up(review: &Review) -> Vec<String> {
+    let mut first = overview(review, &review.worst);
+    let others = names(review.other_environments.iter().map(name_environment));
+    first.extend((!others.is_empty()).then(|| format!("It does no harm in {others} either.")));
+
+    let count = |of: fn(&Check) -> usize| review.checks().map(of).sum::<usize>();
+    let rest = [
+        (count(|check| check.judged(Status::Existing).count()), "older finding"),
+        (count(|check| check.warnings.len()) + review.unused_exceptions.len(), "warning"),
+        (count(|check| check.assumed.lines().count() + check.assumptions.lines().len()), "assumption"),
+    ];
+    let rest = rest.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun));
+    vec![first.join(" "), format!("check.html has the details: {}.", Vec::from_iter(rest).join(", "))]
+}
+
+/// `web.yaml:5: `
+pub(super) fn locate(place: Option<&Place>) -> String {
+    place.map(|place| format!("{place}: ")).unwrap_or_default()
+}
+
+pub(super) fn name_environment(check: &Check) -> String {
+    if check.environment == "." { "this folder".to_owned() } else { check.environment.clone() }
 }
 
 /// `Environment: overlays/prod.`
 pub(super) fn environment(check: &Check) -> String {
-    let name = if check.environment == "." { "this folder" } else { &check.environment };
-    format!("Environment: {name}.")
+    format!("Environment: {}.", name_environment(check))
 }
 
 /// `Tried: 3 drains, with seed 1.`
-pub(super) fn tried(review: &Review, check: &Check) -> String {
+fn tried(review: &Review, check: &Check) -> String {
     let seeds = match check.seeds.as_slice() {
         [seed] => format!("seed {seed}"),
         many => counted(many.len(), "seed"),
@@ -48,10 +89,17 @@ pub(super) fn tried(review: &Review, check: &Check) -> String {
     format!("Tried: {}, with {seeds}{base}.{trials}", kinds(check.survey.failures.iter()))
 }
 
-/// What a change does apart from its findings, and what the cluster is.
-pub(super) fn overview(check: &Check) -> Vec<String> {
-    let derived = check.derived.as_ref().map(|line| format!("{}.", capitalized(line)));
-    let Some(change) = &check.change else { return derived.into_iter().collect() };
+/// What was tried, and what a change does apart from its findings.
+pub(super) fn overview(review: &Review, check: &Check) -> Vec<String> {
+    // In a derived cluster, the number of harmful failures only shows where pods happen to have landed.
+    let has_tally = !check.is_derived && check.coverage.judged > 0;
+    let Some(change) = &check.change else {
+        let first = match check.coverage.total() {
+            0 => "The files have no Deployment, StatefulSet or DaemonSet; name the folder that has yours.".to_owned(),
+            _ => tried(review, check),
+        };
+        return [first].into_iter().chain(has_tally.then(|| tally(&check.survey) + ".")).collect();
+    };
 
     let is_whole = !check.coverage.not_judged.iter().any(|one| one.is_changed) && check.coverage.judged > 0;
     let mut lines = Vec::from_iter(match change.verdict.findings.first().or(change.verdict.accepted.first()) {
@@ -70,19 +118,19 @@ pub(super) fn overview(check: &Check) -> Vec<String> {
     });
 
     // Without a difference, the counts show only where pods have landed.
-    if change.worse.iter().chain(&change.better).any(is_of_failures) {
+    if has_tally && change.worse.iter().chain(&change.better).any(is_of_failures) {
         lines.push(format!("Before: {}.", tally(&change.before)));
         lines.push(format!("After: {}.", tally(&check.survey)));
     }
     if !change.deleted.is_empty() {
         lines.push(format!("It deletes {}.", names(&change.deleted)));
     }
-    lines.extend(derived);
+    lines.extend((check.coverage.judged > 0).then(|| tried(review, check)));
     lines
 }
 
 /// `2 lost zones, 1 drain`
-pub(super) fn kinds<'a>(failures: impl Iterator<Item = &'a Tried> + Clone) -> String {
+fn kinds<'a>(failures: impl Iterator<Item = &'a Tried> + Clone) -> String {
     let count = |kind: Kind| failures.clone().filter(|tried| tried.failure.kind == kind).count();
     let all = every_kind().map(|kind| (count(kind), kind)).filter(|(count, _)| *count > 0);
     all.map(|(count, kind)| counted(count, kind.noun())).collect::<Vec<_>>().join(", ")
@@ -127,21 +175,35 @@ fn without_evidence(check: &Check) -> String {
     format!("Not judged: the change of {changed} could not be tried.")
 }
 
+/// The verdict, with what users would notice most.
 fn of_failures(check: &Check) -> String {
-    let mut line = format!("{}.", tally(&check.survey));
-    let Some(tried) = check.survey.failures.first() else { return line };
-    line.extend(
-        tried.verdict.findings.first().map(|it| format!(" The worst is {}: {}.", tried.failure.question, what(it))),
-    );
+    let level = capitalized(check.level.name());
+    let others = check.list_noticed();
+    let controllers = check.judged(Status::Open).filter(|entry| entry.is_lone_controller()).count();
+    let describe = |entry: &Entry| format!("{} ({})", describe_harm(entry, &check.survey), entry.meaning);
 
-    let trials = check.survey.trials.iter().filter(|trial| trial.verdict.level > tried.verdict.level);
-    if let Some((trial, worst)) =
-        trials.filter_map(|it| Some((it, it.verdict.findings.first()?))).max_by_key(|it| it.1.worst.level)
-    {
-        let level = capitalized(trial.verdict.level.name());
-        line = format!("{level} in {}: {}. {}.", trial.failure.question, what(worst), tally(&check.survey));
+    let mut named = BTreeSet::from_iter(others.first().map(|entry| &entry.who));
+    let mut line = match others.first() {
+        Some(first) if first.level == Some(check.level) => format!("{level}: {}.", describe(first)),
+        Some(first) => {
+            let worst = Vec::from_iter(check.judged(Status::Open).filter(|entry| entry.level == Some(check.level)));
+            named.extend(worst.iter().map(|entry| &entry.who));
+            let count = counted(BTreeSet::from_iter(worst.iter().map(|entry| &entry.who)).len(), "workload");
+            let example = worst.first().map(|entry| format!(", such as {} ({})", entry.who, entry.meaning));
+            let behind = format!("{count} without a known route from users{}", example.unwrap_or_default());
+            format!("{level} for {behind}. {}.", capitalized(&describe(first)))
+        }
+        None if controllers > 0 => {
+            format!("{level} only for {} with one replica.", counted(controllers, "controller"))
+        }
+        None if check.level == Level::Degraded && check.survey.unanswered.is_empty() => {
+            "Degraded at the worst: some pods are missing for a while, and others answer their requests.".to_owned()
+        }
+        None => format!("{}.", tally(&check.survey)),
+    };
+    if let count @ 1.. = (&BTreeSet::from_iter(others.iter().map(|entry| &entry.who)) - &named).len() {
+        line.push_str(&format!(" Also hit: {}.", counted(count, "other workload")));
     }
-
     if let count @ 1.. = check.judged(Status::Accepted).count() {
         line.push_str(&format!(" Not counted: {}.", counted(count, "accepted finding")));
     }
@@ -150,13 +212,15 @@ fn of_failures(check: &Check) -> String {
 
 fn of_change(check: &Check, change: &Comparison) -> String {
     let objection = check.judged(Status::Open).find(|entry| entry.run.is_none());
+    let requests = check.judged(Status::Open).find(|entry| entry.run.is_some()).and_then(describe_lost_requests);
+    let requests = requests.map(|text| format!(" {}.", capitalized(&text))).unwrap_or_default();
     // The entry of a finding has the text of its worst failure, which may come after the change.
     let harm = change.own_harm().next().map(|one| (one.worst.level.name(), what_and_why(one)));
     if let Some((word, text)) = objection.map(|entry| (entry.word(), entry.text.clone())).or(harm) {
-        return format!("Worse: making the change goes wrong. {}: {text}.", capitalized(word));
+        return format!("Worse: making the change goes wrong. {}: {text}.{requests}", capitalized(word));
     }
     if !change.worse.is_empty() {
-        return format!("Worse: {}.", effect(change));
+        return format!("Worse: {}.{requests}", effect(change));
     }
 
     let is_accepted = !change.accepted.is_empty() || change.verdict.accepted.iter().any(|one| one.worst.until_end);

@@ -96,7 +96,7 @@ impl Asked {
         let mut prepare = |base: &[_], change: &[_]| Prepared::of(saved, None, &options, base, change);
         let reader = ChangeReader { allows_missing_file: true, ..ChangeReader::default() };
         let reading = Reading::of(words, saved, nodes, &reader)?;
-        Ok(reading.finish(words, |proposal| proposal.prepare(&Side::default(), &mut prepare)))
+        Ok(reading.finish(words, |proposal| proposal.prepare(&Side::default, &mut prepare)))
     }
 }
 

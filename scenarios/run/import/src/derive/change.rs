@@ -1,5 +1,6 @@
 //! A change as the cluster gets it: with what operators make of both sides, and what others provide for the new one.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
@@ -52,8 +53,8 @@ impl Prepared {
         let take_hooks = |side: &mut Expansion| Vec::from_iter(side.hooks.drain(..).filter(is_deployed_hook));
         let old_hooks = take_hooks(&mut old);
         let new_hooks = take_hooks(&mut new);
-        prepared.base = [old.into_manifests(&cluster), old_hooks].concat();
-        prepared.change = [new.into_manifests(&cluster), new_hooks].concat();
+        prepared.base = old.into_manifests(&cluster).into_iter().chain(old_hooks).collect();
+        prepared.change = new.into_manifests(&cluster).into_iter().chain(new_hooks).collect();
         missing::fill_empty_secrets(&mut prepared.base);
         missing::fill_empty_secrets(&mut prepared.change);
         if derived.is_some_and(|it| it.has_local_images) {
@@ -157,7 +158,10 @@ impl Prepared {
 
         let mut needed = Vec::new();
         // The old hooks run too if a new one fails, to see whether that is the change's fault.
-        let users = Vec::from_iter(self.change.iter().chain(old_hooks.values().copied()).cloned());
+        let users: Cow<'_, [Value]> = match old_hooks.is_empty() {
+            true => self.change.as_slice().into(),
+            false => self.change.iter().chain(old_hooks.values().copied()).cloned().collect(),
+        };
         for mut object in missing::missing(&users, &around) {
             let known = provided.get(&id(&object)).copied();
             let is_assumed = match (known, kind(&object)) {

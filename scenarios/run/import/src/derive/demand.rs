@@ -110,7 +110,18 @@ struct Workload<'a> {
     pods: u64,
 }
 
-pub(super) fn demands(manifests: &[&Value]) -> Vec<Demand> {
+/// The demands of `manifests`, and with a `change` also those after it.
+pub(super) fn list_sides(manifests: &[Value], change: &[&Value]) -> Vec<Vec<Demand>> {
+    let mut sides = vec![list_demands(&Vec::from_iter(manifests))];
+    if !change.is_empty() {
+        let after: BTreeMap<Id<'_>, &Value> =
+            manifests.iter().chain(change.iter().copied()).map(|it| (id(it), it)).collect();
+        sides.push(list_demands(&Vec::from_iter(after.into_values())));
+    }
+    sides
+}
+
+fn list_demands(manifests: &[&Value]) -> Vec<Demand> {
     let of_kind = |wanted: &'static str| manifests.iter().copied().filter(move |it| kind(it) == wanted);
     let mut minimums: BTreeMap<Id<'_>, u64> = BTreeMap::new();
     for scaler in of_kind("HorizontalPodAutoscaler") {
@@ -158,6 +169,11 @@ fn default_requests<'a>(ranges: impl Iterator<Item = &'a Value>) -> Amounts {
 }
 
 impl Demand {
+    /// Its pods during a rollout with a Deployment's default surge.
+    pub(super) fn count_surging_pods(&self) -> u64 {
+        self.pods + self.pods.div_ceil(4)
+    }
+
     fn of_rules(rules: Vec<Rule>) -> Self {
         let mut demand = Demand::default();
         for rule in rules {

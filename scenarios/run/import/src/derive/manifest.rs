@@ -50,7 +50,8 @@ pub(super) fn template_pointer(object: &Value) -> Option<&'static str> {
     }
 }
 
-pub(super) fn template(object: &Value) -> Option<&Value> {
+/// The metadata and spec of the pods that an object makes.
+pub fn template(object: &Value) -> Option<&Value> {
     object.pointer(template_pointer(object)?)
 }
 

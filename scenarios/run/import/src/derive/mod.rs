@@ -1,7 +1,7 @@
 //! The cluster that manifests were written for, derived from them.
 //!
 //! * `expansion` – what operators make of custom resources; `missing` – the objects that others provide.
-//! * `demand` – what pods ask of nodes; `nodes` – pools that meet it.
+//! * `demand` – what pods ask of nodes; `nodes` – pools that meet it; `room` – whether given nodes do.
 //! * `change` – the same for a change, to such a cluster or to a saved one; `saved_pods` – where operators have pods.
 
 mod change;
@@ -10,6 +10,7 @@ mod expansion;
 mod manifest;
 mod missing;
 mod nodes;
+mod room;
 mod saved_pods;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,8 +19,10 @@ use serde_json::{Value, json};
 
 pub use self::change::Prepared;
 use self::expansion::Expansion;
-use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template, template_pointer};
+pub use self::manifest::template;
+use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template_pointer};
 pub use self::nodes::Pools;
+pub use self::room::has_room_to_spare;
 pub use self::saved_pods::with_stand_ins;
 use crate::Saved;
 use crate::definitions::define_routing;
@@ -157,6 +160,12 @@ impl Derived {
         assumed.extend(missing::shared_storage(&manifests));
         manifests.sort_by_cached_key(stage);
         Derived { manifests, provided, custom, has_local_images, inert, assumed }
+    }
+
+    /// The same cluster with only some of its manifests. No change can be prepared for it.
+    pub fn select(&self, is_wanted: &dyn Fn(&Value) -> bool) -> Self {
+        let manifests = self.manifests.iter().filter(|it| is_wanted(it)).cloned().collect();
+        Derived { manifests, assumed: self.assumed.clone(), ..Derived::default() }
     }
 
     /// The number of assumed objects of each kind.

@@ -10,8 +10,8 @@ use manifests::names;
 use objects::labels::{HOSTNAME, REGION, REGION_BETA, ZONE};
 use serde_json::{Value, json};
 
-use super::demand::{Amounts, Demand, Rule, demands};
-use super::manifest::{Id, id, listed};
+use super::demand::{Amounts, Demand, Rule, list_sides};
+use super::manifest::listed;
 
 /// Names for the zones that the manifests do not name.
 const ZONES: [&str; 3] = ["a", "b", "c"];
@@ -48,6 +48,7 @@ struct Pool {
     /// Nodes that manifests name, beyond `count`.
     hosts: BTreeSet<String>,
     count: u64,
+    max_count: Option<u64>,
     /// What a node must offer.
     size: Amounts,
 }
@@ -55,10 +56,8 @@ struct Pool {
 impl Pools {
     /// Nodes for `manifests`, before and after `change` is applied. With `count`, each pool has so many nodes, which
     /// grow only for a pod of `manifests` that would fit none.
-    pub fn of(manifests: &[Value], change: &[Value], count: Option<u64>) -> Self {
-        let after: BTreeMap<Id<'_>, &Value> = manifests.iter().chain(change).map(|it| (id(it), it)).collect();
-        let mut sides = vec![demands(&Vec::from_iter(manifests))];
-        sides.extend((!change.is_empty()).then(|| demands(&Vec::from_iter(after.into_values()))));
+    pub fn of(manifests: &[Value], change: &[&Value], count: Option<u64>) -> Self {
+        let sides = list_sides(manifests, change);
         let all = || sides.iter().flatten();
 
         let mut zones: BTreeSet<String> = all().flat_map(|it| it.zones.clone()).collect();
@@ -68,25 +67,43 @@ impl Pools {
         let topologies = all().flat_map(|it| it.topologies.clone()).chain([ZONE.to_owned()]).collect();
         let mut pools = Pools { pools: Vec::new(), zones: Vec::from_iter(zones), topologies };
 
+        pools.make_room(&sides, count);
+        if pools.pools.is_empty() {
+            pools.pools.push(Pool { count: count.unwrap_or(ZONES.len() as u64), ..Pool::default() });
+        }
+        pools.pools.sort_by_key(|pool| !pool.taints.is_empty() || is_control_plane(&pool.labels));
+        pools
+    }
+
+    /// The same pools for a part of their manifests. They have fewer nodes, but still one for each pod of a workload if
+    /// they had so many, so that its pods are spread as widely.
+    pub fn shrink_to(&self, manifests: &[Value], change: &[&Value]) -> Self {
+        let mut sides = list_sides(manifests, change);
+        sides.iter_mut().flatten().for_each(|demand| demand.apart = demand.apart.max(demand.pods));
+
+        let mut part = self.clone();
+        part.pools.iter_mut().for_each(|pool| pool.max_count = Some(std::mem::take(&mut pool.count)));
+        part.make_room(&sides, None);
+        part
+    }
+
+    /// Gives each demand a pool, and each pool the number and the size of its nodes.
+    fn make_room(&mut self, sides: &[Vec<Demand>], count: Option<u64>) {
+        let zones = self.zones.len() as u64;
         for (number, side) in sides.iter().enumerate() {
-            let home = |demand| pools.dedicated(demand).filter(|_| number > 0).or_else(|| pools.home(demand));
+            let home = |demand| self.dedicated(demand).filter(|_| number > 0).or_else(|| self.home(demand));
             let homes: Vec<Option<usize>> = side.iter().map(home).collect();
-            for (place, pool) in pools.pools.iter_mut().enumerate() {
+            for (place, pool) in self.pools.iter_mut().enumerate() {
                 let own = side.iter().zip(&homes).filter(|(it, home)| **home == Some(place) && !it.is_daemon);
                 let own: Vec<&Demand> = own.map(|(demand, _)| demand).collect();
-                let zones = pools.zones.len() as u64;
-                pool.count = count.unwrap_or_else(|| needed_nodes(&own, zones).max(pool.count));
+                let needed = needed_nodes(&own, zones).min(pool.max_count.unwrap_or(u64::MAX));
+                pool.count = count.unwrap_or(needed.max(pool.count));
                 if count.is_none() || number == 0 {
                     let remaining = count.is_none().then(|| pool.count - pool.count / zones);
                     pool.grow(&own, side.iter().filter(|it| it.is_daemon), remaining);
                 }
             }
         }
-        if pools.pools.is_empty() {
-            pools.pools.push(Pool { count: count.unwrap_or(ZONES.len() as u64), ..Pool::default() });
-        }
-        pools.pools.sort_by_key(|pool| !pool.taints.is_empty() || is_control_plane(&pool.labels));
-        pools
     }
 
     /// The tainted pool that alone has the labels of a demand. A change that drops its toleration gets no other.
@@ -148,7 +165,7 @@ impl Pools {
     }
 }
 
-fn of_kubelet<'a>(key: &str) -> Option<&'a str> {
+pub(super) fn of_kubelet<'a>(key: &str) -> Option<&'a str> {
     OF_KUBELETS.iter().find(|(own, _)| *own == key).map(|(_, value)| *value)
 }
 
@@ -192,8 +209,7 @@ impl Pool {
             let each = |demand: &&Demand| demand.requests.get(resource).copied().unwrap_or(0);
             let share = |demand: &&Demand| {
                 let Some(nodes) = remaining else { return 0 };
-                // With a Deployment's default surge.
-                let all = each(demand) * i128::from(demand.pods + demand.pods.div_ceil(4));
+                let all = each(demand) * i128::from(demand.count_surging_pods());
                 if demand.is_tied { all } else { all / i128::from(nodes) }
             };
             let largest = own.iter().map(each).max().unwrap_or(0);

@@ -17,6 +17,14 @@ pub struct Coverage {
     pub judged: usize,
     /// First those that fail a gate.
     pub not_judged: Vec<Unjudged>,
+    /// Number of further workloads that were not simulated, because a change cannot affect them.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_zero")]
+    pub unaffected: usize,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// A workload that never ran, or an object that nothing here acts on.
@@ -53,7 +61,7 @@ impl Coverage {
 
         let mut not_judged = Vec::from_iter(distinct.into_values());
         not_judged.shared_sort_by(|a, b| a.rank().cmp(&b.rank()));
-        Coverage { judged, not_judged }
+        Coverage { judged, not_judged, unaffected: 0 }
     }
 
     /// Number of workloads.
@@ -71,13 +79,19 @@ impl Coverage {
 
     /// Whether the absence of findings says nothing: no workload was judged, or a part of the change was not.
     pub fn lacks_evidence(&self) -> bool {
-        self.judged == 0 || self.fails_gate()
+        self.is_blank() || self.fails_gate()
+    }
+
+    /// Whether nothing is known about any workload.
+    #[doc(hidden)]
+    pub fn is_blank(&self) -> bool {
+        self.judged + self.unaffected == 0
     }
 
     /// Whether it lacks evidence, and the team has not accepted that.
     pub fn fails_gate(&self) -> bool {
         let mut open = self.not_judged.iter().filter(|one| one.accepted.is_none());
-        if self.judged == 0 {
+        if self.is_blank() {
             return self.not_judged.is_empty() || open.next().is_some();
         }
         open.any(|one| one.is_changed)
@@ -94,7 +108,11 @@ impl Coverage {
             0 => String::new(),
             objects => format!("; {} not judged", counted(objects, "other object")),
         };
-        format!("Judged {} of {}{others}.", self.judged, counted(self.total(), "workload"))
+        let unaffected = match self.unaffected {
+            0 => String::new(),
+            count => format!("; the change cannot affect {}", counted(count, "other workload")),
+        };
+        format!("Judged {} of {}{others}{unaffected}.", self.judged, counted(self.total(), "workload"))
     }
 
     fn unjudged_workloads(&self) -> usize {

@@ -98,6 +98,16 @@ impl Policy {
         self.select_rules(names).flat_map(|rule| rule.calls.iter().cloned()).collect()
     }
 
+    /// The policy for a cluster that lacks some objects, so that their entries are not reported as matching nothing.
+    #[doc(hidden)]
+    pub fn without_objects(&self, left_out: &[String], kept: &[String]) -> Policy {
+        let matches = |pattern: &str, names: &[String]| names.iter().any(|name| pattern::matches(pattern, name));
+        let mut policy = self.clone();
+        policy.rules.retain(|rule| matches(&rule.name, kept) || !matches(&rule.name, left_out));
+        policy.exceptions.iter_mut().for_each(|one| one.is_used |= matches(&one.object, left_out));
+        policy
+    }
+
     fn select_rules(&self, names: &[String]) -> impl Iterator<Item = &Rule> {
         self.rules.iter().filter(|rule| names.iter().any(|name| pattern::matches(&rule.name, name)))
     }

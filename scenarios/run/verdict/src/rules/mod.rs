@@ -7,8 +7,10 @@
 //! * `lost_requests` – requests to pods that do not listen; `paths` – requests that reach no pod at all.
 //! * `autoscalers` – those without a workload; `unfavourable` – what two trials keep; `protections` – the notes.
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
+//! * `audiences` – who would notice a finding, for the order of a report.
 
 mod acceptance;
+mod audiences;
 mod autoscalers;
 mod change;
 mod evidence;
@@ -41,6 +43,7 @@ use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::{Reason, Subject};
 
 use self::acceptance::Acceptance;
+pub use self::audiences::{Audience, Exposure, find_audiences};
 use self::inventory::Inventory;
 pub use self::lost_requests::{WeakPorts, find_weak_ports};
 pub use self::needs::find_needed_pods;

@@ -109,7 +109,7 @@ pub(super) fn inspect_paths(inventory: &Inventory) -> Results {
     Results { findings: group_by_link(broken, Level::Degraded), notes: Vec::new(), warnings: Vec::from_iter(warnings) }
 }
 
-fn find_paths(inventory: &Inventory, cluster: &Cluster<'_>) -> Vec<Path> {
+pub(super) fn find_paths(inventory: &Inventory, cluster: &Cluster<'_>) -> Vec<Path> {
     request_paths::find_paths(cluster, &|who| inventory.session.judging().policy.list_calls(&inventory.names(who)))
 }
 

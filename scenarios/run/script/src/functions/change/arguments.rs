@@ -95,7 +95,7 @@ impl ClusterFiles {
 
     fn prepare(&self, proposal: Proposal) -> Change {
         let derived = self.saved.objects.is_empty().then(|| Derived::of(&self.saved, &self.options));
-        let installed = Side::installed(&self.rendered, &self.saved, self.options.namespace.as_deref());
+        let installed = || Side::installed(&self.rendered, &self.saved, self.options.namespace.as_deref());
         let mut prepare =
             |base: &[Value], new: &[Value]| Prepared::of(&self.saved, derived.as_ref(), &self.options, base, new);
         proposal.prepare(&installed, &mut prepare).0

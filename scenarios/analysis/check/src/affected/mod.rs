@@ -1,0 +1,131 @@
+//! The part of a cluster that a change can affect. For manifests, only this part is simulated.
+//!
+//! A new image of `cart` affects `cart`, its Service, and `web`, which calls that Service. To run, these need their
+//! ConfigMaps and budgets, and `db`, which `cart` calls. No other object can alter a finding of the change.
+//!
+//! `reading` finds what one manifest names and selects, and `ties` follows these ties through all manifests. In doubt
+//! there is a tie, since a tie too many costs only time.
+
+mod reading;
+mod ties;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use change::manifest::subject;
+use change::{Change, is_hook};
+use import::derive::{Stage, stage, template};
+use serde_json::Value;
+use simulation::operators::MADE_BY;
+use simulation::policy::pattern;
+use verdict::Subject;
+use what_if::cluster::Cluster;
+
+use self::ties::Ties;
+
+/// So few workloads take less than a second, and the report can then list the weak points that they have already.
+const FEW_WORKLOADS: usize = 8;
+
+pub(crate) struct Affected {
+    pub cluster: Cluster,
+    pub change: Change,
+    /// Number of workloads that are left out.
+    pub unaffected: usize,
+}
+
+/// Several manifests have one name if their kinds differ only in the group.
+type ByName<'a> = BTreeMap<Subject, Vec<&'a Value>>;
+
+/// `None` if the whole cluster has to be simulated.
+pub(crate) fn select_affected(whole: &Cluster, change: &Change) -> Option<Affected> {
+    let manifests = whole.list_separable_manifests(change)?;
+    let count_workloads = |all: &[Value]| all.iter().filter(|it| is_counted_workload(it)).count();
+    if count_workloads(manifests) <= FEW_WORKLOADS {
+        return None;
+    }
+
+    let installed = index_by_name(manifests);
+    let sides = change.base.iter().chain(&change.manifests).chain(&change.provided).chain(&change.deleted);
+    let others = sides.filter(|it| installed.get(&subject(it)).is_none_or(|own| !own.contains(it)));
+    let ties = Ties::of(&Vec::from_iter(manifests.iter().chain(others)), &|it| list_stated_texts(whole, it));
+
+    let mut changed = list_changed(change, &installed);
+    let (hooks, witnesses) = list_parts_of_releases(change, &changed);
+    changed.extend(hooks);
+    let kept = ties.select(&changed, &witnesses)?;
+    let is_kept = |manifest: &Value| kept.contains(&subject(manifest));
+
+    let change = select_change(change, &kept);
+    let mut cluster = whole.select(&is_kept, &change);
+    let (inside, outside): (Vec<&Value>, Vec<&Value>) = manifests.iter().partition(|it| is_kept(it));
+    let [left_out, inside] = [&outside, &inside].map(|all| Vec::from_iter(all.iter().flat_map(|it| list_names(it))));
+    cluster.policy = whole.policy.without_objects(&left_out, &inside);
+
+    let unaffected = outside.iter().filter(|it| is_counted_workload(it)).count();
+    (unaffected > 0).then_some(Affected { cluster, change, unaffected })
+}
+
+/// A CronJob has no pods that a verdict would count.
+fn is_counted_workload(manifest: &Value) -> bool {
+    template(manifest).is_some() && manifest["kind"] != "CronJob"
+}
+
+fn index_by_name(manifests: &[Value]) -> ByName<'_> {
+    let mut all = ByName::new();
+    manifests.iter().for_each(|manifest| all.entry(subject(manifest)).or_default().push(manifest));
+    all
+}
+
+/// The objects that the change writes or deletes. It also writes those that the cluster lacks.
+fn list_changed(change: &Change, installed: &ByName<'_>) -> BTreeSet<Subject> {
+    let [old, new] = [&change.base, &change.manifests].map(|side| index_by_name(side));
+    let differing = old.keys().chain(new.keys()).filter(|who| old.get(who) != new.get(who));
+    let lacking = new.iter().filter(|(who, own)| !installed.contains_key(who) && !is_hook(own[0])).map(|(who, _)| who);
+    let refused = change.objections.iter().map(|objection| &objection.who);
+    differing.chain(lacking).chain(refused).cloned().chain(change.deleted.iter().map(subject)).collect()
+}
+
+/// The hooks of the changed releases; and one old object of each, which shows that the release is upgraded.
+fn list_parts_of_releases(change: &Change, changed: &BTreeSet<Subject>) -> (Vec<Subject>, BTreeSet<Subject>) {
+    let listed = change.releases.iter().enumerate().flat_map(|(at, it)| it.objects.iter().map(move |who| (who, at)));
+    let releases = BTreeMap::from_iter(listed);
+    let find_release = |who: &Subject| releases.get(who).copied();
+    let touched = BTreeSet::from_iter(changed.iter().map(find_release));
+
+    let hooks = change.base.iter().chain(&change.manifests).filter(|it| is_hook(it)).map(subject);
+    let hooks = Vec::from_iter(hooks.filter(|hook| touched.contains(&find_release(hook))));
+    let with_hooks = BTreeSet::from_iter(hooks.iter().map(find_release));
+
+    let old = change.base.iter().rev().filter(|it| !is_hook(it) && stage(it) != Stage::Definitions).map(subject);
+    let first = BTreeMap::from_iter(old.map(|who| (find_release(&who), who)).filter(|(at, _)| with_hooks.contains(at)));
+    (hooks, first.into_values().collect())
+}
+
+fn select_change(whole: &Change, kept: &BTreeSet<Subject>) -> Change {
+    let select = |all: &[Value]| all.iter().filter(|it| kept.contains(&subject(it))).cloned().collect();
+    let mut part = Change::default();
+    part.base = select(&whole.base);
+    part.manifests = select(&whole.manifests);
+    part.provided = select(&whole.provided);
+    part.deleted = whole.deleted.clone();
+    part.objections = whole.objections.clone();
+    part.not_judged = whole.not_judged.clone();
+    part.noted = whole.noted.clone();
+    part.releases = whole.releases.clone();
+    part.releases.iter_mut().for_each(|release| release.objects.retain(|who| kept.contains(who)));
+    part
+}
+
+/// The names by which the project's file can mean an object: its own, and that of the custom resource that makes it.
+fn list_names(manifest: &Value) -> Vec<String> {
+    let who = subject(manifest);
+    let maker = manifest["metadata"]["annotations"][MADE_BY].as_str().and_then(|maker| maker.split_once('/'));
+    let maker = maker.map(|(kind, name)| Subject { kind: kind.to_owned(), name: name.to_owned(), ..who.clone() });
+    [&who].into_iter().chain(&maker).map(pattern::name).collect()
+}
+
+/// What the project's file says about the calls of an object, and about the programs that any workload may run.
+fn list_stated_texts(cluster: &Cluster, manifest: &Value) -> Vec<String> {
+    let calls = cluster.policy.list_calls(&list_names(manifest)).into_iter().map(|address| address.host);
+    let programs = Some(cluster.image_descriptions()).filter(|it| !it.is_null() && template(manifest).is_some());
+    calls.chain(programs.map(Value::to_string)).collect()
+}

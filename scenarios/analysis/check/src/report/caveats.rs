@@ -1,0 +1,95 @@
+//! What was not judged and what is assumed, grouped by reason. Each group names the command or setting that mends it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use simulation::number::counted;
+use verdict::coverage::Unjudged;
+use verdict::text::names;
+use wavetank_engine::kernel::sort::SharedSort;
+
+use super::blocks::Group;
+use super::words;
+use crate::check::Check;
+use crate::entries::Entry;
+
+/// Either the parts of a change, which the report shows early, or the rest.
+pub(super) fn group_unjudged(check: &Check, is_changed: bool) -> Vec<Group> {
+    let all = check.coverage.not_judged.iter().filter(|one| one.is_changed == is_changed && one.accepted.is_none());
+    let all = Vec::from_iter(all);
+    let entries = check.findings.iter().filter(|entry| entry.level.is_none());
+    let entries = BTreeMap::from_iter(entries.map(|entry| (&entry.who, entry)));
+
+    // Missing charts share a command but differ in the reason. Unknown kinds share a reason but differ in the setting.
+    let mut sharing = BTreeMap::<&str, usize>::new();
+    all.iter().for_each(|one| *sharing.entry(&one.why).or_default() += 1);
+    let mut groups = BTreeMap::<&str, Vec<&Unjudged>>::new();
+    for one in all {
+        groups
+            .entry(if sharing[&*one.why] > 1 || one.add.is_empty() { &one.why } else { &one.add })
+            .or_default()
+            .push(one);
+    }
+    // What is left has nothing in common but the kind of its object.
+    let (alone, shared): (Vec<_>, Vec<_>) =
+        groups.into_values().partition(|own| own.len() == 1 && own[0].add.is_empty());
+    let mut by_kind = BTreeMap::<&str, Vec<&Unjudged>>::new();
+    alone.into_iter().flatten().for_each(|one| by_kind.entry(&one.who.kind).or_default().push(one));
+
+    let mut groups = Vec::from_iter(shared.into_iter().chain(by_kind.into_values()));
+    groups.shared_sort_by_key(|own| std::cmp::Reverse(own.len()));
+    let describe = |own: Vec<&Unjudged>| {
+        let is_uniform = own.iter().all(|one| one.why == own[0].why && one.add == own[0].add);
+        let example = if is_uniform { ": " } else { ". For the first: " };
+        let advice = if own[0].add.is_empty() { String::new() } else { format!("; {}", own[0].add) };
+        let title = format!("{}{example}{}{advice}", names(own.iter().map(|one| &one.who)), own[0].why);
+
+        let list = |one: &&Unjudged| {
+            let advice = Some(one.add.clone()).filter(|add| *add != own[0].add && !add.is_empty());
+            Vec::from_iter([describe_placed(entries[&one.who])].into_iter().chain(advice)).join("; ")
+        };
+        Group { title, lines: own.iter().map(list).collect(), is_summed_up: true }
+    };
+    groups.into_iter().map(describe).collect()
+}
+
+pub(super) fn group_assumptions(check: &Check) -> Vec<Group> {
+    let moved = names(BTreeSet::from_iter(check.change.iter().flat_map(|it| &it.by_chance).map(|one| &one.who)));
+    let moved = (!moved.is_empty())
+        .then(|| format!("new findings of {moved} do not count: the change weakens no rule that places their pods"));
+    let of_cluster = match check.is_derived {
+        true => "About the cluster; to use your own, save it and run `wavetank check cluster.yaml -f PATH`",
+        false => "About the cluster; `[cluster]` in wavetank.toml sets what its files do not say",
+    };
+    let ignored = check.assumptions.lines();
+    let of_programs = format!(
+        "{} of the simulator; `--details` lists them, and `--strict` fails for them",
+        counted(ignored.len(), "simplification")
+    );
+
+    let assumed = &check.assumed;
+    let groups = [
+        (
+            "About the change; add what it lacks to its files",
+            moved.into_iter().chain(assumed.of_change.clone()).collect(),
+            false,
+        ),
+        (of_cluster, assumed.of_cluster.clone(), false),
+        ("Left out to save time; `--every-workload --every-node` tries all", assumed.of_short_cuts.clone(), false),
+        (
+            "The times and steps of each failure; `--details` lists them, and `wavetank what-if` takes others",
+            assumed.of_failures.clone(),
+            true,
+        ),
+        (&of_programs, ignored, true),
+    ];
+    let describe = |(title, lines, is_summed_up): (&str, Vec<String>, bool)| Group {
+        title: title.to_owned(),
+        lines,
+        is_summed_up,
+    };
+    groups.into_iter().filter(|(_, lines, _)| !lines.is_empty()).map(describe).collect()
+}
+
+pub(super) fn describe_placed(entry: &Entry) -> String {
+    words::locate(entry.place.as_ref()) + entry.text.as_str()
+}

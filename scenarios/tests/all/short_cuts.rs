@@ -1,0 +1,254 @@
+//! The short cuts of `check` change no answer: leaving out what a change cannot affect, and outcomes only.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use crate::folder::Folder;
+
+const APPS: u64 = 10;
+
+/// By `kind/name`.
+type Repository = BTreeMap<String, Value>;
+
+struct Dice(u64);
+
+impl Dice {
+    fn roll(&mut self, sides: u64) -> u64 {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) % sides
+    }
+}
+
+fn add(repository: &mut Repository, api_version: &str, kind: &str, name: &str, mut fields: Value) {
+    fields["apiVersion"] = api_version.into();
+    fields["kind"] = kind.into();
+    fields["metadata"]["name"] = name.into();
+    repository.insert(format!("{kind}/{name}"), fields);
+}
+
+fn add_app(repository: &mut Repository, name: &str, replicas: u64) {
+    let labels = json!({"app": name});
+    let container = json!({"name": "main", "image": "nginx:1.27", "ports": [{"name": "http", "containerPort": 80}],
+        "readinessProbe": {"httpGet": {"port": 80}}, "lifecycle": {"preStop": {"sleep": {"seconds": 5}}}});
+    let spec = json!({"replicas": replicas, "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}}});
+    add(repository, "apps/v1", "Deployment", name, json!({"spec": spec}));
+    add(
+        repository,
+        "v1",
+        "Service",
+        name,
+        json!({"spec": {"selector": labels, "ports": [{"port": 80, "targetPort": "http"}]}}),
+    );
+}
+
+fn find<'a>(repository: &'a mut Repository, kind: &str, name: &str) -> &'a mut Value {
+    repository.get_mut(&format!("{kind}/{name}")).unwrap()
+}
+
+fn find_pod<'a>(repository: &'a mut Repository, name: &str) -> &'a mut Value {
+    &mut find(repository, "Deployment", name)["spec"]["template"]["spec"]
+}
+
+/// Ties `own` to `other` in one of the ways that `check` has to notice.
+fn add_tie(repository: &mut Repository, way: u64, own: &str, other: &str) {
+    let both = json!({"matchExpressions": [{"key": "app", "operator": "In", "values": [own, other]}]});
+    match way {
+        0 => {
+            find_pod(repository, own)["containers"][0]["env"] =
+                json!([{"name": "URL", "value": format!("http://{other}")}])
+        }
+        1 => {
+            let data = json!({"data": {"BACKEND_HOST": format!("{other}.default.svc:80")}});
+            add(repository, "v1", "ConfigMap", &format!("of-{other}"), data);
+            find_pod(repository, own)["containers"][0]["envFrom"] =
+                json!([{"configMapRef": {"name": format!("of-{other}")}}]);
+        }
+        2 => add(
+            repository,
+            "policy/v1",
+            "PodDisruptionBudget",
+            own,
+            json!({"spec": {"minAvailable": 2, "selector": both}}),
+        ),
+        3 => {
+            let to_path = |name: &str| json!({"path": format!("/{name}"), "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": 80}}}});
+            let rules = json!([{"host": "shop.test", "http": {"paths": [to_path(own), to_path(other)]}}]);
+            add(repository, "networking.k8s.io/v1", "Ingress", own, json!({"spec": {"rules": rules}}));
+        }
+        4 => {
+            let term =
+                json!({"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": other}}});
+            find_pod(repository, own)["affinity"] =
+                json!({"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}});
+        }
+        _ => {
+            let probe = json!({"exec": {"command": ["curl", "-sf", "-m", "1", other]}, "timeoutSeconds": 2, "periodSeconds": 30});
+            find_pod(repository, own)["containers"][0]["readinessProbe"] = probe;
+        }
+    }
+}
+
+fn make_change(repository: &mut Repository, way: u64, name: &str) {
+    match way {
+        0 => find_pod(repository, name)["containers"][0]["image"] = "nginx:1.28".into(),
+        1 => find(repository, "Deployment", name)["spec"]["replicas"] = 1.into(),
+        2 => find(repository, "Service", name)["spec"]["ports"][0]["port"] = 81.into(),
+        3 => drop(repository.remove(&format!("Service/{name}"))),
+        4 => find(repository, "Deployment", name)["spec"]["replicas"] = 0.into(),
+        5 => {
+            let spec = json!({"podSelector": {"matchLabels": {"app": name}}, "policyTypes": ["Ingress"]});
+            add(repository, "networking.k8s.io/v1", "NetworkPolicy", "closed", json!({"spec": spec}));
+        }
+        _ => find_pod(repository, name)["containers"][0]["lifecycle"] = Value::Null,
+    }
+}
+
+fn write(folder: &Folder, side: &str, repository: &Repository) {
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": Vec::from_iter(repository.values())});
+    folder.write(&format!("{side}/all.json"), &list.to_string());
+}
+
+/// The verdict, the findings that count, and the notes.
+fn summarize(report: &Value) -> BTreeSet<String> {
+    let all = report["findings"].as_array().unwrap().iter();
+    let counting = all.filter(|it| it["status"] != "existing" && it["status"] != "accepted");
+    let findings = counting.map(|it| format!("{} {} {}", it["id"], it["level"], it["status"]));
+    let notes = report["notes"].as_array().unwrap().iter().map(|it| format!("{} {}", it["who"], it["text"]));
+    findings.chain(notes).chain([report["level"].to_string()]).collect()
+}
+
+/// Returns the number of workloads that were left out, and the report.
+fn check_both_ways(folder: &Folder, more: &str) -> (u64, Value) {
+    let check =
+        |flag: &str| folder.run(&format!("check new --base old --no-remedies --json {more} {flag}")).ends(0).json();
+    let (part, whole) = (check(""), check("--every-workload"));
+    assert_eq!(summarize(&part), summarize(&whole), "{}", folder.read("new/all.json"));
+    assert!(whole["coverage"]["unaffected"].is_null());
+    (part["coverage"]["unaffected"].as_u64().unwrap_or(0), part)
+}
+
+/// Returns the number of harmful changes.
+fn compare_generated_changes(seeds: std::ops::Range<u64>, more: &str) -> usize {
+    let compare = |seed: &u64| {
+        let mut dice = Dice(*seed);
+        let mut repository = Repository::new();
+        (0..APPS).for_each(|number| add_app(&mut repository, &format!("app-{number}"), 2 + dice.roll(2)));
+        // Six ways and seven changes give each pair once in 42 seeds. Ties lead to lower numbers, so all pods start.
+        add_tie(&mut repository, seed % 6, "app-1", "app-0");
+        for _ in 0..3 {
+            let own = 2 + dice.roll(APPS - 2);
+            add_tie(&mut repository, dice.roll(6), &format!("app-{own}"), &format!("app-{}", dice.roll(own)));
+        }
+
+        let folder = Folder::outside_of_repositories();
+        write(&folder, "old", &repository);
+        make_change(&mut repository, seed % 7, "app-0");
+        write(&folder, "new", &repository);
+        let (unaffected, report) = check_both_ways(&folder, more);
+        assert!((1..APPS - 1).contains(&unaffected), "seed {seed}: {unaffected}");
+        report["level"] != "safe"
+    };
+    seeds.filter(compare).count()
+}
+
+#[test]
+fn a_few_generated_changes_have_the_same_findings_without_the_other_workloads() {
+    assert!(compare_generated_changes(0..6, "--only drain") >= 3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_change_behind_each_tie_has_the_same_findings_without_the_other_workloads() {
+    assert!(compare_generated_changes(0..42, "") >= 21);
+}
+
+/// Ten workloads without ties, as `edit` leaves them; and a change to those.
+fn set_up(edit: impl Fn(&mut Repository), change: impl Fn(&mut Repository)) -> Folder {
+    let mut repository = Repository::new();
+    (0..APPS).for_each(|number| add_app(&mut repository, &format!("app-{number}"), 2));
+    edit(&mut repository);
+
+    let folder = Folder::outside_of_repositories();
+    write(&folder, "old", &repository);
+    change(&mut repository);
+    write(&folder, "new", &repository);
+    folder
+}
+
+#[test]
+fn a_quota_a_shortage_of_room_and_the_dns_tie_all_workloads_together() {
+    let grow = |all: &mut Repository| find(all, "Deployment", "app-0")["spec"]["replicas"] = 4.into();
+    let quota = set_up(|all| add(all, "v1", "ResourceQuota", "few", json!({"spec": {"hard": {"pods": "21"}}})), grow);
+    let (unaffected, report) = check_both_ways(&quota, "--only drain");
+    assert_eq!((unaffected, &report["findings"][0]["name"]), (0, &json!("quota-exceeded")));
+
+    let request = |all: &mut Repository| {
+        for number in 0..APPS {
+            find_pod(all, &format!("app-{number}"))["containers"][0]["resources"] =
+                json!({"requests": {"cpu": "500m"}});
+        }
+    };
+    let sized = set_up(request, grow);
+    assert_eq!(check_both_ways(&sized, "--only zone --nodes 3").0, 0);
+    assert_eq!(check_both_ways(&sized, "--only zone --nodes 9").0, APPS - 1);
+
+    let settings = json!({"metadata": {"namespace": "kube-system"}, "data": {"Corefile": "."}});
+    let dns = set_up(|_| {}, |all| add(all, "v1", "ConfigMap", "coredns", settings.clone()));
+    assert_eq!(check_both_ways(&dns, "--only zone").0, 0);
+}
+
+#[test]
+fn the_project_file_ties_workloads_and_its_entries_for_the_others_are_not_called_unused() {
+    let folder = set_up(|_| {}, |all| make_change(all, 2, "app-0"));
+    let project = "[[workloads]]\nname = \"deployment/app-1\"\ncalls = [\"app-0:80\"]\n\n\
+        [[workloads]]\nname = \"deployment/app-2\"\nneeds = 2\n\n\
+        [[accept]]\nobject = \"deployment/app-2\"\nreason = \"known\"\n";
+    folder.write("wavetank.toml", project);
+    let (unaffected, report) = check_both_ways(&folder, "--only drain");
+    assert_eq!((unaffected, &report["findings"][0]["name"]), (APPS - 2, &json!("port-missing")));
+    assert_eq!((&report["unused_exceptions"], &report["warnings"]), (&json!([]), &json!([])));
+}
+
+#[test]
+fn a_change_that_affects_no_workload_passes_and_an_old_hook_of_its_release_still_runs() {
+    let add_settings = |all: &mut Repository| add(all, "v1", "ConfigMap", "unused", json!({}));
+    let folder = set_up(|_| {}, add_settings);
+    folder.run("check new --base old --fail-on degraded").ends(0).says("the change cannot affect 10 other workloads");
+
+    let container = json!({"name": "migrate", "image": "migrate", "envFrom": [{"configMapRef": {"name": "unused"}}]});
+    let hook = json!({"metadata": {"annotations": {"helm.sh/hook": "post-upgrade"}},
+        "spec": {"backoffLimit": 0, "template": {"spec": {"restartPolicy": "Never", "containers": [container]}}}});
+    let add_hook = |all: &mut Repository| {
+        add_settings(all);
+        add(all, "batch/v1", "Job", "migrate", hook.clone());
+    };
+    let folder = set_up(add_hook, |all| drop(all.remove("ConfigMap/unused")));
+    let (unaffected, report) = check_both_ways(&folder, "--only drain");
+    assert!(unaffected >= APPS - 2 && summarize(&report).iter().any(|it| it.contains("hook-fails")), "{report:#}");
+}
+
+#[test]
+fn pods_land_on_the_same_nodes_with_and_without_outcomes_only() {
+    let mut repository = Repository::new();
+    (0..6).for_each(|number| add_app(&mut repository, &format!("app-{number}"), 1 + number % 2));
+    for name in ["app-2", "app-4"] {
+        find(&mut repository, "Deployment", name)["kind"] = "StatefulSet".into();
+    }
+    let folder = Folder::outside_of_repositories();
+    write(&folder, "all", &repository);
+
+    let check = |seed: u64, outcomes_only: bool| {
+        folder.write("wavetank.toml", &format!("[cluster]\noutcomes_only = {outcomes_only}\n"));
+        let report = folder.run(&format!("check all --nodes 6 --only drain --no-remedies --json --seed {seed}")).json();
+        let describe = |tried: &Value| format!("{} {}", tried["question"], tried["verdict"]["level"]);
+        (summarize(&report), BTreeSet::from_iter(report["failures"].as_array().unwrap().iter().map(describe)))
+    };
+    let [first, second] = [1, 2].map(|seed| {
+        let answer = check(seed, true);
+        assert_eq!(answer, check(seed, false));
+        answer
+    });
+    assert_eq!(first.0, second.0, "another seed places the pods differently, and has the same findings");
+}
