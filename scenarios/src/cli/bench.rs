@@ -49,11 +49,11 @@ struct Workload {
 #[derive(Clone, Copy)]
 enum Work {
     Script(&'static str),
-    /// About a cluster with so many nodes.
+    /// With its size.
     Question(Question, usize),
 }
 
-const WORKLOADS: [Workload; 17] = [
+const WORKLOADS: [Workload; 21] = [
     Workload {
         name: "production",
         what: "500 nodes, 300 Services, 10,000 pods: rollout, lost zone, idle hour",
@@ -180,6 +180,30 @@ const WORKLOADS: [Workload; 17] = [
         long: true,
     },
     Workload {
+        name: "change-3",
+        what: "check of a new image for one of 3 Deployments with Services and budgets",
+        work: Work::Question(Question::Change, 3),
+        long: false,
+    },
+    Workload {
+        name: "change-300",
+        what: "the same change among 300",
+        work: Work::Question(Question::Change, 300),
+        long: false,
+    },
+    Workload {
+        name: "change-3000",
+        what: "the same change among 3,000",
+        work: Work::Question(Question::Change, 3_000),
+        long: false,
+    },
+    Workload {
+        name: "services-300",
+        what: "check of those 300, without a change",
+        work: Work::Question(Question::Services, 300),
+        long: false,
+    },
+    Workload {
         name: "rollout-100000",
         what: "100,000 pods start on 1,000 nodes",
         work: Work::Script(
@@ -260,8 +284,8 @@ fn in_process(workload: &Workload) -> Result<Value, CommandError> {
 fn measure(workload: &Workload) -> Result<Value, CommandError> {
     match workload.work {
         Work::Script(text) => measure_script(workload, text),
-        Work::Question(question, nodes) => {
-            let seconds = question.seconds(nodes)?;
+        Work::Question(question, size) => {
+            let seconds = question.seconds(size)?;
             Ok(json!({
                 "workload": workload.name, "what": workload.what, "virtual_ns": null,
                 "events": null, "seconds": seconds, "peak_kib": peak_kib(),

@@ -11,30 +11,37 @@ use crate::cli::{CRASHED, Cli, FINE, run_and_report};
 
 #[derive(Clone, Copy)]
 pub(super) enum Question {
+    /// The size of this one and the next is a number of nodes.
     Check,
     Upgrade,
+    /// The size of this one and the next is a number of Deployments, each with a Service and a budget.
+    Services,
+    Change,
 }
 
 impl Question {
-    /// Asks it about so many nodes, in a temporary folder, and returns how long that took. The answer is printed.
-    pub(super) fn seconds(self, nodes: usize) -> Result<f64, CommandError> {
+    /// Asks it about a cluster of this size in a temporary folder, prints the answer, and returns how long that took.
+    pub(super) fn seconds(self, size: usize) -> Result<f64, CommandError> {
         let folder = tempfile::tempdir()?;
         let before = std::env::current_dir()?;
 
         std::env::set_current_dir(&folder)?;
-        let seconds = self.ask_here(nodes);
+        let seconds = self.ask_here(size);
         std::env::set_current_dir(before)?;
         seconds
     }
 
-    fn ask_here(self, nodes: usize) -> Result<f64, CommandError> {
+    fn ask_here(self, size: usize) -> Result<f64, CommandError> {
         // A project around the folder must not change what is measured.
         writer::write(Path::new(inputs::files::PROJECT_FILE), "")?;
-        writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
         let line = match self {
-            Question::Check => format!("wavetank check apps.yaml --nodes {nodes}"),
+            Question::Check => format!("wavetank check {}", write_deployments(size)?),
             Question::Upgrade => {
-                format!("wavetank what-if --cluster apps.yaml --nodes {nodes} upgrade --seed 1 --no-remedies")
+                format!("wavetank what-if {} upgrade --seed 1 --no-remedies", write_deployments(size)?)
+            }
+            Question::Services => format!("wavetank check {}", write_services("old", size, 1)?),
+            Question::Change => {
+                format!("wavetank check {} --base {}", write_services("new", size, 2)?, write_services("old", size, 1)?)
             }
         };
         let command = Cli::try_parse_from(line.split(' ')).expect("a valid command").command;
@@ -48,6 +55,49 @@ impl Question {
             }
         }
     }
+}
+
+/// Returns the words that name this cluster.
+fn write_deployments(nodes: usize) -> Result<String, CommandError> {
+    writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
+    Ok(format!("--cluster apps.yaml --nodes {nodes}"))
+}
+
+/// Writes a file for each application, and returns the folder. The image of the first one has this tag.
+fn write_services(folder: &str, count: usize, first_tag: u8) -> Result<&str, CommandError> {
+    for number in 0..count {
+        let (name, replicas, tag) = (format!("app-{number}"), 2 + number % 3, if number == 0 { first_tag } else { 1 });
+        let text = format!(
+            "apiVersion: apps/v1
+kind: Deployment
+metadata: {{name: {name}}}
+spec:
+  replicas: {replicas}
+  selector: {{matchLabels: {{app: {name}}}}}
+  template:
+    metadata: {{labels: {{app: {name}}}}}
+    spec:
+      containers:
+      - name: app
+        image: shop/{name}:{tag}
+        ports: [{{containerPort: 8080}}]
+        resources: {{requests: {{cpu: 100m, memory: 128Mi}}}}
+        readinessProbe: {{httpGet: {{path: /ready, port: 8080}}}}
+---
+apiVersion: v1
+kind: Service
+metadata: {{name: {name}}}
+spec: {{selector: {{app: {name}}}, ports: [{{port: 80, targetPort: 8080}}]}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{name: {name}}}
+spec: {{maxUnavailable: 1, selector: {{matchLabels: {{app: {name}}}}}}}
+"
+        );
+        writer::write(&Path::new(folder).join(name + ".yaml"), text)?;
+    }
+    Ok(folder)
 }
 
 /// Deployments have 1 to 9 replicas, so 23 of them give five nodes 23 pods each.
