@@ -319,6 +319,10 @@ pub(crate) fn is_text(plain: &str) -> bool {
 /// `2026-1-2`, optionally with a time of day after `T`, `t` or a blank.
 #[doc(hidden)]
 pub fn is_time(text: &str) -> bool {
+    // Every scalar of a file comes here, and some are whole dashboards.
+    if text.as_bytes().get(4) != Some(&b'-') {
+        return false;
+    }
     let (date, clock) = match text.find(['T', 't', ' ']) {
         Some(at) => (text.get(..at).unwrap_or(""), text.get(at + 1..)),
         None => (text, None),

@@ -103,6 +103,7 @@ const LAST: &[&str] = &["MutatingWebhookConfiguration", "ValidatingWebhookConfig
 
 /// An object of a build, and where it comes from.
 #[doc(hidden)]
+#[derive(Clone)]
 pub struct Kustomized {
     pub object: Value,
     pub file: String,

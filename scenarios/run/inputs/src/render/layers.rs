@@ -370,7 +370,9 @@ impl<'a> Layers<'a> {
 
     /// With the built-in kustomize.
     pub fn build(&self, folder: &Path) -> Result<Vec<kubectl::Kustomized>, String> {
-        kubectl::kustomized_with_origins(self, &format!("/{}", with_slashes(folder)))
+        let folder = format!("/{}", with_slashes(folder));
+        let inputs = super::tree::digest_call(std::slice::from_ref(&folder), &self.files);
+        self.tree.parsed.build(inputs, || kubectl::kustomized_with_origins(self, &folder))
     }
 
     /// The file on disk that has the content of one of `files`.

@@ -1,9 +1,10 @@
-//! The documents of the texts that were parsed so far. Most texts are the same before and after a change.
+//! The texts that were parsed so far, and the kustomizations that were built. A change leaves most of them as they are.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kubectl::Kustomized;
 use serde_json::Value;
 
 use super::tree::{Digest, digest};
@@ -13,10 +14,32 @@ pub(super) type Documents = Result<Vec<(usize, Value)>, (usize, String)>;
 
 /// A copy shares its content.
 #[derive(Clone, Default)]
-pub(super) struct Parsed(Rc<RefCell<BTreeMap<Digest, Documents>>>);
+pub(super) struct Parsed(Rc<RefCell<Content>>);
+
+#[derive(Default)]
+struct Content {
+    texts: BTreeMap<Digest, Documents>,
+    builds: BTreeMap<Digest, Vec<Kustomized>>,
+}
 
 impl Parsed {
     pub fn parse(&self, text: &str) -> Documents {
-        self.0.borrow_mut().entry(digest([text])).or_insert_with(|| import::documents(text)).clone()
+        self.0.borrow_mut().texts.entry(digest([text])).or_insert_with(|| import::documents(text)).clone()
+    }
+
+    /// Keeps what one revision has built until the other asks for it. `inputs` stands for all that the build reads.
+    pub fn build<E>(
+        &self,
+        inputs: Digest,
+        build: impl FnOnce() -> Result<Vec<Kustomized>, E>,
+    ) -> Result<Vec<Kustomized>, E> {
+        if let Some(built) = self.0.borrow_mut().builds.remove(&inputs) {
+            return Ok(built);
+        }
+        let built = build()?;
+        if Rc::strong_count(&self.0) > 1 {
+            self.0.borrow_mut().builds.insert(inputs, built.clone());
+        }
+        Ok(built)
     }
 }
