@@ -9,38 +9,8 @@
 use k8s_openapi::api::core::v1::PersistentVolume;
 use sha2::{Digest, Sha256};
 
+use super::drivers::{Medium, find_medium};
 use super::volume::Volume;
-
-/// Known drivers and provisioners of disks.
-const DISKS: [&str; 17] = [
-    "cinder.csi.openstack.org",
-    "csi.hetzner.cloud",
-    "csi.vsphere.vmware.com",
-    "disk.csi.azure.com",
-    "dobs.csi.digitalocean.com",
-    "driver.longhorn.io",
-    "ebs.csi.aws.com",
-    "ebs.csi.eks.amazonaws.com",
-    "kubernetes.io/aws-ebs",
-    "kubernetes.io/azure-disk",
-    "kubernetes.io/cinder",
-    "kubernetes.io/gce-pd",
-    "kubernetes.io/portworx-volume",
-    "kubernetes.io/vsphere-volume",
-    "pd.csi.storage.gke.io",
-    "pxd.portworx.com",
-    "topolvm.io",
-];
-/// CSI drivers of file systems that each node mounts by itself (`attachRequired: false`).
-const FILE_SYSTEMS: [&str; 7] = [
-    "blob.csi.azure.com",
-    "efs.csi.aws.com",
-    "file.csi.azure.com",
-    "filestore.csi.storage.gke.io",
-    "fsx.csi.aws.com",
-    "nfs.csi.k8s.io",
-    "smb.csi.k8s.io",
-];
 
 /// A disk: its driver and the driver's name for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,17 +43,17 @@ impl<'a> Disk<'a> {
 
 /// Whether a driver is known to attach disks, and not only named like one that does.
 pub fn is_known_for_disks(driver: &str) -> bool {
-    DISKS.contains(&driver)
+    find_medium(driver) == Some(Medium::Disk)
 }
 
 /// Whether a driver is known to offer file systems that nodes mount over the network.
 pub(crate) fn is_known_for_file_systems(driver: &str) -> bool {
-    FILE_SYSTEMS.contains(&driver)
+    find_medium(driver) == Some(Medium::FileSystem)
 }
 
 fn attaches(driver: &str) -> bool {
     let csi = driver.split(['.', '-', '/']).any(|part| part == "csi");
-    is_known_for_disks(driver) || csi && !FILE_SYSTEMS.contains(&driver)
+    is_known_for_disks(driver) || csi && !is_known_for_file_systems(driver)
 }
 
 /// Whether a volume may be attached to several nodes at the same time.

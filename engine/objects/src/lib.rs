@@ -12,6 +12,7 @@ pub mod condition;
 pub mod custom;
 pub mod decode;
 pub mod disruption;
+pub mod drivers;
 pub mod effective;
 pub mod ephemeral;
 mod epoch;

@@ -74,6 +74,9 @@ pub struct Setup {
     /// Time a provisioner takes to create a volume: an estimate of cloud disks' and CSI drivers' usual few seconds, 2
     /// s.
     pub provisioning: Duration,
+    /// Which nodes reach the volumes of drivers, where that differs from what is known.
+    #[doc(hidden)]
+    pub storage_drivers: objects::drivers::Reaches,
     pub kubelet: KubeletConfiguration,
     /// Image sizes by name with tag, or by repository. [bytes]
     pub image_sizes: BTreeMap<Name, u64>,
@@ -328,6 +331,7 @@ impl Setup {
             traffic: false,
             served_ports: Vec::new(),
             provisioning: Duration::from_secs(2),
+            storage_drivers: BTreeMap::new(),
             kubelet: KubeletConfiguration::default(),
             image_sizes: BTreeMap::new(),
             custom: Vec::new(),

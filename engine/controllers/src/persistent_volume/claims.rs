@@ -169,6 +169,7 @@ fn without_volume(inputs: &Inputs, claim: &Arc<Claim>, routine: &mut Routine<'_>
     let reclaim = class.api.reclaim_policy.clone().unwrap_or_else(|| "Delete".to_owned());
     let made = || {
         let mut volume = provisioned(claim, &provisioner, &class.meta.name, &reclaim);
+        Arc::make_mut(&mut volume.api).spec.get_or_insert_default().node_affinity.clone_from(&inputs.place);
         if let Some(own) = inputs.provisioner {
             own.place(&mut volume, claim);
         }

@@ -1,10 +1,10 @@
 //! PersistentVolumes: binds claims to matching volumes, or to new ones from the provisioner of their class.
 //!
 //! Any provisioner that a StorageClass names is simulated, except `kubernetes.io/no-provisioner`. It creates a volume
-//! that all nodes can access, after a configured time. By default a cluster has no StorageClass; one with system pods
-//! has that of its installer, whose provisioner works while its pod is ready. A claim whose class has the binding mode
-//! WaitForFirstConsumer is ignored until the scheduler has either matched it with a volume (which then refers to the
-//! claim) or selected the node for a new one (in an annotation of the claim).
+//! after a configured time, in the place that `topology` chooses. By default a cluster has no StorageClass; one with
+//! system pods has that of its installer, whose provisioner works while its pod is ready. A claim whose class has the
+//! binding mode WaitForFirstConsumer is ignored until the scheduler has either matched it with a volume (which then
+//! refers to the claim) or selected the node for a new one (in an annotation of the claim).
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/persistentvolume/pv_controller.go, pkg/volume/util/finalizer.go,
 //! and the behaviour of sig-storage-lib-external-provisioner.
@@ -14,11 +14,12 @@
 mod claims;
 mod protection;
 mod provisioner;
+mod topology;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
+use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, VolumeNodeAffinity};
 use k8s_openapi::api::storage::v1::StorageClass;
 
 pub use self::protection::{PvProtectionController, PvcProtectionController};
@@ -65,6 +66,8 @@ pub struct Inputs {
     left: Duration,
     /// The cluster's own provisioner, if it is that of the class.
     provisioner: Option<Provisioner>,
+    /// The nodes that reach the volume that is created now.
+    place: Option<VolumeNodeAffinity>,
     /// Whether it is known which provisioners the cluster has.
     has_installer: bool,
     /// A volume that refers to no claim and isn't in the phase Available yet. All other fields are empty in this case.
@@ -143,6 +146,7 @@ impl Controller for PersistentVolumeBinder {
             consumers: Vec::new(),
             left: Duration::ZERO,
             provisioner: None,
+            place: None,
             has_installer: view.setup.like.is_some(),
             unclaimed: None,
         };
@@ -192,6 +196,7 @@ impl Controller for PersistentVolumeBinder {
                 inputs.left = SYNC;
             } else {
                 inputs.left = self.left(key, view);
+                inputs.place = topology::choose_place(claim, &class.api, view.setup, caches);
             }
         }
         Some(inputs)
