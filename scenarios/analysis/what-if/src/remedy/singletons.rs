@@ -68,7 +68,7 @@ pub(super) fn objection(who: &Subject, object: &Value, facts: &Facts) -> Option<
     }
 }
 
-fn has_exclusive_claim(who: &Subject, pod: &Value, facts: &Facts) -> bool {
+pub(super) fn has_exclusive_claim(who: &Subject, pod: &Value, facts: &Facts) -> bool {
     let is_shared = |name: &str| {
         let claim = facts.object(&subject("PersistentVolumeClaim", &who.namespace, name)).unwrap_or_default();
         items(&claim["spec"]["accessModes"]).any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany")

@@ -155,6 +155,10 @@ impl<'a> Workload<'a> {
         if self.facts.domains(key) < least {
             return None;
         }
+        // Pods that share a ReadWriteOnce claim run only as long as they share a node too.
+        if super::singletons::has_exclusive_claim(self.who, &self.object["spec"]["template"]["spec"], self.facts) {
+            return None;
+        }
         if key == ZONE && items(&self.object["spec"]["volumeClaimTemplates"]).next().is_some() {
             return Some(Proposal::advise(
                 "its volumes may tie its pods to their zones; to spread them, rebuild one member at a time elsewhere",
