@@ -8,6 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use objects::drivers::ZONAL_STAND_IN;
+use objects::volume::{NOBODY, PROVISIONED_BY, WAIT_FOR_FIRST_CONSUMER};
 use objects::{Kind, pod_claims};
 use serde_json::{Value, json};
 
@@ -266,14 +268,29 @@ fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
     }
 
     // Each new pod of such a workload needs a new volume, and gets it as the saved one did.
-    for ((of, claim), known) in ephemeral {
-        let claim = cluster.get(Kind::PersistentVolumeClaim, of, claim).filter(|it| it["status"]["phase"] == "Bound");
-        let class = claim.and_then(|claim| missing.get_mut(text(&claim["spec"]["storageClassName"])));
-        let Some((class, ..)) = class else { continue };
-        if class["provisioner"] == objects::volume::NOBODY {
-            class["provisioner"] = "wavetank.dev/stand-in".into();
+    let of_pods = ephemeral.iter().map(|((of, claim), known)| (of.as_str(), claim.clone(), known.class.as_deref()));
+    for (of, claim, named) in of_pods.chain(list_first_claims(cluster)) {
+        let claim = cluster.get(Kind::PersistentVolumeClaim, of, &claim).filter(|it| it["status"]["phase"] == "Bound");
+        let volume = claim.and_then(|it| cluster.get(Kind::PersistentVolume, "", text(&it["spec"]["volumeName"])));
+        // A volume that someone made by hand has no such annotation, and no other would come.
+        let is_provisioned = |it: &&Value| !annotation(it, PROVISIONED_BY).is_empty() || it["spec"]["csi"].is_object();
+        let (Some(claim), Some(volume)) = (claim, volume.filter(is_provisioned)) else { continue };
+
+        let saved = claim["spec"]["storageClassName"].as_str().filter(|class| !class.is_empty());
+        let name = named.or(saved).unwrap_or(USUAL_CLASS);
+        if name.is_empty() {
+            continue;
         }
-        if known.class.is_none() {
+        let new = || json!({"metadata": {"name": name}, "provisioner": NOBODY, "reclaimPolicy": "Delete"});
+        let (class, ..) = missing
+            .entry(name.to_owned())
+            .or_insert_with(|| (new(), created(claim).to_owned(), subject(claim, "has it")));
+        if class["provisioner"] == NOBODY {
+            class["provisioner"] =
+                Some(provisioner(volume)).filter(|it| *it != NOBODY).unwrap_or(ZONAL_STAND_IN).into();
+            class["volumeBindingMode"] = WAIT_FOR_FIRST_CONSUMER.into();
+        }
+        if named.is_none() {
             class["metadata"]["annotations"] = json!({"storageclass.kubernetes.io/is-default-class": "true"});
         }
     }
@@ -281,4 +298,15 @@ fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
     for (object, since, reason) in missing.into_values() {
         cluster.infer(Kind::StorageClass, object, &since, reason);
     }
+}
+
+/// For each claim template of a StatefulSet: the namespace, the claim of the first pod, and the class that it names.
+fn list_first_claims(cluster: &Cluster) -> impl Iterator<Item = (&str, String, Option<&str>)> {
+    cluster.of_kind(Kind::StatefulSet).flat_map(|(_, set)| {
+        let first = set["spec"]["ordinals"]["start"].as_u64().unwrap_or(0);
+        list(&set["spec"]["volumeClaimTemplates"]).iter().map(move |template| {
+            let claim = format!("{}-{}-{first}", name(template), name(set));
+            (namespace(set), claim, template["spec"]["storageClassName"].as_str())
+        })
+    })
 }
