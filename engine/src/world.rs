@@ -487,7 +487,9 @@ impl World {
         let mut out = self.out_of(Endpoint::Custom(number), self.now, cause);
         if let Some(controller) = self.custom.get_mut(usize::from(number)) {
             controller.handle(event, &self.setup, &mut out);
-            if self.extensions.has_csi_nodes && *controller.spec().name == *autoscaler::NAME {
+            if self.extensions.has_csi_nodes
+                && [autoscaler::NAME, autoscaler::karpenter::NAME].contains(&&*controller.spec().name)
+            {
                 controller.also_read(objects::Kind::CSI_NODE, &mut out);
             }
             self.messages.extend(controller.take_messages());

@@ -12,6 +12,18 @@ use scheduler::fitting::Fitting;
 /// Pods of a lower priority are neither helped nor spared; Kubernetes: `--expendable-pods-priority-cutoff`.
 const EXPENDABLE: i32 = -10;
 
+/// What a hypothetical cluster is made from. CSINodes are added when the cluster first has any.
+pub(crate) const KINDS: [Kind; 8] = [
+    Kind::Pod,
+    Kind::Node,
+    Kind::Namespace,
+    Kind::DaemonSet,
+    Kind::PodDisruptionBudget,
+    Kind::PersistentVolumeClaim,
+    Kind::PersistentVolume,
+    Kind::StorageClass,
+];
+
 #[derive(Clone, Copy)]
 pub(crate) struct Caches<'a>(pub &'a scripted::Caches);
 
@@ -33,8 +45,19 @@ impl<'a> Caches<'a> {
         self.store(Kind::Node)?.get(&key)?.as_node()
     }
 
+    pub fn find(self, kind: Kind, key: &objects::Key) -> Option<&'a Arc<Object>> {
+        self.store(kind)?.get(key)
+    }
+
     pub fn pod(self, key: &objects::Key) -> Option<&'a Arc<Object>> {
-        self.store(Kind::Pod)?.get(key)
+        self.find(Kind::Pod, key)
+    }
+
+    /// Whether a pod on a node has ended, and its kubelet has yet to finish its deletion.
+    pub fn has_ended_pod(self, node: &str, counts: impl Fn(&Pod) -> bool) -> bool {
+        let mut pods =
+            self.store(Kind::Pod).into_iter().flat_map(|store| store.on_node(node)).filter_map(|it| it.as_pod());
+        pods.any(|pod| pod.status.phase.terminal() && pod.meta.deleting() && counts(pod))
     }
 
     /// The pods on a node that have not ended.
@@ -45,6 +68,11 @@ impl<'a> Caches<'a> {
 
     /// A hypothetical cluster like the real one, without the nodes that `without` selects.
     pub fn hypothetical(self, without: &dyn Fn(&str) -> bool) -> Fitting {
+        self.make_fitting(without, &|pod| !is_expendable(pod))
+    }
+
+    /// The same with the pods that `counts` selects.
+    pub fn make_fitting(self, without: &dyn Fn(&str) -> bool, counts: &dyn Fn(&Pod) -> bool) -> Fitting {
         let mut fitting = Fitting::default();
         let cache = &mut fitting.cache;
         for object in self.objects(Kind::Namespace) {
@@ -69,7 +97,7 @@ impl<'a> Caches<'a> {
             let place = pod.node.as_ref().or(pod.status.nominated.as_ref()).filter(|node| !without(node));
             if let Some(node) = place
                 && !pod.status.phase.terminal()
-                && !is_expendable(pod)
+                && counts(pod)
             {
                 cache.add_pod(node, PodInfo::of(pod));
             }

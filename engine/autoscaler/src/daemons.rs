@@ -8,7 +8,7 @@ use std::sync::Arc;
 use k8s_openapi::api::apps::v1::DaemonSet;
 use objects::labels::HOSTNAME;
 use objects::pod_terms::Resources;
-use objects::{Kind, Name, Node, Uid};
+use objects::{Kind, Name, Node, Resource, Uid};
 use scheduler::cache::node_info::NodeTerms;
 use scheduler::cache::pod_info::PodInfo;
 use scheduler::fitting::Fitting;
@@ -75,10 +75,11 @@ fn expected(terms: &NodeTerms, caches: Caches<'_>) -> Vec<Arc<PodInfo>> {
     let (node, mut alone) = (Name::from("new"), Fitting::default());
     alone.cache.set_node(&node, terms.clone());
     let sets = caches.objects(Kind::DaemonSet).filter_map(|object| object.as_resource::<DaemonSet>());
-    let pods = sets.map(|set| {
-        let template = &set.compiled.template;
-        let labels = (*template.labels).clone();
-        Arc::new(PodInfo::plain(&set.meta.namespace, &set.meta.name, set.meta.uid.0, labels, template.admitted.clone()))
-    });
-    pods.filter(|pod| alone.place(pod, &|_| true).is_some()).collect()
+    sets.map(make_pod).filter(|pod| alone.place(pod, &|_| true).is_some()).collect()
+}
+
+pub(crate) fn make_pod(set: &Resource<DaemonSet>) -> Arc<PodInfo> {
+    let template = &set.compiled.template;
+    let labels = (*template.labels).clone();
+    Arc::new(PodInfo::plain(&set.meta.namespace, &set.meta.name, set.meta.uid.0, labels, template.admitted.clone()))
 }

@@ -6,6 +6,8 @@
 //! reconcile. The ConfigMap with the status has a key too (`status`). All state is in `memory`, so a crash loses
 //! what a crash of the real program loses.
 //!
+//! [`karpenter`] is another such program, which shares the view of the cluster with this one.
+//!
 //! Models: autoscaler cluster-autoscaler-1.36.1 cluster-autoscaler/core/static_autoscaler.go.
 //! Of the cloud's controllers, it deletes the Node objects of removed machines itself.
 //! Left out, with an error: the options for balancing similar node groups, groups that are created on demand, limits of
@@ -15,6 +17,7 @@
 mod caches;
 mod daemons;
 mod drain;
+pub mod karpenter;
 mod memory;
 mod removal;
 mod scale_down;
@@ -58,20 +61,9 @@ impl Settings {
 }
 
 fn process_of(autoscaler: Autoscaler) -> CustomProcess {
-    // CSINodes are added when the cluster first has any.
-    let reads = vec![
-        Kind::Pod,
-        Kind::Node,
-        Kind::Namespace,
-        Kind::DaemonSet,
-        Kind::PodDisruptionBudget,
-        Kind::PersistentVolumeClaim,
-        Kind::PersistentVolume,
-        Kind::StorageClass,
-    ];
     let spec = CustomSpec {
         watches: Vec::new(),
-        reads,
+        reads: caches::KINDS.into(),
         workers: WORKERS,
         // The defaults of client-go, which `--kube-client-qps` and `--kube-client-burst` keep.
         qps: 5,

@@ -63,13 +63,9 @@ struct Turn<'a> {
 
 pub(crate) fn step(settings: &Settings, run: &Reconcile<'_>, memory: Memory) -> Ran {
     let caches = Caches(&run.caches);
-    let answers = run.log.iter().filter_map(|step| match step {
-        Logged::Answer(Some((_, outcome))) => Some(outcome),
-        _ => None,
-    });
     let node = &*run.key.name;
     let now = run.started;
-    let (object, answers, wall) = (caches.node(node), answers.collect(), settings.wall(now));
+    let (object, answers, wall) = (caches.node(node), list_answers(run), settings.wall(now));
     let turn = Turn { node, object, caches, answers, now, wall, memory };
     let Some(removal) = turn.memory.removal(node).cloned() else { return turn.mark() };
     match removal.step {
@@ -82,7 +78,16 @@ pub(crate) fn step(settings: &Settings, run: &Reconcile<'_>, memory: Memory) -> 
     }
 }
 
-fn ask(call: Call) -> Ran {
+/// The replies that a reconcile has had so far.
+pub(crate) fn list_answers<'a>(run: &Reconcile<'a>) -> Vec<&'a Outcome> {
+    let answers = run.log.iter().filter_map(|step| match step {
+        Logged::Answer(Some((_, outcome))) => Some(outcome),
+        _ => None,
+    });
+    answers.collect()
+}
+
+pub(crate) fn ask(call: Call) -> Ran {
     Ran { logged: Vec::new(), end: End::Waits(Box::new(call)), memory: None }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use kernel::sort::SharedSort;
 use kernel::{Duration, Instant};
 use objects::event::EventType;
-use objects::{Key, Kind, Node, Object, PodSpec, Uid};
+use objects::{Key, Kind, Node, Object, Pod, PodSpec, Uid};
 use protocol::machines::MachineOrder;
 use protocol::scripted::{Again, Logged, Ran, Reconcile};
 use scheduler::cache::pod_info::PodInfo;
@@ -132,18 +132,22 @@ fn is_unhealthy(caches: Caches<'_>, memory: &Memory, max_unready: usize) -> bool
     unready > OK_UNREADY && unready * 100 > max_unready * caches.nodes().count()
 }
 
+/// Whether the scheduler has found no node for a pod, and makes no room for it either.
+pub(crate) fn is_unschedulable(pod: &Pod) -> bool {
+    pod.node.is_none()
+        && pod.status.nominated.is_none()
+        && pod.condition("PodScheduled").is_some_and(|is| !is.holds() && &*is.reason == "Unschedulable")
+}
+
 /// The pods that the scheduler found no node for, and those that will need another because theirs is drained.
 fn waiting(caches: Caches<'_>, memory: &Memory) -> Vec<Waiting> {
     let mut waiting = Vec::new();
     for object in caches.objects(Kind::Pod) {
         let Some(pod) = object.as_pod() else { continue };
-        let is_refused = pod.node.is_none()
-            && pod.status.nominated.is_none()
-            && pod.condition("PodScheduled").is_some_and(|is| !is.holds() && &*is.reason == "Unschedulable");
         let leaves = pod.node.as_ref().and_then(|node| memory.removal(node)).is_some_and(|removal| removal.drain)
             && !pod.status.phase.terminal()
             && !is_mirror(pod);
-        if (is_refused || leaves) && !pod.meta.deleting() && !is_expendable(pod) && !is_daemon(pod) {
+        if (is_unschedulable(pod) || leaves) && !pod.meta.deleting() && !is_expendable(pod) && !is_daemon(pod) {
             waiting.push(Waiting { info: PodInfo::of(pod), object: object.clone() });
         }
     }

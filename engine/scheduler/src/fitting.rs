@@ -47,27 +47,36 @@ impl Fitting {
     /// Places a pod on the first node that takes it, among those that `wanted` accepts. Searches begin where the last
     /// one ended.
     pub fn place(&mut self, pod: &Arc<PodInfo>, wanted: &dyn Fn(&str) -> bool) -> Option<Name> {
+        let (place, name) = self.search(pod, wanted, self.next)?;
+        self.next = place + 1;
+        self.cache.add_pod(&name, pod.clone());
+        Some(name)
+    }
+
+    /// The first of all nodes that would take a pod, among those that `wanted` accepts.
+    #[doc(hidden)]
+    pub fn find_first(&mut self, pod: &PodInfo, wanted: &dyn Fn(&str) -> bool) -> Option<Name> {
+        self.search(pod, wanted, 0).map(|(_, name)| name)
+    }
+
+    /// Returns the position of the node, and its name.
+    fn search(&mut self, pod: &PodInfo, wanted: &dyn Fn(&str) -> bool, start: usize) -> Option<(usize, Name)> {
         let prepared = plugins::prepare(pod, &self.profile, &mut self.cache);
         let mut ready = plugins::pre_filter(pod, &self.profile, &self.cache, &prepared).ok()?;
         let nodes = self.cache.nodes();
         let count = nodes.order().len();
         let only = ready.only.map(|(_, names)| names);
-        let mut found = None;
-        for place in (0..count).map(|step| (self.next + step) % count) {
+        for place in (0..count).map(|step| (start + step) % count) {
             let Some(candidate) = Candidate::of(nodes, nodes.order()[place]) else { continue };
             let name = candidate.node.name();
             let fits = wanted(name)
                 && only.is_none_or(|names| names.contains(name))
                 && passes(&mut ready.filters, candidate, pod, &self.cache).is_ok();
             if fits {
-                found = Some((place, name.clone()));
-                break;
+                return Some((place, name.clone()));
             }
         }
-        let (place, name) = found?;
-        self.next = place + 1;
-        self.cache.add_pod(&name, pod.clone());
-        Some(name)
+        None
     }
 }
 

@@ -581,4 +581,11 @@ pub mod addons {
 #[doc(hidden)]
 pub mod autoscaler {
     pub use autoscaler::{Expander, Group, Members, NAME, Settings, process};
+
+    pub mod karpenter {
+        pub use autoscaler::karpenter::{
+            CAPACITY_TYPE, Cause, DELETED_BY_FORCE, DO_NOT_DISRUPT, InstanceType, Mark, Memory, NAME, NodePool,
+            Obstacle, POOL_LABELS, PoolError, Refusal, Settings,
+        };
+    }
 }
