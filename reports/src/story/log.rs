@@ -37,7 +37,7 @@ pub struct Log<'a> {
     repeated: BTreeMap<Place, Place>,
     /// Marks of the script, and the starts of traffic and faults: what can change the load.
     pub(super) inputs: Vec<Place>,
-    /// For each scan of the cluster autoscaler that orders nodes, a pod that needs them.
+    /// For each scan of the cluster autoscaler or Karpenter that orders nodes, a pod that needs them.
     pub(super) orders: BTreeMap<Place, u32>,
     /// Whether each check of a pod autoscaler that got its metrics found the number of replicas right.
     pub(super) checks: BTreeMap<Place, bool>,
@@ -172,7 +172,7 @@ impl<'a> Log<'a> {
         match (what, entry.object) {
             (What::Mark { .. } | What::FaultBegan { .. }, _) => self.inputs.push(place),
             (What::Traffic(traffic), _) if traffic.step == TrafficStep::Begins => self.inputs.push(place),
-            (What::Event { reason, .. }, Some(pod)) if &**reason == "TriggeredScaleUp" => {
+            (What::Event { reason, .. }, Some(pod)) if ["TriggeredScaleUp", "Nominated"].contains(&&**reason) => {
                 self.orders.entry(task).or_insert(pod);
             }
             (What::Event { reason, message, .. }, Some(pod)) if OBSTACLES.contains(&&**reason) => {

@@ -41,7 +41,7 @@ pub(super) struct ClusterOptions {
     #[arg(long, value_name = "FILE")]
     pub scheduler: Option<PathBuf>,
     /// Run the cluster autoscaler, with these limits for all workers or for a pool of nodes; may be repeated. `off`
-    /// disables it, also where it would stand in for Karpenter
+    /// disables it, and Karpenter too
     #[arg(long, value_name = "[POOL=]MIN..MAX", value_parser = group)]
     autoscaler: Vec<Option<Group>>,
     /// Number of nodes, if the files are manifests without any

@@ -276,6 +276,7 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
         print_json(&json!({
             "question": asked.question.text, "answer": answer.ranges, "assumed": assumed,
             "verdict": answer.verdicts, "assumptions": assumptions, "remedies": remedies,
+            "node_changes": answer.node_changes,
             "more_nodes_needed": best.map(|remedy| remedy.patch.nodes()).filter(|count| *count > 0),
             "cost_per_hour": cost.map(|((before, after), _)| json!([before, after])),
         }));

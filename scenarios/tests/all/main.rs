@@ -20,6 +20,7 @@ mod copies;
 mod courses;
 mod derived_clusters;
 mod descriptions;
+mod disks;
 mod documents;
 mod etcd;
 #[cfg(unix)]
@@ -31,6 +32,7 @@ mod identities;
 mod image_names;
 mod interrupted;
 mod judging;
+mod karpenter;
 #[cfg(unix)]
 mod keeping;
 mod left_out;

@@ -33,8 +33,9 @@ pub(super) fn lead_time(facts: &Facts, period: Period) -> Option<Finding> {
 
     let name = facts.workloads[place].name();
     let text = format!("A pod of {name} needs a new node, and is ready {} after {cause}", time(ready - start));
-    let ends =
-        [(created, "pod autoscaler"), (ordered, "cluster autoscaler"), (bound, "new node"), (ready, "pod starts")];
+    let has_karpenter = facts.actors.iter().any(|actor| actor.name == "karpenter");
+    let orderer = if has_karpenter { "Karpenter" } else { "cluster autoscaler" };
+    let ends = [(created, "pod autoscaler"), (ordered, orderer), (bound, "new node"), (ready, "pod starts")];
     let (weight, topic) = if is_scaled { (91, Topic::Autoscaler) } else { (65, Topic::Pods) };
     Some(Finding { brackets: chain(start, &ends), ..Finding::new(text, weight, topic, (start, ready)).about([place]) })
 }

@@ -14,7 +14,8 @@ use wavetank_reports::series::Chart;
 
 use crate::cluster::{Fork, Progress};
 use crate::error::AnswerError;
-use crate::question::Asked;
+use crate::node_changes::{self, NodeChanges};
+use crate::question::{Asked, Purpose};
 
 /// Maximum number of workloads whose tables a safe answer has without `--details`.
 const MAX_ROWS: usize = 4;
@@ -32,6 +33,11 @@ pub struct Answer {
     /// The line about custom resources that the change has, and the cluster does not serve.
     pub left_out: Option<String>,
     pub assumptions: Assumptions,
+    /// In the order of the seeds.
+    #[doc(hidden)]
+    pub node_changes: Vec<NodeChanges>,
+    /// With the number of the nodes that the question is about.
+    purpose: (Purpose, usize),
     /// Number of seeds that are safe because the nodes of the question are empty.
     on_empty_nodes: usize,
 }
@@ -47,11 +53,12 @@ impl Answer {
             let outcome = Outcome::of(&before, &after);
             let chart = chart::of(&outcome, &before, &after, &title);
             progress.end();
-            Ok((ran, outcome, chart))
+            Ok((ran, outcome, chart, NodeChanges::of(asked, fork.seed, &before, &after)))
         };
         let runs: Vec<Result<_, AnswerError>> = forks.par_iter().map(one).collect();
         let (mut by_seed, mut outcomes, mut assumptions) = (Vec::new(), Vec::new(), Assumptions::default());
         let mut charts = BTreeMap::new();
+        let mut node_changes = Vec::new();
         let mut left_out = None;
         let mut on_empty_nodes = 0;
         let has_any = runs.iter().any(Result::is_ok);
@@ -59,7 +66,8 @@ impl Answer {
             if has_any && matches!(run, Err(AnswerError::Interrupted)) {
                 continue;
             }
-            let (ran, outcome, drawn) = run?;
+            let (ran, outcome, drawn, changes) = run?;
+            node_changes.push(changes);
             assumptions.extend(ran.assumptions.all().iter().cloned());
             on_empty_nodes += usize::from(ran.verdict.findings.is_empty() && hits_only_empty_nodes(asked, fork));
             by_seed.push((fork.seed, ran.verdict));
@@ -71,7 +79,19 @@ impl Answer {
         let (verdicts, ranges) = (Verdicts::of(&by_seed), Ranges::of(&outcomes));
         let of_worst = verdicts.findings.first().and_then(|worst| charts.remove(&worst.seed));
         let chart = of_worst.or_else(|| charts.into_values().next());
-        Ok(Answer { by_seed, verdicts, ranges, types, chart, left_out, assumptions, on_empty_nodes })
+        let purpose = (asked.purpose, asked.nodes.len());
+        Ok(Answer {
+            by_seed,
+            verdicts,
+            ranges,
+            types,
+            chart,
+            left_out,
+            assumptions,
+            node_changes,
+            purpose,
+            on_empty_nodes,
+        })
     }
 
     /// The verdict, the question and the findings.
@@ -96,8 +116,12 @@ impl Answer {
             0 => String::new(),
             count => format!("In {}, the chosen nodes had no pod that would have to move.\n", counted(count, "seed")),
         };
+        let changes = node_changes::describe(&self.node_changes, self.purpose.0, self.purpose.1, details);
+        let changes = String::from_iter(changes.iter().map(|line| format!("{line}\n")));
         let gap = if findings.is_empty() { "" } else { "\n" };
-        format!("{headline}\n\nWhat if: {question}   ({seeds}): {counts}.{nodes}\n{empty}{gap}{findings}{rest}")
+        format!(
+            "{headline}\n\nWhat if: {question}   ({seeds}): {counts}.{nodes}\n{changes}{empty}{gap}{findings}{rest}"
+        )
     }
 
     /// The price of all nodes before and after, and the instance types that have none. `None` if no type has one.

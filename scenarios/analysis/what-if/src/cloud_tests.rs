@@ -112,9 +112,9 @@ fn nodes_of_another_size_have_room_by_that_size() {
 }
 
 #[test]
-fn karpenter_is_approximated_and_starts_no_machine_in_a_lost_zone() {
+fn karpenter_starts_no_machine_in_a_lost_zone() {
     let folder = cluster(&[deployment("shop", 3, "3")], &[], &["label nodes --all karpenter.sh/nodepool=usual"]);
-    assert!(opened(&folder, Settings::default()).assumed()[0].contains("approximated by the cluster autoscaler"));
+    assert!(opened(&folder, Settings::default()).assumed()[1].contains("without the NodePool of usual"));
     let (found, session) = ask(&folder, "lose zone/east for 30m");
     let new: Vec<String> = nodes(&session).into_iter().filter(|node| !node.contains(".lan")).collect();
     assert!(new.len() == 2 && new.iter().all(|node| node.ends_with(" west")), "{new:?}");

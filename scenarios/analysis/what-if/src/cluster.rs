@@ -10,11 +10,13 @@ use inputs::files::UserFiles;
 use inputs::render;
 use rayon::prelude::*;
 use serde_json::{Map, Value, json};
+use simulation::clouds::karpenter_pool;
 use simulation::duration::Nanos;
 use simulation::number::counted;
 use simulation::policy::Policy;
 use simulation::saved_cluster;
 use simulation::session::{CommonStart, Overrides, Session, StartError};
+use simulation::spec::karpenter::list_node_pools;
 use verdict::Level;
 use verdict::coverage::Unjudged;
 use verdict::text::names;
@@ -24,12 +26,12 @@ use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
 pub use crate::fork::{Fork, Progress, Quiet, Ran};
 use crate::fork::{check_interrupt, contained, start};
-use crate::nodes::Nodes;
+use crate::nodes::{Node, Nodes};
 use crate::paths::{common_folder, names_from};
-use crate::provisioning::autoscaler;
 pub use crate::provisioning::{Autoscaler, Group};
+use crate::provisioning::{Provisioning, describe_unread};
 use crate::question::changes::{ChangeReader, describe_absent};
-use crate::question::{Asked, Reading};
+use crate::question::{Asked, Purpose, Question, Reading};
 use crate::{judging, text};
 
 /// Time for which a copy of a saved cluster is left alone, as long as most questions last.
@@ -59,16 +61,12 @@ pub struct Cluster {
     observed: OnceLock<Vec<String>>,
     /// What the files of a saved cluster do not say. A start has read their objects anyway.
     unknowns: OnceLock<Vec<String>>,
-    autoscaler: Autoscaler,
-    /// The project's value of `autoscaler`.
-    own_autoscaler: Option<Value>,
+    provisioning: Provisioning,
     pub nodes: Nodes,
     /// The map for `cluster`, without `from`.
     spec: Value,
     scheduler: Option<SchedulerConfiguration>,
     paths: Vec<PathBuf>,
-    /// What is assumed about Karpenter.
-    karpenter: Option<String>,
     pub policy: Policy,
     /// For the charts that a question names.
     #[doc(hidden)]
@@ -103,6 +101,7 @@ impl Cluster {
 
         let derivation = saved.objects.is_empty().then(|| Derivation::new(&saved, &options, &mut spec)).transpose()?;
         let inert = derivation.iter().flat_map(|it| &it.derived.inert).map(Unjudged::from);
+        let provisioning = Provisioning::new(settings.autoscaler, &spec, &saved);
         let mut cluster = Cluster {
             unjudged: settings.unjudged.into_iter().chain(inert).collect(),
             policy: settings.policy,
@@ -113,26 +112,25 @@ impl Cluster {
             options,
             observed: OnceLock::new(),
             unknowns: OnceLock::new(),
-            autoscaler: settings.autoscaler,
-            own_autoscaler: spec.get("autoscaler").cloned(),
+            provisioning,
             nodes: Nodes::default(),
             spec,
             scheduler: settings.scheduler,
             paths: paths.to_vec(),
-            karpenter: None,
             progress,
         };
         cluster.read_nodes();
+        cluster.unjudged.extend(cluster.list_unread_pools().to_vec());
         Ok(cluster)
     }
 
     fn read_nodes(&mut self) {
         self.nodes = Nodes::of(self.objects());
-        let (autoscaler, karpenter) = autoscaler(&self.autoscaler, self.own_autoscaler.as_ref(), &self.nodes);
-        self.karpenter = karpenter;
-        if let Some(autoscaler) = autoscaler {
-            self.spec["autoscaler"] = autoscaler;
-        }
+        self.provisioning.choose(&self.nodes, &mut self.spec);
+    }
+
+    fn list_unread_pools(&self) -> &[Unjudged] {
+        if self.provisioning.has_karpenter { &self.provisioning.unread } else { &[] }
     }
 
     /// Reads the manifests of a change to this cluster.
@@ -169,7 +167,11 @@ impl Cluster {
         let installed = || Side::installed(&self.written, &self.saved, self.options.namespace.as_deref());
         let mut prepare = |base: &[Value], new: &[Value]| Prepared::of(&self.saved, derived, &self.options, base, new);
 
-        let (change, mut assumed) = proposal.prepare(&installed, &mut prepare);
+        let unread = Vec::from_iter(proposal.manifests.objects.iter().filter_map(describe_unread));
+        let (mut change, mut assumed) = proposal.prepare(&installed, &mut prepare);
+        for one in &mut change.not_judged {
+            unread.iter().filter(|pool| pool.who == one.who).for_each(|pool| one.why.clone_from(&pool.why));
+        }
         assumed.extend(describe_absent(self.objects(), change.deleted.iter()));
         (change, assumed)
     }
@@ -184,7 +186,9 @@ impl Cluster {
     /// the change. An autoscaler would remove the nodes of workloads that are left out.
     #[doc(hidden)]
     pub fn list_separable_manifests(&self, change: &Change) -> Option<&[Value]> {
-        let derivation = self.derivation.as_ref().filter(|_| self.spec["autoscaler"].is_null())?;
+        let is_scaled = !self.spec["autoscaler"].is_null()
+            || self.provisioning.has_karpenter && self.nodes.0.iter().any(|it| karpenter_pool(&it.labels).is_some());
+        let derivation = self.derivation.as_ref().filter(|_| !is_scaled)?;
         // A patch is only a part of a manifest, so what it demands is not known.
         let is_known = change.patches.is_empty() && self.scheduler.is_none();
         let has_room = is_known && derivation.has_room_to_spare(&change.list_written(), &self.spec);
@@ -217,19 +221,19 @@ impl Cluster {
         let derivation = whole.select(is_wanted, &change.list_written(), &mut spec);
         let (manifests, left_out) = (derivation.derived.manifests.clone(), self.saved.left_out.clone());
 
+        let undefined = list_node_pools(&self.saved).cloned().collect();
+
         Cluster {
-            saved: Arc::new(Saved { manifests, left_out, is_derived: true, ..Saved::default() }),
+            saved: Arc::new(Saved { manifests, undefined, left_out, is_derived: true, ..Saved::default() }),
             nodes: Nodes::of(&derivation.applied),
             derivation: Some(derivation),
             options: self.options.clone(),
             observed: OnceLock::new(),
             unknowns: OnceLock::new(),
-            autoscaler: self.autoscaler.clone(),
-            own_autoscaler: self.own_autoscaler.clone(),
+            provisioning: self.provisioning.clone(),
             spec,
             scheduler: self.scheduler.clone(),
             paths: self.paths.clone(),
-            karpenter: self.karpenter.clone(),
             policy: self.policy.clone(),
             rendering: self.rendering.clone(),
             written: Arc::default(),
@@ -245,21 +249,33 @@ impl Cluster {
 
     pub fn read(&self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
         let reader = ChangeReader { allows_missing_file: true, ..self.change_reader() };
-        let reading = Reading::of(words, self.objects(), &self.nodes, &reader)?;
+        let reading = Reading::of(words, self.objects(), (&self.nodes, &self.provisioning), &reader)?;
         Ok(reading.finish(words, |proposal| self.prepare(proposal)))
     }
 
     /// The same, and makes the cluster fit the manifests that the question applies.
     #[doc(hidden)]
     pub fn read_and_fit(&mut self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
-        let reading = Reading::of(words, self.objects(), &self.nodes, &self.change_reader())?;
-        Ok(reading.finish(words, |proposal| self.prepare_and_fit(proposal)))
+        let reading = Reading::of(words, self.objects(), (&self.nodes, &self.provisioning), &self.change_reader())?;
+        let mut asked = reading.finish(words, |proposal| self.prepare_and_fit(proposal));
+        // As a step of the question, that keeps its answer from being "safe".
+        let unread = self.list_unread_pools();
+        let is_of_unread = |node: &Node| unread.iter().any(|pool| node.pool() == Some(&pool.who.name));
+        let mut chosen = self.nodes.0.iter().filter(|node| asked.nodes.contains(&node.name));
+        if !unread.is_empty() && asked.purpose != Purpose::Other && chosen.any(is_of_unread) {
+            // The NodePool decides what would happen.
+            asked =
+                Question { text: asked.question.text, steps: text::SETTLE.to_owned(), ..Question::default() }.into();
+        }
+        asked.question.steps.insert_str(0, &judging::not_judged(unread));
+        Ok(asked)
     }
 
     /// What every answer about the cluster takes for granted, the most decisive first.
     pub fn assumed(&self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.derived().map(str::to_owned));
-        lines.extend(self.karpenter.iter().chain(self.observed.get().into_iter().flatten()).cloned());
+        lines.extend(self.derivation.iter().flat_map(|it| it.needs.iter().cloned()));
+        lines.extend(self.provisioning.assumed.iter().chain(self.observed.get().into_iter().flatten()).cloned());
         let start = format!("containers start as on a {} cluster", self.spec["profile"].as_str().unwrap_or("laptop"));
         if let Some(derivation) = &self.derivation {
             lines.extend(saved_cluster::unread(&self.saved));

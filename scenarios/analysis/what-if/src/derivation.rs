@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use import::Saved;
-use import::derive::{Derived, Options, Pools, has_room_to_spare};
+use import::derive::{Derived, Options, Pools, describe_needs, has_room_to_spare};
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
 use simulation::session::Overrides;
@@ -16,6 +16,8 @@ use crate::error::AnswerError;
 #[derive(Clone, Copy)]
 enum Source {
     Project,
+    /// The manifests of Nodes.
+    Files,
     /// With the number of nodes, if the user has chosen it.
     Manifests(Option<u64>),
 }
@@ -28,6 +30,8 @@ pub(crate) struct Derivation {
     /// The manifests and the nodes as the objects of a cluster, in which a question finds what it names.
     pub(crate) applied: Saved,
     pub(crate) line: String,
+    /// What answers depend on, if the nodes were made to fit.
+    pub(crate) needs: Vec<String>,
     /// The labels that nodes have only for the sake of a change: `disk=ssd`. A selector may be misspelt.
     pub(crate) new_labels: BTreeSet<String>,
 }
@@ -37,13 +41,17 @@ impl Derivation {
     pub(crate) fn new(saved: &Saved, options: &Options, spec: &mut Value) -> Result<Self, AnswerError> {
         let has_size = simulation::spec::SIZES.iter().any(|key| !spec[*key].is_null());
         let is_described = has_size || !spec["like"].is_null() || !spec["pools"].is_null() || spec["nodes"].is_array();
-        let source = if is_described { Source::Project } else { Source::Manifests(spec["nodes"].as_u64()) };
         spec["derive"] = true.into();
 
         let derived = Derived::of(saved, options);
+        let source = match spec["nodes"].as_u64() {
+            _ if is_described => Source::Project,
+            None if !derived.nodes.is_empty() => Source::Files,
+            count => Source::Manifests(count),
+        };
         let applied = Saved { objects: derived.manifests.clone(), ..Saved::default() };
-        let (line, new_labels) = Default::default();
-        let mut derivation = Derivation { derived, source, fitted_pools: None, applied, line, new_labels };
+        let (line, needs, new_labels) = Default::default();
+        let mut derivation = Derivation { derived, source, fitted_pools: None, applied, line, needs, new_labels };
         derivation.fit(&[], spec)?;
         Ok(derivation)
     }
@@ -62,11 +70,16 @@ impl Derivation {
             Source::Project => {
                 format!("the manifests were applied to new nodes, as wavetank.toml describes them{provided}")
             }
+            Source::Files => {
+                spec["nodes"] = self.derived.nodes.clone().into();
+                format!("the manifests were applied to new nodes, as their Node objects describe them{provided}")
+            }
             Source::Manifests(count) => {
-                let pools = Pools::of(manifests, change, count);
+                let pools = Pools::of(manifests, change, count, &self.derived.drivers);
                 spec["nodes"] = pools.nodes().into();
 
-                let before = (!manifests.is_empty() && !change.is_empty()).then(|| Pools::of(manifests, &[], count));
+                let before = (!manifests.is_empty() && !change.is_empty())
+                    .then(|| Pools::of(manifests, &[], count, &self.derived.drivers));
                 let nodes = match before.filter(|before| before.nodes() != pools.nodes()) {
                     Some(before) => {
                         self.new_labels = &labels(&pools) - &labels(&before);
@@ -74,6 +87,7 @@ impl Derivation {
                     }
                     None => format!(": {pools}"),
                 };
+                self.needs = if count.is_none() { describe_needs(manifests, change) } else { Vec::new() };
                 self.fitted_pools = count.is_none().then_some(pools);
                 format!(
                     "the cluster is derived from the manifests{nodes}{provided}; `[[cluster.pools]]` in \
@@ -103,7 +117,8 @@ impl Derivation {
         let nodes = described_nodes(spec).expect("all of these nodes were described before");
         let applied = Saved { objects: derived.manifests.iter().cloned().chain(nodes).collect(), ..Saved::default() };
         let (line, new_labels) = (self.line.clone(), self.new_labels.clone());
-        Derivation { derived, source: self.source, fitted_pools, applied, line, new_labels }
+        let needs = self.needs.clone();
+        Derivation { derived, source: self.source, fitted_pools, applied, line, needs, new_labels }
     }
 }
 
@@ -123,7 +138,9 @@ fn labels(pools: &Pools) -> BTreeSet<String> {
 
 /// The nodes that a map for `cluster` describes, as objects.
 fn described_nodes(spec: &Value) -> Result<Vec<Value>, AnswerError> {
-    let of_nodes = spec.as_object().into_iter().flatten().filter(|(key, _)| *key != "placement");
+    // These are about the nodes that this is to find.
+    let is_later = |key: &str| ["autoscaler", "karpenter", "placement"].contains(&key);
+    let of_nodes = spec.as_object().into_iter().flatten().filter(|(key, _)| !is_later(key));
     let spec = of_nodes.map(|(key, value)| (key.clone(), value.clone())).collect();
     let setup = simulation::spec::setup(&spec, &Overrides::default().context(&UserFiles::real()));
 

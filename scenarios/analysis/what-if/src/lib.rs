@@ -21,6 +21,7 @@ mod derivation;
 pub mod error;
 mod fork;
 mod judging;
+mod node_changes;
 pub mod nodes;
 pub mod patch;
 mod paths;

@@ -1,10 +1,14 @@
-//! What adds nodes for waiting pods: the cluster autoscaler, also as a stand-in for Karpenter and Fargate.
+//! What adds nodes for waiting pods: Karpenter, or the cluster autoscaler, which also stands in for Fargate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use import::Saved;
 use serde_json::{Value, json};
 use simulation::clouds;
+use simulation::spec::karpenter::list_node_pools;
+use verdict::coverage::Unjudged;
 use verdict::text::names;
+use wavetank_engine::autoscaler::karpenter::{InstanceType, NodePool};
 
 use crate::nodes::{Node, Nodes};
 
@@ -14,7 +18,7 @@ const STAND_IN_ADDS: usize = 1_000;
 /// What adds nodes for waiting pods.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Autoscaler {
-    /// The cluster autoscaler in place of Karpenter and Fargate, if the cluster has nodes of them; else nothing.
+    /// Karpenter and Fargate, if the files show them; else nothing.
     #[default]
     AsSaved,
     Off,
@@ -29,70 +33,138 @@ pub struct Group {
     pub max: u64,
 }
 
-/// The value of `autoscaler` in the map for `cluster`, and what is assumed about those that it stands in for.
-pub(crate) fn autoscaler(
-    wanted: &Autoscaler,
-    of_project: Option<&Value>,
-    nodes: &Nodes,
-) -> (Option<Value>, Option<String>) {
-    let provisioners = provisioners(nodes);
-    let approximated = "is approximated by the cluster autoscaler: it adds nodes like the saved ones after 1m, \
-                        chooses no other sizes, and knows no limits of its pools";
-
-    let (mut spec, assumed) = match (wanted, of_project) {
-        (Autoscaler::Groups(groups), _) => {
-            let groups: Vec<Value> = groups.iter().zip(1..).map(|(group, number)| group.spec(number, nodes)).collect();
-            (Some(json!({"groups": groups})), approximated.to_owned())
-        }
-        (Autoscaler::AsSaved, Some(spec)) if *spec == true => (Some(json!({})), approximated.to_owned()),
-        (Autoscaler::AsSaved, Some(spec)) if *spec != false => (Some(spec.clone()), approximated.to_owned()),
-        (Autoscaler::AsSaved, None) if provisioners.is_some() => {
-            (Some(stand_in(nodes)), format!("{approximated}; it removes none. `--autoscaler off` leaves it out"))
-        }
-        _ => (of_project.map(|_| false.into()), "adds no nodes".to_owned()),
-    };
-
-    // Unlike the cluster autoscaler, they do not halt when many nodes are not ready.
-    if let Some(Value::Object(keys)) = spec.as_mut().filter(|_| provisioners.is_some()) {
-        keys.entry("max_total_unready_percentage").or_insert(100.into());
-    }
-    (spec, provisioners.map(|who| format!("{who} {assumed}")))
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Provisioning {
+    wanted: Autoscaler,
+    /// The project's values of `autoscaler` and `karpenter`; `null` if it has none.
+    of_project: [Value; 2],
+    /// Those of the files.
+    pub pools: Vec<NodePool>,
+    /// The NodePools that cannot be read. An answer may depend on any of them.
+    pub unread: Vec<Unjudged>,
+    pub has_karpenter: bool,
+    pub assumed: Vec<String>,
 }
 
-/// Who starts nodes of this cluster on demand, as the subject of a sentence.
-fn provisioners(nodes: &Nodes) -> Option<String> {
-    let pools = nodes.0.iter().filter_map(|node| clouds::karpenter_pool(&node.labels));
-    let pools = names(pools.map(|(_, pool)| pool).collect::<BTreeSet<_>>());
-    let has_fargate = nodes.0.iter().any(|node| clouds::fargate(&node.labels).is_some());
-
-    if pools.is_empty() {
-        return has_fargate.then(|| "Fargate".to_owned());
+impl Provisioning {
+    /// `spec` has the project's keys for `cluster`.
+    pub fn new(wanted: Autoscaler, spec: &Value, saved: &Saved) -> Self {
+        let of_project = ["autoscaler", "karpenter"].map(|key| spec[key].clone());
+        let pools = list_node_pools(saved).filter_map(|manifest| NodePool::read(manifest).ok()).collect();
+        let unread = list_node_pools(saved).filter_map(describe_unread).collect();
+        Provisioning { wanted, of_project, pools, unread, ..Provisioning::default() }
     }
-    Some(format!("Karpenter (pools {pools}){}", if has_fargate { ", like Fargate," } else { "" }))
+
+    /// Sets `autoscaler` and `karpenter` in `spec`, for a cluster with these nodes.
+    pub fn choose(&mut self, nodes: &Nodes, spec: &mut Value) {
+        let of_nodes = nodes.0.iter().filter_map(|node| clouds::karpenter_pool(&node.labels));
+        let of_nodes = BTreeSet::from_iter(of_nodes.map(|(_, pool)| &**pool));
+        let has_fargate = nodes.0.iter().any(|node| clouds::fargate(&node.labels).is_some());
+        let [own_autoscaler, own_karpenter] = &self.of_project;
+
+        let is_as_saved = self.wanted == Autoscaler::AsSaved && own_autoscaler.is_null();
+        let mut autoscaler = match &self.wanted {
+            Autoscaler::Groups(groups) => {
+                json!({"groups": Vec::from_iter(groups.iter().zip(1..).map(|(group, number)| group.spec(number, nodes)))})
+            }
+            Autoscaler::AsSaved if is_as_saved && has_fargate => stand_in(nodes),
+            Autoscaler::AsSaved if *own_autoscaler == true => json!({}),
+            Autoscaler::AsSaved => own_autoscaler.clone(),
+            Autoscaler::Off => {
+                if own_autoscaler.is_null() {
+                    Value::Null
+                } else {
+                    false.into()
+                }
+            }
+        };
+        let is_shown = !of_nodes.is_empty() || !self.pools.is_empty() || !self.unread.is_empty();
+        self.has_karpenter = match own_karpenter {
+            Value::Null => is_shown && is_as_saved,
+            own => *own != false && self.wanted == Autoscaler::AsSaved,
+        };
+
+        let instead = match autoscaler.is_object() {
+            true => "is approximated by the cluster autoscaler: it adds nodes like the saved ones after 1m",
+            false => "adds no nodes",
+        };
+        self.assumed = match self.has_karpenter {
+            true => self.describe_karpenter(&of_nodes),
+            false if of_nodes.is_empty() => Vec::new(),
+            false => vec![format!("Karpenter (pools {}) {instead}", names(&of_nodes))],
+        };
+        self.assumed.extend(has_fargate.then(|| format!("Fargate {instead}")));
+
+        // Unlike the cluster autoscaler, neither of them halts when many nodes are not ready.
+        if let Some(keys) = autoscaler.as_object_mut().filter(|_| has_fargate || !of_nodes.is_empty()) {
+            keys.entry("max_total_unready_percentage").or_insert(100.into());
+        }
+        if !autoscaler.is_null() {
+            spec["autoscaler"] = autoscaler;
+        }
+        if self.has_karpenter {
+            // Its real prices and types differ, so it would move pods that no question is about.
+            let mut keys = own_karpenter.as_object().cloned().unwrap_or_else(serde_json::Map::new);
+            keys.entry("consolidation").or_insert(false.into());
+            spec["karpenter"] = keys.into();
+        } else if !own_karpenter.is_null() {
+            spec["karpenter"] = false.into();
+        }
+    }
+
+    fn describe_karpenter(&self, of_nodes: &BTreeSet<&str>) -> Vec<String> {
+        let read = BTreeSet::from_iter(self.pools.iter().map(|pool| &*pool.name));
+        let all = Some(names(of_nodes | &read)).filter(|all| !all.is_empty()).map(|all| format!(" (pools {all})"));
+        let mut lines = vec![format!(
+            "Karpenter{} starts the cheapest type that wavetank knows, and the node joins after 1m; `--autoscaler \
+             off` leaves it out",
+            String::from_iter(all)
+        )];
+        let types = InstanceType::list_bundled();
+        let unknown = self.pools.iter().filter(|pool| pool.is_on_aws).flat_map(|pool| pool.list_unknown_labels(&types));
+        let unknown = names(BTreeSet::from_iter(unknown));
+        if !unknown.is_empty() {
+            lines.push(format!(
+                "the built-in instance types lack {unknown}, and are taken to meet the requirements on that"
+            ));
+        }
+        let unread = BTreeSet::from_iter(self.unread.iter().map(|one| one.who.name.as_str()));
+        let missing = names(&(of_nodes - &read) - &unread);
+        if !missing.is_empty() && self.of_project[1]["pools"].is_null() {
+            lines.push(format!(
+                "without the NodePool of {missing}, new nodes have the types and zones of the saved ones, and no limit; \
+                 add `kubectl get nodepools -o yaml`"
+            ));
+        }
+        lines
+    }
 }
 
-/// A group for each pool and zone, as the nodes of a group must be alike.
+/// `None` if the manifest is no NodePool, or can be read.
+pub(crate) fn describe_unread(manifest: &Value) -> Option<Unjudged> {
+    let error = NodePool::is_manifest(manifest).then(|| NodePool::read(manifest))?.err()?;
+    let help = "correct it, or leave Karpenter out with `--autoscaler off`";
+    let mut inert = import::derive::Inert::new(manifest, &error.to_string(), help);
+    inert.has_pods = false;
+    Some(Unjudged::from(&inert))
+}
+
+/// A group for each zone, as the nodes of a group must be alike.
 fn stand_in(nodes: &Nodes) -> Value {
     let mut parts = BTreeMap::<String, &Node>::new();
     for node in &nodes.0 {
-        let Some(pool) = clouds::karpenter_pool(&node.labels).or(clouds::fargate(&node.labels)) else { continue };
+        let Some(pool) = clouds::fargate(&node.labels) else { continue };
         let labels = [pool].into_iter().chain(clouds::zone(&node.labels));
         let selector: Vec<String> = labels.map(|(label, value)| format!("{label}={value}")).collect();
         parts.insert(selector.join(","), node);
     }
 
     let max = nodes.0.len() + STAND_IN_ADDS;
-    let group = |((selector, node), number): ((String, &Node), usize)| {
-        let mut group = json!({"name": format!("karpenter-{number}"), "pool": selector, "min": 0, "max": max});
-        if clouds::fargate(&node.labels).is_some() {
-            // Its machine has the size of its only pod, up to this.
-            // Source: docs.aws.amazon.com/eks/latest/userguide/fargate-pod-configuration.html
-            group["node"] = json!({"cpu": "16", "memory": "120Gi", "pods": 1});
-            group["name"] = format!("fargate-{number}").into();
-        }
-        group
-    };
-    let groups: Vec<Value> = parts.into_iter().zip(1..).map(group).collect();
+    // A machine has the size of its only pod, up to this.
+    // Source: docs.aws.amazon.com/eks/latest/userguide/fargate-pod-configuration.html
+    let node = json!({"cpu": "16", "memory": "120Gi", "pods": 1});
+    let group = |(selector, number): (String, usize)| json!({"name": format!("fargate-{number}"), "pool": selector, "min": 0, "max": max, "node": node});
+    let groups: Vec<Value> = parts.into_keys().zip(1..).map(group).collect();
     json!({"groups": groups, "max_nodes_total": max, "scale_down_enabled": false})
 }
 

@@ -124,13 +124,14 @@ fn do_not_disrupt_blocks_until_the_grace_period_of_the_node_pool() {
     let folder = cluster(&[game, deployment("till", 1, "1")], &ON_WEST, &then);
     has(&ask(&folder, "upgrade west").0, Level::Blocked, "do-not-disrupt");
 
-    let budgets = json!([{"nodes": "50%"}, {"nodes": "0", "reasons": ["Empty"]}, {"nodes": "0", "schedule": "@daily"}]);
+    let nightly = json!({"nodes": "0", "schedule": "0 3 * * *", "duration": "10m"});
+    let budgets = json!([{"nodes": "50%"}, {"nodes": "0", "reasons": ["Empty"]}, nightly]);
     let spec = json!({"template": {"spec": {"terminationGracePeriod": "5m"}}, "disruption": {"budgets": budgets}});
     let mut pool = object("karpenter.sh/v1", "NodePool", "usual", spec);
     pool["metadata"]["uid"] = "11111111-2222-3333-4444-555555555555".into();
     add_to_saved(&folder, pool);
 
-    assert!(assumed(&folder, "upgrade").contains("2 nodes at a time"));
+    assert!(assumed(&folder, "upgrade --on-timeout force").contains("2 nodes at a time"));
     has(&ask(&folder, "upgrade west").0, Level::Outage, "after 5m0s, as it has the annotation");
     has(&ask(&folder, "upgrade east").0, Level::Blocked, "do-not-disrupt");
 }

@@ -10,6 +10,8 @@ pub mod demand;
 pub mod drain;
 pub mod etcd;
 pub mod images;
+#[doc(hidden)]
+pub mod karpenter;
 pub mod keys;
 pub mod kubelet;
 pub(crate) mod like;
@@ -18,6 +20,7 @@ pub mod manifests;
 pub mod metric;
 pub mod network;
 pub mod periods;
+mod storage;
 mod timing_fields;
 pub mod traffic;
 pub mod webhooks;
@@ -104,12 +107,15 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     let mut described = manifests::nodes_of_pools(map)?.or_else(|| map.get("nodes").cloned());
     let size = Map::from_iter(SIZES.iter().filter_map(|key| Some((key.to_string(), map.get(*key)?.clone()))));
     let derives = flag(map, "derive")?;
-    let (from, manifests) = match saved(map, context)? {
+    let files = saved(map, context)?;
+    let (from, manifests) = match files.clone() {
         Some((saved, _)) if saved.objects.is_empty() && derives => {
-            let derive = || Derived::of(&saved, &options).manifests;
-            let manifests = if saved.is_derived { saved.manifests.clone() } else { derive() };
+            let derived = (!saved.is_derived).then(|| Derived::of(&saved, &options));
+            let (manifests, written) =
+                derived.map_or_else(|| (saved.manifests.clone(), Vec::new()), |it| (it.manifests, it.nodes));
             if setup.like.is_none() && size.is_empty() {
-                described.get_or_insert_with(|| Pools::of(&manifests, &[], None).nodes().into());
+                let fit = || Pools::of(&manifests, &[], None, &options.drivers).nodes();
+                described.get_or_insert_with(|| if written.is_empty() { fit() } else { written }.into());
             }
             (None, manifests)
         }
@@ -173,6 +179,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     if let Some(storage) = map.get("storage") {
         self::storage(storage, &mut setup)?;
     }
+    setup.storage_drivers.clone_from(&options.drivers);
     control_plane::control_plane(map, context, &mut setup)?;
     setup.metrics_server = demand::metrics_server(map.get("metrics_server"))?;
     setup.installs_metrics_server = map.get("metrics_server").is_none_or(|value| value["installed"] != false);
@@ -206,6 +213,8 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     }
     control_plane::first_node(map.get("control_plane"), &mut setup)?;
     autoscaler::join(map.get("autoscaler"), &mut setup)?;
+    let files = files.as_ref().map(|(saved, _)| &**saved);
+    karpenter::join(map.get("karpenter"), files, &mut setup).map_err(|error| error.to_string())?;
     if let Some(count) = setup.network.node_ranges.filter(|count| (*count as usize) < setup.nodes.len()) {
         return Err(format!("`node_ranges` is {count}, but the cluster starts with {} nodes", setup.nodes.len()));
     }

@@ -190,7 +190,7 @@ fn of_failures(check: &Check) -> String {
             named.extend(worst.iter().map(|entry| &entry.who));
             let count = counted(BTreeSet::from_iter(worst.iter().map(|entry| &entry.who)).len(), "workload");
             let example = worst.first().map(|entry| format!(", such as {} ({})", entry.who, entry.meaning));
-            let behind = format!("{count} without a known route from users{}", example.unwrap_or_default());
+            let behind = format!("{count} without a known route from users{}", String::from_iter(example));
             format!("{level} for {behind}. {}.", capitalized(&describe(first)))
         }
         None if controllers > 0 => {

@@ -29,6 +29,16 @@ pub struct Asked {
     /// Whether it applies or deletes objects. The cluster settles first: what was under way is no effect of the change.
     #[doc(hidden)]
     pub is_change: bool,
+    pub(crate) purpose: Purpose,
+}
+
+/// What the answer says about the nodes of a question.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Upgrade,
+    Consolidation,
+    #[default]
+    Other,
 }
 
 impl Asked {

@@ -1,17 +1,19 @@
-//! Questions about nodes: they are drained, lost, interrupted, added, removed or replaced.
+//! Questions about nodes: they are drained, lost, interrupted, consolidated, added, removed or replaced.
 
 use std::collections::BTreeMap;
 
 use simulation::clouds::{self, INSTANCE_TYPE};
 use simulation::duration::{self, Nanos};
 use verdict::text::{host, names};
+use wavetank_engine::autoscaler::karpenter::Mark;
 use wavetank_engine::objects::labels::value_errors;
 use wavetank_engine::objects::quantity::Quantity;
 
-use super::asked::{Asked, Question};
+use super::asked::{Asked, Purpose, Question};
 use super::words::Options;
 use crate::error::QuestionError;
 use crate::nodes::{Node, Nodes};
+use crate::provisioning::Provisioning;
 use crate::text::{JOIN, SETTLE, array, literal};
 
 /// More new nodes are taken for a typing error.
@@ -22,7 +24,7 @@ const MAX_TIME: Nanos = 720 * 3_600_000_000_000;
 const LOSS: &str = "10m";
 /// Time from the end of a spot machine until its replacement joins.
 const REPLACEMENT: &str = "1m";
-/// The same from the notice, at which Karpenter starts it. The nodes of its stand-in have joined by then.
+/// The same from the notice, for a node of Karpenter if that is left out.
 const EARLY_REPLACEMENT: &str = "90s";
 
 const DRAINED: &str = "a drain also evicts pods without a controller, and gives up after 10 minutes without progress";
@@ -44,7 +46,7 @@ pub(super) fn asked(places: &[&str], nodes: &[&Node], steps: &str, mut assumed: 
         question: Question { steps, assumed, ..Question::default() },
         nodes,
         zones: zones.map(Into::into).collect(),
-        is_change: false,
+        ..Asked::default()
     }
 }
 
@@ -122,7 +124,31 @@ let replace = || {
 };
 "#;
 
-pub(super) fn interrupt(all: &Nodes, places: &[&str], options: &mut Options<'_>) -> Result<Asked, QuestionError> {
+pub(super) fn consolidate(provisioning: &Provisioning, all: &Nodes, places: &[&str]) -> Result<Asked, QuestionError> {
+    let mut nodes = all.select(if places.is_empty() { &["all"] } else { places })?;
+    nodes.retain(|node| clouds::karpenter_pool(&node.labels).is_some());
+    let refuse = |why: &str| Err(QuestionError::value("consolidate", why));
+    if nodes.is_empty() {
+        return refuse(
+            "none of these nodes has the label karpenter.sh/nodepool; ask about a saved cluster, or give the label to \
+             `[[cluster.pools]]` in wavetank.toml",
+        );
+    }
+    if !provisioning.has_karpenter {
+        return refuse("Karpenter is left out by `--autoscaler`, or by `[cluster]` in wavetank.toml");
+    }
+    let prices =
+        "prices are those of AWS in us-east-1, and a spot node costs 40% of that; yours may choose other types";
+    let asked = asked(places, &nodes, "consolidate_nodes(nodes);\n", vec![prices.to_owned()]);
+    Ok(Asked { zones: Vec::new(), purpose: Purpose::Consolidation, ..asked })
+}
+
+pub(super) fn interrupt(
+    provisioning: &Provisioning,
+    all: &Nodes,
+    places: &[&str],
+    options: &mut Options<'_>,
+) -> Result<Asked, QuestionError> {
     let nodes = all.select(places)?;
     let spot = nodes.iter().find_map(|node| clouds::spot(&node.labels));
     let spot = spot.or_else(|| nodes.iter().find_map(|node| clouds::spot_of_cloud(&node.labels)));
@@ -134,21 +160,31 @@ pub(super) fn interrupt(all: &Nodes, places: &[&str], options: &mut Options<'_>)
     };
 
     let is_of_karpenter = nodes.iter().all(|node| clouds::karpenter_pool(&node.labels).is_some());
-    let (course, joining) = if is_of_karpenter {
+    let (course, joining) = if is_of_karpenter && provisioning.has_karpenter {
+        let mark = format!("--overwrite {}={}", Mark::LABEL, Mark::Interrupted.value());
+        let notice = format!("for node in nodes {{\n    kubectl(`label node ${{node}} {mark}`);\n}}\n");
+        (notice + INTERRUPTION, "Karpenter starts nodes for their pods at the notice".to_owned())
+    } else if is_of_karpenter {
         let plan = format!("at(\"+\" + setting(\"replacement\", \"{EARLY_REPLACEMENT}\"), replace);\n");
-        (plan + INTERRUPTION, format!("within {EARLY_REPLACEMENT} of the notice"))
+        (
+            format!("{REPLACE}{plan}{INTERRUPTION}"),
+            format!("others like them join within {EARLY_REPLACEMENT} of the notice"),
+        )
     } else {
         let wait = format!("run_for(setting(\"replacement\", \"{REPLACEMENT}\"));\n");
-        (format!("{INTERRUPTION}{wait}replace.call();\n"), format!("{REPLACEMENT} after that"))
+        (
+            format!("{REPLACE}{INTERRUPTION}{wait}replace.call();\n"),
+            format!("others like them join {REPLACEMENT} after that"),
+        )
     };
 
     let steps = format!(
-        "let notice = setting(\"notice\", {});\nlet flags = {};\nlet prefix = {};\n{REPLACE}{course}",
+        "let notice = setting(\"notice\", {});\nlet flags = {};\nlet prefix = {};\n{course}",
         literal(checked_time("--notice", notice)?),
         literal(flags),
         literal(&all.prefix("new"))
     );
-    let assumed = format!("{method}; the machines are off {notice} later, and others like them join {joining}");
+    let assumed = format!("{method}; the machines are off {notice} later, and {joining}");
     Ok(asked(places, &nodes, &steps, replacing(&nodes, vec![assumed])))
 }
 

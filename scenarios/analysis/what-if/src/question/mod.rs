@@ -15,11 +15,13 @@ use change::{Change, Proposal, Side};
 use import::Saved;
 use simulation::saved_cluster::Prepared;
 
+pub(crate) use self::asked::Purpose;
 pub use self::asked::{Asked, Question};
 use self::changes::{ChangeQuestion, ChangeReader};
 use self::words::Options;
 use crate::error::QuestionError;
 use crate::nodes::Nodes;
+use crate::provisioning::{Autoscaler, Provisioning};
 
 /// The questions, for messages and help.
 pub const EXAMPLES: &str = "\
@@ -27,6 +29,7 @@ drain POOL                          move the pods of nodes elsewhere
 lose POOL for 10m                   nodes or a zone without power
 upgrade POOL                        as its cloud does, or by reboots
 upgrade POOL --max-surge 25%        replace nodes in turn by new ones
+consolidate POOL                    which nodes would Karpenter remove?
 interrupt POOL                      the cloud takes spot machines away
 add 3 like worker-1                 more nodes
 remove POOL                         drain nodes and delete them
@@ -38,8 +41,21 @@ fit pod.yaml                        is there room for these pods?
 trial rollout                       also mass-drain, crowding, references";
 
 /// The first words of the questions.
-pub const VERBS: [&str; 12] =
-    ["drain", "lose", "upgrade", "interrupt", "add", "remove", "replace", "scale", "apply", "delete", "fit", "trial"];
+pub const VERBS: [&str; 13] = [
+    "drain",
+    "lose",
+    "upgrade",
+    "consolidate",
+    "interrupt",
+    "add",
+    "remove",
+    "replace",
+    "scale",
+    "apply",
+    "delete",
+    "fit",
+    "trial",
+];
 
 /// A question whose words were read.
 pub(crate) enum Reading {
@@ -52,7 +68,7 @@ impl Reading {
     pub fn of(
         words: &[impl AsRef<str>],
         saved: &Saved,
-        nodes: &Nodes,
+        (nodes, provisioning): (&Nodes, &Provisioning),
         reader: &ChangeReader,
     ) -> Result<Reading, QuestionError> {
         let all: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
@@ -70,7 +86,7 @@ impl Reading {
         };
         let reading = match change {
             Some(question) => Reading::Change(Box::new(question)),
-            None => Reading::Asked(read_other(&plain, saved, nodes, options)?.ok_or_else(unknown)?),
+            None => Reading::Asked(read_other(&plain, saved, nodes, provisioning, options)?.ok_or_else(unknown)?),
         };
         if let Some(option) = options.left() {
             return Err(QuestionError::OtherOption { option: option.to_owned(), verb: plain[0].to_owned() });
@@ -95,7 +111,8 @@ impl Asked {
         let options = import::derive::Options::default();
         let mut prepare = |base: &[_], change: &[_]| Prepared::of(saved, None, &options, base, change);
         let reader = ChangeReader { allows_missing_file: true, ..ChangeReader::default() };
-        let reading = Reading::of(words, saved, nodes, &reader)?;
+        let provisioning = Provisioning::new(Autoscaler::Off, &serde_json::Value::Null, saved);
+        let reading = Reading::of(words, saved, (nodes, &provisioning), &reader)?;
         Ok(reading.finish(words, |proposal| proposal.prepare(&Side::default, &mut prepare)))
     }
 }
@@ -105,6 +122,7 @@ fn read_other(
     plain: &[&str],
     saved: &Saved,
     nodes: &Nodes,
+    provisioning: &Provisioning,
     options: &mut Options<'_>,
 ) -> Result<Option<Asked>, QuestionError> {
     Ok(Some(match plain {
@@ -112,10 +130,11 @@ fn read_other(
         ["remove", places @ ..] if !places.is_empty() => machines::remove(nodes, places)?,
         ["lose", places @ .., "for", time] if !places.is_empty() => machines::lose(nodes, places, Some(time))?,
         ["lose", places @ ..] if !places.is_empty() => machines::lose(nodes, places, None)?,
-        ["upgrade"] => upgrade::upgrade(saved, nodes, &["workers"], options)?,
-        ["upgrade", places @ ..] => upgrade::upgrade(saved, nodes, places, options)?,
-        ["interrupt"] => machines::interrupt(nodes, &["spot"], options)?,
-        ["interrupt", places @ ..] => machines::interrupt(nodes, places, options)?,
+        ["upgrade"] => upgrade::upgrade(provisioning, nodes, &["workers"], options)?,
+        ["upgrade", places @ ..] => upgrade::upgrade(provisioning, nodes, places, options)?,
+        ["consolidate", places @ ..] => machines::consolidate(provisioning, nodes, places)?,
+        ["interrupt"] => machines::interrupt(provisioning, nodes, &["spot"], options)?,
+        ["interrupt", places @ ..] => machines::interrupt(provisioning, nodes, places, options)?,
         ["add", count, "like", place] => machines::add(nodes, count, place, options)?,
         ["replace", places @ .., "with", count] if !places.is_empty() => {
             machines::replace(nodes, places, Some(count), options)?

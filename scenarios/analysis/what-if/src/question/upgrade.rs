@@ -1,21 +1,23 @@
-//! The question `upgrade`: each pool goes by the row of its cloud, then by its NodePool, then by the options.
+//! The question `upgrade`: Karpenter replaces its own nodes, and each other pool goes by the row of its cloud.
 //!
-//! The result is a list of pools as data, which the one loop of `upgrade.rhai.in` carries out.
+//! The result is a list of pools as data, which the one loop of `upgrade.rhai.in` carries out. Options are settings of
+//! that loop, so with any of them, it takes Karpenter's pools too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use import::Saved;
 use serde_json::{Value, json};
 use simulation::clouds::upgrades::{IN_PLACE, KARPENTER, OnTimeout, Order, UPGRADES, Upgrade};
 use simulation::number::counted;
 use simulation::{clouds, duration};
 use verdict::text::names;
+use wavetank_engine::autoscaler::karpenter::{Cause, NodePool};
 
-use super::asked::Asked;
+use super::asked::{Asked, Purpose};
 use super::machines::{asked, checked_time, replacing};
 use super::words::Options;
 use crate::error::QuestionError;
 use crate::nodes::{Node, Nodes, share};
+use crate::provisioning::Provisioning;
 use crate::text::{array, in_rhai, literal};
 
 const STEPS: &str = include_str!("upgrade.rhai.in");
@@ -36,41 +38,63 @@ struct Pool<'a> {
     nodes: Vec<&'a Node>,
     surge: usize,
     unavailable: usize,
-    drain_timeout: Option<&'a str>,
+    drain_timeout: Option<String>,
     on_timeout: OnTimeout,
-    /// What is assumed about its NodePool.
-    remark: Option<&'static str>,
 }
 
 pub(super) fn upgrade(
-    saved: &Saved,
+    provisioning: &Provisioning,
     all: &Nodes,
     places: &[&str],
     options: &mut Options<'_>,
 ) -> Result<Asked, QuestionError> {
     let nodes = all.select(places)?;
     let overrides = Overrides::take(options)?;
-    let mut pools = pools(&nodes, overrides.cloud);
+    let is_drifted = |node: &&Node| {
+        provisioning.has_karpenter && overrides.leave_karpenter_alone() && clouds::upgrade(&node.labels) == KARPENTER
+    };
+    let (drifted, others): (Vec<&Node>, Vec<&Node>) = nodes.iter().copied().partition(is_drifted);
+    let mut pools = pools(&others, overrides.cloud);
     for pool in &mut pools {
         pool.surge = share(pool.row.surge, pool.nodes.len()).expect("a row has a number or a part");
-        if pool.row == KARPENTER {
-            pool.read_node_pool(saved);
-        }
+        let own = provisioning.pools.iter().find(|own| pool.row == KARPENTER && Some(&*own.name) == pool.name);
+        own.into_iter().for_each(|own| pool.follow(own));
         pool.apply(&overrides)?;
     }
 
     let data: String = pools.iter().map(|pool| format!("    {},\n", in_rhai(&pool.data()))).collect();
     let cordoned: Vec<&String> = nodes.iter().filter(|node| node.is_cordoned).map(|node| &node.name).collect();
     let prefix = literal(&all.prefix("new"));
-    let steps =
-        format!("let pools = [\n{data}];\nlet cordoned = {};\nlet prefix = {prefix};\n{STEPS}", array(&cordoned));
+    let (mut steps, mut assumed) = (String::new(), assumed(&pools));
+    if !pools.is_empty() {
+        steps =
+            format!("let pools = [\n{data}];\nlet cordoned = {};\nlet prefix = {prefix};\n{STEPS}", array(&cordoned));
+    }
+    if !drifted.is_empty() {
+        steps.push_str(&format!(
+            "drift_nodes(shuffled({}));\n",
+            array(&Vec::from_iter(drifted.iter().map(|node| &node.name)))
+        ));
+        let pools =
+            names(BTreeSet::from_iter(drifted.iter().filter_map(|node| Some(format!("pool/{}", node.pool()?)))));
+        assumed.push(format!(
+            "Karpenter ({pools}): all nodes drift at once, and it replaces them within its budgets; the question ends \
+             after 10m without progress, unless it waits for a schedule or a time limit"
+        ));
+    }
 
     let surged: Vec<&Node> = pools.iter().filter(|pool| pool.surge > 0).flat_map(|pool| pool.nodes.clone()).collect();
     // New machines stand in the zones of the old ones, so no zone goes away.
-    Ok(Asked { zones: Vec::new(), ..asked(places, &nodes, &steps, replacing(&surged, assumed(&pools))) })
+    let asked = asked(places, &nodes, &steps, replacing(&surged, assumed));
+    Ok(Asked { zones: Vec::new(), purpose: Purpose::Upgrade, ..asked })
 }
 
 impl<'a> Overrides<'a> {
+    fn leave_karpenter_alone(&self) -> bool {
+        let has_none = self.surge.or(self.unavailable).or(self.drain_timeout).is_none() && self.on_timeout.is_none();
+        has_none && self.cloud.is_none_or(|row| row == KARPENTER)
+    }
+
     fn take(options: &mut Options<'a>) -> Result<Self, QuestionError> {
         let cloud = |name: &str| {
             let known = UPGRADES.map(|row| row.name).join(", ");
@@ -109,9 +133,8 @@ fn pools<'a>(nodes: &[&'a Node], cloud: Option<Upgrade>) -> Vec<Pool<'a>> {
                 nodes: vec![node],
                 surge: 0,
                 unavailable: 0,
-                drain_timeout: row.drain_timeout,
+                drain_timeout: row.drain_timeout.map(str::to_owned),
                 on_timeout: row.on_timeout,
-                remark: None,
             }),
         }
     }
@@ -138,36 +161,12 @@ fn assumed(pools: &[Pool<'_>]) -> Vec<String> {
 
 impl<'a> Pool<'a> {
     /// Takes the budgets and the `terminationGracePeriod` of Karpenter's NodePool.
-    fn read_node_pool(&mut self, saved: &'a Saved) {
-        let is_own = |object: &&Value| {
-            object["kind"] == "NodePool"
-                && object["apiVersion"].as_str().is_some_and(|version| version.starts_with("karpenter.sh/"))
-                && object["metadata"]["name"].as_str() == self.name
-        };
-        let Some(object) = saved.objects.iter().chain(&saved.manifests).chain(&saved.undefined).find(is_own) else {
-            self.remark = Some("the NodePool was not saved (`kubectl get nodepools -o yaml`)");
-            return;
-        };
-
-        let grace = object["spec"]["template"]["spec"]["terminationGracePeriod"].as_str();
-        if let Some(grace) = grace.filter(|text| duration::parse(text).is_ok()) {
-            self.drain_timeout = Some(grace);
+    fn follow(&mut self, pool: &NodePool) {
+        if let Some(grace) = pool.grace {
+            self.drain_timeout = Some(duration::text(grace.as_nanos()));
             self.on_timeout = OnTimeout::Force;
         }
-
-        let Some(budgets) = object["spec"]["disruption"]["budgets"].as_array() else { return };
-        // The upgrade may fall outside of any schedule.
-        let applies = |budget: &&Value| {
-            let is_for_drift = budget["reasons"].as_array().is_none_or(|all| all.iter().any(|it| it == "Drifted"));
-            is_for_drift && budget["schedule"].is_null()
-        };
-        let size = self.nodes.len();
-        let limits = budgets.iter().filter(applies).filter_map(|budget| share(budget["nodes"].as_str()?, size));
-        let limit = limits.min().unwrap_or(size);
-        if limit == 0 {
-            self.remark = Some("the NodePool's budget of 0 nodes is raised to 1, or none would be replaced");
-        }
-        self.surge = limit.clamp(1, size);
+        self.surge = pool.count_allowed(Cause::Drifted, self.nodes.len(), None).0.clamp(1, self.nodes.len());
     }
 
     fn apply(&mut self, overrides: &Overrides<'a>) -> Result<(), QuestionError> {
@@ -189,7 +188,7 @@ impl<'a> Pool<'a> {
             return Err(QuestionError::value("--max-unavailable 0", "it is at least 1, unless there is a --max-surge"));
         }
 
-        self.drain_timeout = overrides.drain_timeout.or(self.drain_timeout);
+        self.drain_timeout = overrides.drain_timeout.map(str::to_owned).or(self.drain_timeout.take());
         self.on_timeout = overrides.on_timeout.unwrap_or(self.on_timeout);
         Ok(())
     }
@@ -211,8 +210,8 @@ impl<'a> Pool<'a> {
         };
 
         let mut drain = json!({"force": self.on_timeout == OnTimeout::Force});
-        if let Some(timeout) = self.drain_timeout {
-            drain["timeout"] = timeout.into();
+        if let Some(timeout) = &self.drain_timeout {
+            drain["timeout"] = timeout.as_str().into();
         }
         if let Some(annotation) = self.row.protected_by {
             drain["protected_by"] = annotation.into();
@@ -241,7 +240,7 @@ impl<'a> Pool<'a> {
             parts.push("a rebooted node is back 3m after its drain".to_owned());
         }
 
-        let drain = match self.drain_timeout {
+        let drain = match &self.drain_timeout {
             Some(timeout) => format!("takes more than {timeout}"),
             None => "makes no progress for 10m".to_owned(),
         };
@@ -251,7 +250,6 @@ impl<'a> Pool<'a> {
             OnTimeout::Force => "the pods are deleted",
         };
         parts.push(format!("if a drain {drain}, {result}"));
-        parts.extend(self.remark.map(str::to_owned));
         parts.join("; ")
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::expansion::{Custom, Expansion, is_deployed_hook};
 use super::manifest::{Id, id, is_custom, listed, qualified, template};
-use super::{Derived, Inert, Options, detach, missing, pull_local_images, saved_pods, stage, take_node_edits};
+use super::{Derived, Inert, Options, detach, missing, pull_local_images, saved_pods, stage, take_nodes};
 use crate::Saved;
 use crate::definitions::define_routing;
 use crate::value::{kind, list, map, put};
@@ -62,7 +62,7 @@ impl Prepared {
             pull_local_images(&mut prepared.change);
         }
         if let Some(derived) = derived {
-            let [old_nodes, new_nodes] = [&mut prepared.base, &mut prepared.change].map(take_node_edits);
+            let [old_nodes, new_nodes] = [&mut prepared.base, &mut prepared.change].map(take_nodes);
             let changed =
                 old_nodes.iter().chain(&new_nodes).filter(|it| old_nodes.contains(it) != new_nodes.contains(it));
             let describe = |node| Inert::new(node, "the derived cluster has other nodes", "check a saved cluster");

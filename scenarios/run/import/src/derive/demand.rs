@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use manifests::names;
+use objects::drivers::{Reach, Reaches};
 use objects::effective::Side;
 use objects::labels::{HOSTNAME, ZONE, ZONE_BETA};
 use objects::quantity::Quantity;
 use serde_json::Value;
 
-use super::manifest::{Id, id, template};
-use crate::value::{kind, list, map, text};
+use super::manifest::{Id, id, qualified, template};
+use super::missing::{IS_DEFAULT, find_reach_of_class};
+use crate::value::{annotation, kind, list, map, text};
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 /// A spread over nodes gets a node for each pod only up to this number.
@@ -30,7 +32,10 @@ pub(super) struct Rule {
 
 /// The demand of one workload, or of a volume that only some nodes reach.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Demand {
+pub(super) struct Demand<'a> {
+    /// Of a workload: `deployment/web`
+    pub(super) name: String,
+    pub(super) template: Option<&'a Value>,
     /// Without those on zones and names of nodes.
     pub(super) rules: Vec<Rule>,
     pub(super) zones: Vec<String>,
@@ -44,6 +49,10 @@ pub(super) struct Demand {
     pub(super) requests: Amounts,
     /// Number of pods, with its own, that need a node each.
     pub(super) apart: u64,
+    /// The same without those that are only spread.
+    pub(super) alone: u64,
+    /// Whether a rollout must start a pod before it may stop one.
+    pub(super) must_surge: bool,
     /// Whether a pod can be replaced only in its own zone.
     pub(super) stays_in_zone: bool,
     /// Whether all its pods may have to share one node.
@@ -111,17 +120,17 @@ struct Workload<'a> {
 }
 
 /// The demands of `manifests`, and with a `change` also those after it.
-pub(super) fn list_sides(manifests: &[Value], change: &[&Value]) -> Vec<Vec<Demand>> {
-    let mut sides = vec![list_demands(&Vec::from_iter(manifests))];
+pub(super) fn list_sides<'a>(manifests: &'a [Value], change: &[&'a Value], drivers: &Reaches) -> Vec<Vec<Demand<'a>>> {
+    let mut sides = vec![list_demands(&Vec::from_iter(manifests), drivers)];
     if !change.is_empty() {
         let after: BTreeMap<Id<'_>, &Value> =
             manifests.iter().chain(change.iter().copied()).map(|it| (id(it), it)).collect();
-        sides.push(list_demands(&Vec::from_iter(after.into_values())));
+        sides.push(list_demands(&Vec::from_iter(after.into_values()), drivers));
     }
     sides
 }
 
-fn list_demands(manifests: &[&Value]) -> Vec<Demand> {
+fn list_demands<'a>(manifests: &[&'a Value], drivers: &Reaches) -> Vec<Demand<'a>> {
     let of_kind = |wanted: &'static str| manifests.iter().copied().filter(move |it| kind(it) == wanted);
     let mut minimums: BTreeMap<Id<'_>, u64> = BTreeMap::new();
     for scaler in of_kind("HorizontalPodAutoscaler") {
@@ -140,8 +149,15 @@ fn list_demands(manifests: &[&Value]) -> Vec<Demand> {
 
     let defaults = default_requests(of_kind("LimitRange"));
     let mut all = Vec::new();
+    let storage = ZonalStorage::of(manifests, drivers);
     for workloads in namespaces.values() {
-        all.extend(workloads.iter().map(|workload| Demand::of(workload, workloads, &defaults)));
+        for workload in workloads {
+            let mut demand = Demand::of(workload, workloads, &defaults);
+            if storage.ties(workload) {
+                (demand.stays_in_zone, demand.is_tied) = (true, true);
+            }
+            all.push(demand);
+        }
     }
 
     let of_volumes = of_kind("PersistentVolume").map(|it| &it["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"]);
@@ -151,6 +167,52 @@ fn list_demands(manifests: &[&Value]) -> Vec<Demand> {
     let others = of_storage.map(|expressions| Rule::all(&Value::Null, expressions)).chain(of_runtimes);
     all.extend(others.filter(|rules| !rules.is_empty()).map(Demand::of_rules));
     all
+}
+
+/// The classes whose volumes stay in a zone, and the claims of those classes.
+struct ZonalStorage<'a> {
+    /// `None` stands for the default class.
+    classes: BTreeSet<Option<&'a str>>,
+    claims: BTreeSet<Id<'a>>,
+}
+
+impl<'a> ZonalStorage<'a> {
+    fn of(manifests: &[&'a Value], drivers: &Reaches) -> Self {
+        let is_zonal = |it: &&&Value| matches!(find_reach_of_class(it, drivers), Some(Reach::Zone | Reach::TwoZones));
+        let mut storage = ZonalStorage { classes: BTreeSet::new(), claims: BTreeSet::new() };
+        for class in manifests.iter().filter(is_zonal) {
+            storage.classes.insert(Some(id(class).2));
+            storage.classes.extend((annotation(class, IS_DEFAULT) == "true").then_some(None));
+        }
+        let claims = manifests.iter().filter(|it| kind(it) == "PersistentVolumeClaim" && storage.has_class_of(it));
+        storage.claims = claims.map(|it| id(it)).collect();
+        storage
+    }
+
+    fn has_class_of(&self, claim: &Value) -> bool {
+        self.classes.contains(&claim["spec"]["storageClassName"].as_str())
+    }
+
+    fn ties(&self, workload: &Workload<'_>) -> bool {
+        let volumes = list(&workload.template["spec"]["volumes"]).iter();
+        let mut names = volumes.filter_map(|it| it["persistentVolumeClaim"]["claimName"].as_str());
+        list(&workload.object["spec"]["volumeClaimTemplates"]).iter().any(|claim| self.has_class_of(claim))
+            || names.any(|name| self.claims.contains(&("PersistentVolumeClaim", id(workload.object).1, name)))
+    }
+}
+
+/// Whether the `maxUnavailable` of a Deployment, which is rounded down, is 0.
+fn must_surge(workload: &Workload<'_>) -> bool {
+    let strategy = &workload.object["spec"]["strategy"];
+    let written = &strategy["rollingUpdate"]["maxUnavailable"];
+    let percentage = written.as_str().and_then(|it| it.strip_suffix('%')?.parse::<u8>().ok()).unwrap_or(25);
+    let unavailable = written.as_u64().unwrap_or(workload.pods * u64::from(percentage) / 100);
+    let surge = &strategy["rollingUpdate"]["maxSurge"];
+    kind(workload.object) == "Deployment"
+        && strategy["type"] != "Recreate"
+        && unavailable == 0
+        && surge != 0
+        && surge != "0%"
 }
 
 /// The largest requests that a LimitRange gives a container.
@@ -168,7 +230,7 @@ fn default_requests<'a>(ranges: impl Iterator<Item = &'a Value>) -> Amounts {
     amounts
 }
 
-impl Demand {
+impl<'a> Demand<'a> {
     /// Its pods during a rollout with a Deployment's default surge.
     pub(super) fn count_surging_pods(&self) -> u64 {
         self.pods + self.pods.div_ceil(4)
@@ -190,7 +252,7 @@ impl Demand {
         demand
     }
 
-    fn of(workload: &Workload<'_>, neighbours: &[Workload<'_>], defaults: &Amounts) -> Self {
+    fn of(workload: &Workload<'a>, neighbours: &[Workload<'_>], defaults: &Amounts) -> Self {
         let spec = &workload.template["spec"];
         let term = &spec["affinity"]["nodeAffinity"][REQUIRED]["nodeSelectorTerms"][0];
         let mut demand = Demand::of_rules(Rule::all(&spec["nodeSelector"], &term["matchExpressions"]));
@@ -199,7 +261,9 @@ impl Demand {
         let keyed = |toleration: &Value| Some((toleration["key"].to_string(), own_taint(toleration, &demand.rules)?));
         let taints: BTreeMap<String, String> = list(&spec["tolerations"]).iter().rev().filter_map(keyed).collect();
         demand.taints = taints.into_values().collect();
+        (demand.name, demand.template) = (qualified(workload.object), Some(workload.template));
         demand.pods = workload.pods;
+        demand.must_surge = must_surge(workload);
         demand.is_daemon = kind(workload.object) == "DaemonSet";
         demand.requests = requests(spec, defaults);
 
@@ -219,7 +283,8 @@ impl Demand {
         let for_ports = has_host_port.then_some(workload.pods);
         let for_spread = spread().find(is_by_node).map(|_| workload.pods.min(MAX_SPREAD));
         let for_affinity = avoided(workload, apart.iter().filter(is_by_node), neighbours);
-        demand.apart = for_affinity.max(for_ports.max(for_spread).unwrap_or(0));
+        demand.alone = for_affinity.max(for_ports.unwrap_or(0));
+        demand.apart = demand.alone.max(for_spread.unwrap_or(0));
         demand
     }
 }

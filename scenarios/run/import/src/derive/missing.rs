@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::Kind;
+use objects::drivers::{Reach, Reaches, find_reach};
 use serde_json::{Value, json};
 
 use super::manifest::{Id, id, is_custom, listed, qualified, template};
@@ -144,6 +145,25 @@ pub(super) fn shared_storage(manifests: &[Value]) -> Option<String> {
     Some(format!(
         "two pods can mount {names} at once, as in a rollout; on a disk the second would hang, which your \
          StorageClass in the files would show"
+    ))
+}
+
+/// `None` if nothing is known about the provisioner, or the manifest is no StorageClass.
+pub(super) fn find_reach_of_class(class: &Value, drivers: &Reaches) -> Option<Reach> {
+    let fields = json!({"provisioner": class["provisioner"].as_str()?, "parameters": class["parameters"]});
+    find_reach(&serde_json::from_value(fields).ok()?, drivers)
+}
+
+/// The line about classes of which it is not known whether their volumes stay in a zone.
+pub(super) fn describe_free_volumes(manifests: &[Value], drivers: &Reaches) -> Option<String> {
+    let has_claim = |it: &Value| kind(it) == "PersistentVolumeClaim" || it["spec"]["volumeClaimTemplates"].is_array();
+    manifests.iter().find(|it| has_claim(it))?;
+    let classes =
+        manifests.iter().filter(|it| kind(it) == "StorageClass" && it["provisioner"] != objects::volume::NOBODY);
+    let names = listed(classes.filter(|it| find_reach_of_class(it, drivers).is_none()).map(qualified))?;
+    Some(format!(
+        "a volume of {names} can follow its pod to any node; for disks that stay in their zone, add your StorageClass \
+         to the files, or name its driver in `[cluster.storage.drivers]`"
     ))
 }
 

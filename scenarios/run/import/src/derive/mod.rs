@@ -2,6 +2,7 @@
 //!
 //! * `expansion` – what operators make of custom resources; `missing` – the objects that others provide.
 //! * `demand` – what pods ask of nodes; `nodes` – pools that meet it; `room` – whether given nodes do.
+//! * `written_nodes` – the nodes that the manifests have; `needs` – what answers on fitted nodes depend on.
 //! * `change` – the same for a change, to such a cluster or to a saved one; `saved_pods` – where operators have pods.
 
 mod change;
@@ -9,21 +10,26 @@ mod demand;
 mod expansion;
 mod manifest;
 mod missing;
+mod needs;
 mod nodes;
 mod room;
 mod saved_pods;
+mod written_nodes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use objects::drivers::Reaches;
 use serde_json::{Value, json};
 
 pub use self::change::Prepared;
 use self::expansion::Expansion;
 pub use self::manifest::template;
 use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template_pointer};
+pub use self::needs::describe_needs;
 pub use self::nodes::Pools;
 pub use self::room::has_room_to_spare;
 pub use self::saved_pods::with_stand_ins;
+use self::written_nodes::{describe_node, take_nodes};
 use crate::Saved;
 use crate::definitions::define_routing;
 use crate::operators::Descriptions;
@@ -37,6 +43,7 @@ pub struct Options {
     pub namespace: Option<String>,
     /// Whether the cluster's installer brings the default class `standard`.
     pub has_storage: bool,
+    pub drivers: Reaches,
 }
 
 /// An object that nothing in the simulated cluster acts on.
@@ -74,7 +81,11 @@ impl Inert {
 pub struct Derived {
     /// In the order of [`stage`].
     pub manifests: Vec<Value>,
-    /// Those of them that others are assumed to provide.
+    /// The nodes that the files describe, as entries of `nodes` in the description of a cluster.
+    pub nodes: Vec<Value>,
+    /// Those of the options.
+    pub drivers: Reaches,
+    /// Those of `manifests` that others are assumed to provide.
     provided: Vec<Value>,
     /// The custom resources, also those without a definition.
     custom: Vec<Value>,
@@ -127,17 +138,14 @@ impl Derived {
         assumed.extend(hooks.map(|names| format!("the cluster starts as if these hooks had succeeded: {names}")));
 
         let mut manifests = expansion.into_manifests(&[]);
-        let nodes = listed(take_node_edits(&mut manifests).iter().map(qualified));
-        assumed.extend(nodes.map(|names| format!("the nodes are derived, so these manifests are left out: {names}")));
+        let written_nodes = take_nodes(&mut manifests);
+        let nodes = written_nodes.iter().filter_map(describe_node).collect();
+        let edits = listed(written_nodes.iter().filter(|it| describe_node(it).is_none()).map(qualified));
+        assumed.extend(edits.map(|names| format!("the nodes are derived, so these manifests are left out: {names}")));
         assumed.extend(without_namespace(&manifests));
         assumed.extend(detach(&mut manifests, &[]));
         let schedulers = listed(schedulers(&manifests).into_iter().map(str::to_owned));
         assumed.extend(schedulers.map(|names| format!("the schedulers {names} place pods as the default one does")));
-        let has_disks =
-            |it: &Value| kind(it) == "PersistentVolumeClaim" || it["spec"]["volumeClaimTemplates"].is_array();
-        let disks = "a provisioned volume can follow its pod to any node; for disks that stay in one zone, as those of \
-                     most clouds do, check a saved cluster";
-        assumed.extend(manifests.iter().any(has_disks).then(|| disks.into()));
         missing::fill_empty_secrets(&mut manifests);
         let has_local_images = pull_local_images(&mut manifests);
         assumed.extend(has_local_images.then(|| "images with the pull policy Never are on all nodes".into()));
@@ -158,8 +166,18 @@ impl Derived {
         manifests.extend(provided.iter().cloned());
         manifests.extend(define_routing(manifests.iter()));
         assumed.extend(missing::shared_storage(&manifests));
+        assumed.extend(missing::describe_free_volumes(&manifests, &options.drivers));
         manifests.sort_by_cached_key(stage);
-        Derived { manifests, provided, custom, has_local_images, inert, assumed }
+        Derived {
+            manifests,
+            nodes,
+            drivers: options.drivers.clone(),
+            provided,
+            custom,
+            has_local_images,
+            inert,
+            assumed,
+        }
     }
 
     /// The same cluster with only some of its manifests. No change can be prepared for it.
@@ -189,11 +207,6 @@ impl Options {
         self.has_storage
             .then(|| json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": metadata}))
     }
-}
-
-/// Takes out the manifests that only put labels or taints on a real node. Here they would create a dead one.
-fn take_node_edits(manifests: &mut Vec<Value>) -> Vec<Value> {
-    manifests.extract_if(.., |it| kind(it) == "Node" && !is_custom(it) && it["status"].is_null()).collect()
 }
 
 /// The line about objects that may have been separated from the others of their release.

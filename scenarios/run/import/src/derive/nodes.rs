@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use manifests::names;
+use objects::drivers::Reaches;
 use objects::labels::{HOSTNAME, REGION, REGION_BETA, ZONE};
 use serde_json::{Value, json};
 
@@ -38,6 +39,7 @@ pub struct Pools {
     pools: Vec<Pool>,
     zones: Vec<String>,
     topologies: BTreeSet<String>,
+    drivers: Reaches,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -56,8 +58,8 @@ struct Pool {
 impl Pools {
     /// Nodes for `manifests`, before and after `change` is applied. With `count`, each pool has so many nodes, which
     /// grow only for a pod of `manifests` that would fit none.
-    pub fn of(manifests: &[Value], change: &[&Value], count: Option<u64>) -> Self {
-        let sides = list_sides(manifests, change);
+    pub fn of(manifests: &[Value], change: &[&Value], count: Option<u64>, drivers: &Reaches) -> Self {
+        let sides = list_sides(manifests, change, drivers);
         let all = || sides.iter().flatten();
 
         let mut zones: BTreeSet<String> = all().flat_map(|it| it.zones.clone()).collect();
@@ -65,7 +67,7 @@ impl Pools {
             zones.extend((zones.len() < ZONES.len()).then(|| zone.to_owned()));
         }
         let topologies = all().flat_map(|it| it.topologies.clone()).chain([ZONE.to_owned()]).collect();
-        let mut pools = Pools { pools: Vec::new(), zones: Vec::from_iter(zones), topologies };
+        let mut pools = Pools { pools: Vec::new(), zones: Vec::from_iter(zones), topologies, drivers: drivers.clone() };
 
         pools.make_room(&sides, count);
         if pools.pools.is_empty() {
@@ -78,7 +80,7 @@ impl Pools {
     /// The same pools for a part of their manifests. They have fewer nodes, but still one for each pod of a workload if
     /// they had so many, so that its pods are spread as widely.
     pub fn shrink_to(&self, manifests: &[Value], change: &[&Value]) -> Self {
-        let mut sides = list_sides(manifests, change);
+        let mut sides = list_sides(manifests, change, &self.drivers);
         sides.iter_mut().flatten().for_each(|demand| demand.apart = demand.apart.max(demand.pods));
 
         let mut part = self.clone();
@@ -88,14 +90,14 @@ impl Pools {
     }
 
     /// Gives each demand a pool, and each pool the number and the size of its nodes.
-    fn make_room(&mut self, sides: &[Vec<Demand>], count: Option<u64>) {
+    fn make_room(&mut self, sides: &[Vec<Demand<'_>>], count: Option<u64>) {
         let zones = self.zones.len() as u64;
         for (number, side) in sides.iter().enumerate() {
             let home = |demand| self.dedicated(demand).filter(|_| number > 0).or_else(|| self.home(demand));
             let homes: Vec<Option<usize>> = side.iter().map(home).collect();
             for (place, pool) in self.pools.iter_mut().enumerate() {
                 let own = side.iter().zip(&homes).filter(|(it, home)| **home == Some(place) && !it.is_daemon);
-                let own: Vec<&Demand> = own.map(|(demand, _)| demand).collect();
+                let own: Vec<&Demand<'_>> = own.map(|(demand, _)| demand).collect();
                 let needed = needed_nodes(&own, zones).min(pool.max_count.unwrap_or(u64::MAX));
                 pool.count = count.unwrap_or(needed.max(pool.count));
                 if count.is_none() || number == 0 {
@@ -107,7 +109,7 @@ impl Pools {
     }
 
     /// The tainted pool that alone has the labels of a demand. A change that drops its toleration gets no other.
-    fn dedicated(&self, demand: &Demand) -> Option<usize> {
+    fn dedicated(&self, demand: &Demand<'_>) -> Option<usize> {
         let needs_labels = !labels_for(&demand.rules.iter().cloned().collect())?.is_empty();
         let has_labels = |pool: &Pool| {
             let value = |key: &str| pool.labels.get(key).map(String::as_str).or(of_kubelet(key));
@@ -118,7 +120,7 @@ impl Pools {
     }
 
     /// The first pool that can get the labels of a demand, or a new one; `None` if no node could have them.
-    fn home(&mut self, demand: &Demand) -> Option<usize> {
+    fn home(&mut self, demand: &Demand<'_>) -> Option<usize> {
         let alone = labels_for(&demand.rules.iter().cloned().collect())?;
         let joined = |pool: &Pool| pool.rules.iter().chain(&demand.rules).cloned().collect();
         let fits = |pool: &Pool| {
@@ -188,8 +190,8 @@ fn labels_for(rules: &BTreeSet<Rule>) -> Option<BTreeMap<String, String>> {
 }
 
 /// The same number in each zone.
-fn needed_nodes(demands: &[&Demand], zones: u64) -> u64 {
-    let in_each_zone = |demand: &&Demand| {
+fn needed_nodes(demands: &[&Demand<'_>], zones: u64) -> u64 {
+    let in_each_zone = |demand: &&Demand<'_>| {
         let allowed = if demand.zones.is_empty() { zones } else { demand.zones.len() as u64 };
         if demand.stays_in_zone {
             demand.apart.max(1).div_ceil(allowed) + 1
@@ -203,11 +205,16 @@ fn needed_nodes(demands: &[&Demand], zones: u64) -> u64 {
 
 impl Pool {
     /// Makes room for the daemons and the largest pod, and for a share of all pods on each of `remaining` nodes.
-    fn grow<'a>(&mut self, own: &[&'a Demand], daemons: impl Iterator<Item = &'a Demand>, remaining: Option<u64>) {
-        let daemons: Vec<&Demand> = daemons.collect();
+    fn grow<'a>(
+        &mut self,
+        own: &[&'a Demand<'a>],
+        daemons: impl Iterator<Item = &'a Demand<'a>>,
+        remaining: Option<u64>,
+    ) {
+        let daemons: Vec<&Demand<'_>> = daemons.collect();
         for resource in BTreeSet::from_iter(own.iter().chain(&daemons).flat_map(|it| it.requests.keys())) {
-            let each = |demand: &&Demand| demand.requests.get(resource).copied().unwrap_or(0);
-            let share = |demand: &&Demand| {
+            let each = |demand: &&Demand<'_>| demand.requests.get(resource).copied().unwrap_or(0);
+            let share = |demand: &&Demand<'_>| {
                 let Some(nodes) = remaining else { return 0 };
                 let all = each(demand) * i128::from(demand.count_surging_pods());
                 if demand.is_tied { all } else { all / i128::from(nodes) }

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use objects::drivers::Reaches;
 use objects::labels::{HOSTNAME, ZONE};
 use objects::quantity::Quantity;
 use serde_json::Value;
@@ -26,14 +27,14 @@ struct Load {
 
 /// `nodes` are Node objects. The answer holds for `manifests`, before and after `change` is applied.
 pub fn has_room_to_spare(nodes: &[&Value], manifests: &[Value], change: &[&Value]) -> bool {
-    list_sides(manifests, change).iter().all(|demands| {
+    list_sides(manifests, change, &Reaches::new()).iter().all(|demands| {
         let mut loads = vec![Load::default(); nodes.len()];
         demands.iter().filter(|demand| demand.pods > 0).for_each(|demand| add_demand(demand, nodes, &mut loads));
         nodes.iter().zip(&loads).all(|(node, load)| load.fits(node))
     })
 }
 
-fn add_demand(demand: &Demand, nodes: &[&Value], loads: &mut [Load]) {
+fn add_demand(demand: &Demand<'_>, nodes: &[&Value], loads: &mut [Load]) {
     let mut by_zone = BTreeMap::<&str, i128>::new();
     let mut own_loads = Vec::new();
     for (node, load) in nodes.iter().zip(loads).filter(|(node, _)| has_labels(node, demand)) {
@@ -56,7 +57,7 @@ fn add_demand(demand: &Demand, nodes: &[&Value], loads: &mut [Load]) {
     }
 }
 
-fn has_labels(node: &Value, demand: &Demand) -> bool {
+fn has_labels(node: &Value, demand: &Demand<'_>) -> bool {
     let label = |key: &str| node["metadata"]["labels"][key].as_str().or(of_kubelet(key));
     let allows = |wanted: &[String], own: Option<&str>| wanted.is_empty() || wanted.iter().any(|it| Some(&**it) == own);
     demand.rules.iter().all(|rule| rule.allows(label(&rule.key)))
@@ -64,7 +65,7 @@ fn has_labels(node: &Value, demand: &Demand) -> bool {
         && allows(&demand.hosts, label(HOSTNAME).or(Some(name(node))))
 }
 
-fn is_own_taint(taint: &Value, demand: &Demand) -> bool {
+fn is_own_taint(taint: &Value, demand: &Demand<'_>) -> bool {
     demand.taints.iter().any(|own| own.split(['=', ':']).next() == taint["key"].as_str())
 }
 

@@ -174,7 +174,7 @@ fn drain_command(node: &str, flags: &str) -> CommandLine {
 }
 
 /// The names of stored objects need no quotes.
-fn command(shown: String) -> CommandLine {
+pub(super) fn command(shown: String) -> CommandLine {
     CommandLine { program: None, words: shown.split(' ').map(str::to_owned).collect(), shown, stdin: None }
 }
 

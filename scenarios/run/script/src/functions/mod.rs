@@ -18,6 +18,7 @@ mod explain;
 mod faults;
 pub(super) mod futures;
 mod judging;
+mod karpenter;
 mod listing;
 mod load;
 mod machines;
@@ -87,6 +88,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         programs::FUNCTIONS,
         machines::FUNCTIONS,
         drain::FUNCTIONS,
+        karpenter::FUNCTIONS,
         webhooks::FUNCTIONS,
         waiting::FUNCTIONS,
         objects::FUNCTIONS,

@@ -44,6 +44,10 @@ fn every_key_changes_the_setup_and_its_example_is_right() {
         let group = json!({ "node": {}, key.name: value(key.example) });
         assert_ne!(text(&of(json!({"autoscaler": {"groups": [group]}}))), autoscaled, "{}", key.name);
     }
+    let with_karpenter = text(&of(json!({"karpenter": true})));
+    for key in keys::KARPENTER {
+        assert_ne!(text(&of(json!({"karpenter": { key.name: value(key.example) }}))), with_karpenter, "{}", key.name);
+    }
     let subnet = text(&of(json!({"network": {"subnet_addresses": 100}})));
     for key in simulation::spec::network::NETWORK {
         let mut network = json!({"subnet_addresses": 100});

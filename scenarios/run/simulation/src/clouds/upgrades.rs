@@ -1,5 +1,6 @@
 //! How each cloud upgrades a pool of nodes by default: one row for each, with its source.
 
+use wavetank_engine::autoscaler::karpenter::{DO_NOT_DISRUPT, POOL_LABELS};
 use wavetank_engine::objects::Labels;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,15 +66,16 @@ pub const IN_PLACE: Upgrade = Upgrade {
     protected_by: None,
 };
 
-/// Source: karpenter.sh/docs/concepts/disruption, on drift. A NodePool can have other budgets, and a timeout.
+/// For an upgrade that Karpenter does not do itself, because it is left out or the question has options.
+/// Source: karpenter.sh/docs/concepts/disruption, on drift.
 pub const KARPENTER: Upgrade = Upgrade {
     name: "karpenter",
     title: "Karpenter",
-    labels: &["karpenter.sh/nodepool", "karpenter.sh/provisioner-name"],
+    labels: &POOL_LABELS,
     surge: "10%",
     replaces_unavailable: true,
     order: Order::Random,
-    protected_by: Some("karpenter.sh/do-not-disrupt"),
+    protected_by: Some(DO_NOT_DISRUPT),
     ..IN_PLACE
 };
 

@@ -26,7 +26,7 @@ const OF_NODES: [&str; 6] = ["nodes", "cpu", "memory", "pools", "like", "control
 /// Keys, each with one without which it is an error.
 const NEEDS: [(&str, &str); 2] = [("control_plane", "like"), ("placement", "from")];
 /// Keys whose values cannot be checked before the whole cluster is known.
-const CHECKED_LATER: [&str; 5] = ["autoscaler", "control_plane", "from", "network", "placement"];
+const CHECKED_LATER: [&str; 6] = ["autoscaler", "control_plane", "from", "karpenter", "network", "placement"];
 
 impl ProjectFile {
     /// The cluster of a script in `folder`, whose own keys are `own`.
@@ -174,7 +174,7 @@ fn combined(mut shared: Keys, mut own: Keys) -> Keys {
 /// Whether a cluster with this key and value cannot have the key `other`.
 fn excludes(key: &str, value: &Value, other: &str) -> bool {
     match key {
-        "only" => OF_NODES.contains(&other) || ["autoscaler", "from", "metrics_server"].contains(&other),
+        "only" => OF_NODES.contains(&other) || ["autoscaler", "from", "karpenter", "metrics_server"].contains(&other),
         "pools" => other == "nodes",
         "supervised" | "kube_proxy" => *value == false && ["like", "control_plane"].contains(&other),
         _ => false,

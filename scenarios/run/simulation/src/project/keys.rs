@@ -203,6 +203,8 @@ pub(super) const TABLES: &[Table] = &[
     table("cluster.autoscaler", &[cluster::AUTOSCALER]),
     list("cluster.autoscaler.groups", &[cluster::GROUP]),
     table("cluster.autoscaler.groups.node", &[cluster::NODE]),
+    table("cluster.karpenter", &[cluster::KARPENTER]),
+    list("cluster.karpenter.types", &[cluster::INSTANCE_TYPE]),
     table("cluster.network", &[network::NETWORK]),
 ];
 

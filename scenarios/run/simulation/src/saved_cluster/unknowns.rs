@@ -52,7 +52,9 @@ pub fn unknowns_with(saved: &Saved, objects: &[Arc<Object>]) -> Vec<String> {
     lines.extend(scaled_custom_resources(saved));
     lines.extend([webhooks(saved), never_ready(objects)].into_iter().flatten());
     lines.extend([failed_pulls(saved), quotas(saved), configuration(saved)].into_iter().flatten());
-    lines.extend(line(saved.undefined.iter().map(|it| text(&it["kind"]).to_owned()), |kinds| {
+    let left_out =
+        saved.undefined.iter().filter(|it| !wavetank_engine::autoscaler::karpenter::NodePool::is_manifest(it));
+    lines.extend(line(left_out.map(|it| text(&it["kind"]).to_owned()), |kinds| {
         format!("objects of {kinds} are left out, as the files lack their definition; their saved pods are tried")
     }));
     lines

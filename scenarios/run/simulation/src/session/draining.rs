@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wavetank_engine::kernel::Duration;
+use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Key, Kind, ObjectMeta, Pod, Uid};
 use wavetank_reports::account::{Reason, Removal, Subject};
 
@@ -12,16 +12,16 @@ use super::{Nanos, Session};
 use crate::duration;
 use crate::spec::drain::DrainSpec;
 
-const SECOND: Nanos = 1_000_000_000;
-const MINUTE: Nanos = 60 * SECOND;
+pub(super) const SECOND: Nanos = 1_000_000_000;
+pub(super) const MINUTE: Nanos = 60 * SECOND;
 /// A drain without progress for so long is stuck. It is the default of a Deployment's `progressDeadlineSeconds`.
-const STUCK: Nanos = 10 * MINUTE;
+pub(super) const STUCK: Nanos = 10 * MINUTE;
 /// Maximum time for which a stuck drain waits for its timeout. Days of retries would change nothing.
 const MAX_IDLE: Nanos = 60 * MINUTE;
 /// Maximum time for a drain without a timeout.
 const MAX_TIME: Nanos = 24 * 60 * MINUTE;
 /// So much of a grace period counts as progress. kubectl asks for the pod in each of its seconds. [s]
-const MAX_GRACE: u64 = 7_200;
+pub(super) const MAX_GRACE: u64 = 7_200;
 /// A pod that is older and not ready is not just starting.
 const MAX_START: Duration = Duration::from_secs(3_600);
 
@@ -39,10 +39,41 @@ pub struct Drains {
     earlier: usize,
 }
 
+/// A drain that has left no pod behind.
+#[doc(hidden)]
+pub struct FinishedDrain<'a> {
+    pub node: &'a str,
+    pub began: Nanos,
+    pub ended: Nanos,
+    /// The workload of the last pod to leave; `None` if the node was empty.
+    pub last: Option<&'a Subject>,
+}
+
+impl Session {
+    /// The last drain of each node.
+    #[doc(hidden)]
+    pub fn list_finished_drains(&self) -> impl Iterator<Item = FinishedDrain<'_>> {
+        let failed = self.following.unevicted.iter().chain(&self.following.kept_nodes);
+        let failed = BTreeSet::from_iter(failed.map(|one| one.node.as_str()));
+        self.observer.drains.iter().filter(move |(node, _)| !failed.contains(node.as_str())).map(|(node, drain)| {
+            let ended = drain.last.map(|(_, at)| at).max(drain.began).unwrap_or(drain.watched_since);
+            let last = drain.last.map(|(workload, _)| &self.observer.account.workloads[workload].subject);
+            FinishedDrain { node, began: drain.began.unwrap_or(ended), ended, last }
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn list_kept_nodes(&self) -> &[Unevicted] {
+        &self.following.kept_nodes
+    }
+}
+
 impl Drains {
     pub fn begin(session: &mut Session, nodes: &[&str], spec: DrainSpec) -> Self {
         let mut pods = BTreeMap::new();
         for node in nodes {
+            session.observer.watch_drain(node);
+            session.observer.begin_drain(node, session.now());
             for key in session.observer.pods_on(node) {
                 let observed = session.observer.pod(&key);
                 if !session.observer.owner_of(observed).is_per_node() {
@@ -73,11 +104,7 @@ impl Drains {
             let unwaited = deletion.grace.unsigned_abs().saturating_sub(MAX_GRACE);
             now < deletion.at && deletion.at.since(now).as_nanos() / SECOND >= unwaited
         };
-        let is_starting = |pod: &Pod| {
-            let is_new = pod.restarts() == 0 && now < pod.meta.created + MAX_START;
-            let has_to_go = self.pods.get(&pod.meta.key()) == Some(&pod.meta.uid);
-            is_new && pod.active() && pod.node.is_some() && !pod.ready() && !has_to_go
-        };
+        let is_starting = |pod: &Pod| is_starting(pod, now) && self.pods.get(&pod.meta.key()) != Some(&pod.meta.uid);
         let siblings = || session.observer.pods_of(|workload| waiting.contains(&workload));
         let has_progress = remaining.len() < self.remaining
             || remaining.iter().any(|observed| is_stopping(observed.pod()))
@@ -219,7 +246,13 @@ impl Drains {
     }
 }
 
-fn note_unevicted(session: &mut Session, staying: Vec<Unevicted>) {
+/// Whether a pod has a node, and is on its way to being ready.
+pub(super) fn is_starting(pod: &Pod, wall: Instant) -> bool {
+    let is_new = pod.restarts() == 0 && wall < pod.meta.created + MAX_START;
+    is_new && pod.active() && pod.node.is_some() && !pod.ready()
+}
+
+pub(super) fn note_unevicted(session: &mut Session, staying: Vec<Unevicted>) {
     let now = session.now();
     for (pod, reason) in staying.iter().filter_map(|one| Some((one.pod.as_ref()?, one.reason.clone()))) {
         let workload = session.observer.pod(pod).workload;

@@ -75,6 +75,10 @@ pub(crate) struct Following {
     pub baseline: Option<Arc<Baseline>>,
     /// Pods that a drain has given up on since then.
     pub unevicted: Vec<Unevicted>,
+    /// Nodes that Karpenter was asked to give up since then, and has kept.
+    pub kept_nodes: Vec<Unevicted>,
+    /// How long Karpenter has waited since then for each obstacle that ends by itself.
+    pub waits: BTreeMap<String, Nanos>,
     pub judging: Judging,
     cache: OnceLock<Arc<Follower>>,
 }

@@ -23,6 +23,8 @@ pub mod follower;
 mod gauges;
 mod installation;
 mod judging;
+#[doc(hidden)]
+pub mod karpenter;
 mod kubectl;
 mod load;
 mod local;

@@ -3,6 +3,7 @@
 //! The same tables are used for validation and for the script reference.
 
 mod autoscaler;
+mod karpenter;
 mod manifests;
 
 use std::fmt::Write;
@@ -14,6 +15,8 @@ use wavetank_engine::setup::Pull;
 use super::timing_fields::{Field, field};
 
 pub use self::autoscaler::{AUTOSCALER, GROUP};
+#[doc(hidden)]
+pub use self::karpenter::{INSTANCE_TYPE, KARPENTER};
 pub(crate) use self::manifests::OPERATORS;
 pub use self::manifests::{OPERATOR, POOL};
 use crate::duration;
@@ -151,6 +154,11 @@ pub const CLUSTER: &[Key] = &[
         "true",
         "whether the cluster autoscaler adds and removes nodes (default false), or a map with its settings, see below and \
             [the guide](../guides/autoscaler.md)",
+    ),
+    key(
+        "karpenter",
+        "true",
+        "whether [Karpenter](karpenter.md) adds and removes nodes (default false), or a map with its settings, see below",
     ),
     key(
         "load_balancers",
@@ -558,11 +566,14 @@ pub const PRESSURE: &[Key] = &[
 ];
 
 /// Keys of `storage`.
-pub const STORAGE: &[Key] = &[key(
-    "provisioning",
-    "\"10s\"",
-    "how long the provisioner of a StorageClass takes to create a volume (default 2s)",
-)];
+pub const STORAGE: &[Key] = &[
+    key("provisioning", "\"10s\"", "how long the provisioner of a StorageClass takes to create a volume (default 2s)"),
+    key(
+        "drivers",
+        "#{ \"csi.example.com\": \"zone\" }",
+        "[which nodes reach](volumes.md#zones-and-nodes) the volumes of a provisioner: `zone`, `node` or `anywhere`",
+    ),
+];
 
 /// A single table in Markdown.
 pub fn table(keys: &[Key]) -> String {
@@ -594,6 +605,10 @@ pub fn reference() -> String {
     rows(&mut out, AUTOSCALER);
     out += "\nA group of nodes in the autoscaler's `groups`:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, GROUP);
+    out += "\n`karpenter` as a map:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, KARPENTER);
+    out += "\nAn instance type in Karpenter's `types`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    rows(&mut out, INSTANCE_TYPE);
     out += "\n`storage` as a map:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, STORAGE);
     out += "\nTimes of the `kubelet` are durations. A value given here is constant; that of the profile varies around \

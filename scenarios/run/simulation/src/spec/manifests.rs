@@ -15,7 +15,8 @@ pub fn options(map: &Map<String, Value>) -> Result<Options, String> {
     if let Some(wrong) = namespace.as_ref().filter(|name| !names::dns_label(name).is_empty()) {
         return Err(format!("`namespace` is of lower-case letters, digits and `-`, not \"{wrong}\""));
     }
-    Ok(Options { operators, namespace, has_storage: matches!(text(map, "like")?, Some("kind" | "minikube")) })
+    let drivers = super::storage::read_drivers(map.get("storage")).map_err(|error| error.to_string())?;
+    Ok(Options { operators, namespace, drivers, has_storage: matches!(text(map, "like")?, Some("kind" | "minikube")) })
 }
 
 /// The list for `nodes` that `pools` stands for.

@@ -158,8 +158,7 @@ impl Case<'_> {
             None => self.not_started(),
         };
         findings.extend(stuck.into_iter().chain(self.undone(followed, was_desired)));
-        let goes_with_nodes =
-            self.who.is_per_node() && self.notes.losses.iter().any(|loss| matches!(loss, Reason::NodeLost { .. }));
+        let goes_with_nodes = self.who.is_per_node() && self.notes.losses.iter().any(left_node);
         let adds_to_outage = course.down.times == 0 || course.fewer.sum > course.down.sum + STARTING;
         if let Some((available, desired)) = course.lowest.filter(|_| !is_short && !goes_with_nodes && adds_to_outage) {
             findings.push(course.fewer.finding(self.who, Effect::Fewer { available, desired }, self.reasons(false)));

@@ -1,12 +1,37 @@
-//! The pods that a drain has given up on. Only its errors name them: a refused eviction writes nothing.
+//! Drains: when their pods leave, and which they give up on. Only errors name those: a refused eviction writes nothing.
 
 use kubectl::UndrainedNode;
 use wavetank_engine::World;
 use wavetank_reports::account::Reason;
 
-use super::{Nanos, Observer, obstacles};
+use super::{Nanos, ObservedPod, Observer, obstacles};
+
+#[derive(Clone, Debug)]
+pub struct WatchedDrain {
+    pub watched_since: Nanos,
+    pub began: Option<Nanos>,
+    /// The workload of the last pod that has left, and when.
+    pub last: Option<(usize, Nanos)>,
+}
 
 impl Observer {
+    /// From now on, notes the pods that leave a node.
+    pub fn watch_drain(&mut self, node: &str) {
+        self.drains.insert(node.to_owned(), WatchedDrain { watched_since: self.now(), began: None, last: None });
+    }
+
+    pub fn begin_drain(&mut self, node: &str, at: Nanos) {
+        self.drains.get_mut(node).into_iter().for_each(|drain| drain.began = Some(at));
+    }
+
+    pub(super) fn note_departure(&mut self, observed: &ObservedPod) {
+        let is_per_node = self.owner_of(observed).is_per_node();
+        let node = observed.pod().node.as_deref().filter(|_| !is_per_node && observed.pod().meta.deleting());
+        if let Some(drain) = node.and_then(|node| self.drains.get_mut(node)) {
+            drain.last = Some((observed.workload, self.account.end));
+        }
+    }
+
     pub fn note_failed_evictions(&mut self, world: &World, at: Nanos, node: &UndrainedNode) {
         let tried = node.errors.iter().filter(|error| error.was_tried).flat_map(|error| &error.pods);
         for observed in tried.filter_map(|key| self.pods.get(key)) {

@@ -1,6 +1,7 @@
 //! Reasons that only Events tell: refused pods, autoscalers, preemptions, probes and mounts.
 
 use wavetank_engine::World;
+use wavetank_engine::autoscaler::karpenter::DELETED_BY_FORCE;
 use wavetank_engine::objects::event::EventObject;
 use wavetank_engine::objects::{Key, Kind, Object, Uid};
 use wavetank_reports::account::{Reason, Subject};
@@ -18,6 +19,7 @@ impl Observer {
             "SuccessfulRescale" => self.rescaled(world, &key(), message()),
             _ if kind != Kind::Pod => {}
             "Preempted" => self.preempted(&key(), message()),
+            DELETED_BY_FORCE => self.deleted_by_force(&key(), message()),
             "Killing" if event.message.ends_with("probe, will be restarted") => self.killed(&key(), message()),
             reason @ ("FailedMount" | "FailedAttachVolume" | "FailedCreatePodSandBox" | "Unhealthy") => {
                 self.warned(world, &key(), reason, message());
@@ -51,6 +53,12 @@ impl Observer {
 
         let reason = Reason::Preempted { by: [self.account.workloads[*by].subject.clone()].into() };
         note_removal(&mut self.account.workloads[victim.workload], reason, victim.pod(), self.account.end);
+    }
+
+    fn deleted_by_force(&mut self, key: &Key, message: &str) {
+        let Some(observed) = self.pods.get(key) else { return };
+        let reason = Reason::Disrupted { message: message.to_owned() };
+        note_removal(&mut self.account.workloads[observed.workload], reason, observed.pod(), self.account.end);
     }
 
     /// Handles `Container web failed liveness probe, will be restarted`.

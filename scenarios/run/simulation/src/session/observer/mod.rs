@@ -81,6 +81,8 @@ pub struct Observer {
     /// The keys in etcd of the account's custom resources, in their order.
     custom_resources: Lookup<String, ()>,
     recorded: Arc<details::Recorded>,
+    /// By node.
+    pub drains: BTreeMap<String, drains::WatchedDrain>,
     /// Since the last baseline, in order of time; `None` in a run without a verdict.
     pub turns: Option<Vec<Turn>>,
 }

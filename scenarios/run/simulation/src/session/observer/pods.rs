@@ -194,6 +194,7 @@ impl Observer {
         }
         self.add_available(observed.workload, -i64::from(observed.is_available));
         self.unplaced.swap_remove(&observed.pod().meta.uid);
+        self.note_departure(&observed);
         self.move_pod(observed.pod(), observed.pod().node.as_ref(), None);
     }
 

@@ -1,0 +1,75 @@
+//! Has Karpenter replace or consolidate nodes, and waits for it.
+
+use rhai::{Array, Dynamic, ImmutableString};
+use simulation::clouds;
+use simulation::session::karpenter::Disruption;
+use wavetank_engine::autoscaler::karpenter::Mark;
+use wavetank_engine::objects::{Key, Kind};
+
+use super::commands::run_to_end;
+use super::drain::command;
+use super::faults::names;
+use super::{Call, Function, Group, Receiver};
+use crate::drive::{Test, pass_until};
+use crate::errors::{Fallible, Problem};
+use crate::host::borrow;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    Function {
+        name: "drift_nodes",
+        group: Group::Commands,
+        signatures: &["drift_nodes(nodes)"],
+        summary: "Marks nodes of [Karpenter](karpenter.md) as drifted, as a new image does, and waits until it has \
+            replaced them or makes no progress for 10 minutes. Returns the list of the nodes that are gone.",
+        example: "cluster(#{ karpenter: true, nodes: [#{ name: \"old\", labels: #{ \"karpenter.sh/nodepool\": \"web\" } }] });\n\
+            kubectl(\"create deployment web --image=nginx\");\n\
+            expect(drift_nodes(\"old\") == [\"old\"], \"the node is replaced\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: |call| disrupt(call, Mark::Drifted),
+    },
+    Function {
+        name: "consolidate_nodes",
+        group: Group::Commands,
+        signatures: &["consolidate_nodes(nodes)"],
+        summary: "Lets [Karpenter](karpenter.md) consolidate these nodes, also with `consolidation: false`, and waits \
+            until it has done nothing for 10 minutes. Returns the list of the nodes that are gone.",
+        example: "let idle = #{ name: \"idle\", labels: #{ \"karpenter.sh/nodepool\": \"web\" } };\n\
+            cluster(#{ karpenter: #{ consolidation: false }, nodes: [idle] });\n\
+            expect(consolidate_nodes(\"idle\") == [\"idle\"], \"the empty node is removed\");",
+        receiver: Receiver::Cluster,
+        arity: 1..=1,
+        run: |call| disrupt(call, Mark::Consolidate),
+    },
+];
+
+fn disrupt(call: &Call<'_>, mark: Mark) -> Fallible<Dynamic> {
+    let given = names(call, 0)?;
+    let nodes = Vec::from_iter(given.iter().map(|name| name.strip_prefix("node/").unwrap_or(name)));
+    if borrow(call.host).session()?.read_karpenter().is_none() {
+        return Err(Problem::new("this cluster has no Karpenter; add `karpenter: true` to cluster(…)").into());
+    }
+    for node in &nodes {
+        let object = borrow(call.host).session()?.world().object(Kind::Node, &Key::new("", node));
+        if object.is_none_or(|object| clouds::karpenter_pool(&object.meta().labels).is_none()) {
+            return Err(Problem::new(format!("there is no node `{node}` with the label karpenter.sh/nodepool")).into());
+        }
+    }
+    if nodes.is_empty() {
+        return Ok(Array::new().into());
+    }
+
+    let mut disruption = Disruption::begin(borrow(call.host).session()?, &nodes, mark);
+    run_to_end(call, command(format!("label nodes {} --overwrite {}={}", nodes.join(" "), Mark::LABEL, mark.value())))?;
+    loop {
+        let Some(next) = disruption.look(borrow(call.host).session()?) else { break };
+        pass_until(call, next, Test::OnOutput, &mut || Ok(false))?;
+    }
+
+    let gone = disruption.end(borrow(call.host).session()?);
+    let remaining = borrow(call.host).session()?.world().objects(Kind::Node);
+    if remaining.iter().any(|node| node.meta().labels.contains_key(Mark::LABEL)) {
+        run_to_end(call, command(format!("label nodes -l {0}={1} {0}-", Mark::LABEL, mark.value())))?;
+    }
+    Ok(gone.into_iter().map(|node| Dynamic::from(ImmutableString::from(node))).collect::<Array>().into())
+}
