@@ -17,6 +17,8 @@ pub struct Shape {
     pub metrics: bool,
     /// The value of `like`. Such a cluster has pods for its control plane, DNS, kube-proxy and the network plugin.
     pub installer: Option<&'static str>,
+    /// Whether Karpenter adds nodes of its own, which no operation or fault names.
+    pub has_karpenter: bool,
 }
 
 impl Shape {
@@ -36,6 +38,8 @@ const ZONES: [&str; 3] = ["a", "b", "c"];
 const INSTALLED: u64 = 12;
 /// Maximum number of their workers. Each has system pods, which make a seed slower.
 const MAX_INSTALLED_WORKERS: u64 = 3;
+/// Share of the other clusters that have Karpenter. [percent]
+const WITH_KARPENTER: u64 = 15;
 /// The name of their first control plane node.
 const CONTROL_PLANE: &str = "control-plane";
 
@@ -88,6 +92,12 @@ pub fn draw(seed: u64) -> (Value, Shape) {
             spec["shuffle_ties"] = json!(seed);
         }
     }
+    let has_karpenter = installer.is_none() && at("cluster.karpenter").chance(WITH_KARPENTER);
+    if has_karpenter {
+        let disruption = json!({"consolidateAfter": at("cluster.consolidation").one(&["0s", "2m"])});
+        let pool = json!({"metadata": {"name": "extra"}, "spec": {"limits": {"nodes": 3}, "disruption": disruption}});
+        spec["karpenter"] = json!({"pools": [pool]});
+    }
     let several = |name: &str, of: u64| -> Vec<String> {
         if of == 1 { vec![name.to_owned()] } else { (0..of).map(|n| format!("{name}-{n}")).collect() }
     };
@@ -104,6 +114,7 @@ pub fn draw(seed: u64) -> (Value, Shape) {
         zones: ZONES.iter().take(zones.min(number as usize)).map(|zone| (*zone).to_owned()).collect(),
         metrics,
         installer,
+        has_karpenter,
     };
     (spec, shape)
 }

@@ -39,8 +39,8 @@ pub fn wrong(world: &World, watcher: &Watcher) -> Option<Broken> {
     let pods = world.objects(Kind::Pod);
     let (given_up, unseen) = (watcher.given_up(), watcher.unseen());
     let all = All { world, given_up, unseen, pods: pods.iter().filter_map(|object| object.as_pod()).collect() };
-    let checks: [fn(&All<'_>) -> Option<Broken>; 9] =
-        [members, nodes, deleting, owners, deployments, sets, daemons, jobs, endpoints];
+    let checks: [fn(&All<'_>) -> Option<Broken>; 10] =
+        [members, nodes, disks, deleting, owners, deployments, sets, daemons, jobs, endpoints];
     checks.iter().find_map(|check| check(&all))
 }
 
@@ -98,9 +98,19 @@ fn members(all: &All<'_>) -> Option<Broken> {
 
 fn nodes(all: &All<'_>) -> Option<Broken> {
     let nodes = all.world.objects(Kind::Node);
-    if nodes.len() != all.world.setup().nodes.len() {
-        let text = format!("{} of {} nodes are there", nodes.len(), all.world.setup().nodes.len());
-        return eventually("nodes come back", "", text);
+    // Karpenter removes its own nodes again.
+    let ordered = BTreeSet::from_iter(all.world.ordered_machines().iter().map(|(name, _)| name));
+    let expected = all.world.setup().nodes.iter().filter(|node| !ordered.contains(&node.name)).count();
+    let present = nodes.iter().filter(|node| !ordered.contains(&node.meta().name)).count();
+    if present != expected {
+        return eventually("nodes come back", "", format!("{present} of {expected} nodes are there"));
+    }
+    for node in nodes.iter().map(|node| &node.meta().name).filter(|name| ordered.contains(name)) {
+        let is_daemon = |pod: &Pod| pod.meta.controller().is_some_and(|by| &*by.kind == "DaemonSet");
+        let is_used = all.pods.iter().any(|pod| pod.node.as_ref() == Some(node) && pod.active() && !is_daemon(pod));
+        if !is_used {
+            return eventually("Karpenter removes empty nodes", node, "it is still there");
+        }
     }
     for node in nodes.iter().filter_map(|object| object.as_node()) {
         let failure_taint = node.taints.iter().find(|taint| taint.key.starts_with("node.kubernetes.io/"));
@@ -109,6 +119,22 @@ fn nodes(all: &All<'_>) -> Option<Broken> {
         }
         if !node.ready() || node.unschedulable {
             return eventually("nodes come back", &node.meta.name, "it is not ready, or still cordoned");
+        }
+    }
+    None
+}
+
+fn disks(all: &All<'_>) -> Option<Broken> {
+    for volume in all.world.objects(Kind::PersistentVolume).iter().map(|volume| json::to_json(volume)) {
+        let (spec, terms) = (&volume["spec"], &volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"]);
+        let rule = &terms[0]["matchExpressions"][0];
+        let (Some(key), Some(claim)) = (rule["key"].as_str(), spec["claimRef"]["name"].as_str()) else { continue };
+        let mounts = |pod: &&&Pod| pod.active() && pod.spec.terms.claims.iter().any(|name| **name == *claim);
+        for pod in all.pods.iter().filter(mounts).filter(|_| volume["status"]["phase"] == "Bound") {
+            let node = pod.node.as_ref().and_then(|node| all.world.object(Kind::Node, &Key::new("", node)));
+            if node.is_some_and(|node| node.meta().labels.get(key).is_none_or(|place| rule["values"][0] != **place)) {
+                return eventually("disks stay in their zone", pod.meta.key(), "its node cannot reach its volume");
+            }
         }
     }
     None

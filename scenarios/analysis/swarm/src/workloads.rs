@@ -46,8 +46,8 @@ pub(super) const KINDS: &[Kind] = &[
     workload("storage-class", 100, 1, |draw, _, _| {
         let class = json!({
             "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "standard"},
-            "provisioner": "csi.example.com",
             "volumeBindingMode": draw.one(&["Immediate", "WaitForFirstConsumer"]),
+            "provisioner": draw.one(&["csi.example.com", "csi.example.com", "ebs.csi.aws.com"]),
         });
         vec![(0, applied(&class))]
     }),
@@ -94,6 +94,20 @@ pub(super) const KINDS: &[Kind] = &[
         let name = format!("web-{}", number - 1);
         let spec = json!({"selector": {"app": name}, "ports": [{"port": 80}]});
         manifest("v1", "Service", &name, spec)
+    }),
+    workload("on-karpenter", 100, 1, |draw, shape, _| {
+        if !shape.has_karpenter {
+            return Vec::new();
+        }
+        let mut template = template(draw, "burst");
+        template["spec"]["nodeSelector"] = json!({"karpenter.sh/nodepool": "extra"});
+        template["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "1500m".into();
+        let spec =
+            json!({"replicas": draw.number(2, 6), "selector": {"matchLabels": {"app": "burst"}}, "template": template});
+        let mut actions = manifest("apps/v1", "Deployment", "burst", spec);
+        let shrink = format!("scale deployment/burst --replicas={}", draw.number(0, 2));
+        actions.push((draw.number(30, 200) * 1_000_000_000, typed(shrink)));
+        actions
     }),
     workload("autoscaler", 40, 1, |draw, shape, _| {
         if !shape.metrics {
